@@ -7,9 +7,9 @@ project(ringlet VERSION 0.1.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/toolchains/cmake)
 include(flags)
-include(precompile)
 include(folders)
 include(thirdparty)
+include(precompile)
 include(planted)
 include(version)
 include(size)
@@ -48,14 +48,22 @@ ringlet_folder(net/http      LINKS core/base core/env core/data core/meta core/a
 embed_web(ringlet_net_http)
 
 # --- the binary ---------------------------------------------------------------------------------------------------
-ringlet_executable(ringlet SOURCES cli/*.cc LINKS core/node core/lake core/cassandra core/os net/client net/cql net/http net/peer)
+# What unit tests try of cli/ is a library, compiled once for them and for the binary.
+file(GLOB cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/dataset/*.cc cli/words/*.cc cli/terminal/*.cc cli/machine.cc
+                                      cli/firmware/slot_state.cc cli/firmware/time_answer.cc)
+ringlet_targets_of(cli_links core/node core/lake core/cassandra core/os net/client net/cql net/http net/peer)
+add_library(ringlet_cli_parts STATIC ${cli_parts})
+target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
+ringlet_without_exceptions(ringlet_cli_parts)
+
+ringlet_executable(ringlet SOURCES cli/*.cc WITHOUT ${cli_parts} LINKS ringlet_cli_parts)
 ringlet_version(ringlet)
 target_link_options(ringlet PRIVATE LINKER:--print-archive-stats=$<TARGET_FILE:ringlet>.archives)  # for toolchains/sbom.sh
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   target_link_options(ringlet PRIVATE LINKER:--no-eh-frame-hdr,--wrap=__cxa_throw LINKER:-T,${CMAKE_SOURCE_DIR}/toolchains/cmake/no_unwinding.ld)
 endif()
 # The command line and the admin port are run now and then, and full of inlined parsers: there small beats fast.
-foreach(target ringlet ringlet_net_http)
+foreach(target ringlet ringlet_cli_parts ringlet_net_http)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Oz>)
 endforeach()
 
@@ -64,11 +72,7 @@ endforeach()
 ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
-ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/prop/*.cc tests/doctest_main.cc cli/client/*.cc
-                           cli/dataset/*.cc
-                           cli/words/*.cc cli/terminal/*.cc cli/machine.cc cli/firmware/slot_state.cc cli/firmware/time_answer.cc
-                   LINKS core/node core/lake core/cassandra core/os net/client net/cql net/http net/peer tests/sim tests/cql)
-set_source_files_properties(cli/machine.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)  # built for size, and those headers are not
+ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/prop/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about.
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
                                         tests/unit/peer/*.cc
@@ -80,6 +84,6 @@ ringlet_planted_tests(LINKS core/node net/cql tests/sim)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/http tests/sim tests/cql)
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/http net/peer tests/sim FUZZ)
-target_sources(settings_fuzz PRIVATE cli/serve_settings.cc cli/sample_config.cc cli/sizes.cc cli/client/whole_file.cc
-                                     cli/words/command_line.cc cli/words/nearest.cc cli/words/usage.cc)
+target_sources(settings_fuzz PRIVATE cli/serve_settings.cc cli/sample_config.cc cli/sizes.cc)
+target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/http tests/sim)

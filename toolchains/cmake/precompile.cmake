@@ -1,37 +1,54 @@
-# Precompiled standard headers for builds that are made to be tested, not shipped (debug, asan, tsan): half of their compile
-# time was reading <vector> again. In release builds only tests have them, so that a file of the product which forgot an include is
-# told there.
+# Precompiled headers: three fifths of a file's compile time were spent on reading the same headers again.
 #
-# A set of headers for each kind of target: with exceptions, without, and tests, which have doctest as well.
-set(kinds tests)
-if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  set(kinds exceptions no_exceptions tests)
+# A set holds the standard headers and those of ours that most files of its users include anyway, so a change of a header compiles few files
+# more than it has to. The preset `debug` has none: a file that forgot an include is told there.
+set(RINGLET_STANDARD_HEADERS algorithm array atomic bit charconv chrono cmath coroutine cstdint cstdio cstring deque expected functional list map
+                             memory optional ranges set span string string_view unordered_map utility variant vector)
+if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT RINGLET_SANITIZE)
+  set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
 endif()
-if(NOT RINGLET_FUZZ)
-  # Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout; and the .sum
-  # files stand for the precompiled headers there, whose bytes hold paths too.
-  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
-  file(READ ${CMAKE_SYSROOT}/.stamp stamp)
-  file(SHA256 ${CMAKE_CURRENT_LIST_FILE} list)
-  file(WRITE ${CMAKE_BINARY_DIR}/generated/empty.cc "")
-  foreach(kind IN LISTS kinds)
-    add_library(ringlet_precompiled_${kind} OBJECT ${CMAKE_BINARY_DIR}/generated/empty.cc)
-    file(WRITE ${CMAKE_BINARY_DIR}/CMakeFiles/ringlet_precompiled_${kind}.dir/cmake_pch.hxx.pch.sum "${stamp}${list}")
-    target_precompile_headers(ringlet_precompiled_${kind} PRIVATE
-      <algorithm> <array> <atomic> <bit> <charconv> <coroutine> <cstdint> <cstring> <deque> <expected> <functional> <map>
-      <memory> <optional> <random> <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>)
-  endforeach()
-  if(TARGET ringlet_precompiled_no_exceptions)
-    target_compile_options(ringlet_precompiled_no_exceptions PRIVATE -fno-exceptions)
-  endif()
-  target_precompile_headers(ringlet_precompiled_tests PRIVATE <doctest/doctest.h>)
-  # This file asks doctest for its main function, which the precompiled header left out.
-  set_source_files_properties(tests/doctest_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
-endif()
+# Without the header's own name, an absolute path, the compiler cache knows an object again in any checkout. Without validation, files that are
+# built for size share a set with those built for speed; ninja sees to it that no set is stale.
+set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -fno-validate-pch -Xclang -include-pch -Xclang <PCH_FILE>)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
 
-# ringlet_precompiled(target exceptions|no_exceptions|tests)
-function(ringlet_precompiled target kind)
-  if(TARGET ringlet_precompiled_${kind})
-    target_precompile_headers(${target} REUSE_FROM ringlet_precompiled_${kind})
+# ringlet_header_set(name [EXCEPTIONS] [HEADERS header...] [FOR folder-or-executable...])
+function(ringlet_header_set name)
+  cmake_parse_arguments(ARG "EXCEPTIONS" "" "HEADERS;FOR" ${ARGN})
+  set(target ringlet_headers_${name})
+  set(headers ${RINGLET_STANDARD_HEADERS} core/base/bytes.h core/base/must.h core/base/result.h ${ARG_HEADERS})
+  list(TRANSFORM headers REPLACE "(.+)" "<\\1>")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/empty.cc)
+  target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR})
+  target_precompile_headers(${target} PRIVATE ${headers})
+  if(NOT ARG_EXCEPTIONS)
+    target_compile_options(${target} PRIVATE -fno-exceptions)
   endif()
+  ringlet_targets_of(users ${ARG_FOR})
+  foreach(user IN LISTS users)
+    set(RINGLET_HEADERS_OF_${user} ${name} PARENT_SCOPE)
+  endforeach()
 endfunction()
+
+# ringlet_precompiled(target otherwise): the set that names the target, or else the set `otherwise`.
+function(ringlet_precompiled target set)
+  if(RINGLET_HEADERS_OF_${target})
+    set(set ${RINGLET_HEADERS_OF_${target}})
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ringlet_headers_${set})
+endfunction()
+
+set(data core/data/schema.h core/data/mutation.h core/env/env.h)
+ringlet_header_set(base)
+ringlet_header_set(data    HEADERS ${data} FOR core/local core/meta core/access core/cassandra core/lake core/uplink net/client net/cql)
+ringlet_header_set(cql     HEADERS core/cql/ast_data.h core/cql/row_input.h core/cql/terms.h FOR core/cql)
+ringlet_header_set(storage HEADERS core/storage/engine.h core/storage/sstable.h core/storage/commit_log.h FOR core/storage core/shard)
+ringlet_header_set(cluster HEADERS core/cluster/replica.h core/meta/catalog.h FOR core/cluster core/node core/health)
+ringlet_header_set(query   HEADERS core/cql/modify_plan.h core/cql/select_plan.h core/query/system_tables.h FOR core/query)
+ringlet_header_set(http    HEADERS core/base/json.h core/node/node.h FOR net/http)
+ringlet_header_set(cli     HEADERS ${data} core/base/json.h FOR ringlet ringlet_cli_parts)
+ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} random doctest/doctest.h)
+ringlet_header_set(sim     EXCEPTIONS HEADERS core/node/node.h doctest/doctest.h FOR tests/sim sim_tests)
+ringlet_header_set(tools   EXCEPTIONS HEADERS ${data})
+# This file asks doctest for its main function, which the precompiled header left out.
+set_source_files_properties(tests/doctest_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
