@@ -77,7 +77,7 @@ std::optional<ValueCondition> element_condition(const Table& table, const Column
   const IndexedPart part = test.map_entry                ? IndexedPart::entries
                            : test.op == Op::contains_key ? IndexedPart::keys
                                                          : IndexedPart::values;
-  if (!type.is_multi_cell() || index_of(table, column, {part}) == nullptr) return std::nullopt;
+  if (test.text || !type.is_multi_cell() || index_of(table, column, {part}) == nullptr) return std::nullopt;
   const bool by_path = part != IndexedPart::values || type.kind == TypeKind::set;
   const Bytes path = by_path ? ordered(*type.parameters[0], test.values[0]) : Bytes();
   const bool path_alone = by_path && part != IndexedPart::entries;
@@ -101,7 +101,7 @@ void add_bound(const ColumnTest& test, Slices& slices) {
 // x LIKE 'begins so%', where the index reads text as it is.
 void add_beginning(const ColumnTest& test, Slices& slices) {
   BytesView pattern = test.values[0];
-  if (test.text->any_case || !test.text->delimiter.empty() || !pattern.ends_with('%') || pattern.starts_with('%'))
+  if (test.text->folds() || !test.text->delimiter.empty() || !pattern.ends_with('%') || pattern.starts_with('%'))
     return;
   pattern.remove_suffix(1);
   Bytes form = ordered(*test.column->type, pattern);
@@ -196,8 +196,14 @@ std::optional<TextRules> text_rules(const Table& table, const Restriction& restr
   for (const TableIndex& index : table.indexes) {
     if (index.column != column.name || (like && index.kind != IndexKind::sasi)) continue;
     TextRules rules = text_rules_of(index);
-    if (like || (rules.any_case && rules.delimiter.empty())) return rules;
+    if (like || (rules.folds() && rules.delimiter.empty())) return rules;
   }
+  return std::nullopt;
+}
+
+std::optional<TextRules> element_rules(const Table& table, const Column& column, const RestrictionTest& test) {
+  for (const TableIndex& index : table.indexes)
+    if (answers_test(index, column, test) && text_rules_of(index).folds()) return text_rules_of(index);
   return std::nullopt;
 }
 

@@ -23,5 +23,7 @@ bool wants_all_bits(const Table& table, const Restriction& restriction);
 
 // How the index of this column reads text, where it does so by rules of its own.
 std::optional<TextRules> text_rules(const Table& table, const Restriction& restriction);
+// The same for CONTAINS and CONTAINS KEY, each of which has an index of its own.
+std::optional<TextRules> element_rules(const Table& table, const Column& column, const RestrictionTest& test);
 
 }  // namespace ringlet::cql

@@ -2,7 +2,7 @@
 #include "core/cql/indexed_text.h"
 
 #include "core/base/ascii.h"
-#include "core/cql/letter_case.h"
+#include "core/cql/letter_forms.h"
 
 namespace ringlet::cql {
 namespace {
@@ -17,6 +17,12 @@ bool is_like(std::string_view term, std::string_view pattern) {
   return open_end ? term.starts_with(pattern) : term == pattern;
 }
 
+std::string folded(const TextRules& rules, std::string_view written) {
+  std::string text = rules.any_form ? decomposed_letters(written) : std::string(written);
+  if (rules.any_accent) text = ascii_letters(text, rules.any_form);
+  return rules.any_case ? lower_letters(text) : text;
+}
+
 }  // namespace
 
 TextRules text_rules_of(const TableIndex& index) {
@@ -24,12 +30,12 @@ TextRules text_rules_of(const TableIndex& index) {
     const auto found = index.options.find(name);
     return found == index.options.end() ? std::string() : found->second;
   };
-  return {equal_ignoring_case(option("case_sensitive"), "false"), option("delimiter")};
+  return {equal_ignoring_case(option("case_sensitive"), "false"), equal_ignoring_case(option("normalize"), "true"),
+          equal_ignoring_case(option("ascii"), "true"), option("delimiter")};
 }
 
 bool has_term(const TextRules& rules, std::string_view text, std::string_view wanted, bool like) {
-  const std::string folded_text = rules.any_case ? lower_letters(text) : std::string(text);
-  const std::string folded_wanted = rules.any_case ? lower_letters(wanted) : std::string(wanted);
+  const std::string folded_text = folded(rules, text), folded_wanted = folded(rules, wanted);
   // A pattern that has delimiters itself is meant for the whole text.
   const bool whole = rules.delimiter.empty() || folded_wanted.find(rules.delimiter) != folded_wanted.npos;
   for (std::string_view left = folded_text;;) {

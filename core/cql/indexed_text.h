@@ -1,5 +1,5 @@
-// How an index reads text, by its options: letters of either case alike, and a text as the terms between delimiters. Cassandra's
-// case_sensitive and DelimiterAnalyzer.
+// How an index reads text, by its options: letters of either case, form or accent alike, and a text as the terms between delimiters.
+// Cassandra's case_sensitive, normalize, ascii and DelimiterAnalyzer.
 #pragma once
 
 #include <string>
@@ -10,8 +10,9 @@
 namespace ringlet::cql {
 
 struct TextRules {
-  bool any_case = false;  // letter_case.h
-  std::string delimiter;  // none: the text is one term
+  bool any_case = false, any_form = false, any_accent = false;  // letter_forms.h
+  std::string delimiter;                                        // none: the text is one term
+  bool folds() const { return any_case || any_form || any_accent; }
 };
 
 TextRules text_rules_of(const TableIndex& index);

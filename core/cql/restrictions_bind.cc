@@ -280,6 +280,7 @@ class RestrictionsBinder {
     for (const RestrictionTest& wanted : r.tests) {
       ColumnTest test = empty;
       test.op = wanted.op;
+      if (test.column->type->is_multi_cell()) test.text = element_rules(table_, *test.column, wanted);
       test.map_entry = wanted.map_key != nullptr;
       const char* what = wanted.map_key ? "map value" : "value";
       for (const auto& [term, name] : {std::pair(wanted.map_key, "map key"), std::pair(wanted.value, what)}) {

@@ -122,7 +122,12 @@ class RestrictionsBuilder {
     add_all(others_);
     if (!rules_.nearest && conditions.empty()) return {};
     const bool answered = conditions.empty() || indexes_answer(table_, conditions);
-    if (rules_.nearest && !answered)
+    const auto is_on_index = [this](const Restriction* r) {
+      return std::ranges::any_of(table_.indexes, [r](const TableIndex& index) {
+        return index.kind == IndexKind::sai && index.column == r->columns[0]->name;
+      });
+    };
+    if (rules_.nearest && !answered && !std::ranges::all_of(conditions, is_on_index))
       return invalid("ANN ordering by vector requires all restricted column(s) to be indexed");
     if (std::ranges::any_of(partition_, [](const Owned& r) { return r && r->kind == Kind::in; }))
       return invalid("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported");

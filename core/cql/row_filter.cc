@@ -64,6 +64,12 @@ bool looks_inside(const ColumnTest& test) {
 
 bool contains(const ColumnTest& test, Parts parts) {
   const Type& type = *test.column->type;
+  if (test.text) {
+    const bool is_map = type.kind == TypeKind::map;
+    for (size_t at = is_map && test.op == Op::contains ? 1 : 0; at < parts.size(); at += is_map ? 2 : 1)
+      if (parts[at] && has_term(*test.text, *parts[at], test.values[0], false)) return true;
+    return false;
+  }
   if (test.op == Op::contains && !test.map_entry) return contains_value(type, parts, test.values[0]);
   const auto entry = element_at(type, parts, test.values[0]);
   if (!entry || !test.map_entry) return entry.has_value();

@@ -53,6 +53,9 @@ Result<SelectPlan> SelectPlan::prepare(const Select& select, size_t marker_count
   TRY(plan.nearness_, Nearness::prepare(select, table, *plan.shape_, terms));
   if (plan.nearness_ && (plan.selection_.aggregates() || plan.selection_.groups()))
     return invalid("Top-K queries can not be run with aggregation");
+  if (plan.nearness_ && select.distinct)
+    return invalid(
+        "SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.");
   const RestrictionRules rules{.kind = StatementKind::select,
                                .only_statics = only_statics(select, plan.selection_),
                                .allow_filtering = select.allow_filtering,

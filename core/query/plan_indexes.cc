@@ -144,7 +144,7 @@ Status check_vector_options(const Options& options, const Column& column) {
   return {};
 }
 
-Status check_sai_options(const Options& options, const Column& column) {
+Status check_sai_options(const Options& options, const Column& column, Part part) {
   const bool is_vector = column.type->kind == TypeKind::vector;
   std::string strangers;
   for (const auto& [name, value] : options) {
@@ -159,12 +159,13 @@ Status check_sai_options(const Options& options, const Column& column) {
   if (options.empty()) return {};
   if (is_key(column))
     return invalid("Analysis options are not supported on primary key columns, but found " + options.begin()->first);
-  if (column.type->kind != TypeKind::text && column.type->kind != TypeKind::ascii)
-    return invalid("CQL type " + to_cql(*column.type) + " cannot be analyzed.");
+  const Type& whole = *column.type;
+  const Type& indexed = part == Part::keys     ? *whole.parameters.front()
+                        : part == Part::values ? *whole.parameters.back()
+                                               : whole;
+  if (indexed.kind != TypeKind::text && indexed.kind != TypeKind::ascii)
+    return invalid("CQL type " + to_cql(indexed) + " cannot be analyzed.");
   for (const char* name : kOfText) TRY_STATUS(check_boolean(options, name));
-  for (const char* name : {"normalize", "ascii"})
-    if (const auto found = options.find(name); found != options.end() && equal_ignoring_case(found->second, "true"))
-      return invalid("this version compares text as it is written: leave out the option '" + std::string(name) + "'");
   return {};
 }
 
@@ -187,7 +188,7 @@ Status check_blooming_options(const Options& options) {
   return {};
 }
 
-Result<Options> options_of(const cql::CreateIndex& create, IndexKind kind, const Column& column) {
+Result<Options> options_of(const cql::CreateIndex& create, IndexKind kind, const Column& column, Part part) {
   TRY(StatementProperties properties, StatementProperties::of(create.properties));
   TRY(const auto written, properties.map("options"));
   TRY_STATUS(properties.nothing_left());
@@ -195,7 +196,7 @@ Result<Options> options_of(const cql::CreateIndex& create, IndexKind kind, const
   const Options options = written.value_or(Options{});
   for (const char* name : {"target", "class_name"})
     if (options.contains(name)) return invalid("Cannot specify " + std::string(name) + " as a CUSTOM option");
-  if (kind == IndexKind::sai) TRY_STATUS(check_sai_options(options, column));
+  if (kind == IndexKind::sai) TRY_STATUS(check_sai_options(options, column, part));
   if (kind == IndexKind::sasi) TRY_STATUS(check_sasi_options(options));
   if (kind == IndexKind::blooming) TRY_STATUS(check_blooming_options(options));
   return options;
@@ -254,7 +255,7 @@ Result<TableIndex> shape_index(const cql::CreateIndex& create, const Table& tabl
   TRY(index.part, part_of(*target, *column->type));
   if (index.kind == IndexKind::blooming) index.part = Part::bits;
   if (index.kind != IndexKind::legacy) index.class_name = *create.using_class;
-  TRY(index.options, options_of(create, index.kind, *column));
+  TRY(index.options, options_of(create, index.kind, *column, index.part));
   return index;
 }
 

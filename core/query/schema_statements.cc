@@ -34,7 +34,9 @@ SchemaPlan plan(const cql::AlterView& alter, const Schema&, const SchemaPlanning
 }
 SchemaPlan plan(const cql::DropView& drop, const Schema&, const SchemaPlanning& p) { return plan_drop_view(drop, p); }
 // It begins as Cassandra's does, by which tools know that they can go on without them.
-constexpr const char* kNoFunctions = "User-defined functions are disabled: they are Java, which this node does not run";
+constexpr const char* kNoFunctions =
+    "User-defined functions are disabled in cassandra.yaml - set user_defined_functions_enabled=true to enable (in "
+    "Cassandra: they are Java, which Ringlet does not run)";
 SchemaPlan plan(const cql::CreateFunction&, const Schema&, const SchemaPlanning&) { return none_here(kNoFunctions); }
 SchemaPlan plan(const cql::CreateAggregate&, const Schema&, const SchemaPlanning&) { return none_here(kNoFunctions); }
 SchemaPlan plan(const cql::DropFunction& drop, const Schema&, const SchemaPlanning& planning) {

@@ -49,11 +49,15 @@ void Engine::alter_table(TableRef table) {
   must_be_home();
   if (const StoreRef store = find(table->id)) {
     const std::shared_ptr<const ValueIndex> before = store->index;
+    const bool has_new_fields = std::ranges::any_of(table->star(), [&](const Column* column) {
+      const Column* old = store->table->find(column->name);
+      return old != nullptr && !same_type(*old->type, *column->type);
+    });
     store->table = std::move(table);
     store->configure();
     if (!store->index) store->value_files.clear();
-    // What is in memory has no entries for a new index: on flash it gets some.
-    if (store->index && (!before || before->entries()->name != store->index->entries()->name)) {
+    // What is in memory has no entries for a new index: on flash it gets some. And a memtable indexes by the types that it began with.
+    if (store->index && (!before || has_new_fields || before->entries()->name != store->index->entries()->name)) {
       freeze(*store);
       if (store->active->empty()) store->active = std::make_shared<Memtable>(store->table);
       if (!store->frozen.empty()) want_flush(*store);

@@ -1,0 +1,139 @@
+// Each form takes the text apart into letters, maps them by tables of UnicodeData.txt, and puts the text together again.
+#include "core/cql/letter_forms.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "core/cql/unicode_tables.h"
+
+namespace ringlet::cql {
+namespace {
+
+struct Range {
+  uint16_t first, last;
+  int16_t to_lower;
+  uint8_t every;  // 2: capital and small letters take turns
+};
+
+constexpr Range kRanges[] = {
+    {'A', 'Z', 32, 1},          {0xC0, 0xD6, 32, 1},    {0xD8, 0xDE, 32, 1},   {0x100, 0x12F, 1, 2},
+    {0x132, 0x137, 1, 2},       {0x139, 0x148, 1, 2},   {0x14A, 0x177, 1, 2},  {0x178, 0x178, -121, 1},
+    {0x179, 0x17E, 1, 2},       {0x386, 0x386, 38, 1},  {0x388, 0x38A, 37, 1}, {0x38C, 0x38C, 64, 1},
+    {0x38E, 0x38F, 63, 1},      {0x391, 0x3AB, 32, 1},  {0x3C2, 0x3C2, 1, 1},  {0x400, 0x40F, 80, 1},
+    {0x410, 0x42F, 32, 1},      {0x460, 0x481, 1, 2},   {0x48A, 0x4BF, 1, 2},  {0x4C0, 0x4C0, 15, 1},
+    {0x4C1, 0x4CE, 1, 2},       {0x4D0, 0x52F, 1, 2},   {0x531, 0x556, 48, 1}, {0x1E00, 0x1E95, 1, 2},
+    {0x1E9E, 0x1E9E, -7615, 1}, {0x1EA0, 0x1EFF, 1, 2},
+};
+
+uint32_t lower(uint32_t letter) {
+  for (const Range& range : kRanges)
+    if (letter >= range.first && letter <= range.last && (letter - range.first) % range.every == 0)
+      return letter + range.to_lower;
+  return letter;
+}
+
+constexpr char32_t kByte = 0x10000;  // with a byte in its lowest bits: no letter of the basic plane
+
+std::u32string letters_of(std::string_view utf8) {
+  std::u32string letters;
+  for (size_t i = 0; i < utf8.size();) {
+    const auto byte = [&](size_t at) { return at < utf8.size() ? static_cast<uint8_t>(utf8[at]) : 0u; };
+    const bool two = byte(i) >> 5 == 6 && byte(i + 1) >> 6 == 2;
+    const bool three = byte(i) >> 4 == 14 && byte(i + 1) >> 6 == 2 && byte(i + 2) >> 6 == 2;
+    letters += two     ? (byte(i) & 0x1F) << 6 | (byte(i + 1) & 0x3F)
+               : three ? (byte(i) & 0xF) << 12 | (byte(i + 1) & 0x3F) << 6 | (byte(i + 2) & 0x3F)
+                       : byte(i) | (byte(i) < 0x80 ? 0 : kByte);
+    i += two ? 2 : three ? 3 : 1;
+  }
+  return letters;
+}
+
+void append(std::string& text, uint32_t letter) {
+  const auto tail = [letter](int shift) { return static_cast<char>(0x80 | (letter >> shift & 0x3F)); };
+  if (letter < 0x80 || letter >= kByte)
+    text += static_cast<char>(letter);
+  else if (letter < 0x800)
+    text += {static_cast<char>(0xC0 | letter >> 6), tail(0)};
+  else
+    text += {static_cast<char>(0xE0 | letter >> 12), tail(6), tail(0)};
+}
+
+void decompose(char32_t letter, std::u32string& out) {
+  constexpr char32_t kHangul = 0xAC00, kLeads = 19, kVowels = 21, kTails = 28;  // Unicode, section 3.12
+  if (const char32_t syllable = letter - kHangul; syllable < kLeads * kVowels * kTails) {
+    out += {0x1100 + syllable / (kVowels * kTails), 0x1161 + syllable / kTails % kVowels};
+    if (syllable % kTails != 0) out += 0x11A7 + syllable % kTails;
+    return;
+  }
+  const auto found = std::ranges::lower_bound(kCanonicalDecompositions, letter, {}, &Decomposition::letter);
+  if (found == std::end(kCanonicalDecompositions) || found->letter != letter) return out.push_back(letter);
+  decompose(found->base, out);
+  if (found->mark != 0) out += found->mark;
+}
+
+uint8_t combining_class(char32_t letter) {
+  const auto found = std::ranges::lower_bound(kCombiningClasses, letter, {}, &CombiningClass::last);
+  return found != std::end(kCombiningClasses) && found->first <= letter ? found->value : 0;
+}
+
+// Empty: ASCII has nothing for the letter.
+std::string in_ascii(char32_t letter) {
+  constexpr std::u16string_view kSpelled =
+      u"ÆAE æae ÐD ðd ØO øo ÞTH þth ßss ẞSS ĐD đd ĦH ħh ıi ĲIJ ĳij ĸq ĿL ŀl ŁL łl ŉn ŊN ŋn ŒOE œoe ŦT ŧt ſs ƒf ¹1 ²2 "
+      u"³3 "
+      u"ﬀff ﬁfi ﬂfl ﬃffi ﬄffl ﬆst ‐- ‑- ‒- –- —- ‘' ’' ‚' ‹' ›' «\" »\" “\" ”\" „\" ";
+  if (letter >= 0xFF01 && letter <= 0xFF5E) letter -= 0xFF01 - '!';
+  if (letter < 0x80) return {static_cast<char>(letter)};
+  const size_t at = letter < kByte ? kSpelled.find(static_cast<char16_t>(letter)) : kSpelled.npos;
+  if (at == kSpelled.npos) return {};
+  return {kSpelled.begin() + at + 1, kSpelled.begin() + kSpelled.find(u' ', at)};
+}
+
+}  // namespace
+
+std::string lower_letters(std::string_view utf8) {
+  std::string text;
+  for (const char32_t letter : letters_of(utf8)) append(text, lower(letter));
+  return text;
+}
+
+std::string decomposed_letters(std::string_view utf8) {
+  std::u32string letters;
+  for (const char32_t letter : letters_of(utf8)) decompose(letter, letters);
+  std::multimap<uint8_t, char32_t> marks;  // behind one letter, by class
+  std::string text;
+  const auto append_marks = [&] {
+    for (const auto& [order, mark] : marks) append(text, mark);
+    marks.clear();
+  };
+  for (const char32_t letter : letters) {
+    if (const uint8_t order = combining_class(letter); order != 0) {
+      marks.emplace(order, letter);
+      continue;
+    }
+    append_marks();
+    append(text, letter);
+  }
+  append_marks();
+  return text;
+}
+
+std::string ascii_letters(std::string_view utf8, bool with_marks) {
+  std::string text;
+  bool follows_letter = false;
+  for (const char32_t letter : letters_of(utf8)) {
+    if (with_marks && follows_letter && combining_class(letter) != 0) continue;
+    std::u32string parts;
+    decompose(letter, parts);
+    const std::string plain = in_ascii(parts.front());
+    follows_letter = !plain.empty() && (plain[0] | 0x20) >= 'a' && (plain[0] | 0x20) <= 'z';
+    if (follows_letter || (!plain.empty() && parts.size() == 1))
+      text += plain;
+    else
+      append(text, letter);
+  }
+  return text;
+}
+
+}  // namespace ringlet::cql

@@ -1,0 +1,18 @@
+// Forms of a text under which an index finds the text alike, however it was typed. UTF-8 in and out; bytes that are no UTF-8, and letters
+// beyond Unicode's basic plane, stay as they are. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace ringlet::cql {
+
+// Of the Latin, Greek, Cyrillic and Armenian alphabets, where one letter stands for another. The two forms of a small sigma are one.
+std::string lower_letters(std::string_view utf8);
+// Normalization form D (Unicode's annex 15): two texts have the same one where they have the same form C.
+std::string decomposed_letters(std::string_view utf8);
+// Latin letters without their accents and strokes; ligatures, quotes, dashes and wide forms as ASCII writes them. `with_marks`: an accent
+// that follows its letter as a character of its own goes too.
+std::string ascii_letters(std::string_view utf8, bool with_marks);
+
+}  // namespace ringlet::cql
