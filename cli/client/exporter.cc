@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include <sys/stat.h>
 #include "cli/client/cell_text.h"
 #include "cli/client/cql_client.h"
 #include "cli/client/interrupt.h"
@@ -18,7 +19,7 @@ namespace {
 
 constexpr int32_t kPageRows = 5000;
 
-// A file under an unfinished name until it is published; or stdout.
+// A file under an unfinished name until it is published. Standard output, a device, a pipe and a link are written as they are.
 class Output {
  public:
   static Result<std::unique_ptr<Output>> open(const std::string& path) {
@@ -30,7 +31,7 @@ class Output {
   ~Output() {
     if (path_ == "-" || published_) return;
     if (file_ != nullptr) std::fclose(file_);
-    ::unlink(unfinished().c_str());
+    if (is_file_) ::unlink(unfinished().c_str());
   }
   Status write(BytesView bytes) {
     if (std::fwrite(bytes.data(), 1, bytes.size(), file_) != bytes.size()) return failure();
@@ -39,25 +40,28 @@ class Output {
   Status finish() {  // nothing more will be written
     if (std::fflush(file_) != 0) return failure();
     if (path_ == "-") return {};
-    const bool stored = ::fsync(fileno(file_)) == 0;
+    const bool stored = !is_file_ || ::fsync(fileno(file_)) == 0;
     const bool closed = std::fclose(std::exchange(file_, nullptr)) == 0;
     return stored && closed ? Status{} : failure();
   }
   Status publish() {
-    if (path_ != "-" && std::rename(unfinished().c_str(), path_.c_str()) != 0) return failure();
+    if (is_file_ && std::rename(unfinished().c_str(), path_.c_str()) != 0) return failure();
     published_ = true;
     return {};
   }
 
  private:
-  explicit Output(const std::string& path) : path_(path) {}
-  std::string unfinished() const { return path_ + ".unfinished"; }
+  explicit Output(const std::string& path) : path_(path) {
+    struct stat about{};
+    is_file_ = path != "-" && (::lstat(path.c_str(), &about) != 0 || S_ISREG(about.st_mode));
+  }
+  std::string unfinished() const { return is_file_ ? path_ + ".unfinished" : path_; }
   std::unexpected<Error> failure() const {
     return fail(Errc::io, "cannot write " + path_ + ": " + std::strerror(errno));
   }
   std::string path_;
   std::FILE* file_ = nullptr;
-  bool published_ = false;
+  bool is_file_ = true, published_ = false;
 };
 
 // The files of an export, each of which takes so many rows.

@@ -11,6 +11,7 @@
 #include "cli/client/progress.h"
 #include "cli/dataset/builder.h"
 #include "cli/dataset/web_file.h"
+#include "core/access/sha256.h"
 #include "core/os/os_disk.h"
 
 namespace ringlet::cli {
@@ -73,6 +74,19 @@ class WebSource final : public DataSetSource {
   const WebAddress address_;
 };
 
+Status check_file(const std::string& folder, const DataSetFile& listed) {
+  const std::string path = folder + "/" + listed.name();
+  TRY(const auto file, FolderFile::open(path));
+  Sha256 hash;
+  while (true) {
+    TRY(const Bytes piece, file->read());
+    if (piece.empty()) break;
+    hash.add(piece);
+  }
+  if (hash.finish_as_hex() == listed.sha256) return {};
+  return fail(Errc::corrupt, path + " is not what the manifest says: build the data set again");
+}
+
 Status copy_file(const std::string& from, OsDisk& to, const std::string& name) {
   TRY(const auto file, FolderFile::open(from));
   const std::string unfinished = name + ".unfinished";
@@ -119,7 +133,8 @@ Status publish_data_set(const std::string& path, const std::string& address, boo
   };
   uint64_t done = 0, rows = 0;
   for (const DataSetFile& file : set.manifest.files) {
-    const Status sent = send(file.name(), file.bytes);
+    Status sent = check_file(path, file);
+    if (sent) sent = send(file.name(), file.bytes);
     if (!sent) {
       progress.clear();
       return sent;

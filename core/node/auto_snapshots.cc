@@ -102,8 +102,7 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
 
 Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef before) {
   const std::vector<TableRef> tables{table};
-  if (hours_ == 0 || is_data_set(table->id) || is_set_aside(table->name) || !co_await snapshots_.hold_anything(tables))
-    co_return;
+  if (hours_ == 0 || is_data_set(table->id) || !co_await snapshots_.hold_anything(tables)) co_return;
   const auto now = co_await space();
   const auto kept = now && is_short_of_space(*now) ? fail(Errc::no_space, kShortOfSpace)
                                                    : co_await snapshots_.take_lost(what, table, std::move(before));

@@ -146,8 +146,14 @@ Result<CatalogCommand> plan_load(const Schema& schema, const DataSetWish& wish, 
   if (table->id == id) return invalid("the data set " + set_name(id) + " is in use already");
   const auto sets = sets_beside(schema, wish.keyspace, wish.table);
   if (const auto known = std::ranges::find(sets, id, &Table::id); known != sets.end()) {
-    const auto note = note_of(**known);
+    auto note = note_of(**known);
     if (note && note->stage == DataSetNote::Stage::waiting && note->source == wish.source) return command;
+    if (note && note->stage == DataSetNote::Stage::waiting) {  // the same bytes from elsewhere: what is fetched stays
+      note->source = wish.source;
+      note->bytes_per_second = wish.bytes_per_second;
+      command.changes.push_back(PutTable{with_note(**known, *note)});
+      return command;
+    }
     return invalid("the data set " + set_name(id) + " is there already: switch to it, or remove it first");
   }
   if (sets.size() + 1 >= kDataSetsMax)

@@ -131,7 +131,8 @@ Task<Result<SnapshotSummary>> Snapshots::take_lost(const char* what, TableRef ta
   while (work_ && co_await ended_.wait_until(patience)) continue;
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", table->name));
   const std::vector<TableRef> tables{table};
-  co_return co_await take_own(what, table->name, tables, std::move(before));
+  const std::string name(name_in_use(table->name));
+  co_return co_await take_own(what, name, tables, std::move(before));
 }
 
 // In the turn of whoever calls it.
@@ -249,7 +250,12 @@ void Snapshots::record_schema(const std::vector<TableRef>& tables, const Schema&
     KeyspaceRef& slot = schema->keyspaces[table->keyspace];
     auto keyspace = std::make_shared<Keyspace>(slot ? *slot : *now.keyspace(table->keyspace));
     if (!slot) keyspace->tables.clear();
-    keyspace->tables[table->name] = table;
+    auto named = std::make_shared<Table>(*table);
+    if (is_set_aside(table->name)) {  // a restore brings an ordinary table back under its own name
+      named->name = name_in_use(table->name);
+      named->options = {};
+    }
+    keyspace->tables[named->name] = named;
     slot = std::move(keyspace);
   }
   std::erase_if(manifest.files, [&](const SnapshotFile& file) { return gone.contains(file.table); });

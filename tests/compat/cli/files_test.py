@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import os
 import random
 import subprocess
 import sys
@@ -83,6 +84,17 @@ def random_type(dice, depth=1):
     if shape == "map":
         return frozen, lambda: f"{{{make()}: {make_other()}}}"
     return frozen, lambda: ("[{}]" if shape == "list" else "{{{}}}").format(", ".join({make() for _ in range(dice.randrange(3))}))
+
+
+@test
+def export_into_a_pipe():
+    """An export into a named pipe comes out at its other end, and the pipe stays one."""
+    fresh_keyspace("cli_pipe", "CREATE TABLE cli_pipe.t (k text PRIMARY KEY)", "INSERT INTO cli_pipe.t (k) VALUES ('through')")
+    with Folder() as folder:
+        os.mkfifo(folder / "pipe")
+        with open(os.open(folder / "pipe", os.O_RDONLY | os.O_NONBLOCK)) as end:
+            done(ringlet("export", "cli_pipe.t", folder / "pipe", *CQL))
+            assert "through" in end.read() and (folder / "pipe").is_fifo()
 
 
 @test

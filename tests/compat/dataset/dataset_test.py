@@ -143,4 +143,32 @@ def killed_while_loading():
             server.shutdown()
 
 
+@test
+def replaced_table_is_kept():
+    """the ordinary table that a data set has replaced is in a snapshot when the next switch takes it away"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
+        done(node.cql(f"{KEYSPACE}; {TABLE}; INSERT INTO shop.prices (item, price) VALUES ('old', 0)"))
+        for name, price in (("monday", 1), ("tuesday", 2)):
+            build(folder, name, price)
+            done(ringlet("dataset", "load", "shop.prices", folder / name, "--switch", *admin_of(node)))
+        done(node.cql("DROP TABLE shop.prices"))
+        [snapshot] = (folder / "node/snapshots").iterdir()
+        done(ringlet("restore", snapshot.name, *admin_of(node)))
+        assert "old" in done(node.cql("SELECT * FROM shop.prices")).out
+
+
+@test
+def damaged_copy():
+    """a damaged data set is neither published nor loaded, and a good copy of it is taken meanwhile"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
+        done(node.cql(f"{KEYSPACE}; {TABLE}"))
+        build(folder, "monday", 1)
+        done(ringlet("dataset", "publish", folder / "monday", folder / "good"))
+        with open(next((folder / "monday").glob("*.sst")), "r+b") as file:
+            file.write(b"damage")
+        refused(ringlet("dataset", "publish", folder / "monday", folder / "bad"), "not what the manifest says")
+        refused(ringlet("dataset", "load", "shop.prices", folder / "monday", *admin_of(node)), "not what the manifest says")
+        done(ringlet("dataset", "load", "shop.prices", folder / "good", "--switch", *admin_of(node)))
+
+
 run_all()
