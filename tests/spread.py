@@ -2,9 +2,11 @@
 """spread.py BINARY [FILTER...]: the test cases of a doctest binary on all cores, a range of them at a time.
 
 Prints what a range with failures printed, the slowest cases, and last "N passed, N failed". A range whose process ends early
-(a crash, a sanitizer's finding) is run again case by case, so that every other test counts.
+(a crash, a sanitizer's finding) is run again case by case, so that every other test counts. With RINGLET_FIGURES=FILE the sums of
+what the tests have tried are held to that table (tests/sim/figures.txt), as one more test.
 """
 
+import collections
 import os
 import re
 import subprocess
@@ -16,6 +18,7 @@ WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SLOWEST_SHOWN = 10
 SUMMARY = re.compile(r"^\[doctest\] test cases: +\d+ \| +\d+ passed \| +(\d+) failed", re.M)
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)$", re.M)
+FIGURE = re.compile(r"^figure (\d+) (.*)$", re.M)
 
 
 class Cases:
@@ -35,6 +38,7 @@ class Cases:
 class Totals:
     def __init__(self):
         self.passed = self.failed = 0
+        self.figures = collections.Counter()
         self.durations, self.lock = [], threading.Lock()
 
     def add(self, passed, failed, output, shown):
@@ -42,6 +46,7 @@ class Totals:
             self.passed += passed
             self.failed += failed
             self.durations += [(float(seconds), name) for seconds, name in DURATION.findall(output)]
+            self.figures.update({name: int(count) for count, name in FIGURE.findall(output)})
             if shown:
                 print(output, flush=True)
 
@@ -68,6 +73,18 @@ def work(command, cases, totals):
         run_range(command, first, last, totals)
 
 
+def reach_table(figures, path):
+    """Prints the figures; true where none is below its line of the table."""
+    rows = [line.strip().split(maxsplit=2) for line in open(path) if not line.startswith("#")]
+    least = {name: int(long if os.environ.get("RINGLET_LONG") else usual) for usual, long, name in rows}
+    reached = True
+    for name in sorted({*figures, *(name for name in least if not name.endswith(":"))}):
+        wanted = least.get(re.sub(":.*", ":", name), 0)
+        print(f"  {figures[name]:12,}  {name}" + (f": TOO FEW, {wanted:,} are wanted" if figures[name] < wanted else ""))
+        reached &= figures[name] >= wanted
+    return reached
+
+
 def main():
     command = sys.argv[1:]
     counted = subprocess.run([*command, "--count"], capture_output=True, text=True, check=True).stdout
@@ -81,6 +98,9 @@ def main():
     print(f"{command[0]}: {count} test cases in {time.monotonic() - began:.0f} s; the slowest, in seconds:")
     for seconds, name in sorted(totals.durations, reverse=True)[:SLOWEST_SHOWN]:
         print(f"  {seconds:6.1f}  {name}")
+    if table := os.environ.get("RINGLET_FIGURES"):
+        reached = reach_table(totals.figures, table)
+        totals.add(reached, not reached, "", False)
     print(f"{totals.passed} passed, {totals.failed} failed")
     sys.exit(1 if totals.failed else 0)
 

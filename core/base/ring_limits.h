@@ -27,12 +27,16 @@ inline constexpr int64_t kCatalogRetryMillis = 2000;  // without news a change i
 inline constexpr size_t kPeerMessageBytesMax = 17u << 20;  // the largest mutation and its header: more is Invalid
 inline constexpr size_t kPeerBytesMax = 34u << 20;         // of requests under way to one peer: Overloaded
 inline constexpr size_t kPeerRequestsMax = 2048;           // of one shard under way to one peer: the same
-inline constexpr size_t kPeerPageBytes = 128u << 10;       // a page of a replica ends after the row that reaches this
-inline constexpr int64_t kPeerSecondsMax = 10;  // that a replica is waited for, where the request has more time
+inline constexpr size_t kCopyWritesAtOnce = kPeerRequestsMax / 4;  // of one repair or transfer: further ones wait
+// Of memory, for writes that their clients have an answer to and one peer has not taken yet: further ones become hints.
+inline constexpr size_t kPeerLagBytesMax = 6u << 20;
+inline constexpr size_t kPeerPageBytes = 128u << 10;  // a page of a replica ends after the row that reaches this
+inline constexpr int64_t kPeerSecondsMax = 10;        // that a replica is waited for, where the request has more time
 inline constexpr int64_t kPeerGreetingMillis =
     1000;                                      // so often who does not answer is greeted; two in vain: it is down
 inline constexpr int64_t kPeerNewsMillis = 5;  // so often a node looks whether a change of ring or schema has arrived
 inline constexpr int64_t kBatchHeldSeconds = 15;  // a logged batch of another node, without its end: finished here then
+inline constexpr int64_t kBatchHolderMillis = 50;  // that the second holder of a logged batch is waited for
 static_assert(kPeerSecondsMax < kBatchHeldSeconds);
 inline constexpr size_t kPeerConnectionsMax = 1024;  // of each shard: further ones are closed
 inline constexpr int64_t kPeerSilenceSeconds = 5;  // a connection whose peer leaves what was sent unanswered is broken

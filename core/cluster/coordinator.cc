@@ -89,9 +89,9 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
   if (logged) id = time_uuid(ticks_of(home().stamps.next()), replicas_ ? replicas_->new_id() : home_.raw);
   if (logged) CO_TRY_STATUS(co_await replica_.place_all(mutations));
   if (logged && is_shared(mutations.front().table)) {
-    CO_TRY(holders, co_await leave_batch_with_others(*replicas_, id, mutations, context));
+    CO_TRY(holders, co_await leave_batch_with_others(*replicas_, encode_batch(id, mutations), context));
   }
-  if (logged && holders.nodes.empty()) {
+  if (logged && holders.confirmed < kBatchHolders) {
     CO_TRY(record, co_await home().engine.log_batch(mutations, id, context));
   }
   if (PLANTED(batch_forgotten_too_early) && replicas_) end_batch(*replicas_, id, holders);
@@ -103,7 +103,7 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
     if (parts.running() >= kBatchPartsAtOnce) co_await parts.join();
   }
   co_await parts.join();
-  if (status && !holders.nodes.empty()) end_batch(*replicas_, id, holders);
+  if (status && !holders.asked.empty()) end_batch(*replicas_, id, holders);
   if (record && status) home().engine.finish_batch(*std::move(record));
   if (record && !status) home().engine.leave_batch(*std::move(record));
   co_return status;

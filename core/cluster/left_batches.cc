@@ -2,7 +2,9 @@
 // after a few failures, so that a full disk costs a few tries a second and no more.
 #include "core/cluster/left_batches.h"
 
+#include <algorithm>
 #include "core/base/planted.h"
+#include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_write.h"
 #include "core/data/timestamps.h"
 
@@ -60,10 +62,18 @@ Task<Status> LeftBatches::apply(const LoggedBatch& batch) {
   CO_TRY(auto decoded, decode_batch(batch.record));
   RequestContext context{env_.clock};
   context.deadline = env_.clock.now() + kPatience;
-  for (Mutation& mutation : std::get<BatchBegun>(decoded).mutations) {
+  std::vector<Mutation>& mutations = std::get<BatchBegun>(decoded).mutations;
+  const auto is_shared = [this](const Mutation& one) { return replicas_->placement_of(one.table) != nullptr; };
+  // This node may be the only one that has the batch, and be lost half way through.
+  if (replicas_ != nullptr && std::ranges::any_of(mutations, is_shared) && !holders_.contains(batch.id)) {
+    CO_TRY(BatchHolders holders, co_await leave_batch_with_others(*replicas_, batch.record, context));
+    if (holders.confirmed > 0) holders_[batch.id] = std::make_shared<BatchHolders>(std::move(holders));
+  }
+  for (Mutation& mutation : mutations) {
     if (PLANTED(batch_replayed_as_new)) move_timestamps(mutation, newest_timestamp(mutation), env_.clock.wall());
     CO_TRY_STATUS(co_await apply_one(std::move(mutation), batch.begun, context));
   }
+  if (const auto held = holders_.extract(batch.id)) end_batch(*replicas_, batch.id, *held.mapped());
   co_return Status{};
 }
 

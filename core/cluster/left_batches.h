@@ -11,6 +11,8 @@ namespace ringlet {
 
 class Replicas;
 
+struct BatchHolders;
+
 class LeftBatches {
  public:
   LeftBatches(Env& env, Shards& shards) : env_(env), shards_(shards) {}
@@ -31,6 +33,7 @@ class LeftBatches {
   Env& env_;
   Shards& shards_;
   Replicas* replicas_ = nullptr;
+  std::map<Uuid, std::shared_ptr<BatchHolders>> holders_;  // of batches that this node has begun to finish
   bool waits_for_ring_ = false, stopping_ = false;
   Event stopped_;
 };

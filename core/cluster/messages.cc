@@ -24,7 +24,8 @@ enum class Kind : uint8_t {
   paxos = 11,
   agreed = 12,
   owing = 13,
-  moved = 14
+  moved = 14,
+  welcome = 15
 };
 constexpr uint8_t kOnePartition = 1, kStaticRow = 2, kReversed = 4, kFirstApart = 8, kDigest = 16;  // of a read
 constexpr uint8_t kPageReversed = 1, kMore = 2;                                                     // of a page
@@ -197,6 +198,13 @@ Bytes encode_late(const KnownVersions& known, Late late) {
   return message(Kind::late, known, [&](ByteWriter& out) { out.signed_vint(late.above.raw); });
 }
 
+Bytes encode_welcome(const KnownVersions& known, Welcome welcome) {
+  return message(Kind::welcome, known, [&](ByteWriter& out) {
+    out.signed_vint(welcome.wall.raw);
+    out.signed_vint(welcome.newest.raw);
+  });
+}
+
 Bytes encode_paxos(const KnownVersions& known, const paxos::Request& request) {
   return message(Kind::paxos, known, [&](ByteWriter& out) { paxos::encode_request(request, out); });
 }
@@ -260,6 +268,9 @@ Result<PeerMessage> decode_message(BytesView bytes) {
       break;
     case Kind::late:
       message.body = Late{Timestamp{in.signed_vint()}};
+      break;
+    case Kind::welcome:
+      message.body = Welcome{Timestamp{in.signed_vint()}, Timestamp{in.signed_vint()}};
       break;
     case Kind::owing:
       message.body = Owing{};

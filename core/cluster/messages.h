@@ -6,7 +6,7 @@
 //   1 write     a mutation (core/data/mutation.h)
 //   2 read      table 16 bytes, u8 flags (bit 0 one partition, 1 static row, 2 reversed, 3 the first partition has slices of its own,
 //               4 a digest is enough), sized first prefix, sized last prefix, slices, [slices of the first partition], values, vint rows; 0 with a digest: of all of the range
-//   3 done      nothing: a write is durable, a greeting was heard
+//   3 done      nothing: a write is durable
 //   4 page      u8 flags (bit 0 reversed, 1 there is more), fragments (core/cluster/fragment_page.cc)
 //   5 refused   u8 code, sized detail
 //   6 greeting  nothing
@@ -18,6 +18,7 @@
 //   12 agreed   the answer to any other: whether this replica agrees
 //   13 owing    nothing: whoever hears it has missed writes that nobody keeps for it, and owes itself a repair
 //   14 moved    sized HOST:PORT: a greeting from another address than the ring has for its sender
+//   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made: the answer to a greeting
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
 #pragma once
@@ -52,6 +53,9 @@ struct Done {};
 struct Greeting {
   std::string address{};  // where the sender hears its peers; empty: where the ring has it
 };
+struct Welcome {
+  Timestamp wall, newest;  // Stamps::newest_ahead() of all shards
+};
 struct Owing {};
 struct Late {
   Timestamp above;  // so a write would be stamped that came here now
@@ -62,7 +66,7 @@ struct PageDigest {
 struct PeerMessage {
   KnownVersions known;
   std::variant<Mutation, PageCommand, Done, ReplicaPage, Error, Greeting, PageDigest, CountCommand, BatchBegun,
-               BatchDone, Late, paxos::Request, paxos::Answer, Owing>
+               BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome>
       body;
 };
 
@@ -75,6 +79,7 @@ Bytes encode_late(const KnownVersions& known, Late late);
 Bytes encode_paxos(const KnownVersions& known, const paxos::Request& request);
 Bytes encode_agreed(const KnownVersions& known, const paxos::Answer& answer);
 Bytes encode_greeting(const KnownVersions& known, const Greeting& greeting = {});
+Bytes encode_welcome(const KnownVersions& known, Welcome welcome);
 Bytes encode_owing(const KnownVersions& known);
 Bytes encode_digest(const KnownVersions& known, PageDigest digest);
 Bytes encode_page(const KnownVersions& known, const ReplicaPage& page, bool reversed);

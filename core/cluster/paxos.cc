@@ -104,14 +104,6 @@ Unfinished unfinished(std::span<const Acceptor> promised) {
   return {last, last->id.ballot == decided};
 }
 
-bool is_settled(std::span<const Acceptor> all) {
-  Ballot decided;
-  for (const Acceptor& acceptor : all) decided = std::max(decided, acceptor.decided.ballot);
-  return std::ranges::all_of(all, [&](const Acceptor& acceptor) {
-    return !acceptor.accepted || acceptor.accepted->update.empty() || acceptor.accepted->id.ballot <= decided;
-  });
-}
-
 // --- bytes -----------------------------------------------------------------------------------------------------------
 
 void encode_acceptor(const Acceptor& acceptor, ByteWriter& out) {

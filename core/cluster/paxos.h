@@ -9,7 +9,7 @@
 //   wait      before all of that, at one replica: until nobody else is at it (turn_lines.h); `leave` ends it
 //
 // Always holds
-//   - whoever only reads, or whose condition does not hold, proposes that nothing changes, or makes sure that everything is_settled()
+//   - whoever only reads, or whose condition does not hold, proposes that nothing changes
 //   - a new proposal is made only when what was decided before it is written on more than half of the replicas: unfinished()
 //   - one ballot has one proposal. Whoever finishes another's gives it a ballot of their own; `first` stays
 //
@@ -87,9 +87,6 @@ struct Unfinished {
   bool is_decided = false;             // only written on too few
 };
 Unfinished unfinished(std::span<const Acceptor> promised);
-
-// Of all acceptors that there are, each of which has promised: no proposal of before will ever change anything, though nobody outvotes it.
-bool is_settled(std::span<const Acceptor> all);
 
 void encode_acceptor(const Acceptor& acceptor, ByteWriter& out);
 Result<Acceptor> decode_acceptor(BytesView bytes);  // Errc::corrupt, as the others

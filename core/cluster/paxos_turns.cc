@@ -19,8 +19,8 @@ struct PaxosTurns::Round {
   std::vector<paxos::Acceptor> agreed{};
   Timestamp stamp{0};
   paxos::Ballot highest{};
-  size_t asked = 0, unanswered = 0, refused = 0;  // unanswered: they may have agreed
-  std::string problem{};                          // the first
+  size_t unanswered = 0, refused = 0;  // unanswered: they may have agreed
+  std::string problem{};               // the first
   Event told{};
 };
 
@@ -73,7 +73,6 @@ Consistency PaxosTurns::read_level() const {
 }
 
 Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex from) {
-  ++round->asked;
   ++round->unanswered;
   round->quorum.asked(from);
   auto answer = co_await replicas.ask(round->placement->ring().node(from), round->what, round->deadline);
@@ -174,7 +173,6 @@ Task<Result<bool>> PaxosTurns::begin() {
                                                [](const paxos::Acceptor& acceptor) { return acceptor.decided.ballot; });
     decided_ = last->decided.first;
     const paxos::Unfinished left = paxos::unfinished(round->agreed);
-    promises_ = left.proposal == nullptr ? round : nullptr;
     if (left.proposal != nullptr) {
       context_.note("Finishing what another request has proposed");
       CO_TRY(const bool has_turn, co_await finish(left));
@@ -187,6 +185,7 @@ Task<Result<bool>> PaxosTurns::begin() {
 // False: that took this turn's ballot.
 Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
   paxos::Proposal proposal = *left.proposal;
+  CO_TRY_STATUS(co_await replicas_.wait_for_told_schema(deadline_));
   if (!left.is_decided) {
     proposal.id.ballot = ballot_;
     CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::propose, proposal));
@@ -207,10 +206,6 @@ Result<bool> PaxosTurns::look_for_own() {
     return give_up(0, "whether this conditional write was applied cannot be said: others came after it", "unknown");
   own_ = {};
   return true;
-}
-
-bool PaxosTurns::is_settled() const {
-  return promises_ && promises_->agreed.size() == promises_->asked && paxos::is_settled(promises_->agreed);
 }
 
 Task<Result<bool>> PaxosTurns::propose(Mutation update) {

@@ -34,9 +34,6 @@ class PaxosTurns {
   Timestamp stamp() const { return stamp_; }
   Consistency read_level() const;
 
-  // Whoever has read once since, all at one moment, and changes nothing need not propose that: nothing is in flight, nor will anything of before
-  // ever be. Asks nobody: it is so where the slowest acceptor has promised by now, too.
-  bool is_settled() const;
   Task<Result<bool>> propose(Mutation update);  // false: somebody else came between; begin() again
   Task<Status> commit(Consistency level);       // writes what was decided; an error does not undo it
 
@@ -78,7 +75,6 @@ class PaxosTurns {
   paxos::Ballot ballot_, highest_;  // of this turn; that was heard of
   paxos::Ballot decided_;           // under which the partition's last change was proposed first
   paxos::Ballot decided_before_;    // the same, as it was when this request proposed
-  RoundRef promises_;               // of this turn; null: what was in flight had to be finished first
   Timestamp stamp_{0};
   paxos::Proposal own_;
   std::vector<paxos::Ballot> open_;  // of this request's proposals that a replica may have accepted

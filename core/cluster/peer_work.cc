@@ -19,12 +19,11 @@ Task<Status> PeerWork::hold(Shard& shard, BatchBegun batch, Instant until, const
   if (held_bytes_ >= kLeftBatchBytesMax) co_return fail(Errc::overloaded, "too many logged batches of others are here");
   CO_TRY(LoggedBatch logged, co_await shard.engine.log_batch(batch.mutations, batch.id, context));
   held_bytes_ += logged.record.size();
-  if (const auto twice = held_.find(batch.id); twice != held_.end()) shard.engine.finish_batch(take(twice));
   held_.emplace(batch.id, Held{std::move(logged), until});
   co_return Status{};
 }
 
-LoggedBatch PeerWork::take(std::map<Uuid, Held>::iterator held) {
+LoggedBatch PeerWork::take(std::multimap<Uuid, Held>::iterator held) {
   LoggedBatch batch = std::move(held->second.batch);
   held_bytes_ -= batch.record.size();
   held_.erase(held);
@@ -32,7 +31,8 @@ LoggedBatch PeerWork::take(std::map<Uuid, Held>::iterator held) {
 }
 
 void PeerWork::end(Shard& shard, const Uuid& batch) {
-  if (const auto held = held_.find(batch); held != held_.end()) shard.engine.finish_batch(take(held));
+  for (auto held = held_.find(batch); held != held_.end(); held = held_.find(batch))
+    shard.engine.finish_batch(take(held));
 }
 
 void PeerWork::leave_overdue(Shard& shard, Instant now) {

@@ -32,12 +32,12 @@ class PeerWork {
     LoggedBatch batch;
     Instant until;
   };
-  std::map<Uuid, Held> held_;
+  std::multimap<Uuid, Held> held_;  // a batch that comes twice is held twice: an end in the log would end both
   size_t held_bytes_ = 0;
   std::set<uint64_t> increments_;
   std::array<uint64_t, 1024> oldest_first_{};
   size_t next_ = 0;
-  LoggedBatch take(std::map<Uuid, Held>::iterator held);
+  LoggedBatch take(std::multimap<Uuid, Held>::iterator held);
 };
 
 }  // namespace ringlet

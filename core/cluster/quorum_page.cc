@@ -6,6 +6,7 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_digest.h"
 #include "core/cluster/page_merge.h"
 
@@ -84,21 +85,12 @@ bool all_agree(const Round& round, const Table& table, Seconds now) {
   });
 }
 
-Task<void> repair_one(Replicas& replicas, const Round& round, size_t replica, Mutation mutation, bool& all) {
-  const RingNode& node = round.placement->ring().node(round.from[replica]);
-  const ReplicatedMutation what = replicas.prepare(std::move(mutation));
-  const auto written = co_await replicas.write(node, what, round.deadline);
-  if (!written) all = false;
-}
-
 // False: a replica does not have yet what this read is about to show.
 Task<bool> repair(Replicas& replicas, const Round& round, MergedPage& merged) {
-  bool all = true;
-  TaskGroup writes;
+  CopyWrites writes(replicas, round.deadline);
   for (size_t i = 0; i < merged.lacking.size(); ++i)
-    for (Mutation& mutation : merged.lacking[i]) writes.spawn(repair_one(replicas, round, i, std::move(mutation), all));
-  co_await writes.join();
-  co_return all;
+    co_await writes.send(round.placement->ring().node(round.from[i]), std::move(merged.lacking[i]));
+  co_return (co_await writes.finish()).has_value();
 }
 
 // --- rows that replicas have found by their values -------------------------------------------------------------------

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/base/ring_limits.h"
+#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_merge.h"
 
 namespace ringlet {
@@ -10,10 +12,7 @@ namespace {
 
 constexpr uint32_t kRowsAtOnce = 4096;
 
-struct Answers {
-  std::vector<ReplicaAnswer> by_owner;
-  Status problem;
-};
+Instant deadline_of_step(const Replicas& replicas) { return replicas.now() + seconds(kPeerSecondsMax); }
 
 Task<void> ask_one(Replicas& replicas, const RingNode& node, const PageCommand& command, Instant deadline,
                    ReplicaAnswer& answer, Status& problem) {
@@ -25,55 +24,49 @@ Task<void> ask_one(Replicas& replicas, const RingNode& node, const PageCommand& 
 }
 
 Task<Result<std::vector<ReplicaAnswer>>> ask_all(Replicas& replicas, const Placement& placement, ReplicaNodes nodes,
-                                                 const PageCommand& command, const RequestContext& context) {
+                                                 const PageCommand& command) {
   std::vector<ReplicaAnswer> answers(nodes.owners.size());
   Status problem;
   TaskGroup asked;
   for (size_t i = 0; i < answers.size(); ++i)
-    asked.spawn(
-        ask_one(replicas, placement.ring().node(nodes.owners[i]), command, context.deadline, answers[i], problem));
+    asked.spawn(ask_one(replicas, placement.ring().node(nodes.owners[i]), command, deadline_of_step(replicas),
+                        answers[i], problem));
   co_await asked.join();
   if (!problem) co_return fail(std::move(problem).error());
   co_return answers;
 }
 
-Task<void> write_one(Replicas& replicas, const RingNode& node, Mutation mutation, Instant deadline, Status& problem) {
-  const ReplicatedMutation what = replicas.prepare(std::move(mutation));
-  const auto written = co_await replicas.write(node, what, deadline);
-  if (!written && problem) problem = fail(written.error());
-}
-
 }  // namespace
 
 Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, TableId table,
-                                         ReadRange range, const RequestContext& context) {
+                                         ReadRange range, const std::function<Status()>& may_go_on) {
   RangeRepaired done;
   PageCommand command{table, std::move(range), 0, true};
-  CO_TRY(const auto digests, co_await ask_all(replicas, *placement, nodes, command, context));
+  const auto digests = co_await ask_all(replicas, *placement, nodes, command);
+  // A timeout may mean that a replica holds more here than it can hash in one step: a wide partition, or far more than this node has.
+  if (!digests && digests.error().code != Errc::timeout) co_return fail(digests.error());
   const auto hash = [](const ReplicaAnswer& answer) { return std::get<PageDigest>(answer).hash; };
-  if (std::ranges::all_of(digests, [&](const ReplicaAnswer& one) { return hash(one) == hash(digests.front()); }))
+  if (digests &&
+      std::ranges::all_of(*digests, [&](const ReplicaAnswer& one) { return hash(one) == hash(digests->front()); }))
     co_return done;
   done.differed = true;
   command.digest = false;
   command.rows_max = kRowsAtOnce;
   for (;;) {
-    CO_TRY(auto answers, co_await ask_all(replicas, *placement, nodes, command, context));
+    CO_TRY_STATUS(may_go_on());
+    CO_TRY(auto answers, co_await ask_all(replicas, *placement, nodes, command));
     std::vector<ReplicaPage> pages;
     for (ReplicaAnswer& answer : answers) {
       pages.push_back(std::get<ReplicaPage>(std::move(answer)));
       done.bytes_read += pages.back().fragments.bytes();
     }
     MergedPage merged = merge_pages(pages, table, false);
-    Status problem;
-    TaskGroup writes;
+    CopyWrites writes(replicas, deadline_of_step(replicas));
     for (size_t i = 0; i < merged.lacking.size(); ++i) {
       done.writes += merged.lacking[i].size();
-      for (Mutation& mutation : merged.lacking[i])
-        writes.spawn(write_one(replicas, placement->ring().node(nodes.owners[i]), std::move(mutation), context.deadline,
-                               problem));
+      co_await writes.send(placement->ring().node(nodes.owners[i]), std::move(merged.lacking[i]));
     }
-    co_await writes.join();
-    CO_TRY_STATUS(std::move(problem));
+    CO_TRY_STATUS(co_await writes.finish());
     if (!merged.page.end || !resume_after(command.range, *merged.page.end)) co_return done;
   }
 }

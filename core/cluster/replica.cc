@@ -72,7 +72,7 @@ Task<Result<Timestamp>> Replica::write_copy(Mutation mutation, const RequestCont
     Timestamp above = kNoTimestamp;
     const Timestamp at = newest_timestamp(mutation);
     if (mutation.given && (mutation.by_clock || mutation.ahead)) {
-      const Timestamp next = shard.order.next_for(mutation.token, at.raw);
+      const Timestamp next = shard.order.above_earlier(mutation.token, at);
       if (next > at) above = next;
     } else if (mutation.by_clock && shard.order.is_below_given(mutation.token, at)) {
       above = Timestamp{at.raw + 1};  // whoever coordinates knows by how much that client's clock is slow

@@ -9,6 +9,7 @@
 #include "core/cluster/page_digest.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_count.h"
+#include "core/data/timestamps.h"
 
 namespace ringlet {
 
@@ -75,6 +76,7 @@ Task<Result<PeerMessage>> Replicas::ask(const RingNode& node, Bytes message, Ins
       refused->code = Errc::timeout;  // it is behind
     co_return fail(std::move(*refused));
   }
+  newest_told_.schema = std::max(newest_told_.schema, decoded.known.schema);
   co_return decoded;
 }
 
@@ -277,8 +279,35 @@ Task<std::optional<KnownVersions>> Replicas::greet(NodeId node) {
   if (refused != nullptr) hear_refusal(*refused, heard->known);
   health_.told_of_space(node, refused != nullptr && refused->code == Errc::no_space);
   if (!heard) co_return std::nullopt;
+  if (const auto* welcome = std::get_if<Welcome>(&heard->body)) hear_time(node, *welcome);
   newest_told_ = {std::max(newest_told_.ring, heard->known.ring), std::max(newest_told_.schema, heard->known.schema)};
   co_return heard->known;
+}
+
+Timestamp Replicas::newest_own_stamp() const {
+  Timestamp newest{0};
+  for (uint16_t shard = 0; shard < shards_.count(); ++shard)
+    newest = std::max(newest, shards_[ShardId{shard}].stamps.newest_ahead());
+  return newest;
+}
+
+void Replicas::hear_time(const NodeId& node, const Welcome& welcome) {
+  health_.told_time(node, to_seconds(welcome.wall).raw - seconds_now().raw);
+  const int64_t believed = std::min(welcome.newest.raw, home().stamps.next().raw + kClocksApartMicros);
+  if (believed > member_.newest_stamp) member_.newest_stamp = believed;
+}
+
+void Replicas::mark_stamps(Mutation& copy) const {
+  const Timestamp at = newest_timestamp(copy);
+  copy.ahead = at.raw <= std::max(member_.newest_stamp.load(), newest_own_stamp().raw);
+  copy.given = copy.ahead && at > env_.clock.wall();
+}
+
+Task<Status> Replicas::wait_for_told_schema(Instant deadline) {
+  const KnownVersions told{known().ring, newest_told_.schema};
+  co_await catch_up(told, deadline);
+  if (!is_behind(told)) co_return Status{};
+  co_return fail(Errc::timeout, "this node does not have the newest schema yet");
 }
 
 Task<void> Replicas::spread_news(Instant deadline) {
@@ -339,7 +368,8 @@ Task<Bytes> Replicas::answer(PeerRequest request) {
   if (auto* greeting = std::get_if<Greeting>(&message->body)) {
     if (!greeting->address.empty() || message->known.ring == known().ring)
       co_await member_.places.heard(request.from, std::move(greeting->address));
-    co_return member_.space.full() ? encode_refusal(known(), member_.space.refusal()) : encode_done(known());
+    co_return member_.space.full() ? encode_refusal(known(), member_.space.refusal())
+                                   : encode_welcome(known(), {env_.clock.wall(), newest_own_stamp()});
   }
   if (PLANTED(older_schema_is_good_enough)) message->known.schema = std::min(message->known.schema, known().schema);
   if (is_behind(message->known)) co_await catch_up(message->known, request.deadline);

@@ -60,6 +60,8 @@ class Replicas {
   // Asks all peers once, before the first client does. True: this node was let go while it was away.
   Task<bool> ask_whether_let_go();
   bool has_caught_up() const { return !is_behind(newest_told_); }  // with what its peers have told of ring and schema
+  // Before anything is written that peers have answered: this node has the schema that they had. Errc::timeout.
+  Task<Status> wait_for_told_schema(Instant deadline);
   bool was_let_go() const { return member_.was_let_go.load(std::memory_order_relaxed); }
   bool is_current(const Placement& placement) const { return placement.ring().version() == ring()->version(); }
   // What takes the place of `old`, for which a peer knew a newer ring. Null: the table is gone, or this node hears nothing of that ring.
@@ -75,6 +77,8 @@ class Replicas {
   std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes) const;
 
   ReplicatedMutation prepare(Mutation mutation, std::optional<paxos::ProposalId> decided = {}) const;
+  // Rows that were read do not say who stamped them. Those that a clock may have are marked, so that later writes to the copy lie above.
+  void mark_stamps(Mutation& copy) const;
   // What Replica::write_copy() answers there; of this node's copy nothing, since writes get their places here.
   Task<Result<Timestamp>> write(const RingNode& to, const ReplicatedMutation& what, Instant deadline);
   // Keeps a write for a replica that has missed it. This node misses none of its own.
@@ -97,6 +101,7 @@ class Replicas {
 
   Task<Result<ReplicaAnswer>> read(const RingNode& from, const PageCommand& command, Instant deadline);
   const PeerHealth& health() const { return health_; }
+  std::map<NodeId, size_t>& lag_bytes() { return lag_bytes_; }  // kPeerLagBytesMax; replicated_write.cc counts them
   PeerPlaces& places() { return member_.places; }
   const Speculation& speculation() const { return speculation_; }
 
@@ -132,6 +137,8 @@ class Replicas {
   Task<Status> end_held(Uuid id);
   ShardId holder_of(const Uuid& batch) const { return ShardId{static_cast<uint16_t>(batch.raw[3] % shards_.count())}; }
   Greeting own_greeting() const;
+  Timestamp newest_own_stamp() const;
+  void hear_time(const NodeId& node, const Welcome& welcome);
   void note_silence(const NodeId& node);
   Task<void> greet_silent();
   Task<void> greet_again(NodeId node);
@@ -145,6 +152,7 @@ class Replicas {
   Replica own_{shards_};
   RingView ring_{nullptr};
   std::map<NodeId, size_t> asked_;  // requests under way
+  std::map<NodeId, size_t> lag_bytes_;
   PeerHealth health_;
   Speculation speculation_;
   const std::unique_ptr<Rng> dice_;

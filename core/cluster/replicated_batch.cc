@@ -10,8 +10,6 @@
 namespace ringlet {
 namespace {
 
-constexpr size_t kHolders = 2;
-
 // Other racks first, as a rack fails as a whole.
 std::vector<NodeIndex> choose_holders(const Replicas& replicas, const Ring& ring) {
   std::vector<NodeIndex> others;
@@ -22,37 +20,52 @@ std::vector<NodeIndex> choose_holders(const Replicas& replicas, const Ring& ring
   std::vector<NodeIndex> chosen;
   for (const bool same_rack : {false, true})
     for (const NodeIndex index : replicas.in_order(ring, others))
-      if ((ring.node(index).rack == replicas.rack()) == same_rack && chosen.size() < kHolders) chosen.push_back(index);
+      if ((ring.node(index).rack == replicas.rack()) == same_rack && chosen.size() < kBatchHolders)
+        chosen.push_back(index);
   return chosen;
 }
 
-Task<void> tell(Replicas& replicas, RingRef ring, NodeIndex node, Bytes record, Instant deadline, Status* problem) {
-  Status told = co_await replicas.tell_of_batch(ring->node(node), record, deadline);
-  if (!told && problem != nullptr) *problem = std::move(told);
+// Belongs to its tasks, since the slowest may outlive the request.
+struct Round {
+  RingRef ring;
+  Bytes record;
+  Instant deadline;
+  size_t answered = 0, confirmed = 0;
+  std::string problem = "no answer in time";
+  Event told{};
+};
+
+Task<void> tell(Replicas& replicas, std::shared_ptr<Round> round, NodeIndex node) {
+  const Status told = co_await replicas.tell_of_batch(round->ring->node(node), round->record, round->deadline);
+  ++round->answered;
+  if (told) ++round->confirmed;
+  if (!told) round->problem = told.error().detail;
+  round->told.notify_all();
+}
+
+std::shared_ptr<Round> tell_all(Replicas& replicas, const BatchHolders& holders, Bytes record, Instant deadline) {
+  auto round = std::make_shared<Round>(holders.ring, std::move(record),
+                                       std::min(deadline, replicas.now() + seconds(kPeerSecondsMax)));
+  for (const NodeIndex node : holders.asked) replicas.behind().spawn(tell(replicas, round, node));
+  return round;
 }
 
 }  // namespace
 
-Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, const Uuid& id,
-                                                   const std::vector<Mutation>& mutations,
-                                                   const RequestContext& context) {
+Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, Bytes record, const RequestContext& context) {
   BatchHolders holders{replicas.ring(), choose_holders(replicas, *replicas.ring())};
-  const Bytes record = encode_batch(id, mutations);
-  const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
-  Status problem;
-  TaskGroup asked;
-  for (const NodeIndex node : holders.nodes)
-    asked.spawn(tell(replicas, holders.ring, node, record, deadline, &problem));
-  co_await asked.join();
-  if (!problem)
-    co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + problem.error().detail);
-  co_return holders;
+  const auto round = tell_all(replicas, holders, std::move(record), context.deadline);
+  while (round->answered < holders.asked.size()) {
+    const Instant soon = std::min(round->deadline, replicas.now() + millis(kBatchHolderMillis));
+    if (!co_await round->told.wait_until(round->confirmed > 0 ? soon : round->deadline)) break;
+  }
+  holders.confirmed = round->confirmed;
+  if (holders.confirmed > 0 || holders.asked.empty()) co_return holders;
+  co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + round->problem);
 }
 
 void end_batch(Replicas& replicas, const Uuid& id, const BatchHolders& holders) {
-  for (const NodeIndex node : holders.nodes)
-    replicas.behind().spawn(
-        tell(replicas, holders.ring, node, encode_batch_done(id), replicas.now() + seconds(kPeerSecondsMax), nullptr));
+  tell_all(replicas, holders, encode_batch_done(id), kNever);
 }
 
 }  // namespace ringlet

@@ -1,21 +1,23 @@
-// A logged batch in a ring of several. Two other nodes have it in their logs before the first of its parts is written; if its coordinator
-// fails, they finish it.
+// A logged batch in a ring of several. Two nodes have the batch in their logs before the first of its parts is written, and finish the batch
+// if its coordinator fails: two others, or the coordinator in place of one that is slow, full or away.
 #pragma once
 
 #include "core/cluster/replicas.h"
 
 namespace ringlet {
 
-// Who has a batch, and may forget it once all of it is written.
+inline constexpr size_t kBatchHolders = 2;
+
+// Who may have a batch, and may forget the batch once all of it is written.
 struct BatchHolders {
   RingRef ring;
-  std::vector<NodeIndex> nodes;
+  std::vector<NodeIndex> asked;
+  size_t confirmed = 0;  // on their media
 };
 
-// Returns once those nodes have the batch on their media; none where there is no other node that answers.
-Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, const Uuid& id,
-                                                   const std::vector<Mutation>& mutations,
-                                                   const RequestContext& context);
+// Returns once all who were asked have answered, or kBatchHolderMillis after the first has confirmed. Nobody is asked where no other node
+// answers. Errc::timeout: none of those who were asked has confirmed.
+Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, Bytes record, const RequestContext& context);
 void end_batch(Replicas& replicas, const Uuid& id, const BatchHolders& holders);
 
 }  // namespace ringlet

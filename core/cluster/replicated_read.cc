@@ -45,6 +45,8 @@ class ReplicatedStream final : public FragmentStream {
         rows_wanted_(std::clamp(rows_hint, 1u, kRowsAtOnceMax)) {
     range_.counts = nullptr;
     if (is_serial(level)) range_.values.clear();
+    // Each replica may hold the newest value of another column: a row that meets all conditions on none of them alone has to be found.
+    if (range_.values.size() > 1 && replicas_needed(level, placement_->factors().total) > 1) range_.values.resize(1);
   }
 
   Result<Step> next(Fragment& out) override {

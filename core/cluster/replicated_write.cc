@@ -27,15 +27,40 @@ struct WriteRound {
   bool outdated = false;           // a replica knows a newer ring
   bool own_is_open = false;        // this node's copy is being written
   std::string problem{};           // the first
+  NodeSet open{};                  // peers that are being written to
+  size_t lag_bytes = 0;            // what the round costs each of those once its request has gone on
   Event told{};
 };
 
-Task<void> write_one(Replicas& replicas, std::shared_ptr<WriteRound> round, NodeIndex to) {
+// Peers that lag too far and get a hint instead: none where the level cannot be met without them.
+NodeSet lagging(Replicas& replicas, const WriteRound& round) {
+  const Ring& ring = round.placement->ring();
+  NodeSet slow;
+  for (const auto& [node, bytes] : replicas.lag_bytes())
+    if (const auto index = bytes > kPeerLagBytesMax ? ring.find(node) : std::nullopt) slow.set(index->raw);
+  return slow.any() && round.quorum.check_alive(replicas.health().alive(ring) & ~slow) ? slow : NodeSet{};
+}
+
+void leave_behind(Replicas& replicas, WriteRound& round) {
+  round.lag_bytes = 3 * round.what.message.size() + 2048;  // mutation, message, a socket's buffer; frames of coroutines
+  const auto nodes = round.placement->ring().nodes();
+  for (size_t node = 0; node < nodes.size(); ++node)
+    if (round.open[node]) replicas.lag_bytes()[nodes[node].id] += round.lag_bytes;
+}
+
+Task<void> write_one(Replicas& replicas, std::shared_ptr<WriteRound> round, NodeIndex to, bool lags) {
   const RingNode& node = round->placement->ring().node(to);
   const bool is_own = replicas.is_self(node);
   round->quorum.asked(to);
   if (is_own) round->own_is_open = true;
-  const auto written = co_await replicas.write(node, round->what, round->deadline);
+  round->open[to.raw] = !is_own;
+  Result<Timestamp> written = kNoTimestamp;
+  if (lags)
+    written = fail(Errc::overloaded, node.address + " is too far behind");
+  else
+    written = co_await replicas.write(node, round->what, round->deadline);
+  round->open.reset(to.raw);
+  if (!is_own && round->lag_bytes > 0) replicas.lag_bytes()[node.id] -= round->lag_bytes;
   if (is_own) round->own_is_open = false;
   if (written) {
     round->above = std::max(round->above, *written);
@@ -90,15 +115,17 @@ Task<Result<Mutation>> write_once(Replicas& replicas, const PlacementRef& placem
   const auto round =
       std::make_shared<WriteRound>(placement, std::move(quorum), replicas.prepare(std::move(mutation), manner.decided),
                                    deadline, level == Consistency::any, manner);
+  const NodeSet slow = lagging(replicas, *round);
   for (const std::span<const NodeIndex> group : {nodes.owners, nodes.joining}) {
     for (const NodeIndex node : group) {
       if (manner.own_copy_has_it && replicas.is_self(placement->ring().node(node)))
         round->quorum.answered(node);
       else
-        replicas.behind().spawn(write_one(replicas, round, node));
+        replicas.behind().spawn(write_one(replicas, round, node, slow[node.raw]));
     }
   }
   co_await wait_for_answers(replicas, *round, !nodes.joining.empty());
+  leave_behind(replicas, *round);
   if (round->quorum.verdict() == Quorum::Verdict::done) co_return moved_above(*round);
   // Clients go by the number of copies that an error names: the own one is soon there.
   while (round->own_is_open && co_await round->told.wait_until(deadline)) {

@@ -24,6 +24,7 @@ struct RingMember {
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
+  std::atomic<int64_t> newest_stamp{0};  // that a clock has made, as peers have told
   std::atomic<bool> owes_repair{false};  // a peer has said so
   std::atomic<bool> was_let_go{false};   // while it did not answer: a peer with a newer ring has said so
   std::vector<PeerWork> work;            // by shard, each on its shard's executor

@@ -49,6 +49,17 @@ Found disk_full(Facts facts) {
               "Reads and deletes go on. Writing resumes by itself as soon as there is room.", kMakeRoom)));
 }
 
+Found disk_guardrail(Facts facts) {
+  if (facts.disk_full || !facts.disk || facts.disk->total_bytes == 0) return {};
+  const uint64_t percent = 100 - facts.disk->free_bytes * 100 / facts.disk->total_bytes;
+  if (percent <= facts.disk_percent_max) return {};
+  return against_writes(
+      with_snapshots(finding(HealthLevel::bad, "The disk is fuller than its guardrail allows. Writes are refused.",
+                             std::to_string(percent) + " % are used; data_disk_usage_percentage_fail_threshold is " +
+                                 std::to_string(facts.disk_percent_max) + ".",
+                             kMakeRoom)));
+}
+
 bool stores_nothing(Facts facts) { return facts.data_gone || !facts.write_error.empty(); }
 
 Found writes_fail(Facts facts) {
@@ -175,6 +186,18 @@ Found clock_behind(Facts facts) {
   return finding(HealthLevel::warn, "The clock is behind the data.",
                  "There are writes from a time that this machine's clock has not reached.",
                  "Set the clock; `ringlet clock` says more.");
+}
+
+Found clocks_differ(Facts facts) {
+  constexpr int64_t kSecondsApartMax = 10;
+  const int64_t apart_s = std::abs(facts.other_time_ahead_s);
+  if (apart_s <= kSecondsApartMax) return {};
+  return finding(
+      HealthLevel::warn,
+      "The clock of node " + facts.node_of_other_time + " is " + rough_span(static_cast<double>(apart_s)) +
+          (facts.other_time_ahead_s > 0 ? " ahead of" : " behind") + " this node's.",
+      "Rows expire at different times. What a clock stamps that is over an hour ahead wins over later writes.",
+      "Run an NTP client on every node.");
 }
 
 Found clock_untrusted(Facts facts) {
@@ -328,6 +351,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
     {{"left_ring", left_ring},
      {"ring_looks_here", ring_looks_here},
      {"disk_full", disk_full},
+     {"disk_guardrail", disk_guardrail, true},
      {"disk_silent", disk_silent, true},
      {"writes_fail", writes_fail, true, "writes are stored again"},
      {"data_moved", data_moved, true, "the data directory is in its place again"},
@@ -343,6 +367,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"requests_refused", requests_refused},
      {"nodes_silent", nodes_silent},
      {"clock_behind", clock_behind},
+     {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
      {"data_from_future", data_from_future},
      {"backups_gap", backups_gap},
      {"uplinks_stuck", uplinks_stuck, true, "uplinks get through again"},

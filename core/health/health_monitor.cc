@@ -209,6 +209,10 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);
+      if (sight.answers && std::abs(sight.clock_ahead_s) > std::abs(facts.other_time_ahead_s)) {
+        facts.node_of_other_time = other.address;
+        facts.other_time_ahead_s = sight.clock_ahead_s;
+      }
       if (facts.has_left_ring || other.id == node_.info().host_id || sight.answers) continue;
       facts.silent_nodes.push_back(other.address + (sight.has_lost_data ? ", which has lost its data" : ""));
     }
@@ -245,6 +249,7 @@ void HealthMonitor::ask_losses(HealthFacts& facts) const {
 void HealthMonitor::ask_node(HealthFacts& facts) {
   const Clock& clock = node_.env().clock;
   facts.now = clock.wall();
+  facts.disk_percent_max = node_.info().guardrails.of(Guardrail::data_disk_usage_percentage).fail;
   facts.disk_full = node_.local().reserve().full();
   if (const auto pace = history_.disk_bytes_per_second(); pace && facts.disk)
     facts.disk_seconds_left = static_cast<double>(facts.disk->free_bytes) / *pace;

@@ -20,7 +20,8 @@ namespace ringlet {
 struct HealthFacts {
   Timestamp now{};  // wall clock
 
-  bool disk_full = false;  // writes are refused
+  uint64_t disk_percent_max = 100;  // by the guardrail
+  bool disk_full = false;           // writes are refused
   Result<DiskSpace> disk = DiskSpace{};
   std::optional<double> disk_seconds_left;  // until it is full at the pace of late
   bool data_gone = false;                   // the data directory, or metadata.db in it
@@ -60,6 +61,8 @@ struct HealthFacts {
   bool has_left_ring = false;
   // A ring's nodes look here for one of theirs: what that means, and what to do.
   std::optional<std::pair<std::string, std::string>> looked_for;
+  std::string node_of_other_time;         // whose clock is furthest from this node's,
+  int64_t other_time_ahead_s = 0;         // and how far
   std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
 
   std::vector<std::string> stuck_uplinks;  // each with why nothing gets through

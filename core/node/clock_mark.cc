@@ -109,6 +109,9 @@ Task<Status> ClockMark::store_purge_time() {
 Task<Status> ClockMark::settle() {
   const Timestamp now = env_.clock.wall();
   if (newest().raw <= now.raw + kClockStepMicros || !env_.clock.trusted()) co_return Status{};
+  // In a ring such data is of a peer whose clock is fast, and more of it comes: later writes go on above.
+  CO_TRY(const auto in_ring, co_await local_.setting("in-ring"));
+  if (in_ring && newest().raw <= now.raw + kClocksApartMicros) co_return Status{};
   env_.log.warning(kComponent, "the clock is right now, and there is data from " + time_text_of(newest()) +
                                    ": newer writes do not win over it. `ringlet clock repair` brings it down to now");
   auto forget = [now](Shard& shard) -> Task<Status> {

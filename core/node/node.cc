@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/data/data_set.h"
 #include "core/data/logged_mutation.h"
 #include "core/data/value_index.h"
 #include "core/meta/schema_difference.h"
@@ -325,16 +326,15 @@ Task<Status> Node::open_log(const ManifestState& manifest) {
 // shards run.
 Result<std::optional<ShardId>> Node::replay_batch(const LogRecord& record) {
   TRY(auto batch, decode_batch(record.payload));
-  if (const auto* done = std::get_if<BatchDone>(&batch)) {
-    const auto at = open_batches_.find(done->id);
-    if (at == open_batches_.end()) return std::nullopt;
+  const Uuid id = std::visit([](const auto& either) { return either.id; }, batch);
+  if (const auto at = open_batches_.find(id);
+      at != open_batches_.end()) {  // has ended, or a peer has left the batch here once more
     const auto& [holder, begun] = at->second;
     ended_batch_bytes_[{holder, begun.begun.segment}] += begun.record.size();
     batch_ends_.insert({record.end.segment, begun.begun.segment});
     open_batches_.erase(at);
-    return std::nullopt;
   }
-  const Uuid id = std::get<BatchBegun>(batch).id;
+  if (std::holds_alternative<BatchDone>(batch)) return std::nullopt;
   const ShardId holder{static_cast<uint16_t>(record.shard.raw % shards_->count())};
   open_batches_[id] = {holder, {id, record.end, Bytes(record.payload)}};
   return holder;
@@ -422,13 +422,15 @@ Task<Result<std::string>> Node::before_loss(bool drop, TableScope scope) {
   co_return kept;
 }
 
-// Each node of a ring keeps what it held of a table, whoever was told to drop or truncate it.
+// Each node of a ring keeps what it held of a table, whoever was told to drop or truncate it. Any node keeps an ordinary table that a
+// data set had replaced, when that table goes for good.
 Task<void> Node::keep_lost(SchemaRef before, SchemaRef after, std::vector<TableId> lost) {
   Executor& home = *Executor::current();
   co_await env_.shards.front()->hop();
   constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
   for (const TableId& id : lost) {
     const TableRef table = before->table(id);
+    if (!peers_ && !is_set_aside(table->name)) continue;  // before_loss() has kept the table
     const auto kept = kept_.extract(id);
     if (!kept.empty() && env_.clock.now() < kept.mapped() + kSoon) continue;
     const char* const what = after->table(table->keyspace, table->name) ? "truncated" : "dropped";
@@ -490,13 +492,17 @@ Task<void> Node::carry_out(SchemaRef before, SchemaRef after) {
       if (drop != kNoTimestamp && drop.raw <= now + kClocksApartMicros)
         shard.order.begin(std::max(drop, shard.stamps.newest_ahead()));
     }
+  };
+  co_await shards_->visit_all(change);
+  auto show = [&](Shard& shard)
+      -> Task<void> {  // only now: what one shard plans by the new schema goes to the engines of others
     shard.schema = after;
     co_return;
   };
-  co_await shards_->visit_all(change);
+  co_await shards_->visit_all(show);
   if (Repairs* const shared = repairs()) co_await shared->tell_engines();
   if (difference.dropped.empty()) co_return;
-  if (peers_) co_await keep_lost(before, after, difference.dropped);
+  co_await keep_lost(before, after, difference.dropped);
   std::vector<Status> dropped;
   auto drop = [&](Shard& shard) -> Task<void> {
     for (const TableId& id : difference.dropped) dropped.push_back(co_await shard.engine.drop_table(id));

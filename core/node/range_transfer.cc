@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
 #include "core/data/token_range.h"
@@ -30,12 +31,6 @@ Task<void> teach(Replicas& replicas, const RingNode& node, const ReplicatedReque
                  Status& first_problem) {
   const auto learned = co_await replicas.ask(node, lesson, deadline);
   if (!learned && first_problem) first_problem = fail(learned.error());
-}
-
-Task<void> write_to(Replicas& replicas, const RingNode& node, const ReplicatedMutation& what, Instant deadline,
-                    Status& first_problem) {
-  const auto written = co_await replicas.write(node, what, deadline);
-  if (!written && first_problem) first_problem = fail(written.error());
 }
 
 }  // namespace
@@ -158,18 +153,11 @@ Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, 
     const RequestContext context = replicas.context_until(replicas.now() + kPatience);
     CO_TRY(const ReplicaPage page,
            co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context));
-    std::vector<ReplicatedMutation> writes;
-    for (Mutation& mutation : writes_of(page.fragments, command.table))
-      writes.push_back(replicas.prepare(std::move(mutation)));
     if (!replicas.is_current(*range.placement)) co_return fail(Errc::busy, "the ring has changed");
-    Status problem;
-    TaskGroup under_way;
-    const Instant deadline = replicas.now() + kPatience;
-    for (const ReplicatedMutation& what : writes)
-      for (const NodeIndex node : range.nodes.joining)
-        under_way.spawn(write_to(replicas, range.placement->ring().node(node), what, deadline, problem));
-    co_await under_way.join();
-    CO_TRY_STATUS(std::move(problem));
+    CopyWrites writes(replicas, replicas.now() + kPatience);
+    for (const NodeIndex node : range.nodes.joining)
+      co_await writes.send(range.placement->ring().node(node), writes_of(page.fragments, command.table));
+    CO_TRY_STATUS(co_await writes.finish());
     if (!page.end || !resume_after(command.range, *page.end)) co_return Status{};
   }
 }

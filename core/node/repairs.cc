@@ -51,11 +51,11 @@ Task<void> Repairs::keep() {
 
 Task<void> Repairs::look() {
   co_await tell_engines();
+  if (task_) co_return;  // its marks would overwrite those that say what is owed
   if (member_.owes_repair.exchange(false)) {
     for (auto& [table, mark] : marks_) mark = {};
     co_await remember();
   }
-  if (task_) co_return;
   if (const TableRef due = most_overdue()) (void)co_await repair(due);  // or at the next look
 }
 
@@ -152,15 +152,17 @@ Task<Status> Repairs::run(TableRef table, RepairReport& report) {
 }
 
 Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
+  const std::function<Status()> may_go_on = [this]() -> Status {
+    if (!stopping_ && !cancelled_) return {};
+    return fail(Errc::cancelled, "the repair was ended: the next one goes on from there");
+  };
   for (bool done = false; !done;) {
-    if (stopping_ || cancelled_)
-      co_return fail(Errc::cancelled, "the repair was ended: the next one goes on from there");
+    CO_TRY_STATUS(may_go_on());
     const Token end = end_of_part(mark.next, last, width_);
     const Instant began = env_.clock.now();
-    const RequestContext context = replicas_.context_until(began + seconds(kPeerSecondsMax));
     const ReplicaNodes nodes = placement->replicas_of(end);
-    CO_TRY(const RangeRepaired part,
-           co_await repair_range(replicas_, placement, nodes, task_->table, range_of_tokens(mark.next, end), context));
+    CO_TRY(const RangeRepaired part, co_await repair_range(replicas_, placement, nodes, task_->table,
+                                                           range_of_tokens(mark.next, end), may_go_on));
     report.differed += part.differed ? 1 : 0;
     report.writes += part.writes;
     done = end == last;
@@ -169,7 +171,7 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
     show(mark.next);
     if (++report.parts % kPartsBetweenNotes == 0) co_await remember();
     const Instant ended = env_.clock.now();
-    (void)co_await stopped_.wait_until(ended + (ended - began));
+    if (may_go_on()) (void)co_await stopped_.wait_until(ended + (ended - began));
   }
   co_return Status{};
 }

@@ -267,6 +267,7 @@ Task<void> RingKeeper::greet(NodeId node) {
     co_await tell_stranger(missed);
   }
   Sight& sight = sights_[node];
+  sight.clock_ahead_s = health.clock_ahead_s(node);
   sight.is_full = health.is_full(node);
   if (answers) sight.has_lost_data = false;
   if (std::exchange(sight.answers, answers) == answers) co_return;

@@ -52,6 +52,7 @@ class RingKeeper {
     bool answers = true;
     Timestamp since{0};          // 0: since this node runs
     bool has_lost_data = false;  // another node is at its address, or asks there to be let in
+    int64_t clock_ahead_s = 0;   // of this node's
     bool is_full = false;        // its disk: it cannot write
   };
   Sight sight_of(const NodeId& node) const;

@@ -57,6 +57,11 @@ Timestamp WriteOrder::next_for(Token token, std::optional<int64_t> client_defaul
   return Timestamp{place.newest >= at && is_mistake(micros_between(at, place.newest)) ? place.newest + 1 : at};
 }
 
+Timestamp WriteOrder::above_earlier(Token token, Timestamp at) {
+  const int64_t newest = place_of(token).newest;
+  return newest >= at.raw && is_mistake(micros_between(stamps_.next().raw, newest)) ? Timestamp{newest + 1} : at;
+}
+
 // Old or coming times that are meant tell nothing: they stand still or leap, and are soon over.
 void WriteOrder::hear_other_time(int64_t at) {
   if (at < 0) return;  // before 1970: no clock says that

@@ -42,6 +42,9 @@ class WriteOrder {
   // read there as well.
   Timestamp next_for(Token token, std::optional<int64_t> client_default);
 
+  // Where a write that another node has stamped `at` has to lie. No node means a time long ago: however far its clock is behind, it is wrong.
+  Timestamp above_earlier(Token token, Timestamp at);
+
   // Has a node given the place of a client's write a newer timestamp, within the time that clocks may differ?
   bool is_below_given(Token token, Timestamp clients) {
     const int64_t given = place_of(token).given;

@@ -58,7 +58,7 @@ Task<Status> PeerConnection::read() {
   Bytes received;
   while (true) {
     const size_t before = received.size();
-    received.resize(before + kReadBytes);
+    resize_for_overwrite(received, before + kReadBytes);
     const auto got = co_await stream_->read_some(std::span(received).subspan(before));
     received.resize(before + got.value_or(0));
     if (!got) co_return fail(got.error());

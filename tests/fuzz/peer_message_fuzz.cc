@@ -22,6 +22,7 @@ Bytes encoded(const PeerMessage& message, bool reversed) {
     return encode_batch_message(message.known, encode_batch(begun->id, begun->mutations));
   if (const auto* done = std::get_if<BatchDone>(&message.body))
     return encode_batch_message(message.known, encode_batch_done(done->id));
+  if (const auto* welcome = std::get_if<Welcome>(&message.body)) return encode_welcome(message.known, *welcome);
   if (const auto* late = std::get_if<Late>(&message.body)) return encode_late(message.known, *late);
   if (const auto* request = std::get_if<paxos::Request>(&message.body)) return encode_paxos(message.known, *request);
   if (const auto* answer = std::get_if<paxos::Answer>(&message.body)) return encode_agreed(message.known, *answer);

@@ -3,5 +3,5 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-run_counted tests/spread.py build/release/sim_tests
+RINGLET_FIGURES=tests/sim/figures.txt run_counted tests/spread.py build/release/sim_tests
 report

@@ -17,6 +17,17 @@ inline Table table_of(uint8_t number, const std::string& name, TypeRef type) {
   return table;
 }
 
+// The cells of an answer, row after row, as integers that are not negative; null is 0, true is 1.
+inline std::vector<int64_t> numbers_in(const QueryResult& answer) {
+  std::vector<int64_t> numbers;
+  const auto* rows = std::get_if<RowsResult>(&answer.body);
+  for (ByteReader cells(rows ? BytesView(rows->cells) : BytesView()); !cells.done();) {
+    int64_t& number = numbers.emplace_back(0);
+    for (auto bytes = cells.big<int32_t>(); bytes > 0; --bytes) number = number << 8 | cells.u8();
+  }
+  return numbers;
+}
+
 class CqlClient {
  public:
   CqlClient(SimWorld& world, NodeDriver& driver) : world_(world), driver_(driver) {}

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "tests/sim/crash_client.h"
+#include "tests/sim/figures.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -123,6 +124,7 @@ TEST_SUITE("engine_sim") {
     }
     if (every_seed()) {
       CHECK_GE(seen.size(), 8);  // renames and reserves of the log, truncations of SQLite, folders of tables, ...
+      add_figure("crash images recovered", images);
       CHECK_GE(images, long_run() ? 50'000 : 2000);
     }
     CHECK_GT(acknowledged, 0);

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "tests/sim/figures.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -226,7 +227,7 @@ TEST_SUITE("flip_sim") {
       "sim: a bit that flips in any file is told of, or was not needed; no wrong row is shown, none is silently "
       "missing") {
     std::map<Kind, size_t> samples, caught, missing;
-    const size_t times = long_run() ? 2 : 1;
+    const size_t times = long_run() ? 5 : 1;
     for (const uint64_t seed : seeds(4)) {
       run_sim(seed, [&](SimWorld& world) -> Task<void> {
         Medium medium;
@@ -256,6 +257,7 @@ TEST_SUITE("flip_sim") {
       const std::string name = kNames[static_cast<size_t>(kind)];
       MESSAGE(name, ": ", count, " bits, ", caught[kind], " told of, ", missing[kind], " rows of the log lost");
     }
+    add_figure("bits flipped", all);
     if (every_seed()) CHECK_GE(all, 1000);
   }
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
+#include "tests/sim/figures.h"
 #include "tests/sim/node_driver.h"
 #include "tests/sim/random_range.h"
 #include "tests/sim/row_model.h"
@@ -188,6 +189,7 @@ TEST_SUITE("model_sim") {
         row_hits += million.row_hits();
       });
     }
+    add_figure("operations judged by a model", operations);
     CHECK_GE(operations, wanted);
     CHECK_GT(compactions, operations / 2000);
     CHECK_GT(row_hits, operations / 500);

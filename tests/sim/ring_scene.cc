@@ -52,10 +52,14 @@ Task<bool> is_settled(SimCluster& cluster, size_t nodes) {
   size_t agree = 0;
   for (size_t machine = 0; machine < cluster.size(); ++machine) {
     if (!cluster.is_up(machine)) continue;
-    Node& node = cluster.node(machine).node();
-    if (node.ring_keeper().was_let_go()) continue;
-    const RingRef ring = co_await node.catalog().ring();
-    if (ring && ring->has_left(node.info().host_id)) continue;
+    RingRef ring;
+    bool is_out = false;
+    const auto look = [&](Node& node) -> Task<Status> {
+      ring = co_await node.catalog().ring();
+      is_out = node.ring_keeper().was_let_go() || (ring && ring->has_left(node.info().host_id));
+      co_return Status{};
+    };
+    if (!co_await cluster.ask(machine, look) || is_out) continue;
     const auto has_place = [](const RingNode& entry) { return entry.state == RingNode::State::normal; };
     if (!ring || ring->nodes().size() != nodes || !std::ranges::all_of(ring->nodes(), has_place)) co_return false;
     ++agree;

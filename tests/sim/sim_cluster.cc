@@ -30,6 +30,10 @@ SimCluster::SimCluster(uint64_t seed, ClusterOptions options)
                                                   scheduler, network, "node " + std::to_string(m)));
   for (size_t m = 0; m < options.machines && options.centers > 1; ++m)
     node(m).options().info.data_center = "dc" + std::to_string(m % options.centers);
+  for (size_t m = 0; m < options.machines; ++m)
+    world(m).log.on_line = [this, m](std::string_view text) {
+      network.timeline().add("LOG of " + world(m).net.name() + ": " + std::string(text));
+    };
   wish({.factor = options.factor, .level = Consistency::quorum, .patience = seconds(2)});
 }
 
@@ -44,10 +48,11 @@ Task<void> SimCluster::run_node(Machine& machine) {
   Executor& caller = *Executor::current();
   co_await machine.world.shards.front()->hop();
   machine.node.options().info.address = machine.world.net.address();
-  require_ok(co_await machine.node.start(options_.shards));
+  const Status started = co_await machine.node.start(machine.shards);
+  if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().take_part(ring_));
   co_await caller.hop();
-  machine.up = true;
+  machine.up = started.has_value();
 }
 
 Task<Status> SimCluster::end_node(Machine& machine, Instant deadline) {
@@ -158,10 +163,24 @@ Task<void> SimCluster::stop() {
 
 Task<void> SimCluster::crash(size_t number) {
   Machine& machine = *machines_[number];
-  MUST(std::exchange(machine.up, false));
+  if (!std::exchange(machine.up, false)) {
+    MUST(machine.may_have_left);
+    co_return;
+  }
   machine.world.net.lose_power();
   machine.world.disk.crash();
   (void)co_await end_node(machine, scheduler.now());
+}
+
+Task<void> SimCluster::shut_down(size_t number) {
+  Machine& machine = *machines_[number];
+  if (!std::exchange(machine.up, false)) {
+    MUST(machine.may_have_left);
+    co_return;
+  }
+  (void)co_await end_node(machine, scheduler.now() + seconds(10));
+  machine.world.net.lose_power();
+  machine.world.disk.crash();
 }
 
 Task<void> SimCluster::wake(size_t number, uint64_t survivor) {
@@ -188,6 +207,7 @@ Task<Status> SimCluster::ask(size_t number, std::function<Task<Status>(Node&)> w
 }
 
 Task<Status> SimCluster::let_go(size_t asked, std::string which) {
+  if (which.empty()) machines_[asked]->may_have_left = true;
   const auto leave = [&which](Node& node) { return node.ring_keeper().let_go(which); };
   co_return co_await ask(asked, leave);
 }

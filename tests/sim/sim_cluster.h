@@ -49,7 +49,9 @@ class SimCluster {
   SimWorld& world(size_t machine) { return machines_[machine]->world; }
   NodeDriver& node(size_t machine) { return machines_[machine]->node; }
 
-  Task<void> crash(size_t machine);                    // the power goes; returns when the node has ended
+  Task<void> crash(size_t machine);      // the power goes; returns when the node has ended
+  Task<void> shut_down(size_t machine);  // the node is asked to end, and then the power goes
+  void set_shards(size_t machine, size_t shards) { machines_[machine]->shards = shards; }  // from its next start on
   Task<void> wake(size_t machine, uint64_t survivor);  // with one of the disks that the crash may have left
   Task<void> heal();                                   // every machine runs, and finds the others
 
@@ -68,7 +70,9 @@ class SimCluster {
     NodeDriver node;
     TaskGroup clients;     // requests under way
     std::string replaced;  // address of the node whose place it is to take
+    size_t shards = world.shards.size();
     bool up = false;
+    bool may_have_left = false;  // its ring: then its node does not start again
   };
   Task<void> run_node(Machine& machine);
   Task<Status> make_tables(Machine& machine, const std::vector<Table>& tables);

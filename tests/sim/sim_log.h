@@ -1,6 +1,7 @@
 // SimLog: what the node logged, for a test to look at.
 #pragma once
 
+#include <functional>
 #include <vector>
 
 #include "core/env/log.h"
@@ -10,6 +11,7 @@ namespace ringlet::sim {
 class SimLog final : public Log {
  public:
   void write(LogLevel level, std::string_view component, std::string_view text) override {
+    if (on_line) on_line(text);
     lines.push_back({.number = lines.size() + 1,
                      .at = {},
                      .level = level,
@@ -29,6 +31,7 @@ class SimLog final : public Log {
   }
 
   std::vector<LogLine> lines;
+  std::function<void(std::string_view text)> on_line;
 };
 
 }  // namespace ringlet::sim

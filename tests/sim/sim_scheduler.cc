@@ -4,35 +4,33 @@
 
 namespace ringlet::sim {
 
-void SimScheduler::fire_due() {
-  for (SimExecutor* executor : executors_) {
-    while (const auto due = executor->timers_.pop_due(now_)) executor->ready_.push_back(due);
-  }
+void SimScheduler::make_ready(SimExecutor& executor, std::coroutine_handle<> next) {
+  if (executor.ready_.empty())
+    ready_.insert(std::ranges::lower_bound(ready_, executor.number_, {}, &SimExecutor::number_), &executor);
+  executor.ready_.push_back(next);
 }
 
-Instant SimScheduler::next_timer() const {
-  Instant next = kNever;
-  for (const SimExecutor* executor : executors_) next = std::min(next, executor->timers_.next());
-  return next;
+void SimScheduler::fire_due() {
+  if (now_ < no_timer_before_) return;
+  no_timer_before_ = kNever;
+  for (SimExecutor* executor : executors_) {
+    while (executor->timers_.next() <= now_) make_ready(*executor, executor->timers_.pop_due(now_));
+    no_timer_before_ = std::min(no_timer_before_, executor->timers_.next());
+  }
 }
 
 bool SimScheduler::step() {
-  const auto is_ready = [](const SimExecutor* executor) { return !executor->ready_.empty(); };
-  if (std::ranges::none_of(executors_, is_ready)) {
-    if (next_timer() == kNever) return false;
-    now_ = std::max(now_, next_timer());
+  for (fire_due(); ready_.empty(); fire_due()) {
+    if (no_timer_before_ == kNever) return false;
+    now_ = no_timer_before_;
   }
-  fire_due();
-  std::vector<size_t> candidates;
-  for (size_t n = 0; n < executors_.size(); ++n) {
-    if (is_ready(executors_[n])) candidates.push_back(n);
-  }
-  const size_t chosen = candidates[rng_.below(candidates.size())];
-  SimExecutor& executor = *executors_[chosen];
+  const auto chosen = ready_.begin() + static_cast<std::ptrdiff_t>(rng_.below(ready_.size()));
+  SimExecutor& executor = **chosen;
   const std::coroutine_handle<> next = executor.ready_.front();
   executor.ready_.pop_front();
+  if (executor.ready_.empty()) ready_.erase(chosen);
   ++steps_;
-  trace_ = (trace_ ^ (static_cast<uint64_t>(now_.nanos) * 31 + chosen)) * 0x9e3779b97f4a7c15u;
+  trace_ = (trace_ ^ (static_cast<uint64_t>(now_.nanos) * 31 + executor.number_)) * 0x9e3779b97f4a7c15u;
   const SimExecutor::Running running(&executor);
   next.resume();
   now_ = now_ + kStep;
@@ -43,6 +41,9 @@ SimExecutor::SimExecutor(SimScheduler& scheduler, std::string name) : scheduler_
   scheduler_.executors_.push_back(this);
 }
 
-SimExecutor::~SimExecutor() { std::erase(scheduler_.executors_, this); }
+SimExecutor::~SimExecutor() {
+  std::erase(scheduler_.executors_, this);
+  std::erase(scheduler_.ready_, this);
+}
 
 }  // namespace ringlet::sim

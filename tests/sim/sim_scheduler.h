@@ -7,6 +7,7 @@
 //   - a step costs kStep of virtual time, so that a loop which only yields still reaches its deadline
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <string>
 #include <vector>
@@ -33,9 +34,12 @@ class SimScheduler {
   friend class SimExecutor;
   static constexpr Duration kStep = {100};
   void fire_due();
-  Instant next_timer() const;
+  void make_ready(SimExecutor& executor, std::coroutine_handle<> next);
 
   std::vector<SimExecutor*> executors_;  // in order of construction
+  std::vector<SimExecutor*> ready_;      // those with a handle to run, in the same order
+  uint64_t constructed_ = 0;
+  Instant no_timer_before_ = kNever;
   Instant now_{1000000000};
   SeededRng rng_;
   uint64_t steps_ = 0, trace_ = 0;
@@ -48,13 +52,16 @@ class SimExecutor final : public Executor {
 
   void post(std::coroutine_handle<> next) override {
     if (starved_.nanos == 0)
-      ready_.push_back(next);
+      scheduler_.make_ready(*this, next);
     else
       start_timer(scheduler_.now() + starved_, next);
   }
   // As on a host whose processors others keep busy: whatever is posted waits so long.
   void starve(Duration each) { starved_ = each; }
-  TimerId start_timer(Instant when, std::coroutine_handle<> next) override { return timers_.start(when, next); }
+  TimerId start_timer(Instant when, std::coroutine_handle<> next) override {
+    scheduler_.no_timer_before_ = std::min(scheduler_.no_timer_before_, when);
+    return timers_.start(when, next);
+  }
   bool cancel_timer(TimerId id) override { return timers_.cancel(id); }
   bool yield_due() const override { return scheduler_.rng_.below(8) == 0; }
   const std::string& name() const { return name_; }
@@ -70,6 +77,7 @@ class SimExecutor final : public Executor {
   friend class SimScheduler;
   SimScheduler& scheduler_;
   const std::string name_;
+  const uint64_t number_ = scheduler_.constructed_++;
   std::deque<std::coroutine_handle<>> ready_;
   TimerHeap timers_;
   Duration starved_{};

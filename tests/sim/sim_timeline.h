@@ -20,7 +20,7 @@ class SimTimeline {
   const SimScheduler& scheduler_;
   const bool traced_;
   bool printed_ = false;
-  std::deque<std::string> events_;
+  std::deque<std::pair<Instant, std::string>> events_;
 };
 
 }  // namespace ringlet::sim

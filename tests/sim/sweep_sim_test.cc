@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "tests/sim/figures.h"
 #include "tests/sim/sweep_scene.h"
 
 namespace ringlet::sim {
@@ -84,6 +85,7 @@ void sweep(FaultKind kind, bool for_good) {
     MESSAGE(name, ": ", nth - 1 - kStride, " operations");
     CHECK_GT(nth, 1 + kStride);
   }
+  add_figure("sweeps over every operation", sweep_scenarios().size());
   MESSAGE("scenarios: ", sweep_scenarios().size(), ", runs: ", runs);
 }
 

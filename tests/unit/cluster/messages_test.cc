@@ -77,6 +77,14 @@ std::vector<Bytes> one_of_each() {
 }  // namespace
 
 TEST_SUITE("messages") {
+  TEST_CASE("who is greeted tells the time, in the same bytes for ever") {
+    const Bytes message = encode_welcome(kKnown, {Timestamp{5}, Timestamp{9}});
+    CHECK_EQ(to_hex(message.substr(4, 2) + message.substr(message.size() - 2)), "010f0a12");
+    const auto welcome = std::get<Welcome>(decode_message(message)->body);
+    CHECK_EQ(welcome.wall.raw, 5);
+    CHECK_EQ(welcome.newest.raw, 9);
+  }
+
   TEST_CASE("what a node says is what its peer hears") {
     const std::vector<Bytes> messages = one_of_each();
     const auto written = decode_message(messages[0]), read = decode_message(messages[1]),

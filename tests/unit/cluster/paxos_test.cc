@@ -73,17 +73,6 @@ TEST_SUITE("paxos") {
     CHECK_EQ(left({accepted, outvoted}), "nothing");  // somebody has read since, and most know that nothing was there
   }
 
-  TEST_CASE("nothing needs to be outvoted where all have promised and none holds what may still be decided") {
-    const Acceptor fresh, open = acceptor({request(kPropose, 5, "a")}), decided = acceptor({request(kCommit, 6, "b")}),
-                          read = acceptor({request(kPropose, 7)});
-    const auto settled = [](const std::vector<Acceptor>& all) { return is_settled(all); };
-    CHECK(settled({fresh, fresh, fresh}));
-    CHECK(settled({decided, decided, fresh}));
-    CHECK(settled({decided, decided, open}));  // older than what was decided
-    CHECK_FALSE(settled({fresh, open, fresh}));
-    CHECK_FALSE(settled({read, open, fresh}));  // two of the three would find it
-  }
-
   TEST_CASE("who takes over from another learns what that one had accepted and decided, and nothing older") {
     Request lesson = request(Request::Kind::learn, 5, "a");
     lesson.decided = {{4, 0}, {3, 0}};

@@ -92,6 +92,12 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.rebuilt_why = "metadata.db is missing"; }), "rebuilt");
   }
 
+  TEST_CASE("a guardrail that refuses all writes is told, and so is a peer whose clock is off") {
+    CHECK_EQ(codes_with([](Facts& f) { f.disk_percent_max = 2; }), "disk_guardrail");
+    CHECK_EQ(codes_with([](Facts& f) { f.other_time_ahead_s = -60; }), "clocks_differ");
+    CHECK_EQ(codes_with([](Facts& f) { f.other_time_ahead_s = 2; }), "");
+  }
+
   TEST_CASE("what follows from a greater trouble is not told beside it") {
     CHECK_EQ(codes_with([](Facts& f) {
                f.disk_full = true, f.flush_error = "no space", f.refusals = 9, f.disk->free_bytes = 0;

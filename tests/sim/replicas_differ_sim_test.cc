@@ -1,0 +1,196 @@
+// Rings whose replicas differ in their rows, their clocks or their pace: one case each of what storms (storm.h) meet by chance.
+#include <doctest/doctest.h>
+
+#include "core/node/ring_keeper.h"
+#include "tests/sim/cql_client.h"
+#include "tests/sim/figures.h"
+#include "tests/sim/ring_scene.h"
+#include "tests/sim/storm.h"
+
+namespace ringlet::sim {
+namespace {
+
+using Numbers = std::vector<int64_t>;
+using std::to_string;
+
+struct Scene {
+  SimCluster& cluster;
+
+  Task<Numbers> run(size_t machine, std::string text, Consistency level = Consistency::quorum) {
+    const auto answer = co_await cluster.query(machine, std::move(text), level);
+    require_ok(answer ? Status{} : fail(answer.error()));
+    co_return numbers_in(*answer);
+  }
+  Task<void> expect(size_t machine, std::string text, Numbers wanted, Consistency level = Consistency::quorum) {
+    const Numbers found = co_await run(machine, text, level);
+    CHECK_MESSAGE(found == wanted, text, " through node ", machine, " shows ", found.size(), " cells");
+  }
+  Task<void> pass(Duration time) { co_await Executor::current()->sleep_until(cluster.scheduler.now() + time); }
+  void cut_off(size_t machine) {
+    for (size_t other = 0; other < cluster.size(); ++other) {
+      cluster.network.cut(cluster.world(machine).net, cluster.world(other).net);
+      cluster.network.cut(cluster.world(other).net, cluster.world(machine).net);
+    }
+  }
+  // The others get the write by a hint, seconds later.
+  Task<void> write_alone(size_t machine, std::string text) {
+    cut_off(machine);
+    co_await run(machine, std::move(text), Consistency::one);
+    co_await pass(millis(1));
+    cluster.network.mend();
+  }
+  Task<void> replace(size_t machine) {
+    co_await cluster.crash(machine);
+    co_await cluster.replace(machine);
+    co_await settle(cluster, cluster.size());
+  }
+};
+
+void in_ring(ClusterOptions options, Task<void> (*play)(Scene&)) {
+  run_cluster(1, options, [play](SimCluster& cluster) -> Task<void> {
+    co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
+    for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+    co_await settle(cluster, cluster.size());
+    Scene scene{cluster};
+    co_await play(scene);
+  });
+}
+
+constexpr const char* kBatch =
+    "BEGIN BATCH INSERT INTO k.t (k, v) VALUES (1, 7); INSERT INTO k.t (k, v) VALUES (2, 7); APPLY BATCH";
+
+}  // namespace
+
+TEST_CASE("sim: a row is found by two indexes though each of its values is on another replica") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    for (const char* change :
+         {"ALTER TABLE k.t ADD w int", "CREATE INDEX ON k.t (v) USING 'sai'", "CREATE INDEX ON k.t (w) USING 'sai'"})
+      co_await scene.run(0, change);
+    co_await scene.write_alone(1, "UPDATE k.t SET v = 1 WHERE k = 5");
+    co_await scene.write_alone(2, "UPDATE k.t SET w = 1 WHERE k = 5");
+    co_await scene.expect(0, "SELECT k FROM k.t WHERE v = 1 AND w = 1", {5}, Consistency::all);
+  });
+}
+
+TEST_CASE(
+    "sim: a deleted range that a read has met stays deleted for the next read, though a page ended within the range") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, PRIMARY KEY (k, c))");
+    for (int c = 0; c < 20; ++c)
+      co_await scene.run(0, "INSERT INTO k.wide (k, c) VALUES (1, " + to_string(c) + ")", Consistency::all);
+    co_await scene.write_alone(1, "DELETE FROM k.wide WHERE k = 1 AND c < 18");
+    co_await scene.expect(0, "SELECT c FROM k.wide WHERE k = 1 LIMIT 1", {18}, Consistency::all);
+    co_await scene.expect(2, "SELECT c FROM k.wide WHERE k = 1", {18, 19}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a node with tens of thousands of tiny rows leaves its ring, and takes none along") {
+  in_ring({.machines = 2, .factor = 1}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.tiny (k int PRIMARY KEY)");
+    const int rows = every_seed() ? 100'000 : 2000;
+    for (int first = 0; first < rows; first += 100) {
+      std::string batch = "BEGIN UNLOGGED BATCH USING TIMESTAMP 1 ";
+      for (int key = first; key < first + 100; ++key)
+        batch += "INSERT INTO k.tiny (k) VALUES (" + to_string(key) + "); ";
+      co_await scene.run(0, batch + "APPLY BATCH");
+    }
+    require_ok(co_await scene.cluster.let_go(1, ""));
+    co_await settle(scene.cluster, 1);
+    co_await scene.expect(0, "SELECT count(*) FROM k.tiny", {rows});
+  });
+}
+
+TEST_CASE("sim: a repair over a slow link comes to its end, though one partition takes longer than any request may") {
+  in_ring({.machines = 2, .factor = 1}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.wide (k int, c int, v text, PRIMARY KEY (k, c))");
+    for (int c = 0; c < 40; ++c)
+      co_await scene.run(
+          0, "INSERT INTO k.wide (k, c, v) VALUES (1, " + to_string(c) + ", '" + std::string(140'000, 'v') + "')");
+    co_await scene.run(0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}");
+    scene.cluster.network.weather.usual_max = millis(400);
+    require_ok(co_await scene.cluster.ask(0, repair_everything));
+    for (const size_t machine : {0, 1})
+      co_await scene.expect(machine, "SELECT count(*) FROM k.wide", {40}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a logged batch waits for no node that has just stopped, and fails for none whose disk is full") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    scene.cut_off(2);
+    const Instant began = scene.cluster.scheduler.now();
+    co_await scene.run(0, kBatch);
+    CHECK(scene.cluster.scheduler.now() - began < millis(100));
+    co_await scene.cluster.heal();
+    scene.cluster.world(1).disk.plan({.kind = FaultKind::no_space, .for_good = true});
+    for (int batch = 0; batch < 3; ++batch) co_await scene.run(0, kBatch);
+    scene.cluster.world(1).disk.clear_faults();
+    co_await scene.cluster.heal();
+  });
+}
+
+TEST_CASE(
+    "sim: what a node with a fast clock wrote can be deleted, after all of its replicas have started again or were "
+    "replaced") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    scene.cluster.world(1).clock.jump_wall(seconds(600));
+    for (const char* key : {"1", "2"})
+      co_await scene.run(1, std::string("UPDATE k.t SET v = 1 WHERE k = ") + key, Consistency::all);
+    co_await scene.pass(seconds(40));
+    const auto sight = scene.cluster.node(0).node().ring_keeper().sight_of(scene.cluster.node(1).node().info().host_id);
+    CHECK(std::abs(sight.clock_ahead_s - 600) <= 1);
+    scene.cluster.world(1).clock.jump_wall(seconds(-600));
+    for (const size_t machine : {0, 1, 2}) co_await scene.cluster.crash(machine);
+    co_await scene.cluster.heal();
+    co_await scene.run(0, "DELETE FROM k.t WHERE k = 1");
+    for (const size_t machine : {1, 2}) co_await scene.replace(machine);
+    co_await scene.cluster.crash(0);
+    co_await scene.run(1, "DELETE FROM k.t WHERE k = 2");
+    co_await scene.expect(2, "SELECT k FROM k.t", {});
+  });
+}
+
+TEST_CASE("sim: a node without a battery that was off for a day writes above what it has missed") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.cluster.crash(2);
+    for (const size_t machine : {0, 1}) scene.cluster.world(machine).clock.jump_wall(seconds(86400));
+    co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = 1");
+    co_await scene.cluster.wake(2, 1);
+    co_await scene.run(2, "UPDATE k.t SET v = 2 WHERE k = 1");
+    co_await scene.expect(0, "SELECT v FROM k.t", {2});
+  });
+}
+
+// Each round: a deletion that one machine misses and gets no hint of, then the ring is off for years, and compacts before and after a repair.
+TEST_CASE("sim: through a century, past 2038 and 2106, rows expire on time and no deleted one comes back") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    constexpr int64_t kDays = 1500;
+    SimCluster& cluster = scene.cluster;
+    const Table table = table_of(1, "t", native_type(TypeKind::int_));
+    for (int round = 1; round <= 25; ++round) {
+      const size_t away = static_cast<size_t>(round) % 3, asked = (away + 1) % 3;
+      co_await scene.run(asked, "UPDATE k.t SET v = 0 WHERE k = -" + to_string(round), Consistency::all);
+      co_await cluster.crash(away);
+      co_await scene.run(asked, "DELETE FROM k.t WHERE k = -" + to_string(round));
+      co_await scene.run(
+          asked, "UPDATE k.t USING TTL " + to_string((kDays + 1) * 86400) + " SET v = 1 WHERE k = " + to_string(round));
+      for (const size_t machine : {asked, (asked + 1) % 3}) co_await cluster.crash(machine);
+      co_await scene.pass(seconds(kDays * 86400));
+      add_figure("idle days of rings", kDays);
+      for (const size_t machine : {asked, (asked + 1) % 3}) co_await cluster.wake(machine, 0);
+      CHECK_FALSE(co_await cluster.ask(asked, repair_everything));
+      for (const bool is_repaired : {false, true}) {
+        for (size_t machine = 0; machine < 3; ++machine) {
+          if (!cluster.is_up(machine)) continue;
+          if (is_repaired) require_ok(co_await cluster.ask(machine, repair_everything));
+          require_ok(co_await cluster.node(machine).flush(table));
+          require_ok(co_await cluster.node(machine).compact(table));
+        }
+        co_await cluster.heal();
+      }
+      for (size_t machine = 0; machine < 3; ++machine)
+        co_await scene.expect(machine, "SELECT k FROM k.t", {round}, Consistency::one);
+    }
+  });
+}
+
+}  // namespace ringlet::sim

@@ -1,0 +1,87 @@
+// Rings of three to seven whole nodes under every kind of fault, while their members and their schema change (storm.h). Each seed leaves
+// out some kinds, since one kind often hides what another would show.
+#include <doctest/doctest.h>
+
+#include "tests/sim/cql_client.h"
+#include "tests/sim/figures.h"
+#include "tests/sim/ring_scene.h"
+#include "tests/sim/storm_clients.h"
+
+namespace ringlet::sim {
+namespace {
+
+constexpr size_t kSpareMachines = 2, kClients = 5;
+constexpr Duration kStormLasts = seconds(75), kUntilLeftBatchesAreWhole = seconds(40);
+
+// At ONE a node reads its own copy of what it holds: so every copy is in one of the answers.
+Task<void> compare_replicas(Storm& storm, const std::vector<Table>& tables) {
+  for (const size_t machine : storm.members) require_ok(co_await storm.cluster.ask(machine, repair_everything));
+  for (const Table& table : tables) {
+    std::set<Bytes> answers;
+    for (const size_t machine : storm.members) {
+      const auto all = co_await storm.cluster.query(machine, "SELECT * FROM k." + table.name, Consistency::one);
+      require_ok(all ? Status{} : fail(all.error()));
+      answers.insert(std::get<RowsResult>(all->body).cells);
+    }
+    if (answers.size() > 1) storm.wrong("replicas of " + table.name + " differ after a repair");
+  }
+}
+
+Task<void> live_through_storm(SimCluster& cluster, uint64_t seed) {
+  Storm storm{cluster, Dice(seed), {0}};
+  StormClients clients(storm);
+  co_await cluster.found(clients.tables());
+  for (size_t machine = 1; machine + kSpareMachines < cluster.size(); ++machine) {
+    co_await cluster.join(machine);
+    storm.members.push_back(machine);
+  }
+  co_await settle(cluster, storm.members.size());
+
+  TaskGroup all;
+  for (size_t client = 0; client < kClients; ++client) all.spawn(clients.be_one());
+  const uint64_t kinds = storm.dice();
+  for (int at_a_time = 0; at_a_time < 2; ++at_a_time) all.spawn(make_faults(storm, kinds));
+  if (roll(storm.dice, 4) != 0) all.spawn(change_members(storm));
+  if (roll(storm.dice, 4) != 0) all.spawn(change_schema(storm));
+  if (roll(storm.dice, 4) != 0) all.spawn(keep_house(storm));
+  co_await storm.sleep(kStormLasts);
+  storm.ending = true;
+  co_await all.join();
+
+  co_await storm.sleep(kUntilLeftBatchesAreWhole);
+  if (seed % 2 == 0)
+    co_await clients.judge_all();  // neither what reads repair nor what a repair does may be needed by the other
+  co_await compare_replicas(storm, clients.tables());
+  if (seed % 2 == 1) co_await clients.judge_all();
+  add_figure("storms");
+  add_figure("seconds of storms", static_cast<uint64_t>(kStormLasts.nanos / seconds(1).nanos));
+}
+
+// Returns a hash of who ran when.
+uint64_t run_storm(uint64_t seed, size_t nodes) {
+  uint64_t trace = 0;
+  run_cluster(seed, {.machines = nodes + kSpareMachines, .shards = seed % 3 == 0 ? 2u : 1u},
+              [&](SimCluster& cluster) -> Task<void> {
+                co_await live_through_storm(cluster, seed * 8 + nodes + seed % 2);
+                trace = cluster.scheduler.trace();
+              });
+  return trace;
+}
+
+// A sanitizer finds in a few storms what it would in all.
+void run_storms(size_t nodes, size_t count) {
+  for (const uint64_t seed : seeds(every_seed() ? count : 4)) run_storm(seed, nodes);
+}
+
+}  // namespace
+
+TEST_CASE("sim: three nodes tell the truth in a storm") { run_storms(3, 200); }
+TEST_CASE("sim: four nodes tell the truth in a storm") { run_storms(4, 120); }
+TEST_CASE("sim: five nodes tell the truth in a storm") { run_storms(5, 60); }
+TEST_CASE("sim: seven nodes tell the truth in a storm") { run_storms(7, 20); }
+
+TEST_CASE("sim: a seed makes the same storm again, step for step") {
+  for (const uint64_t seed : seeds(3)) CHECK_EQ(run_storm(seed, 4), run_storm(seed, 4));
+}
+
+}  // namespace ringlet::sim
