@@ -22,7 +22,8 @@ constexpr size_t kBatchPartsAtOnce = 64;  // written together: they share a sync
 
 }  // namespace
 
-Coordinator::Coordinator(Shards& shards, ShardId home) : shards_(shards), replica_(shards), home_(home) {}
+Coordinator::Coordinator(const Clock& clock, Shards& shards, ShardId home)
+    : shards_(shards), replica_(shards), courier_(clock, shards), home_(home) {}
 Coordinator::~Coordinator() = default;
 
 void Coordinator::take_part(Env& env, RingMember& self, RingRef ring) {
@@ -62,8 +63,11 @@ Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, 
 }
 
 bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter) {
-  return !replicas_ && shards_.owner_of(mutation.token) == home_ && check_write(level, replication_factor, alive()) &&
-         home().order.in_place(mutation) && home().engine.enter(mutation, waiter);
+  if (replicas_ || !check_write(level, replication_factor, alive())) return false;
+  const ShardId owner = shards_.owner_of(mutation.token);
+  if (owner == home_) return home().order.in_place(mutation) && home().engine.enter(mutation, waiter);
+  courier_.write(owner, mutation, waiter);
+  return true;
 }
 
 Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool logged, const RequestContext& context,
@@ -150,10 +154,21 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
   co_return co_await read_own_copy(shards_, home_, table.id, range, rows_hint, context);
 }
 
-std::unique_ptr<EngineRead> Coordinator::read_here(TableId table, Token token, const ReadRange& range) {
-  if (replicas_ || shards_.owner_of(token) != home_) return nullptr;
+Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const ReadRange& range, Consistency level,
+                                           RowWaiter& waiter) {
+  if (replicas_) {
+    const PlacementRef placement =
+        level == Consistency::one || level == Consistency::local_one ? placement_of(table) : nullptr;
+    const auto is_self = [&](NodeIndex node) { return replicas_->is_self(placement->ring().node(node)); };
+    if (!placement || replicas_->was_let_go() || std::ranges::none_of(placement->replicas_of(token).owners, is_self))
+      return {};
+  }
+  if (const ShardId owner = shards_.owner_of(token); owner != home_) {
+    courier_.fetch(owner, table, range, waiter);
+    return {.here = nullptr, .is_fetched = true};
+  }
   auto read = home().engine.read(table, range);
-  return read ? *std::move(read) : nullptr;
+  return {read ? *std::move(read) : nullptr};
 }
 
 }  // namespace ringlet

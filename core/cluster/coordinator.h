@@ -11,6 +11,7 @@
 
 #include "core/cluster/consistency.h"
 #include "core/cluster/coordinated_read.h"
+#include "core/cluster/courier.h"
 #include "core/cluster/replica.h"
 #include "core/data/mutation.h"
 #include "core/data/read_range.h"
@@ -26,7 +27,7 @@ struct RingMember;
 
 class Coordinator {
  public:
-  Coordinator(Shards& shards, ShardId home);
+  Coordinator(const Clock& clock, Shards& shards, ShardId home);
   ~Coordinator();
 
   // From now on this node is in a ring of several, or in a newer version of it. On the shard's executor, as all of this.
@@ -38,8 +39,8 @@ class Coordinator {
   Task<Status> write(Mutation mutation, uint32_t replication_factor, Consistency level, const RequestContext& context,
                      PartitionLock* lock = nullptr);
 
-  // Like write(), but never suspends: `waiter` is told the outcome, perhaps before this returns. False: another shard
-  // owns the partition, the write would have to wait, or the level cannot be met. Nothing was done then, and `waiter`
+  // Like write(), but never suspends: `waiter` is told the outcome, perhaps before this returns. False: this node is
+  // in a ring, the write would have to wait, or the level cannot be met. Nothing was done then, and `waiter`
   // is not told: call write().
   bool write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter);
 
@@ -64,8 +65,13 @@ class Coordinator {
   Task<Result<std::unique_ptr<CoordinatedRead>>> read(const Table& table, const ReadRange& range,
                                                       uint32_t replication_factor, Consistency level,
                                                       uint32_t rows_hint, const RequestContext& context);
-  // Begins to read a partition of this shard, without waiting. Null: another shard owns it, or the table is gone.
-  std::unique_ptr<EngineRead> read_here(TableId table, Token token, const ReadRange& range);
+  // The short way to one row, at a level that one replica meets. Of this shard's partition the read is begun; for another shard's `waiter`
+  // is told. Neither: other nodes own the partition, or the table is gone.
+  struct RowRead {
+    std::unique_ptr<EngineRead> here;
+    bool is_fetched = false;
+  };
+  RowRead read_row(TableId table, Token token, const ReadRange& range, Consistency level, RowWaiter& waiter);
 
   // About what a scan of the table holds at a time: of each file what was read ahead and the blocks at hand, and of each
   // shard the fragments on their way here. Other shards are taken to have as many files as this one.
@@ -79,6 +85,7 @@ class Coordinator {
   Shard& home() { return shards_[home_]; }
   Shards& shards_;
   Replica replica_;
+  Courier courier_;
   std::unique_ptr<Replicas> replicas_;  // null: this node is alone
   const ShardId home_;
 };

@@ -29,6 +29,7 @@ class PageReader {
  public:
   PageReader() = default;
   explicit PageReader(const FragmentPage& page) { open(page); }
+  explicit PageReader(BytesView packed) : in_(packed) {}  // of a page that this process made
   void open(const FragmentPage& page) { in_ = ByteReader(page.packed()); }
   bool at_end() const { return in_.done(); }
   void next(Fragment& out);  // not at the end
@@ -50,6 +51,7 @@ Timestamp newest_in(const FragmentPage& page);  // deletions and dead cells have
 class PageStream final : public FragmentStream {
  public:
   explicit PageStream(const FragmentPage& page) : reader_(page) {}
+  explicit PageStream(BytesView packed) : reader_(packed) {}
   Result<Step> next(Fragment& out) override;
   Task<Status> load(const RequestContext&) override { co_return Status{}; }
   void skip_partition() override { skipping_ = true; }

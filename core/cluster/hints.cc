@@ -69,7 +69,7 @@ Status Hints::find_left() {
 Task<void> Hints::stop() {
   Executor& home = *Executor::current();
   co_await env_.background.hop();
-  stopped_.notify_all();
+  due_.notify_all();
   co_await writing_.join();
   co_await home.hop();
 }
@@ -79,7 +79,8 @@ Task<void> Hints::stop() {
 Task<Status> Hints::keep(NodeId node, const Mutation& mutation, Until until) {
   Bytes encoded;
   ByteWriter out(encoded);
-  encode_mutation(mutation, out);
+  if (unwritten_bytes_ < kHintBytesAtOnce) encode_mutation(mutation, out);
+  unwritten_bytes_ += encoded.size() + kHintCosts;
   Executor& home = *Executor::current();
   co_await env_.background.hop();
   Status kept = co_await keep_here(node, std::move(encoded), until);
@@ -87,6 +88,7 @@ Task<Status> Hints::keep(NodeId node, const Mutation& mutation, Until until) {
   co_return kept;
 }
 
+// `mutation` is empty where memory had no room for the hint.
 Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
   if (!batch_) {
     batch_ = std::make_shared<Batch>();
@@ -95,22 +97,25 @@ Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
   const auto batch = batch_;
   const size_t bytes = mutation.size() + kHintCosts;
   batch->bytes += bytes;
-  if (batch->bytes > kHintBytesAtOnce || bytes_ + batch->bytes > kHintBytesMax) {
+  if (mutation.empty() || bytes_ + batch->bytes > kHintBytesMax) {
     batch->bytes -= bytes;
+    unwritten_bytes_ -= bytes;
     ++forgotten_;
     lose_here(node);
     co_return fail(Errc::overloaded, "this node keeps no more hints");
   }
   if (!PLANTED(hint_dropped)) batch->hints.emplace_back(node, std::move(mutation));
+  if (batch->bytes >= kHintFileBytes) due_.notify_all();
   if (until == Until::taken) co_return Status{};
   while (!batch->result) co_await batch->written.wait();
   co_return *batch->result;
 }
 
 Task<void> Hints::write_soon() {
-  (void)co_await stopped_.wait_until(env_.clock.now() + millis(kHintSyncMillis));
+  (void)co_await due_.wait_until(env_.clock.now() + millis(kHintSyncMillis));
   const auto batch = std::exchange(batch_, nullptr);
   batch->result = write(*batch);
+  unwritten_bytes_ -= batch->bytes;
   if (!*batch->result) {
     forgotten_ += batch->hints.size();
     for (const auto& [node, mutation] : batch->hints) lose_here(node);

@@ -76,8 +76,8 @@ class Hints {
   Env& env_;
   std::map<NodeId, OfNode> nodes_;
   std::shared_ptr<Batch> batch_;  // null: nobody waits for the next sync
-  std::atomic<uint64_t> bytes_{0}, forgotten_{0};
-  Event stopped_;
+  std::atomic<uint64_t> bytes_{0}, forgotten_{0}, unwritten_bytes_{0};
+  Event due_;  // the batch, before its time
   TaskGroup writing_;
 };
 

@@ -67,6 +67,7 @@ class RemoteStream final : public FragmentStream {
       }
       if (step == Step::end) {
         at_end_ = true;
+        read_.reset();  // close() needs no hop then
         break;
       }
       page_.add(fragment);

@@ -362,6 +362,7 @@ Status Replicas::check_known(const KnownVersions& theirs, bool is_of_batch) cons
 Task<Bytes> Replicas::answer(PeerRequest request) {
   MUST(home().executor.is_current());
   auto message = decode_message(request.bytes);
+  Bytes().swap(request.bytes);  // a write may wait long for its turn
   if (!message) co_return encode_refusal(known(), message.error());
   if (!ring()->find(request.from))
     co_return encode_refusal(known(), {Errc::unauthorized, "the node that asks is not in the ring", {}});

@@ -14,9 +14,10 @@ static constexpr size_t kShardMemtableBytesMin = 4u << 20;
 Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   MemoryPlan plan;
   plan.fixed_bytes = kFixedBytes + shards * kShardFixedBytes;
-  plan.background_bytes = kBackgroundBytes;
+  plan.background_bytes = std::min(kBackgroundBytes, memory_bytes / 6);
+  // One shard does with smaller memtables than are good for it; several are for machines that have more.
   const size_t needed =
-      std::max(kMemoryBytesMin, plan.fixed_bytes + plan.background_bytes + shards * 4 * kShardMemtableBytesMin);
+      shards == 1 ? kMemoryBytesMin : plan.fixed_bytes + kBackgroundBytes + shards * 4 * kShardMemtableBytesMin;
   if (memory_bytes < needed)
     return fail(Errc::config, "--memory is too little for " + counted(shards, "shard") + ": give at least " +
                                   std::to_string((needed + (1u << 20) - 1) >> 20) + "M, or fewer --shards");

@@ -9,7 +9,7 @@
 
 namespace ringlet {
 
-inline constexpr size_t kMemoryBytesMin = 48u << 20;
+inline constexpr size_t kMemoryBytesMin = 32u << 20;
 
 struct MemoryPlan {
   size_t memtable_bytes = 0;  // of each shard

@@ -180,7 +180,7 @@ Task<Status> Node::open() {
   troubles_->on_damage = [this] { spawn_here(remember_damage()); };
   spawn_here(troubles_->keep());
   for (uint16_t s = 0; s < shard_count; ++s) {
-    coordinators_.push_back(std::make_unique<Coordinator>(*shards_, ShardId{s}));
+    coordinators_.push_back(std::make_unique<Coordinator>(env_.clock, *shards_, ShardId{s}));
     processors_.push_back(make_query_processor(
         {env_, *shards_, ShardId{s}, *coordinators_.back(), *catalog_, *logins_, *prepared_, memory_.plan_bytes, info_,
          *troubles_, [this](const SchemaChange& change) { announce(change); }, [this] { access_changed(); },

@@ -12,8 +12,7 @@ PointRead::PointRead(const cql::SelectPlan& plan) : plan_(plan), input_(plan.sha
   range_.static_row = plan.reads_statics();
 }
 
-bool PointRead::run(const cql::Evaluation& evaluation, Seconds now, uint32_t tombstones_max, Coordinator& coordinator,
-                    RowsResult& out) {
+bool PointRead::bind(const cql::Evaluation& evaluation) {
   // Clustering values that their position does not give back may have been written with other bytes than were asked for.
   if (!plan_.bind_row(evaluation, key_) || !key_.as_written.empty()) return false;
   range_.first_prefix.clear();
@@ -22,8 +21,7 @@ bool PointRead::run(const cql::Evaluation& evaluation, Seconds now, uint32_t tom
   slice.start = key_.position;
   slice.end = key_.position;
   slice.end += kPositionEnd;
-  const auto read = coordinator.read_here(plan_.table()->id, key_.token, range_);
-  return read != nullptr && take(read->stream(), now, tombstones_max, out);
+  return true;
 }
 
 bool PointRead::take(FragmentStream& stream, Seconds now, uint32_t tombstones_max, RowsResult& out) {
@@ -42,6 +40,8 @@ bool PointRead::take(FragmentStream& stream, Seconds now, uint32_t tombstones_ma
       static_row_ = item.row;
       if (!input_.static_row(static_row_, now) || !rows_.count_tombstones(input_.dead_cells())) return false;
     } else if (item.kind == LiveItem::Kind::row) {
+      // A key that a function of the time makes may be another one than when the row was fetched.
+      if (item.prefix != BytesView(range_.first_prefix) || item.position != BytesView(key_.position)) return false;
       if (!RowReader(item.row).clustering_as_written().empty() || !input_.row(key_.clustering.views, item.row, now) ||
           !rows_.count_tombstones(input_.dead_cells()))
         return false;

@@ -12,16 +12,15 @@ namespace ringlet {
 class PointRead {
  public:
   explicit PointRead(const cql::SelectPlan& plan);  // plan.names_one_row(); outlives this
-  // False: something must be waited for or is unusual; run_select() does it, or says what is wrong. `out` is filled anew, its
-  // storage used again.
-  // More than `tombstones_max` tombstones are unusual.
-  bool run(const cql::Evaluation& evaluation, Seconds now, uint32_t tombstones_max, Coordinator& coordinator,
-           RowsResult& out);
+  // First bind(), then take() from a read of range(). False: something must be waited for or is unusual, as more than `tombstones_max`
+  // tombstones are; run_select() does it, or says what is wrong. `out` is filled anew, its storage used again.
+  bool bind(const cql::Evaluation& evaluation);
+  Token token() const { return key_.token; }
+  const ReadRange& range() const { return range_; }
+  bool take(FragmentStream& stream, Seconds now, uint32_t tombstones_max, RowsResult& out);
   uint32_t tombstones() const { return rows_.tombstones(); }  // that the last one met
 
  private:
-  bool take(FragmentStream& stream, Seconds now, uint32_t tombstones_max, RowsResult& out);
-
   const cql::SelectPlan& plan_;
   cql::PlainKey key_;
   ReadRange range_;

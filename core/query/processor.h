@@ -22,6 +22,7 @@
 
 #include "core/access/logins.h"
 #include "core/cluster/coordinator.h"
+#include "core/cluster/courier.h"
 #include "core/cluster/node_info.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"
@@ -55,10 +56,12 @@ struct BatchRequest {
   QueryOptions options;  // no values of its own
 };
 
-// Is told how a write ended that execute_directly() entered.
-class DirectWaiter : public WriteWaiter {
+// Is told how a write ended that execute_directly() entered, or what another shard has of a row.
+class DirectWaiter : public WriteWaiter, public RowWaiter {
  public:
   StatementKind kind = StatementKind::other;  // filled in by execute_directly()
+  SchemaVersion fetched_under{};              // the same
+  std::optional<BytesView> fragments;         // that fetched() was given, for the second call
 
  protected:
   ~DirectWaiter() = default;
@@ -83,9 +86,10 @@ class QueryProcessor {
   // The short way of execute(), without a coroutine, for what has nothing to wait for, or only the log.
   //   declined  the statement is not of that kind or anything about it is unusual: nothing was done, call execute()
   //   entered   a write; `waiter` is told, perhaps before this returns
+  //   fetching  a read; `waiter` is told later, and calls again with the same request and its `fragments` set, or calls execute()
   //   rows      `rows` is filled; its storage may be used again
   // The options may go when this returns; the client stays until the waiter is told.
-  enum class Direct : uint8_t { declined, entered, rows };
+  enum class Direct : uint8_t { declined, entered, fetching, rows };
   virtual Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                                   RowsResult& rows) = 0;
   virtual void count_failed(const DirectWaiter& waiter, const Error& error) = 0;  // for who was told of an error

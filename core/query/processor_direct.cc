@@ -60,6 +60,7 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   if (statement.planned_at != schema()->version || !statement.warnings.empty() || !options.names.empty() ||
       options.values.size() != statement.binds.size())
     return Direct::declined;
+  if (waiter.fragments && waiter.fetched_under != statement.planned_at) return Direct::declined;
   if (!statement.allowed.has(client.identity.role) && !authorize(statement, client)) return Direct::declined;
   RequestCounts& counts = home().requests;
   const Clock& clock = services_.env.clock;
@@ -69,14 +70,26 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   const cql::Evaluation evaluation{options.values, functions};
   if (entry->point_read) {
     const auto page_size = static_cast<uint64_t>(options.page_size);
-    const bool done = options.page_size != 0 && !options.paging_state &&
-                      !services_.node.guardrails.may_say(Guardrail::page_size, page_size) &&
-                      check_read(options.consistency, statement.replication_factor, 1) &&
-                      entry->point_read->run(evaluation, now_of(options), services_.node.tombstones.warn,
-                                             services_.coordinator, rows);
-    rows.metadata_renewed = rows.metadata && rows.metadata->id != statement.first_result_id;
-    if (!done) return Direct::declined;
+    PointRead& point = *entry->point_read;
+    if (options.page_size == 0 || options.paging_state ||
+        services_.node.guardrails.may_say(Guardrail::page_size, page_size) ||
+        replicas_needed(options.consistency, statement.replication_factor) > 1 ||
+        !check_read(options.consistency, statement.replication_factor, 1) || !point.bind(evaluation))
+      return Direct::declined;
     const TableId table = std::get<cql::SelectPlan>(statement.plan).table()->id;
+    const uint32_t tombstones_max = services_.node.tombstones.warn;
+    if (waiter.fragments) {
+      PageStream fetched(*waiter.fragments);
+      if (!point.take(fetched, now_of(options), tombstones_max, rows)) return Direct::declined;
+    } else {
+      const auto read =
+          services_.coordinator.read_row(table, point.token(), point.range(), options.consistency, waiter);
+      waiter.fetched_under = statement.planned_at;
+      if (read.is_fetched) return Direct::fetching;
+      if (!read.here || !point.take(read.here->stream(), now_of(options), tombstones_max, rows))
+        return Direct::declined;
+    }
+    rows.metadata_renewed = rows.metadata->id != statement.first_result_id;
     counts.count_direct(table, RequestKind::read, StatementKind::select);
     if (timed) [[unlikely]] {
       const Duration took = clock.now() - begun;

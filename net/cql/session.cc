@@ -64,8 +64,10 @@ Task<Status> Session::read_loop() {
     if (reader_.incomplete_bytes() == 0) reading_.set(0);
     // After the other connections' requests of this turn: answers that leave back to back wake a client that has many
     // connections once, not once each.
-    if (!out_.empty() && !sending_) co_await Executor::current()->yield();
-    send_now();
+    if (fetching_ == 0) {
+      if (!out_.empty() && !sending_) co_await Executor::current()->yield();
+      send_now();
+    }
     while (must_not_read() && !closing_) co_await wait_for_room();
     if (closing_) break;
     const auto space = reader_.prepare();

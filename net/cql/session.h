@@ -55,8 +55,11 @@ struct RequestInFlight {  // one request, with the bytes that its fields view
   size_t charged = 0;            // of the host's memory
   std::unique_ptr<Trace> trace;  // where the client asked for one
 };
-struct DirectWrite final : DirectWaiter {  // one write that waits for nothing but the log
+struct DirectRequest final
+    : DirectWaiter {  // a write that waits for nothing but the log, or a read that waits for another shard
   void written(const Status& status) override;
+  void fetched(std::optional<BytesView> found) override;
+  Bytes message;  // of a read
   Session* session = nullptr;
   EnvelopeHeader header;
   Consistency consistency = Consistency::one;
@@ -78,7 +81,7 @@ struct SessionHost {
   RowsResult rows = {};                                      // scratch for its result
   size_t strangers = 0;                                      // sessions that are not ready
   std::vector<std::unique_ptr<RequestInFlight>> spare = {};  // to be used again
-  std::vector<std::unique_ptr<DirectWrite>> spare_writes = {};
+  std::vector<std::unique_ptr<DirectRequest>> spare_direct = {};
   const TlsServer* tls = nullptr;  // who has to come over TLS; null: nobody
 };
 
@@ -96,7 +99,7 @@ class Session {
   ConnectedClient describe() const;
 
  private:
-  friend DirectWrite;
+  friend DirectRequest;
   enum class Stage : uint8_t { expects_startup, expects_login, ready };
 
   Task<Status> read_loop();
@@ -112,8 +115,11 @@ class Session {
   void refuse_plain(const EnvelopeHeader& header);
   void take_register(const Frame& frame, BytesView message);
   bool take_directly(const EnvelopeHeader& header, BytesView message);
-  void answer_write(DirectWrite& write, const Status& status);
-  void end_direct(DirectWrite& write);
+  void take_fetched(DirectRequest& read);
+  bool answer_directly(const EnvelopeHeader& header);
+  void take_long_way(std::unique_ptr<RequestInFlight> request);
+  void answer_write(DirectRequest& write, const Status& status);
+  void end_direct(DirectRequest& write);
   void send_soon();
   ByteWriter* begin_event(bool wanted);  // null: this client is told nothing
   Task<void> serve(std::unique_ptr<RequestInFlight> request);
@@ -158,6 +164,7 @@ class Session {
   ClientState client_;
   std::map<std::string, std::string> options_;
   uint64_t requests_ = 0, frames_ = 0;
+  uint32_t fetching_ = 0;  // reads that wait for another shard: answers that are ready leave with the next of them
   uint32_t logins_refused_ = 0;
   bool logging_in_ = false;
   TaskGroup in_flight_;

@@ -87,7 +87,7 @@ void Session::announce(const RingEvent& event) {
   send_soon();
 }
 
-void Session::answer_write(DirectWrite& write, const Status& status) {
+void Session::answer_write(DirectRequest& write, const Status& status) {
   if (status) {
     write_void(writer_.begin(ResponseHead{version_, Opcode::result, write.header.stream}));
     writer_.end();

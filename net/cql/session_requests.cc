@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration kRequestTimeout = seconds(10);
 constexpr size_t kBatchValuesFree = 1000, kBatchValueBytes = 4 * sizeof(BoundValue);
-constexpr size_t kSpareRequestsMax = 64, kSpareBytesMax = 16u << 10;
+constexpr size_t kSpareRequestsMax = 64, kSpareBytesMax = 16u << 10, kSpareMessageBytesMax = 256;
 
 ringlet::BatchRequest::Kind kind_of(BatchRequest::Kind kind) { return static_cast<ringlet::BatchRequest::Kind>(kind); }
 
@@ -48,9 +48,7 @@ void Session::take(const Frame& frame) {
       request->header = frame.header;
       request->message = reader_.hand_over(*message, request->held);
       if (message_bytes > kLargeRequestBytes) reading_.set(0);  // charged anew below
-      request->charged = request_memory(message_bytes);
-      host_.memory.take_anyway(request->charged);
-      return in_flight_.spawn(serve(std::move(request)));
+      return take_long_way(std::move(request));
     }
     default: {
       const Error error{
@@ -60,15 +58,21 @@ void Session::take(const Frame& frame) {
   }
 }
 
+void Session::take_long_way(std::unique_ptr<RequestInFlight> request) {
+  request->charged = request_memory(request->message.size());
+  host_.memory.take_anyway(request->charged);
+  in_flight_.spawn(serve(std::move(request)));
+}
+
 // Executes a prepared statement without a coroutine. False: anything about the request is unusual or wrong, and nothing
 // was answered; a task of its own carries it out, or says what is wrong.
 bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   if ((header.flags & flag::kTracing) != 0 || message.size() > kLargeRequestBytes) return false;
   ExecuteRequest& request = host_.direct;
   if (!decode_execute(version_, message, request)) return false;
-  if (host_.spare_writes.empty()) host_.spare_writes.push_back(std::make_unique<DirectWrite>());
-  std::unique_ptr<DirectWrite> write = std::move(host_.spare_writes.back());
-  host_.spare_writes.pop_back();
+  if (host_.spare_direct.empty()) host_.spare_direct.push_back(std::make_unique<DirectRequest>());
+  std::unique_ptr<DirectRequest> write = std::move(host_.spare_direct.back());
+  host_.spare_direct.pop_back();
   write->session = this;
   write->header = header;
   write->consistency = request.options.consistency;
@@ -76,25 +80,58 @@ bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   ++host_.requests_in_flight;
   write->charged = request_memory(message.size());
   host_.memory.take_anyway(write->charged);
-  DirectWrite* waiting = write.release();
+  DirectRequest* waiting = write.release();
   const auto how = host_.processor.execute_directly(request.id, request.options, client_, *waiting, host_.rows);
   if (how != QueryProcessor::Direct::declined) reader_.note_good_message();
   if (how == QueryProcessor::Direct::entered) return true;
-  // A large answer may have to wait for memory: then it is not for here.
-  const bool counted = how != QueryProcessor::Direct::rows || host_.rows.cells.size() <= kAnswerBytesFree ||
-                       answers_.grow_to(out_.capacity() + host_.rows.cells.size());
-  if (how == QueryProcessor::Direct::rows && counted) {
-    answer_rows(&request, host_.rows, writer_.begin(ResponseHead{version_, Opcode::result, header.stream}));
-    writer_.end();
+  if (how == QueryProcessor::Direct::fetching) {
+    waiting->message = message;
+    ++fetching_;
+    return true;
   }
+  const bool answered = how == QueryProcessor::Direct::rows && answer_directly(header);
   end_direct(*waiting);
-  return how == QueryProcessor::Direct::rows && counted;
+  return answered;
 }
 
-void DirectWrite::written(const Status& status) { session->answer_write(*this, status); }
+// False: a large answer may have to wait for memory.
+bool Session::answer_directly(const EnvelopeHeader& header) {
+  const size_t bytes = host_.rows.cells.size();
+  if (bytes > kAnswerBytesFree && !answers_.grow_to(out_.capacity() + bytes)) return false;
+  answer_rows(&host_.direct, host_.rows, writer_.begin(ResponseHead{version_, Opcode::result, header.stream}));
+  writer_.end();
+  return true;
+}
 
-void Session::end_direct(DirectWrite& write) {
-  host_.spare_writes.emplace_back(&write);
+void Session::take_fetched(DirectRequest& read) {
+  --fetching_;
+  ExecuteRequest& again = host_.direct;
+  const bool answered = read.fragments && decode_execute(version_, read.message, again) &&
+                        host_.processor.execute_directly(again.id, again.options, client_, read, host_.rows) ==
+                            QueryProcessor::Direct::rows &&
+                        answer_directly(read.header);
+  if (!answered) {
+    auto request = new_request();
+    request->header = read.header;
+    request->message = request->held = read.message;
+    take_long_way(std::move(request));
+  }
+  read.fragments.reset();
+  if (read.message.size() > kSpareMessageBytesMax) Bytes().swap(read.message);
+  if (!out_.empty()) send_soon();
+  end_direct(read);
+  note_room();
+}
+
+void DirectRequest::fetched(std::optional<BytesView> found) {
+  fragments = found;
+  session->take_fetched(*this);
+}
+
+void DirectRequest::written(const Status& status) { session->answer_write(*this, status); }
+
+void Session::end_direct(DirectRequest& write) {
+  host_.spare_direct.emplace_back(&write);
   --host_.requests_in_flight;
   host_.memory.give_back(write.charged);
   in_flight_.leave();

@@ -34,16 +34,18 @@ void PeerConnection::stop() {
   less_.notify_all();
 }
 
-Task<Result<Bytes>> PeerConnection::call(Traffic traffic, BytesView request, Instant deadline) {
+Task<Result<Bytes>> PeerConnection::call(Traffic traffic, Bytes request, Instant deadline) {
   if (ended_) co_return fail(Errc::unavailable, "the connection has ended");
   const size_t bytes = request.size();
-  if (asked_bytes_ + bytes > kPeerBytesMax) co_return fail(Errc::overloaded, "too much is under way to this peer");
+  if (std::max(asked_bytes_, unsent_.size()) + bytes > kPeerBytesMax)
+    co_return fail(Errc::overloaded, "too much is under way to this peer");
   asked_bytes_ += bytes;
   const auto call = std::make_shared<Call>();
   const uint32_t number = ++last_call_;
   calls_[number] = call;
   const uint32_t milliseconds = milliseconds_until(deadline, clock_.now());
   send({PeerFrame::Kind::request, number, traffic, milliseconds, request});
+  Bytes().swap(request);
   while (!call->answer && co_await call->told.wait_until(deadline)) {
   }
   calls_.erase(number);
@@ -71,6 +73,7 @@ Task<Status> PeerConnection::read() {
       while (answering_bytes_ + unsent_.size() > kPeerBytesMax && !ended_) co_await less_.wait();
     }
     received.erase(0, received.size() - in.size());
+    if (received.empty() && received.capacity() > 4 * kReadBytes) Bytes().swap(received);
   }
 }
 

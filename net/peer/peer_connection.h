@@ -32,7 +32,7 @@ class PeerConnection {
 
   Task<void> run();  // until the stream ends
   void stop();
-  Task<Result<Bytes>> call(Traffic traffic, BytesView request, Instant deadline);
+  Task<Result<Bytes>> call(Traffic traffic, Bytes request, Instant deadline);
 
  private:
   struct Call {

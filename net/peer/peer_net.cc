@@ -134,7 +134,7 @@ Task<Result<Bytes>> PeerNet::call(NodeId to, Traffic traffic, Bytes request, Ins
     if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "no connection in time");
   }
   const std::shared_ptr<PeerConnection> connection = link.connection;
-  co_return co_await connection->call(traffic, request, deadline);
+  co_return co_await connection->call(traffic, std::move(request), deadline);
 }
 
 // New calls go over another connection, under the new certificate. Those that are under way have as long as any may have.

@@ -45,6 +45,8 @@ double thread_micros() {
 }
 
 class Writes final : public DirectWaiter {
+  void fetched(std::optional<BytesView>) override { MUST(false); }  // there is one shard
+
  public:
   void written(const Status& status) override {
     MUST(status.has_value());

@@ -26,7 +26,7 @@ Task<void> on_node(sim::SimWorld& world, const Work& work) {
 
 void with_node(const Work& work) {
   const sim::Scenario scenario = [&](sim::SimWorld& world) { return on_node(world, work); };
-  sim::run_sim(1, sim::WorldOptions{}, scenario);
+  for (const size_t shards : {1, 3}) sim::run_sim(1, sim::WorldOptions{.shards = shards}, scenario);
 }
 
 Task<void> run_all(StatementNode& statements, std::vector<const char*> texts) {
@@ -42,6 +42,11 @@ class Told final : public DirectWaiter {
     outcome = status;
     told.notify_all();
   }
+  void fetched(std::optional<BytesView> found) override {
+    row = found;
+    told.notify_all();
+  }
+  std::optional<Bytes> row;
   std::optional<Status> outcome;
   Event told;
 };
@@ -60,6 +65,16 @@ struct Prepared {
     const auto result = co_await processor.prepare(text, std::nullopt, client, context);
     REQUIRE_MESSAGE(result.has_value(), text << ": " << result.error().detail);
     co_return std::get<PreparedResult>(result->body).id;
+  }
+  Task<QueryProcessor::Direct> read(BytesView id, const QueryOptions& options) {
+    auto how = processor.execute_directly(id, options, client, told, rows);
+    if (how != QueryProcessor::Direct::fetching) co_return how;
+    co_await told.told.wait();
+    if (!told.row) co_return QueryProcessor::Direct::declined;
+    told.fragments = *told.row;
+    how = processor.execute_directly(id, options, client, told, rows);
+    told.fragments.reset();
+    co_return how;
   }
   static QueryOptions bound(const std::vector<Bytes>& values) {
     QueryOptions options;
@@ -98,7 +113,10 @@ Task<void> compare_reads(sim::SimWorld& world, Node& node, StatementNode& statem
   for (const bool flushed : {false, true}) {
     if (flushed) {
       const auto tables = node.shards()[ShardId{0}].engine.table_counts();
-      for (const auto& [id, counts] : tables) CHECK((co_await node.shards()[ShardId{0}].engine.flush(id)).has_value());
+      for (const auto& [id, counts] : tables) {
+        auto flush = [&](Shard& shard) { return shard.engine.flush(id); };
+        CHECK((co_await node.shards().run_on_all(flush)).has_value());
+      }
     }
     for (const std::string text : kTexts) {
       const Bytes id = co_await with.prepare(text);
@@ -110,7 +128,7 @@ Task<void> compare_reads(sim::SimWorld& world, Node& node, StatementNode& statem
           const auto expected = co_await with.processor.execute(id, options, with.client, with.context);
           if (!expected) FAIL_CHECK(expected.error().detail);
           if (!expected) continue;
-          const auto how = with.processor.execute_directly(id, options, with.client, with.told, with.rows);
+          const auto how = co_await with.read(id, options);
           if (how == QueryProcessor::Direct::declined) continue;
           ++direct;
           const auto& rows = std::get<RowsResult>(expected->body);

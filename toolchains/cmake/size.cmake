@@ -47,5 +47,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
       core/os/log_file.cc ${RINGLET_OF_SEVERAL})
   list(TRANSFORM smallest PREPEND ${CMAKE_SOURCE_DIR}/)
   file(GLOB smallest CONFIGURE_DEPENDS ${smallest})
+  # Each read and write of a ring goes through these.
+  list(FILTER smallest EXCLUDE REGEX "/(messages|page_digest|quorum|quorum_page|replicas|replicated_read|replicated_write|peer_connection|peer_frame)\\.cc$")
   set_source_files_properties(${smallest} PROPERTIES COMPILE_OPTIONS -Oz)
 endif()

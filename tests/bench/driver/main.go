@@ -60,9 +60,9 @@ func (c *client) run(session *gocql.Session, dice *rand.Rand, next *int64, end t
 		}
 		key := dice.Int63n(*keys)
 		if *op == "fill" || *op == "condition" {
-			key = atomic.AddInt64(next, 1)
+			key = atomic.AddInt64(next, 1) - 1
 		}
-		if *op == "fill" && key > *keys {
+		if *op == "fill" && key >= *keys {
 			return
 		}
 		if err := c.ask(session, fmt.Sprintf("%016d", key), value); err != nil {

@@ -80,8 +80,11 @@ class History:
             vectors = [c.name for c in self.table.columns if c.type.kind == "vector"]
             if re.search(rf"\b({'|'.join(frozen) or '-'})(\[.*?\] =| CONTAINS)", statement.text):
                 remarks += " -- in a frozen collection beside SAI"
-            if re.search(rf"\b({'|'.join(vectors) or '-'}) ([<>=]|IN)", statement.text):
+            if re.search(rf"\b({'|'.join(vectors) or '-'}) ([<>=]|IN)", statement.text) and (
+                    SUMS_UP.search(statement.text) or len(outcomes[0].shown()) > len(outcomes[1].shown())):
                 remarks += " -- a vector beside SAI"
+        if any(s.text.startswith("ALTER TYPE") for s in self.done) and outcomes[0].shown() == outcomes[1].shown():
+            remarks += " -- the same values of a type that has grown"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
         fewer = not outcomes[0].error and theirs < ours + bool(SUMS_UP.search(statement.text))
         indexed = [i.column for i in self.table.indexes]

@@ -1,0 +1,165 @@
+// A trip is filled at home, serve()d on the owner's thread, and tell()s its waiters at home again. Its storage is used again.
+#include "core/cluster/courier.h"
+
+#include <array>
+
+#include "core/base/limits.h"
+#include "core/cluster/replica.h"
+#include "core/data/keys.h"
+
+namespace ringlet {
+namespace {
+
+constexpr size_t kTripRequestsMax = 128, kSpareTripsMax = 8, kKeptBytesEach = 512;
+constexpr Duration kAloneWithin = seconds(10);
+
+}  // namespace
+
+struct Courier::Reads {
+  size_t count = 0;
+  std::array<RowWaiter*, kTripRequestsMax> waiters;
+  Bytes questions;  // each: table, u8 with static row, sized prefix, sized position
+  struct Answer {
+    uint32_t end;  // in `fragments`
+    bool is_whole;
+  };
+  std::array<Answer, kTripRequestsMax> answers;
+  FragmentPage fragments;
+  ReadRange range{.one_partition = true};
+
+  bool read_row(Engine& engine, const TableId& table) {
+    const auto read = engine.read(table, range);
+    if (!read) return false;
+    const size_t bytes_max = fragments.bytes() + kRequestBytesCharged;
+    for (Fragment fragment;;) {
+      const auto step = (*read)->stream().next(fragment);
+      if (!step || *step != Step::fragment) return step && *step == Step::end;
+      if (fragments.bytes() + fragment.row.size() > bytes_max) return false;
+      fragments.add(fragment);
+      if (fragment.kind == Fragment::Kind::row) return true;
+    }
+  }
+
+  Task<void> serve(Shard& shard) {
+    ByteReader in(questions);
+    for (size_t i = 0; i < count; ++i) {
+      const TableId table = uuid_from_bytes(in.bytes(sizeof(TableId)));
+      range.static_row = in.u8() != 0;
+      range.first_prefix = in.sized_bytes();
+      Slice& slice = range.slices.front();
+      slice.end = slice.start = in.sized_bytes();
+      slice.end += kPositionEnd;
+      const bool is_whole = read_row(shard.engine, table);
+      answers[i] = {static_cast<uint32_t>(fragments.bytes()), is_whole};
+    }
+    co_return;
+  }
+
+  void tell(Courier&) {
+    for (size_t i = 0, begin = 0; i < count; begin = answers[i++].end)
+      waiters[i]->fetched(answers[i].is_whole ? std::optional(fragments.packed().substr(begin, answers[i].end - begin))
+                                              : std::nullopt);
+    if (questions.size() + fragments.bytes() > kTripRequestsMax * kKeptBytesEach) {
+      (void)std::exchange(questions, {});
+      (void)std::exchange(fragments, {});
+    }
+    questions.clear();
+    fragments.clear();
+  }
+};
+
+struct Courier::Writes {
+  struct Write final : WriteWaiter {
+    Mutation mutation;
+    WriteWaiter* waiter = nullptr;
+    TaskGroup* entered = nullptr;  // null: the engine has not taken the write
+    Status outcome;
+    void written(const Status& status) override {
+      outcome = status;
+      entered->leave();
+    }
+  };
+  size_t count = 0;
+  std::vector<Write> writes;
+
+  Task<void> serve(Shard& shard) {
+    TaskGroup entered;
+    for (Write& write : std::span(writes).first(count)) {
+      shard.order.place(write.mutation);
+      write.entered = &entered;
+      entered.enter();
+      if (!shard.engine.enter(write.mutation, write)) std::exchange(write.entered, nullptr)->leave();
+    }
+    co_await entered.join();
+  }
+
+  void tell(Courier& courier) {
+    for (Write& write : std::span(writes).first(count)) {
+      if (write.entered != nullptr)
+        write.waiter->written(write.outcome);
+      else
+        courier.under_way_.spawn(courier.write_alone(std::exchange(write.mutation, {}), *write.waiter));
+      if (write.mutation.bytes() > kKeptBytesEach) (void)std::exchange(write.mutation, {});
+    }
+  }
+};
+
+Courier::Courier(const Clock& clock, Shards& shards) : clock_(clock), shards_(shards) {
+  reads_.boarding.resize(shards.count());
+  writes_.boarding.resize(shards.count());
+}
+
+Courier::~Courier() = default;
+
+template <class Trip>
+Trip& Courier::board(Trips<Trip>& trips, ShardId owner) {
+  Trip*& boarding = trips.boarding[owner.raw];
+  if (boarding != nullptr && boarding->count < kTripRequestsMax) return *boarding;
+  if (trips.spare.empty()) trips.spare.push_back(std::make_unique<Trip>());
+  std::unique_ptr<Trip> trip = std::move(trips.spare.back());
+  trips.spare.pop_back();
+  boarding = trip.get();
+  under_way_.spawn(travel(trips, owner, std::move(trip)));
+  return *boarding;
+}
+
+template <class Trip>
+Task<void> Courier::travel(Trips<Trip>& trips, ShardId owner, std::unique_ptr<Trip> trip) {
+  Executor& home = *Executor::current();
+  co_await home.yield();  // the rest of this turn's requests board
+  if (trips.boarding[owner.raw] == trip.get()) trips.boarding[owner.raw] = nullptr;
+  co_await shards_[owner].executor.hop();
+  co_await trip->serve(shards_[owner]);
+  co_await home.hop();
+  trip->tell(*this);
+  trip->count = 0;
+  if (trips.spare.size() < kSpareTripsMax) trips.spare.push_back(std::move(trip));
+}
+
+void Courier::fetch(ShardId owner, const TableId& table, const ReadRange& one_row, RowWaiter& waiter) {
+  Reads& trip = board(reads_, owner);
+  trip.waiters[trip.count++] = &waiter;
+  ByteWriter out(trip.questions);
+  out.bytes(table.bytes());
+  out.u8(one_row.static_row ? 1 : 0);
+  out.sized_bytes(one_row.first_prefix);
+  out.sized_bytes(one_row.slices.front().start);
+}
+
+void Courier::write(ShardId owner, const Mutation& mutation, WriteWaiter& waiter) {
+  Writes& trip = board(writes_, owner);
+  if (trip.count == trip.writes.size()) trip.writes.emplace_back();
+  Writes::Write& write = trip.writes[trip.count++];
+  write.mutation = mutation;
+  write.waiter = &waiter;
+}
+
+Task<void> Courier::write_alone(Mutation mutation, WriteWaiter& waiter) {
+  RequestContext context{clock_};
+  context.deadline = clock_.now() + kAloneWithin;
+  mutation.stamped_by = StampedBy::statement;  // the owner has given the write its place
+  Replica own(shards_);
+  waiter.written(co_await own.write(std::move(mutation), context, false));
+}
+
+}  // namespace ringlet
