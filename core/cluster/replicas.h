@@ -11,6 +11,7 @@
 
 #include <string>
 
+#include "core/cluster/large_turns.h"
 #include "core/cluster/messages.h"
 #include "core/cluster/peer_health.h"
 #include "core/cluster/placement.h"
@@ -102,6 +103,12 @@ class Replicas {
   Task<Result<ReplicaAnswer>> read(const RingNode& from, const PageCommand& command, Instant deadline);
   const PeerHealth& health() const { return health_; }
   std::map<NodeId, size_t>& lag_bytes() { return lag_bytes_; }  // kPeerLagBytesMax; replicated_write.cc counts them
+  LargeTurns& large_writes() { return large_writes_; }
+  LargeTurns& large_pages() { return large_pages_; }
+  // What such reads' pages have had of late. Tables may share an entry.
+  size_t& page_bytes(const TableId& table, bool one_partition) {
+    return page_bytes_[table.raw[3] ^ table.raw[15]][one_partition];
+  }
   PeerPlaces& places() { return member_.places; }
   const Speculation& speculation() const { return speculation_; }
 
@@ -153,6 +160,8 @@ class Replicas {
   RingView ring_{nullptr};
   std::map<NodeId, size_t> asked_;  // requests under way
   std::map<NodeId, size_t> lag_bytes_;
+  LargeTurns large_writes_, large_pages_;
+  size_t page_bytes_[256][2] = {};
   PeerHealth health_;
   Speculation speculation_;
   const std::unique_ptr<Rng> dice_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/ring_limits.h"
 #include "core/cluster/paxos_turns.h"
 #include "core/cluster/quorum_page.h"
 #include "core/data/keys.h"
@@ -71,6 +72,10 @@ class ReplicatedStream final : public FragmentStream {
       at_end_ = true;
       co_return Status{};
     }
+    drop_page();
+    size_t& of_late = replicas_.page_bytes(table_, range_.one_partition);
+    if (const size_t expected = of_late == 0 ? 2 * kPeerPageBytes : of_late; LargeTurns::is_large(expected, context))
+      CO_TRY_STATUS(co_await turn_.begin(expected, context));
     const auto read = is_serial(level_) ? read_serial_page : read_quorum_page;
     while (true) {
       const Part part = first_part(*placement_, range_);
@@ -90,12 +95,17 @@ class ReplicatedStream final : public FragmentStream {
       if (!newer) co_return fail(std::move(page).error());
       placement_ = std::move(newer);
     }
+    of_late = std::max(page_.fragments.bytes() + 1, of_late - of_late / 8);
     reader_.open(page_.fragments);
     rows_wanted_ = std::min(rows_wanted_ * 2, kRowsAtOnceMax);
     co_return Status{};
   }
 
   void skip_partition() override { skipping_ = true; }
+  void drop_page() {
+    (void)std::exchange(page_, {});
+    turn_.end();
+  }
 
  private:
   // Moves the range past the page. False: that was all of it.
@@ -116,6 +126,7 @@ class ReplicatedStream final : public FragmentStream {
   ReadRange range_;  // what is still to be fetched
   const Consistency level_;
   uint32_t rows_wanted_;
+  LargeTurns::Turn turn_{replicas_.large_pages()};  // for page_
   ReplicaPage page_;
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in
@@ -126,7 +137,10 @@ class ReplicatedRead final : public CoordinatedRead {
  public:
   explicit ReplicatedRead(std::unique_ptr<ReplicatedStream> stream) : stream_(std::move(stream)) {}
   FragmentStream& stream() override { return *stream_; }
-  Task<void> close() override { co_return; }
+  Task<void> close() override {
+    stream_->drop_page();
+    co_return;
+  }
 
  private:
   std::unique_ptr<ReplicatedStream> stream_;

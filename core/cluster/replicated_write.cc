@@ -191,6 +191,12 @@ Status begun_before(Status written) {
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                const RequestContext& context, WriteManner manner) {
   CO_TRY_STATUS(check_write(level, 0, UINT32_MAX));
+  LargeTurns::Turn turn(replicas.large_writes());
+  if (const size_t bytes = mutation.bytes(); LargeTurns::is_large(bytes, context)) {
+    size_t& page_bytes = replicas.page_bytes(mutation.table, true);
+    page_bytes = std::max(page_bytes, bytes);
+    CO_TRY_STATUS(co_await turn.begin(bytes, context));
+  }
   context.note("Sending the write to its replicas");
   CO_TRY(Mutation again,
          co_await write_by_newest_ring(replicas, placement, std::move(mutation), level, context, manner));

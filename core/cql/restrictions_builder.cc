@@ -129,7 +129,8 @@ class RestrictionsBuilder {
     };
     if (rules_.nearest && !answered && !std::ranges::all_of(conditions, is_on_index))
       return invalid("ANN ordering by vector requires all restricted column(s) to be indexed");
-    if (std::ranges::any_of(partition_, [](const Owned& r) { return r && r->kind == Kind::in; }))
+    if ((whole_key || !token_) &&
+        std::ranges::any_of(partition_, [](const Owned& r) { return r && r->kind == Kind::in; }))
       return invalid("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported");
     if (!filtering_ && !answered) return invalid(kNeedsFiltering);
     filtering_ = out_.uses_index_ = true;

@@ -43,7 +43,10 @@ Result<IndexKind> kind_of(const cql::CreateIndex& create) {
 
 // --- which part of which column ----------------------------------------------------------------------------------------
 
+// As far as Cassandra looks: not into sets, keys of maps and vectors.
 bool holds_duration(const Type& type) {
+  if (type.kind == TypeKind::set || type.kind == TypeKind::vector) return false;
+  if (type.kind == TypeKind::map) return holds_duration(*type.parameters.back());
   return type.kind == TypeKind::duration ||
          std::ranges::any_of(type.parameters, [](const TypeRef& part) { return holds_duration(*part); });
 }

@@ -109,6 +109,20 @@ def show(name, ours, theirs=None, goal=None):
           (f" (goal {goal})" if goal else ""), flush=True)
 
 
+def wrong_shard(seconds):
+    """With two shards half of the requests arrive at the wrong one. Both nodes share both cores with their load."""
+    nodes = []
+    for shards in (1, 2):
+        ours = ringlet(shards=shards, cores="0,1")
+        load(ours, "ringlet", "fill", in_flight=16)
+        nodes.append({(op, n): load(ours, "ringlet", op, in_flight=n, seconds=seconds, core="0,1") for op in ("read", "write") for n in (1, 16)})
+        ours.stop()
+    for (op, in_flight), two in nodes[1].items():
+        show(f"two shards, shard-blind, {op}, {in_flight} in flight", two)
+        ratio = nodes[0][op, in_flight]["per_cpu_second"] / two["per_cpu_second"]
+        print(f"{'':44} {ratio:.2f} x the CPU of one shard; {2 * ratio - 1:.2f} x if all of that is laid to the wrong half (goal <= 1.5)")
+
+
 def compare(seconds):
     ours, theirs = ringlet(), redis()
     for server, target in ((ours, "ringlet"), (theirs, "redis")):
@@ -137,11 +151,7 @@ def compare(seconds):
              load(theirs, "redis", "write", in_flight=in_flight, seconds=seconds), 0.75)
     ours.stop()
     theirs.stop()
-    ours = ringlet(shards=2, cores="0,1")
-    load(ours, "ringlet", "fill", in_flight=16)
-    for in_flight in (1, 16):
-        show(f"two shards, shard-blind driver, read, {in_flight} in flight", load(ours, "ringlet", "read", in_flight=in_flight, seconds=seconds, core="0,1"))
-    ours.stop()
+    wrong_shard(seconds)
     ours = ringlet()
     load(ours, "ringlet", "fill", in_flight=16)
     show("open loop, 20,000 reads/s", load(ours, "ringlet", "read", in_flight=16, seconds=seconds, rate=20000))

@@ -132,6 +132,25 @@ def stopped_replica(ring, healthy, seconds):
         last.send(signal.SIGCONT)
 
 
+def wrong_node(seconds):
+    """Two nodes with one copy of each row: a driver that knows no owners asks the wrong one half of the time."""
+    with Ring(2) as ring:
+        hosts, pids = addresses(ring)
+        create(hosts, 1)
+        load(hosts, pids, "fill")
+        for op in ("read", "write"):
+            right, half = (load(hosts, pids, op, seconds=seconds, route=route)["per_cpu_second"] for route in ("owner", "any"))
+            print(f"{f'a {op} that arrives at the wrong node':44} {2 * right / half - 1:>9.1f} x the CPU (goal <= 2.5)", flush=True)
+
+
+def large_values(seconds):
+    with Ring() as ring:
+        hosts, pids = addresses(ring)
+        create(hosts, 3)
+        errors = sum(load(hosts, pids, op, "QUORUM", seconds=seconds, keys=100, value_bytes=1_000_000)["errors"] for op in ("fill", "write", "read"))
+        print(f"{'peak memory with 64 values of 1 MB at a time':44} {max(peak_mib(pids)):>9.1f} MiB, {errors} errors", flush=True)
+
+
 def megabytes_a_second():
     """A third node gets a copy of everything; then all three are compared."""
     with Ring(2) as ring:
@@ -178,6 +197,8 @@ def main():
         show(measured)
         print(f"{'peak memory of each, --memory 64M':44} {max(peak_mib(addresses(ring)[1])):>9.1f} MiB")
         stopped_replica(ring, measured["three nodes"], given.seconds)
+    wrong_node(given.seconds)
+    large_values(given.seconds)
     megabytes_a_second()
     numbers = {name: {f"{op} {level}": result for (op, level), result in each.items()} for name, each in measured.items()}
     (WORK / "ring.json").write_text(json.dumps(numbers, indent=1))

@@ -199,7 +199,7 @@ TEST_SUITE("engine_sim") {
         const Table table = model_table(1, "ks", true);
         const std::vector<Table> tables = {table};
         NodeDriver driver(world);
-        driver.options().memory_bytes = kMemoryBytesMin + (8u << 20);
+        driver.options().memory_bytes = 56u << 20;
         require_ok(co_await driver.start(1));
         require_ok(co_await driver.make(tables));
         const size_t budget = driver.node().memory_plan().memtable_bytes;

@@ -16,7 +16,7 @@ constexpr size_t kPartitions = 4;
 class FullDisk {
  public:
   FullDisk(SimWorld& world, uint64_t seed) : world_(world), driver_(world), seed_(seed) {
-    driver_.options().memory_bytes = kMemoryBytesMin + (8u << 20);
+    driver_.options().memory_bytes = 56u << 20;
   }
   NodeDriver& driver() { return driver_; }
   const std::set<int32_t>& rows() const { return rows_; }

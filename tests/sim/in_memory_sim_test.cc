@@ -31,7 +31,7 @@ TEST_SUITE("in_memory_sim") {
   TEST_CASE("sim: a table that is in_memory is read without the disk, after a flush, a compaction and a start") {
     run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);
-      driver.options().memory_bytes = kMemoryBytesMin + (16u << 20);
+      driver.options().memory_bytes = 64u << 20;
       std::vector<Table> tables = {model_table(1, "ks", true), model_table(2, "ks", true)};
       tables[0].options.in_memory = true;
       for (Table& table : tables)
@@ -69,7 +69,7 @@ TEST_SUITE("in_memory_sim") {
       "sim: of a table that is in_memory and larger than its share, the share stays and the rest is read as ever") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);
-      driver.options().memory_bytes = kMemoryBytesMin;
+      driver.options().memory_bytes = 48u << 20;
       Table table = model_table(1, "ks", true);
       table.options.in_memory = true;
       const std::vector<Table> tables = {table};

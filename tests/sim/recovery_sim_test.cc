@@ -200,7 +200,7 @@ TEST_SUITE("recovery_sim") {
           require_ok(co_await driver.write(row_of(tables[static_cast<size_t>(c % 7 == 0)], "p", c, 1, 20000)));
         CHECK_EQ(driver.counts().flushes, 0);
         co_await cut_power(world, driver, seed % 2);
-        driver.options().memory_bytes = kMemoryBytesMin + (8u << 20);
+        driver.options().memory_bytes = 56u << 20;
         for (uint64_t nth = 5; nth < 400; nth += 97 + seed) {
           world.disk.plan({.kind = FaultKind::crash, .op = DiskOp::write, .nth = nth});
           if (co_await driver.start(1 + seed % 2)) (void)co_await driver.stop(world.clock.now());
@@ -262,7 +262,7 @@ TEST_SUITE("recovery_sim") {
       require_ok(co_await driver.make(tables));
       for (int32_t c = 0; c < 400; ++c) require_ok(co_await driver.write(row_of(tables[0], "p", c, 1, 20000)));
       co_await cut_power(world, driver, 1);
-      driver.options().memory_bytes = kMemoryBytesMin + (8u << 20);
+      driver.options().memory_bytes = 56u << 20;
       world.disk.plan(
           {.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true, .path_contains = "sstables"});
       require_ok(co_await driver.start(1));

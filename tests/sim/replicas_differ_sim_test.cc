@@ -160,6 +160,32 @@ TEST_CASE("sim: a node without a battery that was off for a day writes above wha
   });
 }
 
+TEST_CASE("sim: a node whose log has lost its last increments loses none of those that follow") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.n (k int PRIMARY KEY, v counter)");
+    scene.cluster.node(1).options().log.mode = LogMode::periodic;
+    for (int life = 0; life < 2; ++life) {
+      co_await scene.cluster.crash(1);
+      co_await scene.cluster.wake(1, 0);
+      for (int i = 0; i < 5; ++i) co_await scene.run(1, "UPDATE k.n SET v = v + 1 WHERE k = 1", Consistency::all);
+    }
+    co_await scene.expect(0, "SELECT v FROM k.n", {10});
+  });
+}
+
+TEST_CASE("sim: a node whose hints have grown too old is told to repair itself") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    for (size_t machine = 0; machine < 3; ++machine) require_ok(co_await scene.cluster.ask(machine, repair_everything));
+    scene.cut_off(2);
+    co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = 1");
+    co_await scene.pass(seconds(20));
+    for (size_t machine = 0; machine < 3; ++machine) scene.cluster.world(machine).clock.jump_wall(seconds(4 * 3600));
+    scene.cluster.network.mend();
+    co_await scene.pass(seconds(130));
+    co_await scene.expect(2, "SELECT v FROM k.t", {1}, Consistency::one);
+  });
+}
+
 // Each round: a deletion that one machine misses and gets no hint of, then the ring is off for years, and compacts before and after a repair.
 TEST_CASE("sim: through a century, past 2038 and 2106, rows expire on time and no deleted one comes back") {
   in_ring({}, [](Scene& scene) -> Task<void> {

@@ -263,7 +263,7 @@ Task<void> nothing(SweepScene&) { co_return; }
 void as_it_is(NodeOptions&) {}
 void every_second(NodeOptions& options) { options.log.mode = LogMode::periodic; }
 void with_backups(NodeOptions& options) { options.incremental_backups = true; }
-void little_memory(NodeOptions& options) { options.memory_bytes = kMemoryBytesMin + (8u << 20); }
+void little_memory(NodeOptions& options) { options.memory_bytes = 56u << 20; }
 
 Task<void> flushed(SweepScene& s) { require_ok(co_await s.driver.flush(s.tables[0])); }
 Task<void> two_files(SweepScene& s) {

@@ -27,6 +27,7 @@ var (
 	hosts      = flag.String("hosts", "127.0.0.1", "the nodes that are there, with commas between")
 	op         = flag.String("op", "read", "read, write, fill, condition or contend")
 	level      = flag.String("level", "ONE", "the consistency level")
+	route      = flag.String("route", "owner", "which node is asked: owner, or any")
 	clients    = flag.Int("clients", 64, "requests under way together")
 	seconds    = flag.Float64("seconds", 5, "how long")
 	keys       = flag.Int64("keys", 100000, "how many keys there are")
@@ -114,6 +115,10 @@ func connect() (*gocql.Session, error) {
 	cluster.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	cluster.Consistency = gocql.ParseConsistency(*level)
 	cluster.PoolConfig.HostSelectionPolicy = gocql.TokenAwareHostPolicy(gocql.RoundRobinHostPolicy())
+	if *route == "any" {
+		cluster.PoolConfig.HostSelectionPolicy = gocql.RoundRobinHostPolicy()
+	}
+	cluster.Keyspace = "bench" // without one the driver knows the first replica alone
 	cluster.Timeout = 10 * time.Second
 	return cluster.CreateSession()
 }

@@ -19,7 +19,7 @@ KNOWN = [
     ("names|PREPARE", r"CAST\([ck]\d", "", "", "Cassandra takes a descending column for one of another type"),
     ("^(order|rows)$", r"^SELECT (?!\*).* -- expired", "", "", "Cassandra overlooks a value that is not selected and older than the row's expired marker"),
     ("^invalid and", r"CAST\([ck]\d", "cast_as_", "", "Cassandra takes a descending column for one of another type"),
-    ("^rows and invalid", r"IN \(\)", "", "Invalid null value in condition|with IN clause for the PRIMARY KEY", "Cassandra looks at no other condition where one can match nothing"),
+    ("^rows and invalid", r"IN \(\)", "", "Invalid null value in condition", "Cassandra looks at no other condition where one can match nothing"),
     ("^rows and invalid", " IF .* (AND|IF) ", "", "Invalid comparison with|Invalid negative", "Cassandra judges conditions in an order of its own"),
     ("^invalid and rows", " IF .* (AND|IF) ", "Invalid comparison with|Invalid negative", "", "Cassandra judges conditions in an order of its own"),
     ("^rows$", r"SELECT (JSON|.*to_json\().*\[", "", "", "Cassandra shows a null in a list that a selection makes as an empty value"),

@@ -279,7 +279,7 @@ class Pair:
             time.sleep(SHORT_TTL_SECONDS + 1.5)  # both count whole seconds
             return Outcome(), Outcome()
         outcomes = self.run([statement])[0]
-        if statement.text.startswith("CREATE INDEX") and not outcomes[0].error:
+        if re.match("CREATE INDEX (?!ON)", statement.text) and not outcomes[0].error:
             self.wait_for_index(statement.text.split()[2])
         return outcomes
 
