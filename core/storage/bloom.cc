@@ -21,23 +21,35 @@ uint64_t next_probe(uint64_t at) { return at * 0x9E3779B97F4A7C15u; }
 size_t bit_of(uint64_t probe) { return static_cast<size_t>(probe >> 55); }
 uint64_t first_probe(uint64_t hash) { return next_probe((hash << 32) | 1); }
 
+// Many times quicker than std::pow, and each new sstable asks thousands of times.
+double power(double base, int exponent) {
+  double product = 1;
+  for (; exponent > 0; exponent /= 2, base *= base)
+    if (exponent % 2 == 1) product *= base;
+  return product;
+}
+
 // Keys of a line are Poisson distributed around the mean; each false positive needs all probes to meet set bits.
 double fp_chance_of(double bits_per_key, int probes) {
   const double mean = kLineBits / bits_per_key;
-  const double clear_each = std::pow(1.0 - 1.0 / kLineBits, probes);
+  const double clear_each = power(1.0 - 1.0 / kLineBits, probes);
   double chance_of_keys = std::exp(-mean), clear = 1, sum = 0;
-  for (int keys = 0; keys < mean + 12 * std::sqrt(mean) + 12; ++keys) {
-    sum += chance_of_keys * std::pow(1 - clear, probes);
+  const double keys_max = mean + 12 * std::sqrt(mean) + 12;
+  for (int keys = 0; keys < keys_max; ++keys) {
+    sum += chance_of_keys * power(1 - clear, probes);
     chance_of_keys *= mean / (keys + 1);
     clear *= clear_each;
   }
   return sum;
 }
 
+// With each further probe the chance falls, and from the best on it rises.
 int best_probes(double bits_per_key) {
   int best = 1;
-  for (int probes = 2; probes <= kBloomProbesMax; ++probes) {
-    if (fp_chance_of(bits_per_key, probes) < fp_chance_of(bits_per_key, best)) best = probes;
+  for (double least = fp_chance_of(bits_per_key, best); best < kBloomProbesMax; ++best) {
+    const double next = fp_chance_of(bits_per_key, best + 1);
+    if (next >= least) break;
+    least = next;
   }
   return best;
 }

@@ -153,6 +153,7 @@ class Million {
     compactions_ += driver_.counts().compactions;
     row_hits_ += driver_.counts().row_cache_hits;
     ++lives_;
+    world_.disk.forget_removed();
     require_ok(co_await driver_.stop());
     require_ok(co_await driver_.start(1 + roll(dice_, 2)));
   }
