@@ -44,6 +44,7 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
 Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, Consistency level,
                                 const RequestContext& context, PartitionLock* lock) {
   MUST(home().executor.is_current());
+  courier_.send_writes();
   CO_TRY_STATUS(check_write(level, replication_factor, alive()));
   if (PlacementRef placement = placement_of(mutation.table)) {
     MUST(lock == nullptr || !lock->held());
@@ -81,6 +82,7 @@ Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool lo
 Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t replication_factor, Consistency level,
                                     bool logged, const RequestContext& context) {
   MUST(home().executor.is_current());
+  courier_.send_writes();
   CO_TRY_STATUS(check_write(level, replication_factor, alive()));
   for (const Mutation& mutation : mutations)
     if (const PlacementRef placement = placement_of(mutation.table)) {
@@ -116,6 +118,7 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
 Task<Result<ReadAnswer>> Coordinator::lock_and_read(const ReadCommand& command, Consistency level, PartitionLock& lock,
                                                     const RequestContext& context) {
   MUST(home().executor.is_current());
+  courier_.send_writes();
   PlacementRef placement = placement_of(command.table);
   if (!placement) co_return co_await replica_.lock_and_read(command, lock, context);
   CO_TRY_STATUS(replicas_->is_member(level));

@@ -113,21 +113,36 @@ Courier::~Courier() = default;
 
 template <class Trip>
 Trip& Courier::board(Trips<Trip>& trips, ShardId owner) {
-  Trip*& boarding = trips.boarding[owner.raw];
-  if (boarding != nullptr && boarding->count < kTripRequestsMax) return *boarding;
+  std::unique_ptr<Trip>& boarding = trips.boarding[owner.raw];
+  if (boarding && boarding->count < kTripRequestsMax) return *boarding;
+  if (boarding) under_way_.spawn(travel(trips, owner, std::move(boarding)));
   if (trips.spare.empty()) trips.spare.push_back(std::make_unique<Trip>());
-  std::unique_ptr<Trip> trip = std::move(trips.spare.back());
+  boarding = std::move(trips.spare.back());
   trips.spare.pop_back();
-  boarding = trip.get();
-  under_way_.spawn(travel(trips, owner, std::move(trip)));
+  if (!std::exchange(departs_after_turn_, true)) under_way_.spawn(depart_after_turn());
   return *boarding;
+}
+
+template <class Trip>
+void Courier::depart(Trips<Trip>& trips) {
+  for (uint16_t owner = 0; owner < shards_.count(); ++owner)
+    if (trips.boarding[owner]) under_way_.spawn(travel(trips, ShardId{owner}, std::move(trips.boarding[owner])));
+}
+
+Task<void> Courier::depart_after_turn() {
+  co_await Executor::current()->yield();
+  departs_after_turn_ = false;
+  depart(reads_);
+  depart(writes_);
+}
+
+void Courier::send_writes() {
+  if (departs_after_turn_) depart(writes_);
 }
 
 template <class Trip>
 Task<void> Courier::travel(Trips<Trip>& trips, ShardId owner, std::unique_ptr<Trip> trip) {
   Executor& home = *Executor::current();
-  co_await home.yield();  // the rest of this turn's requests board
-  if (trips.boarding[owner.raw] == trip.get()) trips.boarding[owner.raw] = nullptr;
   co_await shards_[owner].executor.hop();
   co_await trip->serve(shards_[owner]);
   co_await home.hop();

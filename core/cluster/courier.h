@@ -33,25 +33,30 @@ class Courier {
 
   void fetch(ShardId owner, const TableId& table, const ReadRange& one_row, RowWaiter& waiter);
   void write(ShardId owner, const Mutation& mutation, WriteWaiter& waiter);
+  void send_writes();  // now, not at the end of the turn: what goes to an owner by another way must not overtake them
 
  private:
   struct Reads;
   struct Writes;
   template <class Trip>
   struct Trips {
-    std::vector<Trip*> boarding;  // by owner; null: none
+    std::vector<std::unique_ptr<Trip>> boarding;  // by owner; null: none
     std::vector<std::unique_ptr<Trip>> spare;
   };
   template <class Trip>
   Trip& board(Trips<Trip>& trips, ShardId owner);
   template <class Trip>
   Task<void> travel(Trips<Trip>& trips, ShardId owner, std::unique_ptr<Trip> trip);
+  template <class Trip>
+  void depart(Trips<Trip>& trips);
+  Task<void> depart_after_turn();
   Task<void> write_alone(Mutation mutation, WriteWaiter& waiter);
 
   const Clock& clock_;
   Shards& shards_;
   Trips<Reads> reads_;
   Trips<Writes> writes_;
+  bool departs_after_turn_ = false;
   TaskGroup under_way_;
 };
 

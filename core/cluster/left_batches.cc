@@ -64,6 +64,8 @@ Task<Status> LeftBatches::apply(const LoggedBatch& batch) {
   context.deadline = env_.clock.now() + kPatience;
   std::vector<Mutation>& mutations = std::get<BatchBegun>(decoded).mutations;
   const auto is_shared = [this](const Mutation& one) { return replicas_->placement_of(one.table) != nullptr; };
+  if (const auto held = holders_.find(batch.id); held != holders_.end() && held->second->ring != replicas_->ring())
+    holders_.erase(held);
   // This node may be the only one that has the batch, and be lost half way through.
   if (replicas_ != nullptr && std::ranges::any_of(mutations, is_shared) && !holders_.contains(batch.id)) {
     CO_TRY(BatchHolders holders, co_await leave_batch_with_others(*replicas_, batch.record, context));

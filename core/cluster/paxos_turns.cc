@@ -211,6 +211,10 @@ Result<bool> PaxosTurns::look_for_own() {
 Task<Result<bool>> PaxosTurns::propose(Mutation update) {
   if (PLANTED(nothing_proposed_by_readers) && update.empty()) co_return true;
   if (!update.empty()) CO_TRY_STATUS(co_await replicas_.place(update));
+  LargeTurns::Turn turn(replicas_.large_writes());
+  constexpr size_t kCopies = 4;  // of what a plain write has: each acceptor stores a proposal and answers with it
+  if (LargeTurns::is_large(update.bytes(), context_))
+    CO_TRY_STATUS(co_await turn.begin(kCopies * update.bytes(), context_));
   own_ = {{ballot_, ballot_}, std::move(update)};
   if (open_.empty()) decided_before_ = decided_;
   CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::propose, own_));

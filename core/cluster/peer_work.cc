@@ -36,7 +36,6 @@ void PeerWork::end(Shard& shard, const Uuid& batch) {
 }
 
 void PeerWork::leave_overdue(Shard& shard, Instant now) {
-  turns.forget_overdue(now);
   for (auto held = held_.begin(); held != held_.end();) {
     const auto next = std::next(held);
     if (held->second.until <= now) shard.engine.leave_batch(take(held));

@@ -195,7 +195,7 @@ Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutat
   if (const size_t bytes = mutation.bytes(); LargeTurns::is_large(bytes, context)) {
     size_t& page_bytes = replicas.page_bytes(mutation.table, true);
     page_bytes = std::max(page_bytes, bytes);
-    CO_TRY_STATUS(co_await turn.begin(bytes, context));
+    CO_TRY_STATUS(co_await turn.begin(manner.decided ? 2 * bytes : bytes, context));
   }
   context.note("Sending the write to its replicas");
   CO_TRY(Mutation again,

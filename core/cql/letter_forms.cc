@@ -10,27 +10,11 @@
 namespace ringlet::cql {
 namespace {
 
-struct Range {
-  uint16_t first, last;
-  int16_t to_lower;
-  uint8_t every;  // 2: capital and small letters take turns
-};
-
-constexpr Range kRanges[] = {
-    {'A', 'Z', 32, 1},          {0xC0, 0xD6, 32, 1},    {0xD8, 0xDE, 32, 1},   {0x100, 0x12F, 1, 2},
-    {0x132, 0x137, 1, 2},       {0x139, 0x148, 1, 2},   {0x14A, 0x177, 1, 2},  {0x178, 0x178, -121, 1},
-    {0x179, 0x17E, 1, 2},       {0x386, 0x386, 38, 1},  {0x388, 0x38A, 37, 1}, {0x38C, 0x38C, 64, 1},
-    {0x38E, 0x38F, 63, 1},      {0x391, 0x3AB, 32, 1},  {0x3C2, 0x3C2, 1, 1},  {0x400, 0x40F, 80, 1},
-    {0x410, 0x42F, 32, 1},      {0x460, 0x481, 1, 2},   {0x48A, 0x4BF, 1, 2},  {0x4C0, 0x4C0, 15, 1},
-    {0x4C1, 0x4CE, 1, 2},       {0x4D0, 0x52F, 1, 2},   {0x531, 0x556, 48, 1}, {0x1E00, 0x1E95, 1, 2},
-    {0x1E9E, 0x1E9E, -7615, 1}, {0x1EA0, 0x1EFF, 1, 2},
-};
-
-uint32_t lower(uint32_t letter) {
-  for (const Range& range : kRanges)
-    if (letter >= range.first && letter <= range.last && (letter - range.first) % range.every == 0)
-      return letter + range.to_lower;
-  return letter;
+char32_t lower(char32_t letter) {
+  const auto found = std::ranges::lower_bound(kCapitals, letter, {}, &Capitals::last);
+  const bool is_capital =
+      found != std::end(kCapitals) && found->first <= letter && (letter - found->first) % found->every == 0;
+  return is_capital ? found->first_small + (letter - found->first) : letter;
 }
 
 constexpr char32_t kByte = 0x10000;  // with a byte in its lowest bits: no letter of the basic plane

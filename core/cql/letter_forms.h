@@ -7,7 +7,7 @@
 
 namespace ringlet::cql {
 
-// Of the Latin, Greek, Cyrillic and Armenian alphabets, where one letter stands for another. The two forms of a small sigma are one.
+// By Unicode's simple mappings, one letter for another. The two forms of a small sigma are one.
 std::string lower_letters(std::string_view utf8);
 // Normalization form D (Unicode's annex 15): two texts have the same one where they have the same form C.
 std::string decomposed_letters(std::string_view utf8);

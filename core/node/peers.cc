@@ -1,6 +1,8 @@
 // Every shard knows a new version of the ring before the network does.
 #include "core/node/peers.h"
 
+#include "core/base/ring_limits.h"
+
 namespace ringlet {
 
 Task<Status> Peers::take_part(RingRef ring) {
@@ -9,6 +11,8 @@ Task<Status> Peers::take_part(RingRef ring) {
   member_.newest_ring = ring->version().raw;
   auto tell = [&](Shard& shard) -> Task<void> {
     coordinators_[shard.id.raw]->take_part(env_, member_, ring);
+    // A batch's other holder may be the node that goes: all are due now.
+    member_.work[shard.id.raw].leave_overdue(shard, env_.clock.now() + seconds(kBatchHeldSeconds));
     co_return;
   };
   co_await shards_.visit_all(tell);
@@ -41,6 +45,7 @@ Task<void> Peers::stop() {
 Task<void> Peers::watch() {
   auto look = [this](Shard& shard) -> Task<void> {
     member_.work[shard.id.raw].leave_overdue(shard, env_.clock.now());
+    member_.work[shard.id.raw].turns.forget_overdue(env_.clock.now());
     co_return;
   };
   while (!stopping_)

@@ -187,9 +187,30 @@ Task<void> write_directly(sim::SimWorld& world, Node& node, StatementNode& state
   CHECK(told.front().contains("INSERT INTO t "));
 }
 
+Task<void> write_both_ways(sim::SimWorld& world, Node& node, StatementNode& statements) {
+  co_await run_all(statements,
+                   {"CREATE KEYSPACE test WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}",
+                    "CREATE TABLE test.t (k int PRIMARY KEY)"});
+  Prepared with(world, node);
+  const Bytes insert = co_await with.prepare("INSERT INTO t (k) VALUES (?)"),
+              remove = co_await with.prepare("DELETE FROM t WHERE k = ?");
+  for (int32_t k = 0; k < 20; ++k) {
+    const std::vector<Bytes> values{int_bytes(k)};
+    const QueryOptions options = Prepared::bound(values);
+    with.told.outcome.reset();
+    REQUIRE(with.processor.execute_directly(insert, options, with.client, with.told, with.rows) ==
+            QueryProcessor::Direct::entered);
+    CHECK((co_await with.processor.execute(remove, options, with.client, with.context)).has_value());
+    while (!with.told.outcome) co_await with.told.told.wait();
+  }
+  const auto left = co_await statements.run("SELECT count(*) FROM test.t", {}, std::nullopt);
+  CHECK_EQ(left->rows.front(), Row{"0"});
+}
+
 }  // namespace
 
 TEST_SUITE("direct") {
+  TEST_CASE("a write the long way overtakes none that was sent before it the short way") { with_node(write_both_ways); }
   TEST_CASE("reading one row the short way gives what the long way gives, from memtables and from sstables") {
     with_node(compare_reads);
   }

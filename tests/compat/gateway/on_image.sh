@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# on_image.sh: the tests on the image RINGLET_IMAGE, whose updates RINGLET_SIGNING_KEY signs.
+# on_image.sh [TEST...]: the tests on the image RINGLET_IMAGE, whose updates RINGLET_SIGNING_KEY signs.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
+need qemu-system-aarch64 qemu-system-arm
 python_with "$here/../python/requirements.txt" python
-exec "$python" -B -W ignore "$here/image_test.py"
+exec "$python" -B -W ignore "$here/image_test.py" "$@"
