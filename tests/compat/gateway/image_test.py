@@ -242,7 +242,7 @@ def time_servers():
 @test
 def another_network():
     """Other settings of the network are kept by who still reaches the gateway; by themselves the old ones come back"""
-    with Gateway() as gateway:
+    with Gateway().open_shell() as gateway:
         gateway.start().ready()
         settings = gateway.folder / "settings"
         settings.write_text("name = press-8\naddress = 10.0.2.15/24\nrouter = 10.0.2.2\n")
@@ -258,7 +258,7 @@ def another_network():
 def set_up_by_files():
     """Files on the boot partition give it a name, an address and an administrator, and are gone then; another one empties it"""
     network = "name = press-7\r\naddress = 10.0.2.15/24\r\nrouter = 10.0.2.2\r\n"
-    with Gateway({"network.txt": network, "admin-password.txt": PASSWORD}) as gateway:
+    with Gateway({"network.txt": network, "admin-password.txt": PASSWORD}).open_shell() as gateway:
         gateway.start("-rtc", "base=1970-01-01T00:00:00").ready()
         assert "with the code" not in gateway.told, "it has an administrator, and asks to be claimed"
         assert gateway.find("press-7.local") == "10.0.2.15"

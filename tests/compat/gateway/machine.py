@@ -9,7 +9,6 @@ import re
 import shutil
 import socket
 import ssl
-import struct
 import subprocess
 import sys
 import tempfile
@@ -70,9 +69,9 @@ class Gateway:
 
     def start(self, *options):
         """Begins to start; ready() waits for the end of that."""
-        self.port, self.http_port, self.shell_port, self.name_port = (free_port() for _ in range(4))
+        self.port, self.http_port, self.shell_port = (free_port() for _ in range(3))
         forwards = {self.port: 9042, self.http_port: 8080, self.shell_port: 2323}
-        ports = ",".join(f"hostfwd=tcp:127.0.0.1:{ours}-:{its}" for ours, its in forwards.items()) + f",hostfwd=udp:127.0.0.1:{self.name_port}-:5353"
+        ports = ",".join(f"hostfwd=tcp:127.0.0.1:{ours}-:{its}" for ours, its in forwards.items())
         self.began = time.monotonic()
         self.process = subprocess.Popen(
             ["qemu-system-aarch64", "-M", "virt", "-cpu", "cortex-a53", "-m", "256", "-display", "none", "-monitor", "none", "-serial", "stdio",
@@ -116,12 +115,10 @@ class Gateway:
             return json.load(answer)
 
     def find(self, name):
-        """The address that its network is told for that name, as a plain resolver asks for it."""
-        labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
-        with socket.socket(type=socket.SOCK_DGRAM) as asker:
-            asker.settimeout(WAIT_SECONDS)
-            asker.sendto(struct.pack(">6H", 7, 0, 1, 0, 0, 0) + labels + struct.pack(">2H", 1, 1), ("127.0.0.1", self.name_port))
-            return socket.inet_ntoa(asker.recv(1500)[-4:])
+        """The address that a plain resolver is told for that name. Asked on the gateway: through a port that QEMU forwards no answer comes.
+        user_space_test.py asks from another host. REQUIRES: open_shell()."""
+        told = self.shell(f"nslookup -type=a {name} 10.0.2.15:5353 2>&1")
+        return told.rpartition("Address: ")[2].strip()
 
     def authority(self):
         """A file with what clients have to trust."""
