@@ -14,10 +14,12 @@ using Op = RelationOperator;
 
 bool is_text(const Type& type) { return type.kind == TypeKind::text || type.kind == TypeKind::ascii; }
 
-// Of the types that Cassandra orders in an index.
-bool has_ranges(IndexKind kind, const Type& type) {
+// Of the types that Cassandra orders in an index: uuids only in a descending column.
+bool has_ranges(IndexKind kind, const Column& column) {
+  const Type& type = *column.type;
   if (kind == IndexKind::legacy || type.kind >= TypeKind::list || is_text(type)) return false;
-  return type.kind != TypeKind::boolean && type.kind != TypeKind::uuid && type.kind != TypeKind::blob;
+  return type.kind != TypeKind::boolean && (type.kind != TypeKind::uuid || column.descending) &&
+         type.kind != TypeKind::blob;
 }
 
 bool answers_test(const TableIndex& index, const Column& column, const RestrictionTest& test) {
@@ -31,7 +33,7 @@ bool answers_values(const TableIndex& index, const Column& column, const Restric
   if (index.column == column.name && index.part == IndexedPart::bits) return r.kind == Kind::equal;
   if (index.column != column.name || (index.part != IndexedPart::value && index.part != IndexedPart::full))
     return false;
-  if (r.kind == Kind::slice) return index.part == IndexedPart::value && has_ranges(index.kind, *column.type);
+  if (r.kind == Kind::slice) return index.part == IndexedPart::value && has_ranges(index.kind, column);
   return r.kind == Kind::equal && text_rules_of(index).delimiter.empty();
 }
 

@@ -27,6 +27,7 @@ KNOWN = [
     ("^rows$", r"JSON.*AS timestamp\)", "", "", "Cassandra shows years before the first without their sign"),
     ("names", r" IF .*\] [<>]=? \(.*null", "", "", "Cassandra orders elements of a map by their bytes where a part of a tuple is null"),
     ("names", r" IF .*\] [<>]=? '1969", "", "", "in a condition on an element of a map Cassandra takes times before 1970 for later than all others"),
+    ("^invalid and rows", r"IN \(\).*ORDER BY", "Cannot page queries", "", "an answer that can have no row needs no pages"),
     ("^rows$", r"log10\(", "", "", "Cassandra gives the logarithm of 1 another scale"),
     ("^rows$", r" s\d CONTAINS", "", "", "Cassandra finds elements that were removed from a static collection"),
     ("^rows$", " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),

@@ -7,7 +7,7 @@ using namespace ringlet::cqltest;
 
 namespace {
 
-File file_of(std::string_view text) {
+cqltest::File file_of(std::string_view text) {
   auto file = parse_file("f.cqltest", text);
   const std::string problem = file ? "" : file.error().detail;
   REQUIRE_EQ(problem, "");
@@ -52,7 +52,7 @@ SELECT x FROM t
 
 TEST_SUITE("cqltest files") {
   TEST_CASE("records, sections and what stands before them") {
-    const File file = file_of(kExample);
+    const cqltest::File file = file_of(kExample);
     REQUIRE_EQ(file.setup.size(), 1);
     CHECK_EQ(file.setup[0].cql, "CREATE TABLE t (k int,\n  PRIMARY KEY (k))");
     CHECK_EQ(file.setup[0].line, 3);
@@ -74,7 +74,7 @@ TEST_SUITE("cqltest files") {
     CHECK_EQ(second[1].message_part, "Undefined column name x");
   }
   TEST_CASE("a file without sections is one section") {
-    const File file = file_of("statement ok\nUSE a\n\nstatement ok\r\nUSE b\r\n");
+    const cqltest::File file = file_of("statement ok\nUSE a\n\nstatement ok\r\nUSE b\r\n");
     CHECK(file.setup.empty());
     REQUIRE_EQ(file.sections.size(), 1);
     CHECK_EQ(file.sections[0].name, "f.cqltest");
