@@ -243,7 +243,8 @@ class Type:
         return Value(brackets % ", ".join(v.literal for v in values), data, "[%s]" % ", ".join(v.json for v in values), several)
 
     def random_map(self, rng):
-        keys = {key.literal: key for key in (self.parts[0].random(rng) for _ in range(rng.randrange(4)))}
+        # No key twice, in whatever order its own elements stand: which of the values Cassandra keeps is chance.
+        keys = {"".join(sorted(key.literal)): key for key in (self.parts[0].random(rng) for _ in range(rng.randrange(4)))}
         items = [(key, self.parts[1].random(rng)) for key in keys.values()]
         texts = [f"{k.json if k.json[0] == QUOTE else json.dumps(k.json)}: {v.json}" for k, v in items]
         return Value("{%s}" % ", ".join(f"{k.literal}: {v.literal}" for k, v in items),
