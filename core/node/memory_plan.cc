@@ -20,7 +20,8 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
       shards == 1 ? kMemoryBytesMin : plan.fixed_bytes + kBackgroundBytes + shards * 4 * kShardMemtableBytesMin;
   if (memory_bytes < needed)
     return fail(Errc::config, "--memory is too little for " + counted(shards, "shard") + ": give at least " +
-                                  std::to_string((needed + (1u << 20) - 1) >> 20) + "M, or fewer --shards");
+                                  std::to_string((needed + (1u << 20) - 1) >> 20) + "M instead of " +
+                                  std::to_string(memory_bytes >> 20) + (shards > 1 ? "M, or fewer --shards" : "M"));
   // What is left goes by quarters: memtables; cache and prepared statements; requests; of the last one half is for reads under way,
   // and half is slack for what the allocator cannot give back.
   const size_t quarter = (memory_bytes - plan.fixed_bytes - plan.background_bytes) / 4;
