@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,11 +27,20 @@ void put(std::string_view bytes) {
   }
 }
 
-// A change of size interrupts the wait for a key, and nothing else.
-void watch_size() {
+// A descriptor that is readable once the terminal has another size. A signal alone would be missed while the screen is drawn.
+int size_changes() {
+  static int changes = -1;
+  if (changes >= 0) return changes;
+  changes = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   struct sigaction action{};
-  action.sa_handler = [](int) {};
+  action.sa_flags = SA_RESTART;
+  action.sa_handler = [](int) {
+    const int interrupted_errno = errno;
+    eventfd_write(changes, 1);
+    errno = interrupted_errno;
+  };
   sigaction(SIGWINCH, &action, nullptr);
+  return changes;
 }
 
 std::string common_beginning(const std::vector<std::string>& words) {
@@ -54,13 +64,11 @@ std::optional<Key> LineEditor::next_key() {
       input_.erase(0, 1);
       if (auto key = decoder_.take(byte)) return key;
     }
-    pollfd in{STDIN_FILENO, POLLIN, 0};
-    const int ready = ::poll(&in, 1, decoder_.is_within_key() ? kEscapeWaitMs : -1);
+    pollfd awaited[] = {{STDIN_FILENO, POLLIN, 0}, {size_changes(), POLLIN, 0}};
+    const int ready = ::poll(awaited, std::size(awaited), decoder_.is_within_key() ? kEscapeWaitMs : -1);
     if (ready == 0) return decoder_.give_up();
-    if (ready < 0) {
-      if (is_editing_) show();  // the terminal has another size
-      continue;
-    }
+    if (eventfd_t count = 0; eventfd_read(size_changes(), &count) == 0 && is_editing_) show();
+    if (ready < 0 || awaited[0].revents == 0) continue;
     char bytes[4096];
     const ssize_t got = ::read(STDIN_FILENO, bytes, sizeof bytes);
     if (got < 0 && errno == EINTR) continue;
@@ -96,7 +104,7 @@ void LineEditor::leave_text() {
 }
 
 std::optional<std::string> LineEditor::read(const std::string& prompt) {
-  watch_size();
+  size_changes();  // are watched before the size is first asked for
   terminal_.take_every_key();
   put(kBeginEditing);
   prompt_ = prompt;
