@@ -4,8 +4,8 @@ usage: compare.py CASSANDRA_HOST:PORT OUR_HOST:PORT OUR_HTTP_PORT FILE
 
 Each new difference is printed and added to FILE as records of a .cqltest file: what leads to it, then the statement with
 Cassandra's answer; a comment tells ours. RINGLET_ORACLE_SECONDS bounds the run (3600). RINGLET_SEED is the first history's
-seed (the time of day). RINGLET_WORDS=1 compares the words of errors, too. What matches the pattern RINGLET_SKIP, as in
-"order: SELECT.* IN", is counted only."""
+seed (the time of day). RINGLET_INDEXES=1 gives every table indexes from its start, which half of them have otherwise. RINGLET_WORDS=1
+compares the words of errors, too. What matches the pattern RINGLET_SKIP, as in "order: SELECT.* IN", is counted only."""
 
 import os
 import random
@@ -24,6 +24,7 @@ from writes import Writer
 SHRINK_SECONDS = 20
 DIFFERENCES_MAX = 4  # of one history, before the next one
 SKIP = re.compile(os.environ["RINGLET_SKIP"]) if os.environ.get("RINGLET_SKIP") else None
+INDEXES_AT_START = [1, 1, 2, 2, 3, 4] if os.environ.get("RINGLET_INDEXES") else [0, 0, 0, 1, 2, 4]
 READS_AT_ONCE = 100
 TIMES = 3
 ALL_ROWS = Statement("SELECT * FROM t")
@@ -51,6 +52,7 @@ class History:
 
     def judge(self, statement, outcomes, before=None):
         """True if the answers agree, or differ as they are meant to."""
+        self.count(statement, outcomes[0])
         if re.match("SELECT.*mask_hash", statement.text) and difference(*outcomes):
             outcomes = self.pair.one(statement)[0], outcomes[1]  # Cassandra's hashes are wrong now and then beside other statements
         kind = difference(*outcomes)
@@ -73,6 +75,15 @@ class History:
         if (statement == ALL_ROWS or self.report.is_new(shape(statement, outcomes))) and time.monotonic() < self.end:
             self.explain(kind, statement, outcomes, self.done if before is None else before)
         return False
+
+    def count(self, statement, outcome):
+        """How much of the run was about indexes."""
+        if not self.table.indexes:
+            return
+        self.report.indexed["statements on tables with indexes"] += 1
+        names = "|".join(index.column.name for index in self.table.indexes)
+        if outcome.has_rows() and re.match(rf"SELECT.* WHERE.*\b({names})\b", statement.text):
+            self.report.indexed["answered queries by an indexed column"] += 1
 
     def remarks(self, statement, outcomes):
         """What one has to know of the table to judge a difference."""
@@ -128,7 +139,7 @@ class History:
             if not self.judge(Statement(text), outcomes) or outcomes[0].error:
                 return False
             self.made.append(text)
-        agreed = all(self.change(random_index) for _ in range(self.rng.choice([0, 0, 0, 1, 2, 4])))
+        agreed = all(self.change(random_index) for _ in range(self.rng.choice(INDEXES_AT_START)))
         self.made += [statement.text for statement in self.done]
         self.done = []
         return agreed
@@ -192,15 +203,15 @@ def main():
                 histories, seed = histories + 1, seed + 1
                 if time.monotonic() > told + 60:
                     told = time.monotonic()
-                    print(f"# {asked + pair.asked} statements in {histories} histories", flush=True)
+                    print(f"# {asked + pair.asked} statements in {histories} histories; {dict(report.indexed)}", flush=True)
         except (Closed, TimeoutError) as error:
             print(f"# seed {seed}: {type(error).__name__} {error}", flush=True)
             report.kinds["connection ended"] += 1
             seed += 1
         asked += pair.asked if pair else 0
     seconds = time.monotonic() - began
-    print(f"{asked} statements in {histories} histories, {asked / seconds:.0f} a second; differences: {dict(report.kinds)}; "
-          f"meant: {dict(report.meant)}; not seen again: {report.unsteady}")
+    print(f"{asked} statements in {histories} histories, {asked / seconds:.0f} a second; {dict(report.indexed)}; "
+          f"differences: {dict(report.kinds)}; meant: {dict(report.meant)}; not seen again: {report.unsteady}")
     failed = sum(report.kinds.values())
     print(f"{asked - failed} passed, {failed} failed")
     sys.exit(failed > 0)

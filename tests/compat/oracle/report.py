@@ -18,6 +18,7 @@ def record(statement, outcome):
 class Report:
     def __init__(self, path):
         self.path, self.seen, self.kinds, self.meant, self.unsteady = path, collections.Counter(), collections.Counter(), collections.Counter(), 0
+        self.indexed = collections.Counter()
 
     def is_new(self, key):
         """Counts it; what has come before is not looked at again."""
