@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/data/folded_index.h"
+#include "core/data/letter_forms.h"
 #include "core/data/value.h"
 #include "core/data/value_index.h"
 
@@ -65,9 +67,10 @@ Bytes ordered(const Type& type, BytesView value) {
   return form;
 }
 
+// The index whose entries have one of these parts.
 const TableIndex* index_of(const Table& table, const Column& column, std::initializer_list<IndexedPart> parts) {
   const auto found = std::ranges::find_if(table.indexes, [&](const TableIndex& index) {
-    return index.column == column.name && std::ranges::find(parts, index.part) != parts.end();
+    return index.column == column.name && std::ranges::find(parts, part_of_entries(index, column)) != parts.end();
   });
   return found == table.indexes.end() ? nullptr : &*found;
 }
@@ -79,7 +82,7 @@ std::optional<ValueCondition> element_condition(const Table& table, const Column
   const IndexedPart part = test.map_entry                ? IndexedPart::entries
                            : test.op == Op::contains_key ? IndexedPart::keys
                                                          : IndexedPart::values;
-  if (test.text || !type.is_multi_cell() || index_of(table, column, {part}) == nullptr) return std::nullopt;
+  if (!type.is_multi_cell() || index_of(table, column, {part}) == nullptr) return std::nullopt;
   const bool by_path = part != IndexedPart::values || type.kind == TypeKind::set;
   const Bytes path = by_path ? ordered(*type.parameters[0], test.values[0]) : Bytes();
   const bool path_alone = by_path && part != IndexedPart::entries;
@@ -100,17 +103,6 @@ void add_bound(const ColumnTest& test, Slices& slices) {
   (is_lower ? bounds.with_lower : bounds.with_upper) = with;
 }
 
-// x LIKE 'begins so%', where the index reads text as it is.
-void add_beginning(const ColumnTest& test, Slices& slices) {
-  BytesView pattern = test.values[0];
-  if (test.text->folds() || !test.text->delimiter.empty() || !pattern.ends_with('%') || pattern.starts_with('%'))
-    return;
-  pattern.remove_suffix(1);
-  Bytes form = ordered(*test.column->type, pattern);
-  form.resize(form.size() - kEscapedEnd.size());
-  slices.push_back({test.column, {.lower = form, .upper = form}});
-}
-
 std::optional<ValueCondition> bits_condition(const ColumnTest& test) {
   const Bytes bits = test.values[0].substr(0, kFilterBytesKept);
   if (test.values.size() > 1 || bits.find_first_not_of('\0') == bits.npos) return std::nullopt;
@@ -118,15 +110,38 @@ std::optional<ValueCondition> bits_condition(const ColumnTest& test) {
       {{column_and_part(test.column->id, IndexedPart::bits), {}}}, is_of_partition(*test.column), bits};
 }
 
+// What entries of this part have of a value that a test names.
+Bytes form_in(IndexedPart part, const ColumnTest& test, BytesView value) {
+  return part == kFoldedValues || part == kFoldedKeys ? folded_form(value) : ordered(*test.column->type, value);
+}
+
 ValueCondition one_of(const ColumnTest& test, IndexedPart part) {
   const Column& column = *test.column;
   ValueCondition condition{.ranges = {}, .of_partition = is_of_partition(column)};
   std::vector<Bytes> values;
-  for (const Bytes& value : test.values) values.push_back(value_prefix(column.id, part, {}, column.type.get(), value));
+  for (const Bytes& value : test.values)
+    values.push_back(value_prefix(column.id, part, form_in(part, test, value), nullptr, {}));
   std::ranges::sort(values);
   values.erase(std::unique(values.begin(), values.end()), values.end());
   for (Bytes& value : values) condition.ranges.push_back({std::move(value), {}});
   return condition;
+}
+
+// A test that follows an index's rules for text. Entries know whole texts and their beginnings, not terms or ends.
+std::optional<ValueCondition> text_condition(const Table& table, const ColumnTest& test) {
+  const Column& column = *test.column;
+  const IndexedPart part = !test.text->folds()           ? IndexedPart::value
+                           : test.op == Op::contains_key ? kFoldedKeys
+                                                         : kFoldedValues;
+  if (!test.text->delimiter.empty() || index_of(table, column, {part}) == nullptr) return std::nullopt;
+  if (test.op != Op::like) return one_of(test, part);
+  Bytes pattern = test.text->folds() ? plainest_letters(test.values[0]) : test.values[0];
+  if (pattern.starts_with('%')) return std::nullopt;
+  if (!pattern.ends_with('%')) return one_of(test, part);
+  pattern.pop_back();
+  Bytes form = form_in(part, test, pattern);
+  form.resize(form.size() - kEscapedEnd.size());
+  return ValueCondition{{values_between(column.id, part, {.lower = form, .upper = form})}, is_of_partition(column)};
 }
 
 }  // namespace
@@ -135,20 +150,20 @@ std::vector<ValueCondition> indexed_conditions(const Table& table, std::span<con
   std::vector<ValueCondition> conditions;
   Slices slices;
   for (const ColumnTest& test : tests) {
+    if (test.values.size() > kValuesMax) continue;
     const bool of_elements = test.map_entry || test.op == Op::contains || test.op == Op::contains_key;
-    if (of_elements || test.all_bits) {
-      auto condition = of_elements ? element_condition(table, test) : bits_condition(test);
+    if (test.text || of_elements || test.all_bits) {
+      auto condition = test.text     ? text_condition(table, test)
+                       : of_elements ? element_condition(table, test)
+                                     : bits_condition(test);
       if (condition) conditions.push_back(*std::move(condition));
       continue;
     }
     const TableIndex* index = index_of(table, *test.column, {IndexedPart::value, IndexedPart::full});
-    if (index == nullptr || test.values.size() > kValuesMax) continue;
-    const bool picks = test.op == Op::equal || test.op == Op::in;
-    if (picks && !test.text)
+    if (index == nullptr) continue;
+    if (test.op == Op::equal || test.op == Op::in)
       conditions.push_back(one_of(test, index->part));
-    else if (test.op == Op::like && test.text)
-      add_beginning(test, slices);
-    else if (!picks && test.op != Op::like && index->part == IndexedPart::value)
+    else if (test.op != Op::like && index->part == IndexedPart::value)
       add_bound(test, slices);
   }
   std::ranges::partition(conditions, &ValueCondition::is_one_value);

@@ -1,8 +1,8 @@
 // Options to rules, and the rules applied to one text.
 #include "core/cql/indexed_text.h"
 
-#include "core/base/ascii.h"
-#include "core/cql/letter_forms.h"
+#include "core/data/folded_index.h"
+#include "core/data/letter_forms.h"
 
 namespace ringlet::cql {
 namespace {
@@ -26,12 +26,10 @@ std::string folded(const TextRules& rules, std::string_view written) {
 }  // namespace
 
 TextRules text_rules_of(const TableIndex& index) {
-  const auto option = [&index](const char* name) {
-    const auto found = index.options.find(name);
-    return found == index.options.end() ? std::string() : found->second;
-  };
-  return {equal_ignoring_case(option("case_sensitive"), "false"), equal_ignoring_case(option("normalize"), "true"),
-          equal_ignoring_case(option("ascii"), "true"), option("delimiter")};
+  const Folding folding = folding_of(index);
+  const auto delimiter = index.options.find("delimiter");
+  return {folding.any_case, folding.any_form, folding.any_accent,
+          delimiter == index.options.end() ? std::string() : delimiter->second};
 }
 
 bool has_term(const TextRules& rules, std::string_view text, std::string_view wanted, bool like) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/data/folded_index.h"
 #include "core/data/value.h"
 
 namespace ringlet {
@@ -37,6 +38,15 @@ Bytes value_edge(ColumnId column, IndexedPart part, BytesView form, bool behind)
 
 std::string name_of(ColumnId column, IndexedPart part) { return to_hex(column_and_part(column, part)) + ":"; }
 
+// Of a cell with a text: its value, a set's element or a map's key.
+Bytes folded_prefix(const Column& column, IndexedPart part, const CellView& cell) {
+  if (part != kFoldedKeys && column.type->kind != TypeKind::set)
+    return value_prefix(column.id, part, folded_form(cell.value), nullptr, {});
+  ByteReader path{cell.path};
+  const Bytes text = read_ordered(*column.type->parameters.front(), false, path).value_or(Bytes());
+  return value_prefix(column.id, part, folded_form(text), nullptr, {});
+}
+
 }  // namespace
 
 TableId entries_of(const TableId& table) {
@@ -54,11 +64,12 @@ std::shared_ptr<const ValueIndex> ValueIndex::of(const Table& table) {
     MUST(column != nullptr);
     if (one.kind == IndexKind::sai && column->type->kind == TypeKind::vector)
       continue;  // nearness is looked up in the rows
-    const std::string name = name_of(column->id, one.part);
+    const IndexedPart part = part_of_entries(one, *column);
+    const std::string name = name_of(column->id, part);
     if (column->id > kLastColumn || entries->name.find(name) != entries->name.npos) continue;
     entries->name += name;
     const bool of_key = column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering;
-    (of_key ? index->key_parts_ : index->parts_).push_back({*column, one.part});
+    (of_key ? index->key_parts_ : index->parts_).push_back({*column, part});
   }
   if (entries->name.empty()) return nullptr;
   index->keys_.partition_key = table.partition_key;
@@ -150,6 +161,8 @@ void ValueIndex::values_of_cell(const CellView& cell, bool of_partition, std::ve
     const Type& type = *column.type;
     if (part == IndexedPart::bits)
       out.push_back({column_and_part(column.id, part) += cell.value.substr(0, kFilterBytesKept), of_partition, true});
+    else if (part == kFoldedValues || part == kFoldedKeys)
+      out.push_back({folded_prefix(column, part, cell), of_partition});
     else if (part == IndexedPart::value || part == IndexedPart::full)
       out.push_back({value_prefix(column.id, part, {}, &type, cell.value), of_partition});
     else if (part == IndexedPart::keys || type.kind == TypeKind::set)
@@ -170,7 +183,9 @@ void ValueIndex::values_of_key(BytesView prefix, KeyTag tag, BytesView position,
     const bool of_partition = column.kind == ColumnKind::partition_key;
     if (!of_partition && (tag == KeyTag::static_row || column.position >= clustering->size())) continue;
     const BytesView value = of_partition ? partition[column.position] : BytesView((*clustering)[column.position]);
-    out.push_back({value_prefix(column.id, part, {}, column.type.get(), value), of_partition});
+    out.push_back({part == kFoldedValues ? value_prefix(column.id, part, folded_form(value), nullptr, {})
+                                         : value_prefix(column.id, part, {}, column.type.get(), value),
+                   of_partition});
   }
 }
 

@@ -83,6 +83,54 @@ TEST_SUITE("indexes") {
     });
   }
 
+  TEST_CASE("an index that ignores case, form or accents finds its rows without reading the table") {
+    const std::string sai = " USING 'sai' WITH OPTIONS = ";
+    const SceneOptions options{.setup = {"CREATE TABLE t (k int, c text, name text, word text, tags set<text>, l "
+                                         "list<text>, m map<text, text>, PRIMARY KEY (k, c))",
+                                         "CREATE INDEX exact ON t (name)",
+                                         "CREATE INDEX ON t (tags)" + sai + "{'ascii': true}",
+                                         "CREATE INDEX ON t (l)" + sai + "{'normalize': true, 'case_sensitive': false}",
+                                         "CREATE INDEX ON t (keys(m))" + sai + "{'case_sensitive': false}",
+                                         "CREATE INDEX ON t (values(m))" + sai + "{'case_sensitive': false}"}};
+    with_node(options, [sai](NodeScene& scene) -> Task<void> {
+      for (int i = 0; i < kRows; ++i) {
+        const std::string text = "'Émile" + std::to_string(i) + "'";
+        (void)co_await scene.rows("INSERT INTO t (k, c, name, word, tags, l, m) VALUES (" + std::to_string(i) + ", " +
+                                  text + ", " + text + ", " + text + ", {" + text + "}, [" + text + "], {" + text +
+                                  ": 'V" + std::to_string(i) + "'})");
+        if (i == kRows / 2) co_await scene.flush("t");
+      }
+      (void)co_await scene.rows("DROP INDEX exact");
+      (void)co_await scene.rows("CREATE INDEX ON t (name)" + sai + "{'case_sensitive': false}");
+      for (const char* column : {"word", "c"})
+        (void)co_await scene.rows(
+            std::string("CREATE CUSTOM INDEX ON t (") + column +
+            ") USING 'org.apache.cassandra.index.sasi.SASIIndex' WITH OPTIONS = {'case_sensitive': false}");
+      co_await scene.pass(seconds(1));
+      const std::tuple<const char*, size_t, int> queries[] = {
+          // with the rows that are returned, and those that are read
+          {"name = 'éMILE42'", 1, 1},
+          {"name = 'emile42'", 0, 1},
+          {"name IN ('émile1', 'ÉMILE1', 'émile50')", 2, 2},
+          {"tags CONTAINS 'Emile42'", 1, 1},
+          {"l CONTAINS 'e\u0301mile7'", 1, 1},
+          {"m CONTAINS KEY 'émile42'", 1, 1},
+          {"m CONTAINS 'v42'", 1, 1},
+          {"word LIKE 'éMile4%'", 11, 11},
+          {"word LIKE 'émile4'", 1, 1},
+          {"word LIKE '%E42'", 1, kRows},
+          {"c LIKE 'émile42%'", 1, 1}};
+      for (const auto& [where, returned, read] : queries) {
+        const std::string query = std::string("SELECT k FROM t WHERE ") + where + " ALLOW FILTERING";
+        CAPTURE(query);
+        CHECK_EQ((co_await scene.rows(query)).size(), returned);
+        const std::string told = co_await scene.activities(co_await scene.traced(query));
+        CAPTURE(told);
+        CHECK_EQ(told.contains("Read " + std::to_string(read) + " live row"), true);
+      }
+    });
+  }
+
   TEST_CASE("of a wide partition a query reads what its indexes find, and of a small one all") {
     const SceneOptions options{
         .setup = {"CREATE TABLE w (k int, c int, v int, PRIMARY KEY (k, c))", "CREATE INDEX ON w (v)"}};

@@ -1,13 +1,14 @@
 // Each form takes the text apart into letters, maps them by tables of UnicodeData.txt, and puts the text together again.
-#include "core/cql/letter_forms.h"
+#include "core/data/letter_forms.h"
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
 
-#include "core/cql/unicode_tables.h"
+#include "core/base/ascii.h"
+#include "core/data/unicode_tables.h"
 
-namespace ringlet::cql {
+namespace ringlet {
 namespace {
 
 char32_t lower(char32_t letter) {
@@ -74,7 +75,28 @@ std::string in_ascii(char32_t letter) {
   return {kSpelled.begin() + at + 1, kSpelled.begin() + kSpelled.find(u' ', at)};
 }
 
+void append_plainest(std::string& text, char32_t letter) {
+  if (letter < 0x80) return text.push_back(to_lower(static_cast<char>(letter)));
+  std::u32string parts;
+  decompose(letter, parts);
+  for (const char32_t part : parts) {
+    if (combining_class(part) != 0) continue;
+    if (const char32_t small = lower(part); small != part)
+      append_plainest(text, small);
+    else if (const std::string plain = in_ascii(part); !plain.empty())
+      text += lower_case(plain);
+    else
+      append(text, part);
+  }
+}
+
 }  // namespace
+
+std::string plainest_letters(std::string_view utf8) {
+  std::string text;
+  for (const char32_t letter : letters_of(utf8)) append_plainest(text, letter);
+  return text;
+}
 
 std::string lower_letters(std::string_view utf8) {
   std::string text;
@@ -120,4 +142,4 @@ std::string ascii_letters(std::string_view utf8, bool with_marks) {
   return text;
 }
 
-}  // namespace ringlet::cql
+}  // namespace ringlet

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-namespace ringlet::cql {
+namespace ringlet {
 
 struct Decomposition {
   char16_t letter, base, mark;  // mark 0: the letter is another name of the base
@@ -277,4 +277,4 @@ inline constexpr CombiningClass kCombiningClasses[] = {
 };
 // clang-format on
 
-}  // namespace ringlet::cql
+}  // namespace ringlet
