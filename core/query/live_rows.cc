@@ -25,9 +25,9 @@ void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_
 }
 
 Status LiveRows::too_many() const {
-  return fail(Errc::tombstones, "the read met more than " + std::to_string(tombstones_max_) +
-                                    " tombstones (tombstone_failure_threshold): read less at once, or delete whole "
-                                    "ranges instead of rows and cells");
+  return fail(Errc::tombstones, "Scanned over " + std::to_string(tombstones_max_) +
+                                    " tombstones; query aborted (see tombstone_failure_threshold): read less at once, "
+                                    "or delete whole ranges instead of rows and cells");
 }
 
 Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, LiveItem& out) {

@@ -480,9 +480,9 @@ Task<Result<RowsResult>> run_select(const SelectRequest& request, ReadSource& so
   auto result = co_await run.run();
   size = run.size();
   if (result && run.tombstones() > request.tombstones.warn)
-    warnings.push_back("Read met " + std::to_string(run.tombstones()) + " tombstones in " +
-                       request.plan.table()->keyspace + "." + request.plan.table()->name +
-                       " (see tombstone_warn_threshold)");
+    warnings.push_back("Read " + std::to_string(size.rows) + " live rows and " + std::to_string(size.tombstones) +
+                       " tombstone cells for query on " + request.plan.table()->keyspace + "." +
+                       request.plan.table()->name + " (see tombstone_warn_threshold)");
   co_return result;
 }
 

@@ -51,6 +51,9 @@ TEST_SUITE("guardrails") {
                "for table two");
       CHECK_EQ(co_await told(scene, "ALTER TABLE two DROP w"), "");
       CHECK_EQ(co_await told(scene, "CREATE TYPE small (a int, b int)"), "");
+      CHECK_EQ(co_await told(scene, "ALTER TYPE small ADD c int"),
+               "Guardrail fields_per_udt violated: The user type small has 3 columns, this exceeds the warning "
+               "threshold of 2.");
       CHECK_EQ(co_await told(scene, "CREATE TYPE large (a int, b int, c int, d int)"),
                "refused: Guardrail fields_per_udt violated: User types cannot have more than 3 columns, but 4 provided "
                "for user type large");
@@ -92,6 +95,38 @@ TEST_SUITE("guardrails") {
                "threshold of 3.");
       CHECK_EQ(co_await scene.rows("SELECT v FROM t WHERE k = 1"), std::vector<Row>{{"1"}});
       CHECK_EQ(co_await told(scene, "UPDATE t SET s = s - {1, 2, 3, 4} WHERE k = 1"), "");
+    });
+  }
+
+  TEST_CASE("keyspaces, the bytes of a collection and the keys that several INs make have both bounds, too") {
+    const SceneOptions options =
+        bounded({Guardrail::keyspaces, Guardrail::collection_size, Guardrail::in_select_cartesian_product},
+                {"CREATE TABLE t (k int, c int, l list<text>, PRIMARY KEY (k, c))"});
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      const std::string replication = " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
+      const std::string insert = "INSERT INTO t (k, c, l) VALUES (1, 1, ",
+                        select = "SELECT * FROM t WHERE k = 1 AND c IN ";
+      const std::pair<std::string, const char*> cases[] = {
+          {"CREATE KEYSPACE two" + replication, ""},
+          {"CREATE KEYSPACE three" + replication,
+           "Guardrail keyspaces violated: Creating keyspace three, current number of keyspaces 3 exceeds warning "
+           "threshold of 2."},
+          {"CREATE KEYSPACE four" + replication,
+           "refused: Guardrail keyspaces violated: Cannot have more than 3 keyspaces, aborting the creation of "
+           "keyspace four"},
+          {insert + "['a', 'bc'])",
+           "Guardrail collection_size violated: Detected collection l of size 3, this exceeds the warning threshold of "
+           "2."},
+          {insert + "['ab', 'cd'])",
+           "refused: Guardrail collection_size violated: Detected collection l of size 4, this exceeds the failure "
+           "threshold of 3."},
+          {select + "(1, 2, 3)",
+           "Guardrail in_select_cartesian_product violated: The cartesian product of the IN restrictions on clustering "
+           "key produces 3 values, this exceeds warning threshold of 2."},
+          {select + "(1, 2, 3, 4)",
+           "refused: Guardrail in_select_cartesian_product violated: Aborting query because the cartesian product of "
+           "the IN restrictions on clustering key produces 4 values, this exceeds fail threshold of 3."}};
+      for (const auto& [statement, words] : cases) CHECK_EQ(co_await told(scene, statement), std::string(words));
     });
   }
 

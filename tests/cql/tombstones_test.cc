@@ -32,8 +32,9 @@ Task<std::string> warning_of(NodeScene& scene, std::string cql) {
   co_return result->warnings.empty() ? "" : result->warnings.front();
 }
 
-std::string met(int tombstones) {
-  return "Read met " + std::to_string(tombstones) + " tombstones in test.t (see tombstone_warn_threshold)";
+std::string met(int tombstones, int live_rows = 1) {
+  return "Read " + std::to_string(live_rows) + " live rows and " + std::to_string(tombstones) +
+         " tombstone cells for query on test.t (see tombstone_warn_threshold)";
 }
 
 Task<std::optional<Errc>> error_of(NodeScene& scene, std::string cql) {
@@ -57,7 +58,7 @@ TEST_SUITE("tombstones") {
         CHECK_EQ(co_await warning_of(scene, "SELECT a FROM t WHERE k = 1 AND c = 1"), met(3));
         CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k = 1 AND c = 1"), met(4));  // and the static one
         CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k = 1"), met(7));
-        CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k = 2"), met(1));
+        CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k = 2"), met(1, 0));
         CHECK_EQ(co_await warning_of(scene, "SELECT * FROM t WHERE k IN (1, 2) ORDER BY c"), met(8));
         CHECK_EQ(co_await warning_of(scene, "SELECT a FROM t"), met(8));
         co_await flush(scene);
@@ -75,7 +76,7 @@ TEST_SUITE("tombstones") {
       const std::string cql = "SELECT a FROM t WHERE k = 1 AND c = 1";
       const Error refused = co_await scene.error(cql);
       CHECK_EQ(refused.code, Errc::tombstones);
-      CHECK(refused.detail.starts_with("test.t: the read met more than 2 tombstones"));
+      CHECK(refused.detail.starts_with("test.t: Scanned over 2 tombstones; query aborted"));
       ClientState client;
       client.keyspace = "test";
       const RequestContext context{scene.world.clock};

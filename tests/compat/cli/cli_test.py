@@ -572,7 +572,7 @@ def settings_of_file_and_flags():
                 done(node.cql(deletes))
                 answer = node.cql("SELECT * FROM k.t WHERE k = 1")
                 assert (answer.code == 0) == (count < 10), (count, answer)
-            assert "more than 10 tombstones (tombstone_failure_threshold)" in answer.err, answer
+            assert "Scanned over 10 tombstones; query aborted (see tombstone_failure_threshold)" in answer.err, answer
             for count in (10, 11):  # dead cells of one row
                 asked = node.cql(f"UPDATE k.cells SET m = m - {set(range(count))} WHERE k = 1; SELECT * FROM k.cells")
                 assert (asked.code == 0) == (count == 10), (count, asked)
