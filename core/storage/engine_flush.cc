@@ -291,7 +291,7 @@ Task<Status> Engine::flush_oldest(StoreRef store) {
     Executor& home = *Executor::current();
     const TableRef table = store->table;
     CO_TRY(const FileId id, co_await next_file_id());
-    const Memtable* values = memtable->values();
+    const Memtable* values = store->index ? memtable->values() : nullptr;  // the last index may be dropped by now
     FileId values_id;
     if (values != nullptr) {
       CO_TRY(values_id, co_await next_file_id());

@@ -193,6 +193,35 @@ TEST_SUITE("index_sim") {
     });
   }
 
+  TEST_CASE("sim: a build that a power cut ends goes on at the next start, and keeps the files that it had made") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      History history(world, driver, 0);
+      co_await history.begin();
+      for (const char* column : {"v", "s", "b", "c"})
+        co_await run(driver, std::string("DROP INDEX ks.t_") + column + "_idx");
+      constexpr size_t kFiles = 3;  // too few for a merge
+      for (size_t k = 0; k < kFiles; ++k) {
+        co_await run(driver, "INSERT INTO ks.t (k, b, c, v) VALUES (" + std::to_string(k) + ", 0, 0, 1)");
+        require_ok(co_await driver.flush(*driver.node().catalog().schema()->table("ks", "t")));
+      }
+      CHECK((co_await index_files(world, driver)).empty());  // though the first memtable began with indexes
+      const TableId entries = entries_of(driver.node().catalog().schema()->table("ks", "t")->id);
+      world.disk.plan(
+          {FaultKind::no_space, DiskOp::sync, 2, true, sstable_folder(entries) + "/"});  // holds the build up
+      co_await run(driver, "CREATE INDEX ON ks.t (v)");
+      const std::vector<FileId> begun = co_await index_files(world, driver);
+      REQUIRE_EQ(begun.size(), 1);
+      co_await cut_power(world, driver, 0);
+      require_ok(co_await driver.start(1));
+      const std::vector<FileId> made = co_await index_files(world, driver);
+      CHECK_EQ(made.size(), kFiles);
+      CHECK(std::ranges::find(made, begun.front()) != made.end());
+      CHECK_EQ((co_await rows(driver, " WHERE v = 1", -1)).size(), kFiles);
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE(
       "sim: an index outlives restarts, is made anew where its files are lost, and leaves nothing when it is dropped") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
