@@ -37,7 +37,9 @@ def fill(node, table, header, lines):
         file.flush()
         subprocess.run([BINARY, "import", table, file.name, "--port", str(node.port)], check=True, stdout=subprocess.DEVNULL)
     for command in ("flush", "compact"):
-        subprocess.run([BINARY, command, "--http-port", str(node.http_port)], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([BINARY, command, table, "--http-port", str(node.http_port)], check=True, stdout=subprocess.DEVNULL)
+    with Client(node.port, timeout=600) as client:
+        wait_for_indexes(client)
     return written(node) - before
 
 
@@ -76,7 +78,6 @@ def rows(node, client):
     client.must("CREATE INDEX ON ks.t (v)")
     client.must("CREATE INDEX ON ks.t (w)")
     flash = [fill(node, f"ks.{table}", "k,v,w,name", lines) for table in ("plain", "t")]
-    wait_for_indexes(client)
     print(f"two indexes of ints: {(flash[1] - flash[0]) / ROWS:.0f} bytes more to flash for each row, beside {flash[0] / ROWS:.0f}", flush=True)
     for where in ("v = 4711", "w = 77", "v > 4000 AND v < 4100", "v IN (1, 2, 3, 4, 5)", "w = 77 AND v < 10000", "w = 77 AND v = 76077",
                   f"v > {ROWS // 100}"):
@@ -93,24 +94,27 @@ def filters(node, client):
             bits |= 1 << dice.randrange(FILTER_BITS)
         items.append(bits)
 
-    def line(k):
+    def random_filter():
         bits = 0
         for item in dice.choices(items, k=ITEMS_OF_FILTER):
             bits |= item
-        return f"{k},0x{bits:0{FILTER_BITS // 4}x}\n"
+        return bits
 
-    lines = [line(k) for k in range(ROWS)]
-    for table in ("plain_filters", "filters"):
-        client.must(f"CREATE TABLE ks.{table} (k int PRIMARY KEY, filter blob)")
-        fill(node, f"ks.{table}", "k,filter", lines)
-    wanted = f"0x{items[0]:0{FILTER_BITS // 4}x}"
-    client.must("CREATE CUSTOM INDEX ON ks.plain_filters (filter) USING 'BloomingIndex'")
-    scanned = ask(client, f"SELECT k FROM ks.plain_filters WHERE filter = {wanted}", 1)  # its index is not built yet
+    def blob(bits):
+        return f"0x{bits:0{FILTER_BITS // 4}x}"
+
+    stored = [random_filter() for _ in range(ROWS)]
+    client.must("CREATE TABLE ks.filters (k int PRIMARY KEY, filter blob)")
+    flash = fill(node, "ks.filters", "k,filter", (f"{k},{blob(bits)}\n" for k, bits in enumerate(stored)))
+    query = f"SELECT k FROM ks.filters WHERE filter = {blob(items[0])}"
+    _, slow = ask(client, query + " ALLOW FILTERING", 3)  # without the index = is equality, which no test of bits is quicker than
+    before = written(node)
     client.must("CREATE CUSTOM INDEX ON ks.filters (filter) USING 'BloomingIndex'")
     wait_for_indexes(client)
-    found = ask(client, f"SELECT k FROM ks.filters WHERE filter = {wanted}", 10)
-    assert found[0] == scanned[0], (found, scanned)
-    print(f"filters with the bits of one item: {found[0]} rows, {found[1]:.1f} ms by index, {scanned[1]:.0f} ms by a scan, {scanned[1] / found[1]:.0f} x", flush=True)
+    print(f"a BloomingIndex: {(written(node) - before) / ROWS:.0f} bytes more to flash for each row, beside {flash / ROWS:.0f}", flush=True)
+    found, quick = ask(client, query, 20)
+    assert found == sum(bits & items[0] == items[0] for bits in stored), found
+    print(f"filters with the bits of one item: {found} rows, {quick:.1f} ms by index, {slow:.0f} ms by a scan, {slow / quick:.0f} x", flush=True)
 
 
 def vectors(node, client):

@@ -64,7 +64,7 @@ start() {
     -cp "$dir/conf:lib/*" org.apache.cassandra.service.CassandraDaemon >"$dir/log" 2>&1 </dev/null &
   printf '%s\n' $! >"$dir/pid"
   for _ in $(seq 600); do
-    if grep -q 'Starting listening for CQL clients' "$dir/log"; then return; fi
+    if grep -qs 'Starting listening for CQL clients' "$dir/log"; then return; fi
     kill -0 "$(cat "$dir/pid")" 2>/dev/null || break
     sleep 1
   done
