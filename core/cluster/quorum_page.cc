@@ -97,8 +97,15 @@ Task<bool> repair(Replicas& replicas, const Round& round, MergedPage& merged) {
 
 constexpr size_t kPartitionsAtOnce = 16;
 
-// The rows of a page, a command for each partition.
+// A static value may be on one replica, and rows of its partition on others alone, which have found nothing.
+bool finds_partitions(const ReadRange& range) {
+  return std::ranges::any_of(range.values, &ValueCondition::of_partition);
+}
+
+// A command for each partition of a page: for the rows that were found, or for all that are wanted of a partition that was found.
 std::vector<PageCommand> commands_for(const FragmentPage& found, const PageCommand& command) {
+  const ReadRange& wanted = command.range;
+  const bool whole = finds_partitions(wanted);
   std::vector<PageCommand> all;
   PageReader reader(found);
   for (Fragment fragment; !reader.at_end();) {
@@ -110,13 +117,16 @@ std::vector<PageCommand> commands_for(const FragmentPage& found, const PageComma
       one.range.static_row = command.range.static_row;
       one.range.reversed = command.range.reversed;
       one.range.slices.clear();
+      const bool goes_on = wanted.slices_of_first && fragment.prefix == BytesView(wanted.first_prefix);
+      if (whole) one.range.slices = goes_on ? *wanted.slices_of_first : wanted.slices;
     }
-    if (fragment.kind == Fragment::Kind::row)
+    if (fragment.kind == Fragment::Kind::row && !whole)
       all.back().range.slices.push_back({Bytes(fragment.position), Bytes(fragment.position) + kPositionEnd});
   }
   for (PageCommand& one : all) {
-    one.rows_max = static_cast<uint32_t>(one.range.slices.size()) + 1;  // no page ends by their number
-    if (command.range.reversed) std::ranges::reverse(one.range.slices);
+    // Of rows that were found, no page ends by their number.
+    one.rows_max = whole ? command.rows_max : static_cast<uint32_t>(one.range.slices.size()) + 1;
+    if (command.range.reversed && !whole) std::ranges::reverse(one.range.slices);
   }
   return all;
 }
@@ -126,12 +136,16 @@ Task<void> read_one(Replicas& replicas, PlacementRef placement, ReplicaNodes nod
   into = co_await read_quorum_page(replicas, std::move(placement), std::move(nodes), level, command, context);
 }
 
-// May end before `found` does: where a partition's rows do not fit into one page, or all of them together do not.
+// May end before `found` does: where a partition's rows do not fit into one page, or all of them together do not. May end behind `found`,
+// too: where that ends within a partition that is read whole.
 Task<Result<ReplicaPage>> read_again(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, Consistency level,
                                      const PageCommand& command, const ReplicaPage& found,
                                      const RequestContext& context) {
   const std::vector<PageCommand> commands = commands_for(found.fragments, command);
   ReplicaPage all{.fragments = {}, .end = found.end};
+  if (all.end && finds_partitions(command.range) && !commands.empty() &&
+      commands.back().range.first_prefix == all.end->prefix)
+    all.end->row.reset();
   for (size_t next = 0; next < commands.size();) {
     if (all.fragments.bytes() >= kPeerPageBytes) {
       all.end = ReadPosition{commands[next - 1].range.first_prefix, std::nullopt};

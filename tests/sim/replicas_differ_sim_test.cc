@@ -72,6 +72,32 @@ TEST_CASE("sim: a row is found by two indexes though each of its values is on an
   });
 }
 
+TEST_CASE("sim: an index on a static column finds the rows that other replicas hold than the one with the value") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0,
+                       "CREATE TABLE k.s (k int, c int, s int static, PRIMARY KEY (k, c)) WITH read_repair = 'NONE'");
+    co_await scene.run(0, "CREATE INDEX ON k.s (s) USING 'sai'");
+    const auto write = [](int k, int s, Numbers rows) {
+      std::string batch = "BEGIN UNLOGGED BATCH ";
+      if (s != 0) batch += "INSERT INTO k.s (k, s) VALUES (" + to_string(k) + ", " + to_string(s) + "); ";
+      for (const int64_t c : rows)
+        batch += "INSERT INTO k.s (k, c) VALUES (" + to_string(k) + ", " + to_string(c) + "); ";
+      return batch + "APPLY BATCH";
+    };
+    co_await scene.write_alone(1, write(1, 7, {1, 3, 5}));
+    co_await scene.write_alone(2, write(1, 0, {0, 2, 4, 6}));
+    co_await scene.write_alone(1, write(2, 7, {}));
+    co_await scene.write_alone(0, write(2, 0, {8}));
+    co_await scene.write_alone(2, "DELETE FROM k.s WHERE k = 1 AND c >= 3 AND c <= 4");
+    const Numbers all = {0, 1, 2, 5, 6, 8};               // the token of 1 is before that of 2
+    for (size_t limit = 1; limit <= all.size(); ++limit)  // replicas' pages end within the partition
+      co_await scene.expect(0, "SELECT c FROM k.s WHERE s = 7 LIMIT " + to_string(limit),
+                            {all.begin(), all.begin() + static_cast<ptrdiff_t>(limit)}, Consistency::all);
+    co_await scene.expect(1, "SELECT c FROM k.s WHERE s > 0", all, Consistency::all);
+    co_await scene.expect(2, "SELECT c FROM k.s WHERE s = 7 AND c > 1 ALLOW FILTERING", {2, 5, 6, 8}, Consistency::all);
+  });
+}
+
 TEST_CASE(
     "sim: a deleted range that a read has met stays deleted for the next read, though a page ended within the range") {
   in_ring({}, [](Scene& scene) -> Task<void> {
