@@ -11,6 +11,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"
+#include "core/storage/entry_bounds.h"
 #include "core/storage/indexed_stream.h"
 
 namespace ringlet {
@@ -103,6 +104,11 @@ static std::pair<uint64_t, uint64_t> rows_and_partitions(const TableStore& store
   return sum;
 }
 
+static bool lacks_entries(const Memtable& memtable) {
+  static const ReadRange kMissing{.first_prefix = Bytes(kEntriesMissing), .one_partition = true};
+  return memtable.values() == nullptr || memtable.values()->stream(kMissing, Sequence{UINT64_MAX}) != nullptr;
+}
+
 // The rows that the table's indexes find for range.values; null where reading the table is quicker, or some of it has no entries.
 std::unique_ptr<FragmentStream> Engine::find_by_values(EngineRead& read, const TableStore& store,
                                                        const ReadRange& range) {
@@ -114,7 +120,7 @@ std::unique_ptr<FragmentStream> Engine::find_by_values(EngineRead& read, const T
   std::vector<TableRef> known;  // what there are entries of, for each part of the table
   for (const auto& memtable : entries.memtables) {
     if (memtable->empty()) continue;
-    if (memtable->values() == nullptr) return nullptr;
+    if (lacks_entries(*memtable)) return nullptr;
     known.push_back(memtable->values()->table());
   }
   std::erase_if(entries.memtables, [](const auto& memtable) { return memtable->values() == nullptr; });
@@ -122,6 +128,7 @@ std::unique_ptr<FragmentStream> Engine::find_by_values(EngineRead& read, const T
     const auto found = store.value_files.find(file->id());
     if (found == store.value_files.end()) return nullptr;
     for (const auto& one : found->second) {
+      if (one->file->statistics().last_prefix == kEntriesMissing) return nullptr;
       known.push_back(one->entries);
       entries.files.push_back(one->file);
     }

@@ -35,12 +35,16 @@ BytesView value_of(BytesView row) {
 
 using Filters = std::vector<const Memtable::WrittenFilter*>;
 
-void slice_column(BytesView column_and_part, const Filters& filters, Memtable& out) {
-  size_t bytes = 0;
-  for (const auto* filter : filters) bytes = std::max(bytes, filter->filter.size());
+// Rows are numbered by the length of their filters, the longest first, and a slice ends with the last filter that is long enough for its bit:
+// so the slices have as many bits as the filters, though one of those be much longer than the others.
+void slice_column(BytesView column_and_part, Filters& filters, Memtable& out) {
+  std::ranges::sort(filters, [](const auto* a, const auto* b) {
+    return a->filter.size() != b->filter.size() ? a->filter.size() > b->filter.size() : a < b;
+  });
   for (uint32_t first = 0; first < filters.size(); first += kRowsOfSlice) {
-    const auto rows = std::min<uint32_t>(kRowsOfSlice, static_cast<uint32_t>(filters.size()) - first);
-    for (uint32_t bit = 0; bit < bytes * 8; ++bit) {
+    auto rows = std::min<uint32_t>(kRowsOfSlice, static_cast<uint32_t>(filters.size()) - first);
+    for (uint32_t bit = 0; bit < filters[first]->filter.size() * 8; ++bit) {
+      while (filters[first + rows - 1]->filter.size() * 8 <= bit) --rows;
       Bytes slice((rows + 7) / 8, '\0');
       bool any = false;
       for (uint32_t i = 0; i < rows; ++i) {
@@ -128,6 +132,7 @@ class FilterWalk final : public KeySource {
     Alive& alive = alive_[number];
     if (alive.bits != bit_) return;  // another bit has none of these
     if (bit_ == 0) alive.rows = slice;
+    alive.rows.resize(std::min(alive.rows.size(), slice.size()));
     bool any = false;
     for (size_t i = 0; i < alive.rows.size(); ++i) {
       alive.rows[i] = static_cast<char>(alive.rows[i] & slice[i]);
@@ -176,7 +181,7 @@ std::unique_ptr<Memtable> slice_filters(const TableRef& entries, const std::vect
   std::map<Bytes, Filters> columns;
   for (const auto& filter : filters) columns[Bytes(filter.column_and_part)].push_back(&filter);
   auto slices = std::make_unique<Memtable>(entries, Memtable::Tokens::ordered);
-  for (const auto& [column_and_part, of_column] : columns) slice_column(column_and_part, of_column, *slices);
+  for (auto& [column_and_part, of_column] : columns) slice_column(column_and_part, of_column, *slices);
   return slices;
 }
 

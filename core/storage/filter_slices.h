@@ -3,7 +3,7 @@
 //
 // Slices, version 1, are rows in a file of entries (core/data/value_index.h), with one cell: of the partition for a bit, at position 0x02 and
 // a number (4 bytes, big-endian), one bit for each of kRowsOfSlice rows, the lowest of the first byte first; none where all would be 0. Of the
-// last partition, at 0x02 and a row's number, that row's place.
+// last partition, at 0x02 and a row's number, that row's place. A slice may end early: the rows behind its end do not have the bit.
 #pragma once
 
 #include "core/storage/memtable.h"

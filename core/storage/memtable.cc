@@ -7,9 +7,34 @@
 #include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
+#include "core/storage/entry_bounds.h"
 #include "core/storage/range_list.h"
 
 namespace ringlet {
+namespace {
+
+void note_entries_missing(Memtable& entries, Sequence at) {
+  entries.put_row(kEntriesMissing, entry_bound({}), ValueIndex::entry(), at);
+}
+
+// Puts the entries of one write's rows, as long as all of them together are within the bound.
+struct EntriesOfWrite {
+  Memtable& entries;
+  const ValueIndex& index;
+  const std::vector<ValueIndex::Found>& of_last_row;  // as put_entries() has left them
+  BytesView prefix;
+  Sequence at;
+  size_t key_bytes = 0, row_bytes = 0;
+
+  void put(KeyTag tag, BytesView position, BytesView row) {
+    if (are_too_many_entries(key_bytes, row_bytes)) return note_entries_missing(entries, at);
+    entries.put_entries(index, prefix, tag, position, row, at);
+    key_bytes += of_last_row.size() * (prefix.size() + position.size());
+    row_bytes += position.size() + row.size();
+  }
+};
+
+}  // namespace
 namespace {
 
 size_t bytes_of(const RangeWrite& range) {
@@ -70,9 +95,9 @@ void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Se
   if (!mutation.static_row.empty()) write_version(partition.static_row, mutation.static_row, at, newest_pin);
   for (const RowWrite& write : mutation.rows) write_row(partition, write.position, write.row, at, newest_pin);
   if (!values_) return;
-  values_->put_entries(*value_index_, prefix, KeyTag::static_row, {}, mutation.static_row, at);
-  for (const RowWrite& write : mutation.rows)
-    values_->put_entries(*value_index_, prefix, KeyTag::rows, write.position, write.row, at);
+  EntriesOfWrite entries{*values_, *value_index_, values_->found_values_, prefix, at};
+  entries.put(KeyTag::static_row, {}, mutation.static_row);
+  for (const RowWrite& write : mutation.rows) entries.put(KeyTag::rows, write.position, write.row);
 }
 
 void Memtable::apply(MutationReader& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
@@ -83,10 +108,12 @@ void Memtable::apply(MutationReader& mutation, BytesView prefix, Sequence at, Se
   if (!mutation.partition_deletion.none()) delete_partition(partition, mutation.partition_deletion, at, newest_pin);
   for (RangeWrite range; mutation.next_range(range);) delete_range(partition, range, at, newest_pin);
   if (!mutation.static_row.empty()) write_version(partition.static_row, mutation.static_row, at, newest_pin);
-  if (values_) values_->put_entries(*value_index_, prefix, KeyTag::static_row, {}, mutation.static_row, at);
+  std::optional<EntriesOfWrite> entries;
+  if (values_) entries.emplace(*values_, *value_index_, values_->found_values_, prefix, at);
+  if (entries) entries->put(KeyTag::static_row, {}, mutation.static_row);
   for (BytesView position, row; mutation.next_row(position, row);) {
     write_row(partition, position, row, at, newest_pin);
-    if (values_) values_->put_entries(*value_index_, prefix, KeyTag::rows, position, row, at);
+    if (entries) entries->put(KeyTag::rows, position, row);
   }
 }
 
@@ -103,6 +130,8 @@ void Memtable::put_entries(const ValueIndex& index, BytesView prefix, KeyTag tag
   if (PLANTED(index_entry_missing) && at.raw % 8 == 0) return;
   found_values_.clear();
   index.values_of(prefix, tag, position, row, found_values_);
+  if (are_too_many_entries(found_values_.size() * (prefix.size() + position.size()), position.size() + row.size()))
+    return note_entries_missing(*this, at);
   for (const auto& [value, of_partition, is_filter] : found_values_) {
     const Bytes place =
         of_partition ? entry_position(prefix, KeyTag::static_row, {}) : entry_position(prefix, tag, position);

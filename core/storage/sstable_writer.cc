@@ -132,7 +132,9 @@ class Writer final : public SstableWriter, BlockSink {
     data_.add(key_, value);
     partition_bytes_ += key_.size() - prefix_.size() + value.size();
     if (is_marker) data_.note_marker();
-    if (data_.bytes() < options_.block_bytes) return {};
+    // A long partition key does not count, or each row would be a block of its own and repeat the key, there and in the index.
+    constexpr size_t kLongKeyBytes = 2u << 10;
+    if (data_.bytes() < options_.block_bytes + (prefix_.size() < kLongKeyBytes ? 0 : prefix_.size())) return {};
     // What is open after this entry belongs to the next block; flush_data() only closes this one.
     return flush_data();
   }

@@ -24,6 +24,12 @@ Task<void> run(NodeDriver& driver, std::string text) {
   require_ok(done ? Status{} : fail(done.error().code, text + ": " + done.error().detail));
 }
 
+Task<uint32_t> count(NodeDriver& driver, std::string where) {
+  const auto found = co_await ask(driver, "SELECT c FROM ks.t WHERE " + where);
+  require_ok(found ? Status{} : fail(found.error()));
+  co_return std::get<RowsResult>(found->body).row_count;
+}
+
 using Row = std::vector<int>;  // k, b, c, v, s
 constexpr int kNothing = -1;
 
@@ -218,6 +224,67 @@ TEST_SUITE("index_sim") {
       CHECK_EQ(made.size(), kFiles);
       CHECK(std::ranges::find(made, begun.front()) != made.end());
       CHECK_EQ((co_await rows(driver, " WHERE v = 1", -1)).size(), kFiles);
+      require_ok(co_await driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: a long key is not repeated for each of thousands of elements or rows, and its rows are found") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      co_await run(driver,
+                   "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
+      std::string numbers = "0";
+      for (int n = 1; n < 2000; ++n) numbers += ", " + std::to_string(n);
+      const std::string of_key = " WHERE k = '" + std::string(8000, 'k') + "' AND c ";
+      const std::pair<std::string, std::string> writes[] = {
+          {"SET e = {" + numbers + "}" + of_key + "= 1", "e CONTAINS 1999"},
+          {"SET e = {1}" + of_key + "IN (" + numbers + ")", "c = 1999"}};
+      for (const auto& [write, where] : writes) {
+        CAPTURE(where);
+        co_await run(
+            driver,
+            "CREATE TABLE ks.t (k text, c int, e set<int>, PRIMARY KEY (k, c)) WITH compression = {'enabled': false}");
+        for (const char* column : {"e", "c"})
+          co_await run(driver, std::string("CREATE INDEX ON ks.t (") + column + ")");
+        const TableRef table = driver.node().catalog().schema()->table("ks", "t");
+        co_await run(driver, "UPDATE ks.t " + write);
+        CHECK_EQ(co_await count(driver, where), 1);
+        const uint64_t before = world.disk.used_bytes();
+        require_ok(co_await driver.flush(*table));
+        CHECK_LT(world.disk.used_bytes(), before + (8u << 20));  // the key 2,000 times is twice that
+        CHECK_EQ(co_await count(driver, where), 1);
+        require_ok(co_await driver.compact(*table));
+        co_await index_files(world, driver);
+        CHECK_EQ(co_await count(driver, where), 1);
+        co_await run(driver, "DROP TABLE ks.t");
+      }
+      require_ok(co_await driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: a long filter among short ones makes their slices no longer, and each is found by its bits") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      co_await run(driver,
+                   "CREATE KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
+      co_await run(
+          driver, "CREATE TABLE ks.t (k int, c int, f blob, PRIMARY KEY (k, c)) WITH compression = {'enabled': false}");
+      co_await run(driver, "CREATE CUSTOM INDEX ON ks.t (f) USING 'BloomingIndex'");
+      std::string numbers = "0";
+      for (int n = 1; n < 8000; ++n) numbers += ", " + std::to_string(n);
+      co_await run(driver, "UPDATE ks.t SET f = 0x01 WHERE k = 0 AND c IN (" + numbers + ")");
+      co_await run(driver, "UPDATE ks.t SET f = 0x02 WHERE k = 1 AND c IN (1, 2, 3, 4, 5, 6, 7, 8, 9)");
+      co_await run(driver, "UPDATE ks.t SET f = 0x0204 WHERE k = 2 AND c = 0");
+      co_await run(driver, "UPDATE ks.t SET f = 0x WHERE k = 3 AND c = 0");
+      co_await run(driver, "UPDATE ks.t SET f = 0x" + std::string(2048, 'f') + " WHERE k = 4 AND c = 0");
+      const uint64_t before = world.disk.used_bytes();
+      require_ok(co_await driver.flush(*driver.node().catalog().schema()->table("ks", "t")));
+      CHECK_LT(world.disk.used_bytes(), before + (4u << 20));  // 8,192 bits for each row are twice that
+      CHECK_EQ(co_await count(driver, "f = 0x02"), 11);
+      CHECK_EQ(co_await count(driver, "f = 0x0204"), 2);
+      CHECK_EQ(co_await count(driver, "f = 0x010080"), 1);
       require_ok(co_await driver.stop());
     });
   }
