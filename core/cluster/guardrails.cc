@@ -57,6 +57,9 @@ std::string sentence(const Words& words, const char* pattern, std::string_view w
 const char* name_of(Guardrail which) { return kWords[static_cast<size_t>(which)].name; }
 
 Status Guardrails::set(Guardrail which, Bounds bounds) {
+  for (const uint64_t bound : {bounds.warn, bounds.fail})
+    if (which == Guardrail::data_disk_usage_percentage && bound != kNoBound && bound > 100)
+      return fail(Errc::config, std::string(name_of(which)) + " is at most 100, not " + std::to_string(bound));
   if (bounds.warn != kNoBound && bounds.warn >= bounds.fail)
     return fail(Errc::config, std::string(name_of(which)) + "_warn_threshold is " + std::to_string(bounds.warn) +
                                   ", and must be less than " + name_of(which) + "_fail_threshold, which is " +

@@ -19,6 +19,10 @@ std::unexpected<Error> needs_limit() {
   return invalid("Top-K queries must have a limit specified and the limit must be less than the query page size");
 }
 
+bool is_key(const Column& column) {
+  return column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering;
+}
+
 double element(BytesView vector, size_t i) {
   return std::bit_cast<float>(load_big<uint32_t>(vector.data() + i * sizeof(float)));
 }
@@ -48,8 +52,7 @@ std::optional<double> similarity(Measure measure, BytesView a, BytesView b) {
 }
 
 std::optional<Measure> measure_of(const Table& table, const Column& column) {
-  const bool is_key = column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering;
-  if (column.type->kind != TypeKind::vector || is_key) return std::nullopt;
+  if (column.type->kind != TypeKind::vector || is_key(column)) return std::nullopt;
   for (const TableIndex& index : table.indexes) {
     if (index.column != column.name || index.kind != IndexKind::sai) continue;
     const auto option = index.options.find("similarity_function");
@@ -83,6 +86,8 @@ Result<std::optional<Nearness>> Nearness::prepare(const Select& select, const Ta
   if (column->type->kind != TypeKind::vector || column->type->parameters[0]->kind != TypeKind::float_)
     return invalid("ANN ordering is only supported on float vector indexes");
   if (found->descending) return invalid("Descending ANN ordering is not supported");
+  if (is_key(*column) && std::ranges::find(table.indexes, column->name, &TableIndex::column) != table.indexes.end())
+    return invalid("ANN ordering is not supported on columns of the primary key");
   const auto measure = measure_of(table, *column);
   if (!measure) return invalid("ANN ordering by vector requires the column to be indexed");
   if (!select.limit) return needs_limit();

@@ -39,6 +39,17 @@ class RestrictionsBuilder {
  private:
   using Owned = std::shared_ptr<Restriction>;
 
+  // expr(index, value), which no kind of index answers.
+  Status refuse_expression(const std::string& name) const {
+    const auto index = std::ranges::find(table_.indexes, name, &TableIndex::name);
+    if (index == table_.indexes.end())
+      return invalid("Invalid index expression, index " + name + " not found for " + table_.keyspace + "." +
+                     table_.name);
+    if (index->kind == IndexKind::legacy)
+      return invalid("Only CUSTOM indexes may be used in custom index expressions, " + name + " is not valid");
+    return invalid("Index " + name + " does not support custom expressions");
+  }
+
   Status add(const Relation& relation) {
     if (const auto* token = std::get_if<TokenRelation>(&relation.node)) {
       TRY(Restriction r, restriction_of(*token, relation, table_, context_));
@@ -49,7 +60,7 @@ class RestrictionsBuilder {
       return add_clustering(std::move(r));
     }
     const auto* column = std::get_if<ColumnRelation>(&relation.node);
-    if (!column) return invalid("Index expressions need an index: " + to_cql(relation));
+    if (!column) return refuse_expression(std::get<ExpressionRelation>(relation.node).index.name);
     TRY(Restriction r, restriction_of(*column, relation, table_, context_));
     if (is_select() && measure_of(table_, *r.columns[0])) return invalid("Vector indexes only support ANN queries");
     const TypeKind kind = r.columns[0]->type->kind;

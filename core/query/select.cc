@@ -353,9 +353,10 @@ class SelectRun {
   bool never_fits(size_t more_bytes = 0) const {
     return !paged_ && wanted_memory(more_bytes) + reading_.held() > context_.memory->bytes() / 8 * 7;
   }
-  static std::unexpected<Error> too_large(size_t bytes) {
-    return fail(Errc::invalid,
-                "the answer is larger than " + std::to_string(bytes >> 10) + " KiB: use paging, or a LIMIT");
+  std::unexpected<Error> too_large(size_t bytes) const {
+    const char* advice = request_.bound.nearest ? "the nearest rows come in one page: ask for fewer rows or columns"
+                                                : "use paging, or a LIMIT";
+    return fail(Errc::invalid, "the answer is larger than " + std::to_string(bytes >> 10) + " KiB: " + advice);
   }
 
   // --- the nearest rows: a heap of LIMIT of them, the farthest on top ---

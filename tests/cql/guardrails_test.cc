@@ -133,6 +133,7 @@ TEST_SUITE("guardrails") {
   TEST_CASE(
       "writes are refused beyond a share of the disk, deletions are not, and all is as before once there is room") {
     SceneOptions options{.setup = {"CREATE TABLE t (k int PRIMARY KEY)"}};
+    CHECK_FALSE(options.guardrails.set(Guardrail::data_disk_usage_percentage, {.warn = 60, .fail = 900}));
     REQUIRE(options.guardrails.set(Guardrail::data_disk_usage_percentage, {.warn = 60, .fail = 90}));
     with_node(options, [](NodeScene& scene) -> Task<void> {
       const auto fill_to = [&scene](uint64_t percent) {

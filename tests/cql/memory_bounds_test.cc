@@ -84,6 +84,19 @@ TEST_SUITE("memory bounds") {
     });
   }
 
+  TEST_CASE("who asks for more of the nearest rows than fit is not told to use pages, which they never come in") {
+    const std::vector<std::string> setup = {"CREATE TABLE n (k int PRIMARY KEY, e vector<float, 2>, v blob)",
+                                            "CREATE INDEX ON n (e) USING 'sai'"};
+    with_node({.setup = setup}, [](NodeScene& scene) -> Task<void> {
+      (void)co_await scene.rows("UPDATE n SET e = [1, 0], v = 0x" + std::string(512u << 10, '0') +
+                                " WHERE k IN (1, 2, 3, 4, 5, 6, 7, 8)");
+      MemoryBudget budget(2u << 20);
+      const auto refused = co_await ask(scene, budget, "SELECT * FROM test.n ORDER BY e ANN OF [1, 0] LIMIT 8");
+      REQUIRE(!refused);
+      CHECK(refused.error().detail.ends_with("ask for fewer rows or columns"));
+    });
+  }
+
   TEST_CASE(
       "a write of more small elements than the memory for requests can hold is refused before they are taken apart") {
     const std::vector<std::string> setup = {
