@@ -17,13 +17,14 @@ include(web)
 
 # --- core: the database -------------------------------------------------------------------------------------------
 ringlet_folder(core/base)
+ringlet_folder(core/compression LINKS core/base)
 ringlet_folder(core/env     LINKS core/base)
 ringlet_folder(core/os      LINKS core/base core/env)
 ringlet_folder(core/data    LINKS core/base)
 ringlet_folder(core/cql     LINKS core/base core/data thirdparty::mbedtls)
 ringlet_folder(core/local   LINKS core/base core/env core/data thirdparty::sqlite)
 ringlet_folder(core/storage LINKS core/base core/env core/data core/local thirdparty::lz4)
-ringlet_folder(core/cassandra LINKS core/base core/env core/data core/cql core/storage thirdparty::lz4)
+ringlet_folder(core/cassandra LINKS core/base core/compression core/env core/data core/cql core/storage thirdparty::lz4)
 ringlet_folder(core/meta    LINKS core/base core/env core/data core/local)
 ringlet_folder(core/access  LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
 ringlet_folder(core/shard   LINKS core/base core/env core/data core/storage)
@@ -34,7 +35,7 @@ ringlet_folder(core/uplink  LINKS core/base core/env core/data core/cql core/loc
 ringlet_folder(core/node    LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access
                                   core/shard core/cluster core/query core/uplink)
 ringlet_folder(core/health  LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/node)
-ringlet_folder(core/lake    LINKS core/base core/env core/data core/cql core/storage core/query core/node thirdparty::lz4)
+ringlet_folder(core/lake    LINKS core/base core/compression core/env core/data core/cql core/storage core/query core/node thirdparty::lz4)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop      LINKS core/base core/env)

@@ -4,8 +4,12 @@
 #include <lz4.h>
 
 #include <algorithm>
+#include <map>
 
 #include "core/base/crc32.h"
+#include "core/compression/deflate.h"
+#include "core/compression/snappy.h"
+#include "core/compression/zstd.h"
 #include "core/env/read_file.h"
 
 namespace ringlet::cassandra {
@@ -22,6 +26,17 @@ Result<Bytes> read_if_there(Disk& disk, const std::string& name) {
   return read_file_now(disk, name, kSideFileBytesMax);
 }
 
+bool unpack_lz4(BytesView packed, size_t bytes_max, Bytes& out, BytesView dictionary) {
+  ByteReader in(packed);
+  const size_t bytes = in.little<uint32_t>();
+  if (in.bad() || bytes > bytes_max) return false;
+  resize_for_overwrite(out, bytes);
+  const int got =
+      LZ4_decompress_safe_usingDict(in.position(), out.data(), static_cast<int>(in.left()), static_cast<int>(bytes),
+                                    dictionary.data(), static_cast<int>(dictionary.size()));
+  return got >= 0 && static_cast<size_t>(got) == bytes;
+}
+
 }  // namespace
 
 std::unexpected<Error> DataFile::damaged(const std::string& what) const {
@@ -34,8 +49,7 @@ Result<std::unique_ptr<DataFile>> DataFile::open(Disk& disk, const FileName& nam
   TRY(data->file_, disk.open(name.stem + "Data.db", OpenMode::read));
   TRY(data->file_bytes_, data->file_->size_now());
   TRY(const Bytes info, read_if_there(disk, name.stem + "CompressionInfo.db"));
-  data->compressed_ = !info.empty();
-  if (data->compressed_) {
+  if (!info.empty()) {
     TRY_STATUS(data->read_compression(info, name.era));
     return data;
   }
@@ -55,7 +69,10 @@ Status DataFile::read_compression(BytesView info, Era era) {
   const auto sized = [&in] { return in.bytes(in.big<uint16_t>()); };
   std::string compressor(sized());
   const auto options = in.big<int32_t>();
-  for (int32_t i = 0; i < options && !in.bad(); ++i) sized(), sized();
+  std::map<BytesView, BytesView> dictionary;  // its pieces, by name
+  for (int32_t i = 0; i < options && !in.bad(); ++i)
+    if (const BytesView name = sized(), value = sized(); name.starts_with(".dictionary.")) dictionary[name] = value;
+  for (const auto& [name, piece] : dictionary) dictionary_ += piece;
   const auto chunk_bytes = in.big<int32_t>();
   if (era != Era::three) plain_from_bytes_ = static_cast<size_t>(std::max(0, in.big<int32_t>()));
   const auto data_bytes = in.big<int64_t>();
@@ -64,9 +81,16 @@ Status DataFile::read_compression(BytesView info, Era era) {
       chunk_bytes <= 0 || static_cast<size_t>(chunk_bytes) > kChunkBytesMax)
     return damaged("CompressionInfo.db makes no sense");
   compressor.erase(0, compressor.rfind('.') + 1);
-  if (compressor != "LZ4Compressor")
+  constexpr std::pair<const char*, Compressor> kClasses[] = {
+      {"LZ4Compressor", Compressor::lz4},       {"LZ4WithDictsCompressor", Compressor::lz4},
+      {"ZstdCompressor", Compressor::zstd},     {"ZstdWithDictsCompressor", Compressor::zstd},
+      {"SnappyCompressor", Compressor::snappy}, {"DeflateCompressor", Compressor::deflate},
+      {"NoopCompressor", Compressor::noop}};
+  for (const auto& [name, known] : kClasses)
+    if (compressor == name) compressor_ = known;
+  if (compressor_ == Compressor::none)
     return fail(Errc::invalid, path_ + " is compressed by " + compressor +
-                                   ", and only LZ4 is read here. In Cassandra: ALTER TABLE ... WITH compression = "
+                                   ", which is not read here. In Cassandra: ALTER TABLE ... WITH compression = "
                                    "{'class': 'LZ4Compressor'}, then nodetool upgradesstables -a, and a new snapshot");
   chunk_bytes_ = static_cast<size_t>(chunk_bytes);
   left_bytes_ = static_cast<uint64_t>(data_bytes);
@@ -76,7 +100,7 @@ Status DataFile::read_compression(BytesView info, Era era) {
 
 Result<bool> DataFile::next(Bytes& out) {
   if (left_bytes_ == 0) return false;
-  return compressed_ ? next_chunk(out) : next_plain(out);
+  return compressor_ == Compressor::none ? next_plain(out) : next_chunk(out);
 }
 
 Status DataFile::read_at(uint64_t offset, size_t bytes) {
@@ -110,28 +134,23 @@ Result<bool> DataFile::next_chunk(Bytes& out) {
   const BytesView stored(stored_.data(), stored_.size() - kCrcBytes);
   if (load_big<uint32_t>(stored.data() + stored.size()) != crc32_of(stored))
     return damaged("the chunk at byte " + std::to_string(begin) + " fails its checksum");
-  const size_t before = out.size();
-  TRY_STATUS(unpack(stored, out));
-  if (out.size() - before > left_bytes_) out.resize(before + left_bytes_);  // the last one may be padded
-  if (out.size() == before) return damaged("the chunk at byte " + std::to_string(begin) + " is empty");
-  left_bytes_ -= out.size() - before;
+  const bool is_plain = compressor_ == Compressor::noop || stored.size() >= plain_from_bytes_;
+  if (!is_plain && !unpack(stored)) return damaged("the chunk at byte " + std::to_string(begin) + " does not unpack");
+  BytesView chunk = is_plain ? stored : BytesView(unpacked_);
+  if (chunk.size() > left_bytes_)
+    chunk = chunk.substr(0, static_cast<size_t>(left_bytes_));  // the last one may be padded
+  if (chunk.empty()) return damaged("the chunk at byte " + std::to_string(begin) + " is empty");
+  out += chunk;
+  left_bytes_ -= chunk.size();
   ++piece_;
   return true;
 }
 
-Status DataFile::unpack(BytesView stored, Bytes& out) const {
-  if (stored.size() >= plain_from_bytes_) {
-    out += stored;
-    return {};
-  }
-  const size_t before = out.size();
-  const size_t bytes = stored.size() < 4 ? SIZE_MAX : load_little<uint32_t>(stored.data());
-  if (bytes > chunk_bytes_) return damaged("a chunk says that it unpacks to more than any does");
-  resize_for_overwrite(out, before + bytes);
-  const int got = LZ4_decompress_safe(stored.data() + 4, out.data() + before, static_cast<int>(stored.size() - 4),
-                                      static_cast<int>(bytes));
-  if (got < 0 || static_cast<size_t>(got) != bytes) return damaged("a chunk does not unpack");
-  return {};
+bool DataFile::unpack(BytesView stored) {
+  if (compressor_ == Compressor::snappy) return unpack_snappy(stored, chunk_bytes_, unpacked_);
+  if (compressor_ == Compressor::deflate) return unpack_zlib(stored, chunk_bytes_, unpacked_);
+  if (compressor_ == Compressor::zstd) return unpack_zstd(stored, chunk_bytes_, unpacked_, dictionary_);
+  return unpack_lz4(stored, chunk_bytes_, unpacked_, dictionary_);
 }
 
 }  // namespace ringlet::cassandra

@@ -12,7 +12,8 @@ struct Known {
   std::string_view version;
   Era era;
 };
-constexpr Known kKnown[] = {{"mc", Era::three}, {"md", Era::three}, {"me", Era::three}, {"na", Era::four},
+constexpr Known kKnown[] = {{"mc", Era::three}, {"md", Era::three}, {"me", Era::three},
+                            {"ms", Era::three}, {"mt", Era::three}, {"na", Era::four},
                             {"nb", Era::four},  {"oa", Era::five},  {"da", Era::five}};
 
 }  // namespace
@@ -26,7 +27,7 @@ Result<std::optional<FileName>> sstable_of(std::string_view file_name) {
   if (known != std::end(kKnown) && std::ranges::count(stem, '-') == 3) return FileName{std::string(stem), known->era};
   return fail(Errc::invalid,
               std::string(file_name) +
-                  " has a version that is not read here: those from mc to me, na, nb, oa and da are. "
+                  " has a version that is not read here: those from mc to me, ms, mt, na, nb, oa and da are. "
                   "`nodetool upgradesstables` of a Cassandra from 3.11 to 5.0 writes the table anew, and "
                   "ScyllaDB's does where sstable_format is me");
 }

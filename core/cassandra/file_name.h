@@ -11,7 +11,7 @@ namespace ringlet::cassandra {
 
 // Versions by what a reader has to know of them.
 enum class Era : uint8_t {
-  three,  // mc, md, me: Cassandra 3.x and ScyllaDB
+  three,  // mc, md, me: Cassandra 3.x and ScyllaDB; ms, mt: ScyllaDB, and but for their index the same
   four,   // na, nb: Cassandra 4.x, and 5 as long as it is to get on with 4
   five,   // oa, da: Cassandra 5
 };

@@ -31,7 +31,8 @@ enum class ParquetType : uint8_t {
   fixed_bytes = 7  // read only
 };
 enum class ParquetMeaning : uint8_t { none, text, date, timestamp_ms, int8, int16 };
-enum class ParquetCodec : uint8_t { none = 0, snappy = 1, lz4_raw = 7 };  // snappy: read only
+// Written are none and lz4_raw.
+enum class ParquetCodec : uint8_t { none = 0, snappy = 1, gzip = 2, zstd = 6, lz4_raw = 7 };
 enum class ParquetEncoding : uint8_t { plain = 0, old_dictionary = 2, levels = 3, dictionary = 8 };
 
 struct ParquetValue {

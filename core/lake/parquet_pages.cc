@@ -7,7 +7,9 @@
 #include <bit>
 
 #include "core/base/crc32.h"
-#include "core/lake/snappy.h"
+#include "core/compression/deflate.h"
+#include "core/compression/snappy.h"
+#include "core/compression/zstd.h"
 #include "core/lake/thrift_reader.h"
 
 namespace ringlet {
@@ -19,8 +21,9 @@ constexpr uint32_t kIndexBitsMax = 32;
 constexpr size_t kPackedMost = 256;  // LZ4 makes no more of a byte
 constexpr BytesView kFlags{"\0\1", 2};
 
-const char* name_of(ParquetCodec codec) {
-  constexpr const char* kNames[] = {"", "", "GZIP", "LZO", "BROTLI", "the LZ4 of Hadoop", "ZSTD"};
+// Null: a method that is read.
+const char* name_of_unread(ParquetCodec codec) {
+  constexpr const char* kNames[] = {nullptr, nullptr, nullptr, "LZO", "BROTLI", "the LZ4 of Hadoop", nullptr, nullptr};
   const auto number = static_cast<size_t>(codec);
   return number < std::size(kNames) ? kNames[number] : "an unknown method";
 }
@@ -83,8 +86,7 @@ std::unexpected<Error> ParquetPages::foreign(const std::string& what) const {
 }
 
 Status ParquetPages::begin(const ParquetChunk& chunk) {
-  if (chunk.codec != ParquetCodec::none && chunk.codec != ParquetCodec::snappy && chunk.codec != ParquetCodec::lz4_raw)
-    return foreign(std::string("columns packed with ") + name_of(chunk.codec));
+  if (const char* method = name_of_unread(chunk.codec)) return foreign(std::string("columns packed with ") + method);
   chunk_ = chunk;
   page_entries_ = 0;
   words_.clear();
@@ -230,22 +232,26 @@ Status ParquetPages::load_page() {
 
 Status ParquetPages::unpack(Bytes& stored, size_t bytes, Bytes& out) const {
   bool whole = false;
-  if (bytes / kPackedMost > stored.size()) return wrong("a page cannot be so large");
   if (chunk_.codec == ParquetCodec::none) {
-    whole = stored.size() == bytes;
+    whole = true;
     out = std::move(stored);
   } else if (stored.empty()) {
-    whole = bytes == 0;
+    whole = true;
     out.clear();
   } else if (chunk_.codec == ParquetCodec::snappy) {
     whole = unpack_snappy(stored, bytes, out);
+  } else if (chunk_.codec == ParquetCodec::gzip) {
+    whole = unpack_gzip(stored, bytes, out);
+  } else if (chunk_.codec == ParquetCodec::zstd) {
+    whole = unpack_zstd(stored, bytes, out);
   } else {
+    if (bytes / kPackedMost > stored.size()) return wrong("a page cannot be so large");
     resize_for_overwrite(out, bytes);
     const int size =
         LZ4_decompress_safe(stored.data(), out.data(), static_cast<int>(stored.size()), static_cast<int>(bytes));
     whole = size >= 0 && static_cast<size_t>(size) == bytes;
   }
-  return whole ? Status{} : wrong("a page cannot be unpacked");
+  return whole && out.size() == bytes ? Status{} : wrong("a page cannot be unpacked");
 }
 
 Status ParquetPages::begin_values(BytesView values, ParquetEncoding encoding) {

@@ -1,8 +1,8 @@
 // ParquetPages: one column of a row group, entry by entry: an entry is a value, or says that there is none. Holds a page and the column's
 // dictionary.
 //
-// It reads what most programs write: pages of both versions; values as they are or by a dictionary; bare, or packed with Snappy or LZ4. What
-// else there is, is refused with the way to convert it. parquet_format.h has the bytes; of version 2 levels lie in front, never packed.
+// It reads what most programs write: pages of both versions; values as they are or by a dictionary; bare, or packed with Snappy, gzip,
+// Zstandard or LZ4. What else there is, is refused with the way to convert it. parquet_format.h has the bytes; of version 2 levels lie in front, never packed.
 #pragma once
 
 #include <memory>

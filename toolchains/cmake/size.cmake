@@ -9,6 +9,7 @@ set(RINGLET_OF_SEVERAL
 # What runs once for a statement's text, a schema change or a command is built for size: half a megabyte less to flash and
 # to page in, and no request waits for it. Everything a prepared statement's execution goes through keeps -O2.
 set(RINGLET_SMALL
+    core/compression/*.cc
     cli/*.cc net/client/*.cc net/http/*.cc core/cassandra/*.cc core/meta/*.cc core/node/*.cc core/uplink/*.cc core/local/*.cc core/health/*.cc core/lake/*.cc
     core/cql/parse*.cc core/cql/lexer.cc core/cql/cursor.cc core/cql/keywords.cc core/cql/render.cc core/cql/text.cc
     core/cql/hide_passwords.cc core/cql/index_rules.cc core/access/logins.cc core/access/hashing_turns.cc
@@ -34,7 +35,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   set(smallest
       cli/*.cc net/client/*.cc net/http/*.cc core/cassandra/*.cc core/meta/*.cc core/node/*.cc core/uplink/*.cc core/local/*.cc core/health/*.cc
       core/lake/lake_export.cc core/lake/lake_folder.cc core/lake/lake_record.cc core/lake/lake_snapshot.cc core/lake/parquet_pages.cc
-      core/lake/parquet_reader.cc core/lake/parquet_writer.cc core/lake/snappy.cc core/lake/thrift_reader.cc
+      core/lake/parquet_reader.cc core/lake/parquet_writer.cc core/lake/thrift_reader.cc
       core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/table_options.cc
       core/query/statement_properties.cc core/query/processor_plan.cc core/query/prepared.cc core/query/trouble_log.cc
       core/cql/parse*.cc core/cql/render.cc core/cql/type_resolver.cc core/cql/modify_plan.cc core/cql/relations.cc

@@ -127,10 +127,11 @@ def read_back():
         rows_there = parquet.read_table(folder / "duckdb.parquet")
         parquet.write_table(rows_there, folder / "pyarrow.parquet")
         parquet.write_table(rows_there, folder / "pages.parquet", data_page_version="2.0", compression="lz4", row_group_size=10_000)
-        built = [json.loads(done(build("k.mixed", folder / f"{name}.parquet")).out) for name in ("duckdb", "pyarrow", "pages")]
+        for method in ("gzip", "zstd", "brotli"):
+            parquet.write_table(rows_there, folder / f"{method}.parquet", compression=method)
+        built = [json.loads(done(build("k.mixed", folder / f"{name}.parquet")).out) for name in ("duckdb", "pyarrow", "pages", "gzip", "zstd")]
         assert built[0]["rows"] == 150_000 and len({one["sha256"] for one in built}) == 1, built
-        parquet.write_table(rows_there, folder / "zstd.parquet", compression="zstd")
-        refused(build("k.mixed", folder / "zstd.parquet"), "ZSTD", "COPY (FROM")
+        refused(build("k.mixed", folder / "brotli.parquet"), "BROTLI", "COPY (FROM")
         refused(build("k.wide", folder / "pyarrow.parquet"), "'id' is none of its columns")
 
         done(node.cql(TABLES + INSERT))

@@ -1,9 +1,10 @@
-"""`ringlet sstable`: the golden files of Cassandra 5.0 imported, tables exported and imported again, and what is told of files that cannot be."""
+"""`ringlet sstable`: the golden files of Cassandra 3.11 to 5.0 imported, tables exported and imported again, and what is told of files that cannot be."""
 
 import json
 import pathlib
 import shutil
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from suite import HOST, PORT, ROOT, Folder, Node, done, flipped, refused, ringlet, run_all, test  # noqa: E402
@@ -84,6 +85,24 @@ def counters_are_brought_to_their_values():
 
 
 @test
+def snapshots_of_each_version():
+    """Snapshots of Cassandra 3.11, 4.1 and 5.0 with BTI, with each compressor, give by their own schema.cql what that Cassandra answered."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        for version in ("3.11", "4.1", "5.0-bti"):
+            done(node.cql("DROP KEYSPACE IF EXISTS history; CREATE KEYSPACE history WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"))
+            for table in (GOLDEN / version / "history").iterdir():
+                done(ringlet("cql", "127.0.0.1", node.port, "-f", table / "schema.cql"))
+                done(ringlet("sstable", "import", table, *node.cql_flags()))
+            known = json.loads((GOLDEN / version / "answers.json").read_text())
+            left = known["expires"] - time.time()
+            for question, answer in known["answers"].items():
+                living = [row for row in answer if left > 0 or row.get("p") != "expiring"]
+                assert done(node.cql(question, "--json")).rows() == living, (version, question)
+            for row in done(node.cql("SELECT ttl(v) FROM history.mixed WHERE p = 'expiring' AND p2 = 3", "--json")).rows():
+                assert abs(row["ttl(v)"] - left) < 3600, (version, row, left)
+
+
+@test
 def exported_files_hold_the_same():
     """What a node exports is imported as the same rows with the same timestamps, from a snapshot and from a table as it is."""
     with Folder() as folder, Node(folder / "data") as node:
@@ -134,8 +153,8 @@ def files_that_do_not_fit_are_told():
         data, info = copy / "nb-1-big-Data.db", copy / "nb-1-big-CompressionInfo.db"
         flipped(mixed / data.name, 100, data)
         not_taken(copy, "sst_odd.fits", "Data.db is damaged", "checksum")
-        info.write_bytes((mixed / info.name).read_bytes().replace(b"\x00\x0dLZ4Compressor", b"\x00\x0eZstdCompressor"))
-        not_taken(copy, "sst_odd.other", "ZstdCompressor", "upgradesstables")
+        info.write_bytes((mixed / info.name).read_bytes().replace(b"\x00\x0dLZ4Compressor", b"\x00\x0dQatCompressor"))
+        not_taken(copy, "sst_odd.other", "QatCompressor", "upgradesstables")
         data.rename(copy / "la-1-big-Data.db")
         not_taken(copy, "sst_odd.other", "la-1-big", "upgradesstables")
 

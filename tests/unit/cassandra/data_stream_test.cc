@@ -1,9 +1,12 @@
 // Files that Cassandra wrote, read, and what we write for it, read again.
 #include "core/cassandra/data_stream.h"
 
+#include <lz4.h>
+
 #include <algorithm>
 #include <random>
 
+#include "core/base/crc32.h"
 #include "core/cassandra/sstable_writer.h"
 #include "core/data/keys.h"
 #include "tests/unit/cassandra/golden_files.h"
@@ -83,6 +86,37 @@ TEST_SUITE("cassandra files") {
       CHECK_EQ(std::ranges::count(*all, Fragment::Kind::partition, &OwnedFragment::kind), partitions);
       CHECK_EQ(std::ranges::count(*all, Fragment::Kind::row, &OwnedFragment::kind), rows);
     }
+  }
+  TEST_CASE(
+      "a dictionary that lies in pieces among the compressor's options, as ScyllaDB documents it, unpacks the chunks") {
+    const Bytes dictionary = "a small ring of small machines, which speaks Cassandra's language",
+                text = "not " + dictionary;
+    Bytes packed(200, '\0'), data, info;
+    LZ4_stream_t stream;
+    LZ4_initStream(&stream, sizeof stream);
+    LZ4_loadDict(&stream, dictionary.data(), static_cast<int>(dictionary.size()));
+    packed.resize(static_cast<size_t>(
+        LZ4_compress_fast_continue(&stream, text.data(), packed.data(), static_cast<int>(text.size()), 200, 1)));
+    REQUIRE_LT(packed.size(), text.size() / 2);
+    ByteWriter chunk(data), out(info);
+    chunk.little(static_cast<uint32_t>(text.size()));
+    chunk.bytes(packed);
+    chunk.big(crc32_of(data));
+    const auto sized = [&out](const Bytes& bytes) { out.big(static_cast<uint16_t>(bytes.size())), out.bytes(bytes); };
+    sized("LZ4WithDictsCompressor");
+    out.big(int32_t{3});
+    sized(".dictionary.00000001"), sized(dictionary.substr(20));
+    sized("crc_check_chance"), sized("1.0");
+    sized(".dictionary.00000000"), sized(dictionary.substr(0, 20));
+    out.big(int32_t{4096}), out.big(static_cast<int64_t>(text.size())), out.big(int32_t{1}), out.big(int64_t{0});
+    MemoryDisk disk;
+    disk.files["mt-1-big-Data.db"] = std::make_shared<MemoryDisk::Content>(data);
+    disk.files["mt-1-big-CompressionInfo.db"] = std::make_shared<MemoryDisk::Content>(info);
+    const auto file = cassandra::DataFile::open(disk, *cassandra::sstable_of("mt-1-big-Data.db").value());
+    REQUIRE_MESSAGE(file, file.error().detail);
+    Bytes read;
+    REQUIRE((*file)->next(read));
+    CHECK_EQ(read, text);
   }
   TEST_CASE("any changed byte of the data is told, compressed or not") {
     for (const char* folder : {"nb/alltypes", "nb/mixedz"}) {

@@ -4,7 +4,6 @@
 
 #include "core/data/json_value.h"
 #include "core/lake/parquet_writer.h"
-#include "core/lake/snappy.h"
 #include "tests/fuzz/read_only_disk.h"
 #include "tests/unit/storage/memory_disk.h"
 
@@ -159,28 +158,6 @@ TEST_SUITE("parquet reader") {
           (void)rows_of(changed, types_of_pyarrow());
         }
     }
-  }
-
-  TEST_CASE("Snappy's literals and copies are unpacked, also such that reach into themselves") {
-    Bytes out;
-    CHECK(unpack_snappy(BytesView("\x0A\x04"
-                                  "ab"
-                                  "\x0D\x02"
-                                  "\x00z",
-                                  8),
-                        10, out));
-    CHECK_EQ(out, "ababababaz");
-    CHECK_FALSE(unpack_snappy(BytesView("\x0A\x04"
-                                        "ab"
-                                        "\x0D\x03"
-                                        "\x00z",
-                                        8),
-                              10, out));  // begins before the text
-    CHECK_FALSE(unpack_snappy(BytesView("\x0A\x04"
-                                        "ab"
-                                        "\x0D\x02",
-                                        6),
-                              10, out));
   }
 }
 

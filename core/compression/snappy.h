@@ -10,6 +10,7 @@
 
 namespace ringlet {
 
-bool unpack_snappy(BytesView packed, size_t bytes, Bytes& out);  // false: it is none, or not of so many bytes
+// `out` becomes what was packed. False: `packed` is no such block, or holds more than `bytes_max`.
+bool unpack_snappy(BytesView packed, size_t bytes_max, Bytes& out);
 
 }  // namespace ringlet
