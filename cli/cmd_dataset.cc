@@ -1,4 +1,5 @@
 // ringlet dataset: tables that are built elsewhere, and replaced as a whole while they are read.
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <cstdio>
@@ -25,6 +26,7 @@ struct DatasetCommand {
   AdminOptions admin;
   std::string action, what, where;
   std::string sha256, rate = "0";
+  std::vector<std::string> without;
   bool then_switch = false;
   BuildOptions build;
   std::string memory = "256M", part = "1/1", delimiter, encoding = "utf-8", written = "0";
@@ -116,7 +118,7 @@ void print_sets(const Json& answer, const std::string& wanted) {
     for (const Json& node : set.at("behind"))
       behind += (behind.empty() ? "" : ", ") + printable(node.get<std::string>());
     rows.push_back({table, text(set, "name"), state, behind, text(set, "source")});
-    if (const std::string problem = text(set, "problem"); !problem.empty() && state.starts_with("loading"))
+    if (const std::string problem = text(set, "problem"); !problem.empty() && !behind.empty())
       problems += text(set, "name") + ": " + problem + "; it is tried again\n";
   }
   std::fputs(text_table({"table", "data set", "state", "waits for", "source"}, rows).c_str(), stdout);
@@ -142,7 +144,12 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
     for (const Json& set : json.at("sets"))
       if (set.at("name") == name) found = &set;
     if (found == nullptr) return fail(Errc::invalid, "the data set " + name + " was removed meanwhile");
-    if (found->at("state") != "loading") return {};
+    const auto is_named = [&](const Json& node) {
+      return std::ranges::count(command.without, node.get<std::string>()) > 0;
+    };
+    if (found->at("state") != "loading" ||
+        std::all_of(found->at("behind").begin(), found->at("behind").end(), is_named))
+      return {};
     if (const std::string problem = text(*found, "problem"); !problem.empty())
       return fail(Errc::io, problem + "; the node tries again: see `ringlet dataset status`");
     progress.update(found->at("bytes_done").get<uint64_t>(), found->at("bytes").get<uint64_t>(), 0);
@@ -153,6 +160,7 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
 int switch_to(const DatasetCommand& command, const std::string& name) {
   Json body = body_of(command);
   body["name"] = name;
+  body["without"] = command.without;
   return ask(command, "POST", std::string(kPath) + "/switch", body, "%s is now the data set %s\n");
 }
 
@@ -178,7 +186,7 @@ int load(const DatasetCommand& command) {
 
 int run(DatasetCommand& command) {
   const std::string& action = command.action;
-  if (action == "status")
+  if (action == "status" || action == "list")
     return print_answer(ask_admin(command.admin.address, "GET", kPath), command.admin.json,
                         [&](const Json& answer) { print_sets(answer, command.what); });
   const bool is_local = action == "seal" || action == "publish";
@@ -209,8 +217,8 @@ void add_dataset(CommandLine& line) {
           "build: make one of CSV, JSON lines or Parquet, on any machine; seal: all parts are there; publish: copy it "
           "to a "
           "folder or a web server; load: have the nodes fetch it; switch: put it in the table's place; rollback: "
-          "go back to the one before; remove: forget one; status: which there are")
-      ->one_of({"build", "seal", "publish", "load", "switch", "rollback", "remove", "status"})
+          "go back to the one before; remove: forget one; status or list: which there are")
+      ->one_of({"build", "seal", "publish", "load", "switch", "rollback", "remove", "status", "list"})
       ->required();
   command->add_option("what", &work->what, "KEYSPACE.TABLE; seal and publish: the data set's folder")
       ->type_name("NAME");
@@ -222,6 +230,10 @@ void add_dataset(CommandLine& line) {
       ->type_name("PLACE");
   command->add_option("--sha256", &work->sha256, "load: what `seal` printed, so that nobody can put another one there");
   command->add_option("--rate", &work->rate, "load: bytes a second that each node fetches; 0: no bound");
+  command
+      ->add_option("--without", &work->without,
+                   "load and switch: nodes that are not waited for; no read asks them until they have caught up")
+      ->type_name("ADDRESS");
   command->add_flag("--switch", work->then_switch, "load: and switch, once it is ready");
   command->add_option("--schema", &work->build.schema_file, "build: file with the table's CREATE TABLE")
       ->type_name("FILE");

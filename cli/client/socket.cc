@@ -50,14 +50,17 @@ struct ClientSocket::Port final : BytePort {
     while (true) {
       const ssize_t sent = ::send(socket.fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
       if (sent >= 0) return static_cast<size_t>(sent);
-      if (errno == EAGAIN || errno == EWOULDBLOCK) return size_t{0};
+      is_full = errno == EAGAIN || errno == EWOULDBLOCK;
+      if (is_full) return size_t{0};
       if (errno != EINTR) return socket.lost(errno);
     }
   }
   ClientSocket& socket;
+  bool is_full = false;  // a write has taken nothing
 };
 
-Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t port, const ClientTls& tls) {
+Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t port, const ClientTls& tls,
+                                           int silent_seconds_max) {
   TRY(const auto addresses, resolve_host(host));
   int trouble = 0;
   for (const std::string& each : addresses) {
@@ -65,13 +68,15 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
     ClientSocket socket;
     socket.peer_ = join_host_port(host, port);
     socket.fd_ = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const timeval patience{silent_seconds_max, 0};
+    for (const int of : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(socket.fd_, SOL_SOCKET, of, &patience, sizeof patience);
     if (socket.fd_ >= 0 && ::connect(socket.fd_, address->ai_addr, address->ai_addrlen) == 0) {
       const int one = 1;
       setsockopt(socket.fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
       if (tls.on()) TRY_STATUS(socket.secure(host, tls));
       return socket;
     }
-    trouble = errno;
+    trouble = errno == EINPROGRESS ? ETIMEDOUT : errno;
   }
   return fail(Errc::io, "cannot reach a node at " + join_host_port(host, port) + " (" + std::strerror(trouble) +
                             "): is one running there? Start it with `ringlet serve`, or name another host and port");
@@ -93,6 +98,7 @@ Status ClientSocket::secure(const std::string& host, const ClientTls& tls) {
     received.erase(0, received.size() - in.size());
     for (BytesView rest = reply; !rest.empty();) {
       TRY(const size_t sent, port.try_write(rest));
+      if (sent == 0) return silent();
       rest.remove_prefix(sent);
     }
     if (!over) return no_tls(over.error());
@@ -100,8 +106,9 @@ Status ClientSocket::secure(const std::string& host, const ClientTls& tls) {
     const size_t before = received.size();
     received.resize(before + 4096);
     TRY(const auto got, port.try_read(std::span(received).subspan(before)));
-    received.resize(before + got.value_or(0));
-    if (got.value_or(0) == 0) return no_tls({Errc::io, "it ended the connection", {}});
+    if (!got) return silent();
+    received.resize(before + *got);
+    if (*got == 0) return no_tls({Errc::io, "it ended the connection", {}});
   }
   tls_ = std::make_unique<TlsTransfer>(std::move(channel), std::move(received));
   return {};
@@ -121,13 +128,17 @@ ClientSocket::~ClientSocket() {
   if (fd_ >= 0) ::close(fd_);
 }
 
+std::unexpected<Error> ClientSocket::silent() const { return fail(Errc::timeout, peer_ + " does not answer"); }
+
 std::unexpected<Error> ClientSocket::lost(int error_number) const {
+  if (error_number == EAGAIN) return silent();
   return fail(Errc::io, "lost the connection to " + peer_ + " (" + std::strerror(error_number) + ")");
 }
 
 Status ClientSocket::send_all(BytesView bytes) {
-  while (tls_ && !bytes.empty()) {
-    TRY(const size_t sent, try_send(bytes));
+  for (Port port(*this); tls_ && !bytes.empty();) {
+    TRY(const size_t sent, tls_->try_write(port, bytes, scratch_));
+    if (port.is_full) return silent();
     bytes.remove_prefix(sent);
   }
   while (!bytes.empty()) {
@@ -142,7 +153,9 @@ Status ClientSocket::send_all(BytesView bytes) {
 Result<size_t> ClientSocket::receive(std::span<char> out) {
   if (tls_) {
     bool ended = false;
-    return try_receive(out, ended);
+    TRY(const size_t got, try_receive(out, ended));
+    if (got == 0 && !ended) return silent();
+    return got;
   }
   while (true) {
     const ssize_t got = ::recv(fd_, out.data(), out.size(), 0);

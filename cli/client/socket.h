@@ -14,7 +14,9 @@ namespace ringlet::cli {
 
 class ClientSocket {
  public:
-  static Result<ClientSocket> connect(const std::string& host, uint16_t port, const ClientTls& tls = {});
+  // `silent_seconds_max`: how long each blocking step may wait for the peer, from the first on; then Errc::timeout. 0: for ever.
+  static Result<ClientSocket> connect(const std::string& host, uint16_t port, const ClientTls& tls = {},
+                                      int silent_seconds_max = 0);
   ClientSocket() = default;
   ClientSocket(ClientSocket&& other) noexcept;
   ClientSocket& operator=(ClientSocket&& other) noexcept;
@@ -32,6 +34,7 @@ class ClientSocket {
   struct Port;  // the socket alone, as TLS sees it
   Status secure(const std::string& host, const ClientTls& tls);
   std::unexpected<Error> lost(int error_number) const;
+  std::unexpected<Error> silent() const;
   int fd_ = -1;
   std::unique_ptr<TlsTransfer> tls_;
   Bytes scratch_;

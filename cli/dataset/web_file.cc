@@ -1,8 +1,6 @@
 // Refused with the address: redirections, and answers that do not tell their length.
 #include "cli/dataset/web_file.h"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <charconv>
 
@@ -19,11 +17,9 @@ std::unexpected<Error> wrong(const std::string& url, const std::string& what) {
 }
 
 Result<ClientSocket> reach(const WebAddress& server) {
-  auto socket = ClientSocket::connect(server.host, server.port, {.wanted = server.tls});
-  if (!socket) return fail(Errc::io, "cannot reach " + join_host_port(server.host, server.port));
-  const timeval patience{kServerSilentSecondsMax, 0};
-  for (const int of : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(socket->fd(), SOL_SOCKET, of, &patience, sizeof patience);
-  return socket;
+  auto socket = ClientSocket::connect(server.host, server.port, {.wanted = server.tls}, kServerSilentSecondsMax);
+  if (socket || socket.error().code == Errc::timeout) return socket;
+  return fail(Errc::io, "cannot reach " + join_host_port(server.host, server.port));
 }
 
 std::string request(const char* method, const WebAddress& folder, const std::string& name, const std::string& more) {
@@ -98,11 +94,10 @@ Result<Bytes> WebFile::read(size_t most) {
   most = static_cast<size_t>(std::min<uint64_t>(most, left_));
   Bytes piece = read_.substr(0, most);
   read_.erase(0, piece.size());
-  while (piece.size() < most) {
-    const size_t before = piece.size();
+  if (piece.empty() && most > 0) {  // what has come: a server that trickles must not keep a node from stopping
     resize_for_overwrite(piece, most);
-    TRY(const size_t got, socket_.receive(std::span(piece).subspan(before)));
-    piece.resize(before + got);
+    TRY(const size_t got, socket_.receive(piece));
+    piece.resize(got);
     if (got == 0) return wrong(url_, "the server ended the connection too early");
   }
   left_ -= piece.size();

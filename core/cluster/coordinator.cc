@@ -12,8 +12,10 @@
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/replicated_read.h"
 #include "core/cluster/replicated_write.h"
+#include "core/data/data_set.h"
 #include "core/data/keys.h"
 #include "core/env/task_group.h"
+#include "core/meta/data_set_note.h"
 
 namespace ringlet {
 namespace {
@@ -165,6 +167,7 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
     const auto is_self = [&](NodeIndex node) { return replicas_->is_self(placement->ring().node(node)); };
     if (!placement || replicas_->was_let_go() || std::ranges::none_of(placement->replicas_of(token).owners, is_self))
       return {};
+    if (is_data_set(table) && nodes_left_out(*replicas_->table(table), placement->ring()).any()) return {};
   }
   if (const ShardId owner = shards_.owner_of(token); owner != home_) {
     courier_.fetch(owner, table, range, waiter);

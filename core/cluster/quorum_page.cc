@@ -9,6 +9,7 @@
 #include "core/cluster/copy_writes.h"
 #include "core/cluster/page_digest.h"
 #include "core/cluster/page_merge.h"
+#include "core/meta/data_set_note.h"
 
 namespace ringlet {
 namespace {
@@ -189,6 +190,13 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   if (!table) co_return fail(Errc::invalid, "the table is gone");
   const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
   const auto patience = replicas.speculation().patience(table->options.speculative_retry);
+  const NodeSet left_out = nodes_left_out(*table, placement->ring());
+  std::vector<NodeIndex> others;
+  if (left_out.any()) {
+    std::ranges::copy_if(nodes.owners, std::back_inserter(others),
+                         [&](NodeIndex node) { return !left_out.test(node.raw); });
+    nodes.owners = others;
+  }
   bool digests = true;
   for (int rounds = 0; rounds < kPeerReadRoundsMax; ++rounds) {
     Quorum quorum = Quorum::of_read(level, *placement, nodes, replicas.data_center());

@@ -2,13 +2,12 @@
 #include "core/node/data_set_plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/data/data_set.h"
 
 namespace ringlet {
 namespace {
-
-constexpr uint8_t kNoteVersion = 1;
 
 std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 
@@ -42,6 +41,8 @@ Status check_columns(const Table& set, const Table& table) {
 
 uint64_t version_of(const RingRef& ring) { return ring ? ring->version().raw : 0; }
 
+bool holds_data(const RingNode& node) { return !node.tokens.empty() && node.state != RingNode::State::left; }
+
 std::shared_ptr<Table> with_note(const Table& table, const DataSetNote& note) {
   auto noted = std::make_shared<Table>(table);
   noted->options.extensions[std::string(kNoteExtension)] = encode_note(note);
@@ -60,38 +61,6 @@ std::shared_ptr<Table> set_aside(const Table& table, const DataSetNote& note) {
 
 }  // namespace
 
-Bytes encode_note(const DataSetNote& note) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kNoteVersion);
-  out.u8(static_cast<uint8_t>(note.stage));
-  out.sized_bytes(note.source);
-  out.sized_bytes(note.sha256);
-  out.unsigned_vint(note.bytes_per_second);
-  out.unsigned_vint(note.ring);
-  out.unsigned_vint(note.ready.size());
-  for (const NodeId& node : note.ready) out.bytes(node.bytes());
-  return bytes;
-}
-
-std::optional<DataSetNote> note_of(const Table& table) {
-  const auto found = table.options.extensions.find(std::string(kNoteExtension));
-  if (found == table.options.extensions.end()) return std::nullopt;
-  ByteReader in(found->second);
-  if (in.u8() != kNoteVersion) return std::nullopt;
-  DataSetNote note;
-  const uint8_t stage = in.u8();
-  note.stage = static_cast<DataSetNote::Stage>(stage);
-  note.source = in.sized_bytes();
-  note.sha256 = in.sized_bytes();
-  note.bytes_per_second = in.unsigned_vint();
-  note.ring = in.unsigned_vint();
-  for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n)
-    if (const BytesView id = in.bytes(16); !in.bad()) note.ready.insert(uuid_from_bytes(id));
-  if (in.bad() || !in.done() || stage > static_cast<uint8_t>(DataSetNote::Stage::refused)) return std::nullopt;
-  return note;
-}
-
 std::vector<TableRef> sets_beside(const Schema& schema, const std::string& keyspace, const std::string& table) {
   std::vector<TableRef> sets;
   if (const KeyspaceRef in = schema.keyspace(keyspace)) {
@@ -107,15 +76,42 @@ bool is_waiting(const Table& table) {
   return note && note->stage == DataSetNote::Stage::waiting;
 }
 
-std::vector<std::string> nodes_behind(const DataSetNote& note, const RingRef& ring, const NodeId& self) {
-  const auto has_all = [&](const NodeId& node) { return note.ring == version_of(ring) && note.ready.contains(node); };
+bool is_behind(const Table& table, const RingRef& ring, const NodeId& node) {
+  const auto note = is_data_set(table.id) ? note_of(table) : std::nullopt;
+  if (!note) return false;
+  return is_waiting(table) ? note->ring != version_of(ring) || !note->ready.contains(node)
+                           : note->left_out.contains(node);
+}
+
+std::vector<std::string> nodes_behind(const Table& table, const RingRef& ring, const NodeId& self) {
   std::vector<std::string> behind;
-  if (!ring && !has_all(self)) behind.emplace_back("this node");
+  if (!ring && is_behind(table, ring, self)) behind.emplace_back("this node");
   if (!ring) return behind;
   for (const RingNode& node : ring->nodes())
-    if (!node.tokens.empty() && node.state != RingNode::State::left && !has_all(node.id))
-      behind.push_back(node.address);
+    if (holds_data(node) && is_behind(table, ring, node.id)) behind.push_back(node.address);
   return behind;
+}
+
+Result<std::set<NodeId>> nodes_to_leave_out(const Schema& schema, const Table& set, const RingRef& ring,
+                                            const NodeId& self, const std::vector<std::string>& without) {
+  std::set<NodeId> left_out;
+  if (!is_waiting(set)) return left_out;
+  const std::string loading = "the data set " + set_name(set.id) + " is still loading: ";
+  for (const std::string& address : nodes_behind(set, ring, self))
+    if (!ring || std::ranges::count(without, address) == 0)
+      return fail(Errc::busy, loading + address + " lacks some of it; see ringlet dataset status" +
+                                  (ring ? ", or switch --without " + address : ""));
+  if (!ring) return left_out;
+  for (const RingNode& node : ring->nodes())
+    if (holds_data(node) && is_behind(set, ring, node.id)) left_out.insert(node.id);
+  const Placement placement(ring, schema.keyspace(set.keyspace)->replication);
+  const auto is_left_out = [&](NodeIndex node) { return left_out.contains(ring->node(node).id); };
+  for (const Placement::Range& range : placement.ranges())
+    if (const auto owners = placement.replicas_of(range).owners;
+        !owners.empty() && std::ranges::all_of(owners, is_left_out))
+      return fail(Errc::busy,
+                  loading + "no node has the rows that " + ring->node(owners.front()).address + " is to hold");
+  return left_out;
 }
 
 std::vector<DataSetFile> files_for(const NodeId& node, const DataSetManifest& manifest, const RingRef& ring,
@@ -172,12 +168,15 @@ CatalogCommand plan_ready(const Schema& schema, const TableId& set, const NodeId
   CatalogCommand command{schema.version, {}};
   const TableRef table = schema.table(set);
   auto note = table ? note_of(*table) : std::nullopt;
-  if (const uint64_t version = version_of(ring);
-      note && note->ring != version) {  // what they had then is another part now
-    note->ring = version;
-    note->ready.clear();
+  if (!note) return command;
+  const uint64_t version = version_of(ring);
+  if (!is_waiting(*table)) {  // a part by a ring from before the switch may be too little
+    if (version < note->ring || note->left_out.erase(node) == 0) return command;
+  } else {
+    if (std::exchange(note->ring, version) != version) note->ready.clear();  // what they had then is another part now
+    if (!note->ready.insert(node).second) return command;
   }
-  if (note && note->ready.insert(node).second) command.changes.push_back(PutTable{with_note(*table, *note)});
+  command.changes.push_back(PutTable{with_note(*table, *note)});
   return command;
 }
 
@@ -206,7 +205,8 @@ Result<TableRef> set_to_go_back_to(const Schema& schema, const std::string& keys
   return fail(Errc::not_found, "nothing is kept that " + full_name(keyspace, table) + " could go back to");
 }
 
-Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, DataSetNote::Stage stage) {
+Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, DataSetNote::Stage stage,
+                                   const std::set<NodeId>& left_out) {
   const std::string name(name_in_use(next.name));
   TRY(const TableRef now, table_in_use(schema, next.keyspace, name));
   CatalogCommand command{schema.version, {}};
@@ -217,7 +217,10 @@ Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, Data
   in_use->indexes = now->indexes;
   in_use->options = now->options;
   in_use->options.extensions.erase(std::string(kNoteExtension));
-  if (const auto note = note_of(next); note && !note->sha256.empty()) in_use = with_note(*in_use, *note);
+  if (auto note = note_of(next); note && !note->sha256.empty()) {
+    note->left_out.insert(left_out.begin(), left_out.end());
+    in_use = with_note(*in_use, *note);
+  }
   DataSetNote before = note_of(*now).value_or(DataSetNote{});
   before.stage = stage;
   command.changes.push_back(PutTable{std::move(in_use)});

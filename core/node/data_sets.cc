@@ -21,6 +21,17 @@ constexpr int kPlansMax = 256;  // other changes of the catalog that may come fi
 
 std::string full_name(const Table& table) { return table.keyspace + "." + std::string(name_in_use(table.name)); }
 
+// To replace a file, no other work on the set's files may run.
+Task<Result<Engine::SplitHold>> hold_files(Shard& shard, const Clock& clock, TableId set,
+                                           std::optional<FileId> replaced, const std::atomic<bool>& stopping) {
+  if (!replaced) co_return co_await shard.engine.begin_adding(set);
+  while (true) {
+    auto held = shard.engine.begin_split(set, *replaced);
+    if (held || held.error().code != Errc::busy || stopping) co_return held;
+    co_await shard.executor.sleep_until(clock.now() + kLookUpAfter);
+  }
+}
+
 }  // namespace
 
 // --- what people ask for ------------------------------------------------------------------------------------------------
@@ -38,17 +49,8 @@ Task<Status> DataSets::propose(Plan plan) {
 }
 
 Task<Result<std::string>> DataSets::load(DataSetWish wish) {
-  Executor& home = *Executor::current();
-  Result<DataSetManifest> manifest = fail(Errc::cancelled, "");
-  co_await node_.env().asked.hop();
-  const auto source = open_(wish.source);
-  if (source)
-    manifest = read_manifest(**source, wish.sha256);
-  else
-    manifest = fail(source.error());
-  co_await home.hop();
-  if (!manifest) co_return fail(manifest.error());
-  const auto plan = [&](const Schema& schema) { return plan_load(schema, wish, *manifest); };
+  CO_TRY(const Opened opened, co_await open(wish.source, wish.sha256));
+  const auto plan = [&](const Schema& schema) { return plan_load(schema, wish, opened.manifest); };
   CO_TRY_STATUS(co_await propose(plan));
   if (const auto fetch = fetches_.find(data_set_id(wish.sha256)); fetch != fetches_.end()) {
     fetch->second->next_try = {};  // whoever asks again does not wait for it, nor hears of the last one
@@ -59,31 +61,29 @@ Task<Result<std::string>> DataSets::load(DataSetWish wish) {
 }
 
 Task<Result<std::string>> DataSets::use(std::string keyspace, std::string table, TableRef next,
-                                        DataSetNote::Stage before) {
-  if (is_waiting(*next)) {
-    const auto behind = nodes_behind(*note_of(*next), co_await node_.catalog().ring(), node_.info().host_id);
-    if (!behind.empty())
-      co_return fail(Errc::busy, "the data set " + set_name(next->id) + " is still loading: " + behind.front() +
-                                     " lacks some of it; see ringlet dataset status");
-  }
+                                        DataSetNote::Stage before, std::vector<std::string> without) {
+  const RingRef ring = co_await node_.catalog().ring();
   const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef now = schema.table(next->id);
     if (!now) return fail(Errc::not_found, "the data set " + set_name(next->id) + " was removed meanwhile");
-    return plan_switch(schema, *now, before);
+    TRY(const auto left_out, nodes_to_leave_out(schema, *now, ring, node_.info().host_id, without));
+    return plan_switch(schema, *now, before, left_out);
   };
   CO_TRY_STATUS(co_await propose(plan));
   node_.env().log.info("data set", keyspace + "." + table + " is now the set " + set_name(next->id));
   co_return set_name(next->id);
 }
 
-Task<Result<std::string>> DataSets::switch_to(std::string keyspace, std::string table, std::string set) {
+Task<Result<std::string>> DataSets::switch_to(std::string keyspace, std::string table, std::string set,
+                                              std::vector<std::string> without) {
   CO_TRY(TableRef next, set_to_use(*node_.catalog().schema(), keyspace, table, set));
-  co_return co_await use(std::move(keyspace), std::move(table), std::move(next), DataSetNote::Stage::kept);
+  co_return co_await use(std::move(keyspace), std::move(table), std::move(next), DataSetNote::Stage::kept,
+                         std::move(without));
 }
 
 Task<Result<std::string>> DataSets::roll_back(std::string keyspace, std::string table) {
   CO_TRY(TableRef next, set_to_go_back_to(*node_.catalog().schema(), keyspace, table));
-  co_return co_await use(std::move(keyspace), std::move(table), std::move(next), DataSetNote::Stage::refused);
+  co_return co_await use(std::move(keyspace), std::move(table), std::move(next), DataSetNote::Stage::refused, {});
 }
 
 Task<Status> DataSets::remove(std::string keyspace, std::string table, std::string set) {
@@ -97,10 +97,8 @@ Task<std::vector<DataSetStatus>> DataSets::status() {
   const SchemaRef schema = node_.catalog().schema();
   const auto add = [&](const Table& table, const char* state) {
     DataSetStatus one{table.keyspace, std::string(name_in_use(table.name)), set_name(table.id), state};
-    if (const auto note = note_of(table)) {
-      one.source = note->source;
-      if (is_waiting(table)) one.behind = nodes_behind(*note, ring, node_.info().host_id);
-    }
+    if (const auto note = note_of(table)) one.source = note->source;
+    one.behind = nodes_behind(table, ring, node_.info().host_id);
     if (const auto found = fetches_.find(table.id); found != fetches_.end()) {
       const Fetch& fetch = *found->second;
       one.files = fetch.files;
@@ -121,7 +119,7 @@ Task<std::vector<DataSetStatus>> DataSets::status() {
         add(*set, stage == DataSetNote::Stage::kept      ? "kept"
                   : stage == DataSetNote::Stage::refused ? "refused"
                                                          : "ready");
-        if (!all.back().behind.empty()) all.back().state = "loading";
+        if (is_waiting(*set) && !all.back().behind.empty()) all.back().state = "loading";
       }
     }
   co_return all;
@@ -143,16 +141,13 @@ std::optional<DataSets::Wanted> DataSets::next_wanted(const RingRef& ring, Insta
   std::optional<Wanted> next;
   const SchemaRef schema = node_.catalog().schema();
   std::erase_if(fetches_, [&](const auto& fetch) { return !schema->table(fetch.first); });
-  const uint64_t version = ring ? ring->version().raw : 0;
   for (const auto& [keyspace_name, keyspace] : schema->keyspaces)
     for (const auto& [name, table] : keyspace->tables) {
-      if (!is_waiting(*table)) continue;
-      auto note = *note_of(*table);
-      if (note.ring == version && note.ready.contains(node_.info().host_id)) continue;
+      if (!is_behind(*table, ring, node_.info().host_id)) continue;
       auto& fetch = fetches_[table->id];
       if (!fetch) fetch = std::make_unique<Fetch>();
       if (fetch->next_try <= node_.env().clock.now())
-        next = Wanted{table, std::move(note)};
+        next = Wanted{table, *note_of(*table)};
       else
         look_at = std::min(look_at, fetch->next_try);
     }
@@ -183,15 +178,12 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
   Executor& home = *Executor::current();
   const TableId set = wanted.table->id;
   Bytes sha256 = wanted.note.sha256;
-  co_await node_.env().asked.hop();
-  const auto source = open_(wanted.note.source);
-  Result<DataSetManifest> manifest = source ? read_manifest(**source, sha256) : fail(source.error());
-  co_await home.hop();
-  CO_TRY_STATUS(manifest);
+  CO_TRY(const Opened opened, co_await open(wanted.note.source, sha256));
+  const DataSetManifest& manifest = opened.manifest;
   const KeyspaceRef keyspace = node_.catalog().schema()->keyspace(wanted.table->keyspace);
   if (!keyspace) co_return Status{};  // dropped meanwhile
-  const auto mine = files_for(node_.info().host_id, *manifest, ring, keyspace->replication);
-  CO_TRY(const auto files, co_await missing_files(set, manifest->bits, mine));
+  const auto mine = files_for(node_.info().host_id, manifest, ring, keyspace->replication);
+  CO_TRY(const auto files, co_await missing_files(set, manifest.bits, mine));
   fetch.files = mine.size();
   fetch.files_done = mine.size() - files.size();
   fetch.bytes = fetch.bytes_done = 0;
@@ -206,12 +198,7 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
   CO_TRY_STATUS(room);
   for (const DataSetFile& file : files) {
     if (!node_.catalog().schema()->table(set)) co_return Status{};  // removed: nobody wants the rest
-    CO_TRY(const uint64_t id, co_await node_.local().take_ids("sstable", 1));
-    co_await node_.env().asked.hop();
-    Status fetched = co_await fetch_file(wanted, **source, file, FileId{id}, own->id, fetch);
-    co_await home.hop();
-    if (fetched) fetched = co_await commit(set, FileId{id});
-    CO_TRY_STATUS(fetched);
+    CO_TRY_STATUS(co_await add_file(wanted, *opened.source, file, own->id, fetch));
     ++fetch.files_done;
   }
   fetch.problem.clear();
@@ -220,8 +207,29 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
   };
   CO_TRY_STATUS(co_await propose(plan));
   node_.env().log.info("data set", full_name(*wanted.table) + ": the set " + set_name(set) + " is loaded: " +
-                                       counted(manifest->rows, "row") + ", " + byte_size(manifest->bytes()));
+                                       counted(manifest.rows, "row") + ", " + byte_size(manifest.bytes()));
   co_return Status{};
+}
+
+Task<Status> DataSets::add_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, Uuid manifest,
+                                Fetch& fetch, std::optional<FileId> replaced) {
+  Executor& home = *Executor::current();
+  CO_TRY(const uint64_t id, co_await node_.local().take_ids("sstable", 1));
+  co_await node_.env().asked.hop();
+  const Status fetched = co_await fetch_file(wanted, source, file, FileId{id}, manifest, fetch);
+  co_await home.hop();
+  CO_TRY_STATUS(fetched);
+  co_return co_await commit(wanted.table->id, FileId{id}, replaced);
+}
+
+Task<Result<DataSets::Opened>> DataSets::open(std::string address, Bytes& sha256) {
+  Executor& home = *Executor::current();
+  co_await node_.env().asked.hop();
+  auto source = open_(address);
+  Result<DataSetManifest> manifest = source ? read_manifest(**source, sha256) : fail(source.error());
+  co_await home.hop();
+  CO_TRY_STATUS(manifest);
+  co_return Opened{*std::move(source), *std::move(manifest)};
 }
 
 // `sha256`: what the manifest must have; empty: it gets what it has.
@@ -288,6 +296,44 @@ Task<Status> DataSets::pace(uint64_t bytes, uint64_t bytes_per_second) {
   co_return Status{};
 }
 
+// --- damage -------------------------------------------------------------------------------------------------------------
+
+// Among those that were fetched: rows that changes of the ring have brought lie in ordinary files.
+Task<Result<std::vector<ManifestFile>>> DataSets::damaged_files(TableId set) {
+  std::set<FileId> damaged;
+  auto look = [&](Shard& shard) -> Task<Status> {
+    if (shard.id.raw == 0) CO_TRY_STATUS(co_await shard.engine.work_on_files(set, FileWork::verify, std::nullopt));
+    damaged.merge(shard.engine.damaged_files()[set]);
+    co_return Status{};
+  };
+  for (uint16_t s = 0; s < node_.shards().count(); ++s) CO_TRY_STATUS(co_await node_.shards().run_on(ShardId{s}, look));
+  CO_TRY(ManifestState own, co_await node_.local().manifest());
+  std::erase_if(own.live, [&](const ManifestFile& file) {
+    return file.shard_count != kShardsOfNobody || !damaged.contains(file.id);
+  });
+  co_return std::move(own.live);
+}
+
+Task<Result<uint64_t>> DataSets::mend(TableRef set) {
+  CO_TRY(const auto damaged, co_await damaged_files(set->id));
+  if (damaged.empty()) co_return uint64_t{0};
+  Wanted wanted{set, note_of(*set).value_or(DataSetNote{})};
+  const auto opened = co_await open(wanted.note.source, wanted.note.sha256);
+  if (!opened)
+    co_return fail(opened.error().code,
+                   "the data set is damaged, and cannot be fetched again: " + opened.error().detail +
+                       "; publish it to " + wanted.note.source + " once more, or load another one");
+  CO_TRY(const ManifestState own, co_await node_.local().manifest());
+  Fetch fetch;
+  for (const ManifestFile& old : damaged)
+    for (const DataSetFile& file : opened->manifest.files)
+      if (file.bucket == bucket_of(old.first_token, opened->manifest.bits))
+        CO_TRY_STATUS(co_await add_file(wanted, *opened->source, file, own.id, fetch, old.id));
+  node_.env().log.warning("data set",
+                          full_name(*set) + ": fetched " + counted(damaged.size(), "damaged file") + " again");
+  co_return uint64_t{damaged.size()};
+}
+
 // --- on Env::asked ------------------------------------------------------------------------------------------------------
 
 Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, FileId id,
@@ -350,13 +396,13 @@ Task<Status> DataSets::check(const std::string& path, const DataSetFile& file) {
 
 // --- committing ---------------------------------------------------------------------------------------------------------
 
-Task<Status> DataSets::commit(const TableId& set, FileId id) {
+Task<Status> DataSets::commit(const TableId& set, FileId id, std::optional<FileId> replaced) {
   Executor& home = *Executor::current();
   std::vector<Engine::SplitHold> holds(node_.shards().count());
   std::vector<std::shared_ptr<SstableReader>> readers(node_.shards().count());
   Status status;
   auto hold = [&](Shard& shard) -> Task<void> {
-    auto held = co_await shard.engine.begin_adding(set);
+    auto held = co_await hold_files(shard, node_.env().clock, set, replaced, stopping_);
     if (held) holds[shard.id.raw] = *std::move(held);
     if (!held && status) status = fail(held.error());
   };
@@ -372,14 +418,21 @@ Task<Status> DataSets::commit(const TableId& set, FileId id) {
   if (status) {
     ManifestEdit edit;
     edit.added.push_back(manifest_file(set, *readers.front()));
+    if (replaced) edit.removed.push_back(*replaced);
     status = co_await node_.local().edit_manifest(std::move(edit));  // after an error a start finds out
   }
   auto show = [&](Shard& shard) -> Task<void> {
     Engine::SplitHold held = std::move(holds[shard.id.raw]);
     std::vector<std::shared_ptr<SstableReader>> added = {std::move(readers[shard.id.raw])};
-    if (held && status) shard.engine.add_files(held, added);
-    if (held) shard.engine.end_adding(held);
-    co_return;  // both are destroyed on their shard's thread
+    if (!held) co_return;  // both are destroyed on their shard's thread
+    if (replaced) {
+      if (status) shard.engine.take_part(held, *replaced, added.front());
+      if (status && shard.id.raw + 1 == node_.shards().count()) shard.engine.forget_files(set, {*replaced});
+      shard.engine.end_split(held);
+    } else {
+      if (status) shard.engine.add_files(held, added);
+      shard.engine.end_adding(held);
+    }
   };
   co_await node_.shards().visit_all(show);
   co_return status;

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/cql/type_resolver.h"
+#include "core/data/data_set.h"
 #include "core/data/value.h"
 #include "core/query/schema_plan.h"
 #include "core/query/table_options.h"
@@ -232,6 +233,14 @@ SchemaPlan plan_alter_table(const cql::AlterTable& alter, const Schema& schema, 
   TRY_STATUS(std::visit(TableChange(*table, schema, planning, warnings), alter.action));
   auto plan = schema_plan(schema, PutTable{table}, "UPDATED", "TABLE", keyspace, table->name);
   plan.warnings = std::move(warnings);
+  if (std::holds_alternative<cql::AlterProperties>(alter.action)) return plan;
+  for (const auto& [name, beside] :
+       schema.keyspace(keyspace)->tables) {  // the data sets that it may switch or go back to
+    if (!is_set_aside(name) || name_in_use(name) != table->name) continue;
+    auto set = std::make_shared<Table>(*beside);
+    TRY_STATUS(std::visit(TableChange(*set, schema, planning, plan.warnings), alter.action));
+    plan.command.changes.push_back(PutTable{std::move(set)});
+  }
   return plan;
 }
 

@@ -23,7 +23,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
                    CertificateKeeper& certificates, DataSets& data_sets)
     : reporter_(node, probe, health, std::move(cql)),
       gate_(node),
-      commands_(reporter_),
+      commands_(reporter_, data_sets),
       snapshots_(node),
       routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); }) {
   routes_.on_change([&log = node.env().log](const Request& request, const Identity& who, const Response& response) {

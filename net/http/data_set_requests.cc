@@ -56,7 +56,14 @@ Task<Response> load(Json json, DataSets& sets) {
 Task<Response> exchange(Json json, DataSets& sets) {
   if (json.is_object())  // what is no text must not pass for "", the only set that waits
     if (const auto said = string_of(json, "name"); !said) co_return refuse(said.error());
-  const auto name = co_await sets.switch_to(text_of(json, "keyspace"), text_of(json, "table"), text_of(json, "name"));
+  std::vector<std::string> without;
+  if (json.contains("without"))
+    for (const Json& address : json["without"]) {
+      if (!address.is_string()) co_return refuse(400, "\"without\" must be a list of addresses");
+      without.push_back(address.get<std::string>());
+    }
+  const auto name = co_await sets.switch_to(text_of(json, "keyspace"), text_of(json, "table"), text_of(json, "name"),
+                                            std::move(without));
   co_return told(name);
 }
 

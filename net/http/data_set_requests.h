@@ -4,7 +4,8 @@
 //                                      "files", "files_done", "bytes", "bytes_done", "problem",
 //                                      "behind": addresses of nodes that lack some of it}]}
 //   POST   /api/v1/datasets            {"keyspace", "table", "source", "sha256": of the manifest, or none, "bytes_per_second": 0}: {"name"}
-//   POST   /api/v1/datasets/switch     {"keyspace", "table", "name": "" for the only one that waits}: {"name"}
+//   POST   /api/v1/datasets/switch     {"keyspace", "table", "name": "" for the only one that waits,
+//                                      "without": addresses of nodes that need not be ready}: {"name"}
 //   POST   /api/v1/datasets/rollback   {"keyspace", "table"}: {"name"}
 //   DELETE /api/v1/datasets            {"keyspace", "table", "name"}: {"name"}
 #pragma once

@@ -5,7 +5,9 @@
 
 #include "core/base/json.h"
 #include "core/base/limits.h"
+#include "core/base/numbers.h"
 #include "core/cluster/token_allocator.h"
+#include "core/data/data_set.h"
 #include "core/node/repairs.h"
 #include "net/http/answers.h"
 #include "net/http/compaction_report.h"
@@ -176,6 +178,10 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
                         : work == Work::upgrade_all ? FileWork::upgrade_all
                         : work == Work::timestamps  ? FileWork::timestamps
                                                     : FileWork::verify;
+  uint64_t fetched = 0;
+  if (what == FileWork::scrub && is_data_set(table->id)) {
+    CO_TRY(fetched, co_await data_sets_.mend(table));
+  }
   FileWorkReport report;
   std::optional<std::vector<TokenSpan>> kept;
   auto run = [&](Shard& shard) -> Task<Status> {
@@ -190,6 +196,8 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
   }
   if (what == FileWork::scrub) co_await node_.known_damage().add_scrub(table->id, report.damage);
   CO_TRY_STATUS(done);
+  if (fetched > 0)
+    report.damage.push_back(counted(fetched, "file") + " of the data set, fetched again: nothing is lost");
   told.update(file_work_json(report));
   co_return Status{};
 }

@@ -1,7 +1,7 @@
 // FileCommands: work on a table's files that an operator asks for, and how far it is.
 //
 //   POST /api/v1/flush     memtables to sstables          POST /api/v1/compact   all files of a table into one
-//   POST /api/v1/cleanup   what this node does not own    POST /api/v1/scrub     what can be read of damaged files
+//   POST /api/v1/cleanup   what this node does not own    POST /api/v1/scrub     what can be read of damaged files; of a data set they are fetched again
 //   POST /api/v1/upgrade   files of older versions        POST /api/v1/verify    is every file whole?
 //   POST /api/v1/timestamps   those from the future are brought down to now
 //   POST /api/v1/repair       what other replicas have of this node's ranges, and it lacks; and the other way round
@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "core/node/data_sets.h"
 #include "net/http/node_report.h"
 #include "net/http/routes.h"
 
@@ -28,7 +29,8 @@ namespace ringlet::http {
 
 class FileCommands {
  public:
-  explicit FileCommands(Reporter& reporter) : node_(reporter.node()), reporter_(reporter) {}
+  FileCommands(Reporter& reporter, DataSets& data_sets)
+      : node_(reporter.node()), reporter_(reporter), data_sets_(data_sets) {}
   void add_to(Routes& routes);
   void stop() { stopping_ = true; }       // what runs ends at its next table
   nlohmann::ordered_json oldest() const;  // null, or {"what", "tables_done", "tables"}
@@ -54,6 +56,7 @@ class FileCommands {
 
   Node& node_;
   Reporter& reporter_;
+  DataSets& data_sets_;
   bool stopping_ = false;
   std::list<Progress> working_;  // oldest first
 };

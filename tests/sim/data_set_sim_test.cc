@@ -51,7 +51,10 @@ class Places {
     };
   }
   size_t files(const std::string& address) const { return places_.at(address).size() - 1; }  // without the manifest
-  void damage(const std::string& address) { places_[address].begin()->second[100] ^= 1; }
+  void damage(const std::string& address) {                                                  // a second time mends
+    for (auto& [name, bytes] : places_[address])
+      if (name != kDataSetManifest) bytes[100] ^= 1;
+  }
 
  private:
   using Files = std::map<std::string, Bytes>;
@@ -300,6 +303,56 @@ TEST_SUITE("data_set_sim") {
         CHECK_GT(reader.reads, 20);
         CHECK_EQ(reader.mixed, 0);
         for (size_t machine = 0; machine < 3; ++machine) co_await sets.end(machine);
+      });
+    }
+  }
+
+  TEST_CASE("sim: a node that a switch has left out is asked for no row until it has fetched its part") {
+    for (const uint64_t seed : seeds(4)) {
+      run_cluster(seed, {.shards = 1 + seed % 2, .factor = 2}, [](SimCluster& cluster) -> Task<void> {
+        const Table table = model_table(1, "ks", true);
+        Places places;
+        places.build(cluster.world(0).disk, table, 'a');
+        cluster.wish({.factor = 2, .level = Consistency::one, .patience = seconds(5)});
+        co_await cluster.found({table});
+        for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+        co_await settle(cluster, 3);
+        RingSets sets(cluster, places);
+        for (const size_t machine : {0, 1}) co_await sets.begin(machine);
+        const std::vector<std::string> away = {cluster.node(2).node().info().address};
+        co_await cluster.crash(2);
+        auto exchange = [&](DataSets& at) -> Task<Status> {
+          CHECK_EQ(code_of(co_await load(cluster.world(0), at, table, "a")), Errc::timeout);
+          CHECK_EQ(code_of(co_await use(at, table)), Errc::busy);
+          CO_TRY_STATUS(co_await at.switch_to(table.keyspace, table.name, "", away));
+          co_return Status{};
+        };
+        require_ok(co_await sets.on(0, exchange));
+        co_await cluster.wake(2, 0);
+        places.damage("a");
+        co_await sets.begin(2);
+        auto catch_up = [&](DataSets&) {
+          return cluster.node(2).node().wait_for_schema(cluster.scheduler.now() + seconds(30));
+        };
+        require_ok(co_await sets.on(2, catch_up));
+        for (const bool can_fetch : {false, true}) {
+          auto look = [&](DataSets& at) -> Task<Status> {
+            co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(60));
+            const auto status = co_await at.status();
+            CHECK_EQ(status.front().behind, can_fetch ? std::vector<std::string>{} : away);
+            co_return Status{};
+          };
+          require_ok(co_await sets.on(0, look));
+          for (size_t machine = 0; machine < 3; ++machine) CHECK_EQ(co_await letter_at(cluster, machine, table), "a");
+          const auto of_all = co_await cluster.query(2, "SELECT * FROM ks.t1", Consistency::all);
+          CHECK_EQ(of_all.has_value(), can_fetch);
+          if (!of_all) CHECK_EQ(of_all.error().code, Errc::unavailable);
+          if (!can_fetch) places.damage("a");
+        }
+        co_await sets.end(0);
+        co_await cluster.crash(0);
+        CHECK_EQ(co_await letter_at(cluster, 2, table), "a");
+        for (const size_t machine : {1, 2}) co_await sets.end(machine);
       });
     }
   }

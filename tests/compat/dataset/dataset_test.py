@@ -4,6 +4,7 @@ import functools
 import http.server
 import json
 import pathlib
+import socket
 import sys
 import threading
 
@@ -11,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until  # noqa: E402
 from cassandra import InvalidRequest  # noqa: E402
 from cassandra.cluster import Cluster  # noqa: E402
-from suite import Folder, Node, done, refused, ringlet, run_all, test  # noqa: E402
+from suite import Folder, Node, done, flipped, refused, ringlet, run_all, test  # noqa: E402
 
 KEYS = 3000
 TABLE = "CREATE TABLE shop.prices (item text PRIMARY KEY, price int, owner text)"
@@ -169,6 +170,54 @@ def damaged_copy():
         refused(ringlet("dataset", "publish", folder / "monday", folder / "bad"), "not what the manifest says")
         refused(ringlet("dataset", "load", "shop.prices", folder / "monday", *admin_of(node)), "not what the manifest says")
         done(ringlet("dataset", "load", "shop.prices", folder / "good", "--switch", *admin_of(node)))
+
+
+@test
+def scrub_fetches_again():
+    """scrub fetches a data set's damaged files again, and says what to do where the source has them no more"""
+    with Folder() as folder:
+        node = Node(folder / "node", "--telemetry=false", "--shards", "2")
+        count, admin = "SELECT count(*) FROM shop.prices", admin_of(node)
+        with node:
+            done(node.cql(f"{KEYSPACE}; {TABLE}"))
+            build(folder, "monday", 1)
+            done(ringlet("dataset", "load", "shop.prices", folder / "monday", "--switch", *admin))
+            node.stop()
+        for at in (100, -10):  # rows; the footer, without which a file cannot be opened
+            [file] = (folder / "node/sstables").glob("*/*.sst")
+            flipped(file, at, file)
+            with node:
+                refused(node.cql(count))
+                (folder / "monday").rename(folder / "away")
+                refused(ringlet("scrub", "shop.prices", *admin), "damaged", "publish")
+                (folder / "away").rename(folder / "monday")
+                assert "fetched again" in done(ringlet("scrub", "shop.prices", *admin)).err
+                assert done(node.cql(count, "--json")).rows() == [{"count": KEYS}]
+                done(ringlet("verify", *admin))
+                node.stop()
+
+
+@test
+def columns_change_in_all_sets():
+    """after ALTER TABLE the set that is kept can still be gone back to, and the one that waits be switched to"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
+        done(node.cql(f"{KEYSPACE}; {TABLE}"))
+        for name, price, flags in (("monday", 1, ["--switch"]), ("tuesday", 2, ["--switch"]), ("wednesday", 3, [])):
+            build(folder, name, price)
+            done(ringlet("dataset", "load", "shop.prices", folder / name, *flags, *admin_of(node)))
+        done(node.cql("ALTER TABLE shop.prices ADD note text; ALTER TABLE shop.prices DROP owner; ALTER TABLE shop.prices RENAME item TO name"))
+        for action, price in (("rollback", 1), ("switch", 3)):
+            done(ringlet("dataset", action, "shop.prices", *admin_of(node)))
+            rows = done(node.cql("SELECT * FROM shop.prices WHERE name = 'item7'", "--json")).rows()
+            assert rows == [{"name": "item7", "note": None, "price": price}], rows
+
+
+@test
+def silent_server():
+    """a server that takes the connection and says nothing, not even to the greeting of TLS, is given up"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node, socket.create_server(("127.0.0.1", 0)) as server:
+        done(node.cql(f"{KEYSPACE}; {TABLE}"))
+        refused(ringlet("dataset", "load", "shop.prices", f"https://127.0.0.1:{server.getsockname()[1]}/monday", *admin_of(node)), "does not answer")
 
 
 run_all()

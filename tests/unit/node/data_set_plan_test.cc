@@ -18,13 +18,23 @@ Table made_of(const std::string& column) {
 
 Bytes hash_of(char letter) { return Bytes(32, letter); }
 
+RingRef ring_of_three(uint64_t version) {
+  std::vector<RingNode> nodes(3);
+  for (uint8_t n = 0; n < 3; ++n) {
+    nodes[n].id = Uuid{{n}};
+    nodes[n].address = "node" + std::to_string(n);
+    nodes[n].tokens = {Token{INT64_MIN / 2 + static_cast<int64_t>(n) * (INT64_MAX / 2)}};
+  }
+  return *Ring::make(RingVersion{version}, nodes);
+}
+
 // A catalog with an ordinary table, and what is done with its data sets.
 struct Scene {
   Scene() {
     Table table = made_of("v");
     table.id = random_uuid(1, 2);
     table.options.comment = "mine";
-    change({{}, {PutKeyspace{"ks", {}}}});
+    change({{}, {PutKeyspace{"ks", {{"class", "SimpleStrategy"}, {"replication_factor", "2"}}}}});
     change({schema->version, {PutTable{std::make_shared<Table>(table)}}});
   }
   void change(const CatalogCommand& command) {
@@ -65,6 +75,38 @@ TEST_SUITE("data set plan") {
     }
   }
 
+  TEST_CASE("a note with nodes that were left out is of version 2, in these bytes") {
+    const DataSetNote note{.ring = 7, .left_out = {Uuid{{2}}}};
+    CHECK_EQ(to_hex(encode_note(note)), "020000000007000102000000000000000000000000000000");
+    Table table;
+    table.options.extensions[std::string(kNoteExtension)] = encode_note(note);
+    CHECK(note_of(table).value().left_out == note.left_out);
+  }
+
+  TEST_CASE(
+      "a switch leaves out named nodes alone, never all of a range, and until they have their part of this ring") {
+    Scene scene;
+    const RingRef ring = ring_of_three(5);
+    const auto node = [&](size_t n) { return ring->nodes()[n].id; };
+    const TableId id = data_set_id(hash_of('a'));
+    const auto left_out = [&](std::vector<std::string> without) {
+      return nodes_to_leave_out(*scene.schema, *scene.schema->table(id), ring, node(0), without);
+    };
+    const auto behind = [&] { return nodes_behind(*scene.schema->table(id), ring, node(0)); };
+    scene.change(*scene.load('a'));
+    scene.change(plan_ready(*scene.schema, id, node(0), ring));
+    CHECK(left_out({"node1", "node2"}).error().detail.contains("no node has the rows"));
+    scene.change(plan_ready(*scene.schema, id, node(2), ring));
+    CHECK(left_out({"node2"}).error().detail.ends_with("--without node1"));
+    CHECK(left_out({"node1", "node2"}).value() == std::set{node(1)});
+    scene.change(*plan_switch(*scene.schema, *scene.schema->table(id), DataSetNote::Stage::kept, {node(1)}));
+    scene.put('b');  // the set that is kept remembers
+    CHECK_EQ(behind(), std::vector<std::string>{"node1"});
+    CHECK(plan_ready(*scene.schema, id, node(1), ring_of_three(4)).changes.empty());
+    scene.change(plan_ready(*scene.schema, id, node(1), ring));
+    CHECK(behind().empty());
+  }
+
   TEST_CASE("a switch keeps the table's options and the set before, and the next one lets go what was kept") {
     Scene scene;
     const std::string ordinary = scene.in_use();
@@ -103,13 +145,8 @@ TEST_SUITE("data set plan") {
   }
 
   TEST_CASE("a node of a ring fetches the files that its ranges touch, and all nodes together every one") {
-    std::vector<RingNode> nodes(3);
-    for (uint8_t n = 0; n < 3; ++n) {
-      nodes[n].id = Uuid{{n}};
-      nodes[n].address = "node" + std::to_string(n);
-      nodes[n].tokens = {Token{INT64_MIN / 2 + static_cast<int64_t>(n) * (INT64_MAX / 2)}};
-    }
-    const RingRef ring = *Ring::make(RingVersion{5}, nodes);
+    const RingRef ring = ring_of_three(5);
+    const auto& nodes = ring->nodes();
     DataSetManifest manifest;
     manifest.bits = 4;
     for (uint32_t bucket = 0; bucket < 16; ++bucket) manifest.files.push_back({bucket, 1, 1, std::string(64, 'a')});
@@ -121,12 +158,12 @@ TEST_SUITE("data set plan") {
       for (const DataSetFile& file : mine) all.insert(file.bucket);
     }
     CHECK_EQ(all.size(), 16);
-    DataSetNote note;
-    note.ring = 5;
-    note.ready = {nodes[0].id, nodes[2].id};
-    CHECK_EQ(nodes_behind(note, ring, nodes[0].id), std::vector<std::string>{"node1"});
-    note.ring = 4;  // the ranges were others then
-    CHECK_EQ(nodes_behind(note, ring, nodes[0].id).size(), 3);
+    Scene scene;
+    const TableId id = data_set_id(hash_of('a'));
+    scene.change(*scene.load('a'));
+    for (const size_t n : {0, 2}) scene.change(plan_ready(*scene.schema, id, nodes[n].id, ring));
+    CHECK_EQ(nodes_behind(*scene.schema->table(id), ring, nodes[0].id), std::vector<std::string>{"node1"});
+    CHECK_EQ(nodes_behind(*scene.schema->table(id), ring_of_three(6), nodes[0].id).size(), 3);  // other ranges by now
   }
 }
 
