@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # cassandra.sh start DIR CQL_PORT PEER_PORT [HOST SEED]: fetches Apache Cassandra as pom.xml names it, starts a node with its data in DIR on
 #                            HOST (127.0.0.1), which joins the one at SEED, and waits until it answers CQL. cassandra.sh stop DIR.
+# cassandra.sh nodetool JMX_PORT WORD...: Cassandra's own tool, for a node that was started with -Dcassandra.jmx.local.port=JMX_PORT.
 # CASSANDRA_JAVA_FLAGS come after those of java.args.
 # Nothing that the node holds outlives a run: it does not sync, so that schema changes are quick.
 set -euo pipefail
@@ -75,5 +76,6 @@ start() {
 case ${1:-} in
   start) start "${@:2}" ;;
   stop) [ ! -f "${2:?}/pid" ] || kill "$(cat "$2/pid")" 2>/dev/null || true ;;
-  *) die "usage: cassandra.sh start DIR CQL_PORT PEER_PORT [HOST SEED] | stop DIR" ;;
+  nodetool) java "@$here/java.args" -Xms32m -XX:TieredStopAtLevel=1 -cp "lib/*" org.apache.cassandra.tools.NodeTool -h 127.0.0.1 -p "${@:2}" ;;
+  *) die "usage: cassandra.sh start DIR CQL_PORT PEER_PORT [HOST SEED] | stop DIR | nodetool JMX_PORT WORD..." ;;
 esac
