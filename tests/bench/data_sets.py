@@ -1,0 +1,162 @@
+"""Data sets and the lake at size: RINGLET_ROWS (20,000,000) keys of 16 bytes with 20 random ones each, and a node of RINGLET_MIB (64) in a
+cgroup of as much, page cache and all. Reads are uniform, 10,000 a second in an open loop, from a core of their own.
+
+build    two sets from one CSV file, each within --memory 64M; the node loads the first
+switch   reads alone; while the second set loads; while the table is switched five times
+lake     reads alone and beside `ringlet lake export` of the table, by turns
+
+No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import random
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import time
+import traceback
+
+COMPAT = pathlib.Path(__file__).resolve().parents[1] / "compat"
+sys.path[:0] = [str(COMPAT), str(COMPAT / "kill9")]
+from cage import Cage  # noqa: E402
+from node import Node  # noqa: E402
+from suite import BINARY, done, ringlet  # noqa: E402
+
+ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "64"))
+RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 5, 4
+PLACE = pathlib.Path(os.environ["RINGLET_CACHE"]) / "data_sets"
+KEYSPACE = "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+TABLE = "CREATE TABLE bench.kv (k text PRIMARY KEY, v blob)"
+CORES = sorted(os.sched_getaffinity(0))
+
+
+@contextlib.contextmanager
+def caged_node():
+    cage = Cage(MIB << 20)
+    if not cage.made:
+        print(f"      no cgroup here ({cage.why}): the peak alone is held", flush=True)
+    node = Node(str(PLACE / "node"), f"{MIB}M", preexec_fn=cage.join)
+    try:
+        node.start()
+        yield node
+        peak_mib = node.memory_kib() / 1024
+        print(f"      the node's peak: {peak_mib:.1f} of {MIB} MiB", flush=True)
+        assert peak_mib <= MIB and node.terminate(60)[0] == 0, node.last_words()
+    finally:
+        if node.process and node.alive():
+            node.kill()
+        cage.remove()
+
+
+def dataset(node, *words):
+    return done(ringlet("dataset", *words, "--http-port", node.http_port, timeout=3600))
+
+
+def must_serve(node, stamp):
+    """The sets differ in their timestamps."""
+    keys = {f"'{key:016}'" for key in (0, ROWS - 1, *random.sample(range(ROWS), 8))}
+    rows = done(ringlet("cql", "127.0.0.1", node.port, "--json", "-e", f"SELECT writetime(v) AS at FROM bench.kv WHERE k IN ({', '.join(keys)})"))
+    assert rows.rows() == [{"at": stamp}] * len(keys), rows
+
+
+def reads(node, seconds):
+    return subprocess.Popen(["taskset", "-c", str(CORES[-1]), os.environ["RINGLET_LOAD"], "--port", str(node.port), "--keys", str(ROWS),
+                             "--rate", str(RATE), "--in-flight", "8", "--seconds", str(seconds)], stdout=subprocess.PIPE, text=True)
+
+
+def figures(process, what=None):
+    out, _ = process.communicate()
+    assert process.returncode == 0, f"reads have failed: {out}"
+    seen = json.loads(out)
+    if what:
+        print(f"      {what}: {seen['requests']:,} reads, {seen['requests_per_second']}/s, p50 {seen['p50_us'] / 1000:.2f} ms, "
+              f"p99 {seen['p99_us'] / 1000:.2f} ms, p99.9 {seen['p999_us'] / 1000:.2f} ms", flush=True)
+    return seen
+
+
+def build():
+    shutil.rmtree(PLACE, ignore_errors=True)
+    PLACE.mkdir()
+    (PLACE / "kv.cql").write_text(TABLE)
+    with open(PLACE / "kv.csv", "w") as file:
+        file.write("k,v\n")
+        for first in range(0, ROWS, 10_000):
+            values = os.urandom(20 * min(10_000, ROWS - first)).hex(",", 20).split(",")
+            file.write("".join([f"{key:016},0x{value}\n" for key, value in enumerate(values, first)]))
+    for stamp in (1, 2):
+        process = subprocess.Popen([BINARY, "dataset", "build", "bench.kv", "--schema", PLACE / "kv.cql", "--from", PLACE / "kv.csv", "--out",
+                                    PLACE / str(stamp), "--timestamp", str(stamp), "--memory", f"{BUILD_MIB}M", "--json"], stdout=subprocess.PIPE)
+        _, status, used = os.wait4(process.pid, 0)
+        assert status == 0, "the build has failed"
+        made = json.load(process.stdout)
+        print(f"      {made['rows']:,} rows in {made['files']} files, {made['bytes'] / 1e6:.0f} MB: {used.ru_utime + used.ru_stime:.0f} s of a "
+              f"processor, peak {used.ru_maxrss / 1024:.1f} of {BUILD_MIB} MiB", flush=True)
+        assert made["rows"] == ROWS and used.ru_maxrss <= BUILD_MIB << 10
+    (PLACE / "kv.csv").unlink()
+    with caged_node() as node:
+        done(ringlet("cql", "127.0.0.1", node.port, "-e", f"{KEYSPACE}; {TABLE}"))
+        dataset(node, "load", "bench.kv", PLACE / "1", "--switch")
+        must_serve(node, 1)
+
+
+def switch():
+    with caged_node() as node:
+        figures(reads(node, 10), "from the start on")
+        figures(reads(node, 10), "alone")
+        loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--http-port", str(node.http_port)], stdout=subprocess.DEVNULL)
+        while loading.poll() is None:
+            figures(reads(node, 10), "while the next set loads")
+        assert loading.returncode == 0, "the load has failed"
+        names = {int(pathlib.Path(one["source"]).name): one["name"] for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]}
+        reading = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS)
+        for turn in range(SWITCHES):
+            time.sleep(SWITCH_EVERY_SECONDS)
+            stamp = 2 - turn % 2
+            dataset(node, "switch", "bench.kv", names[stamp])
+            must_serve(node, stamp)
+        assert reading.poll() is None, "the reads have ended before the last switch"
+        figures(reading, f"through {SWITCHES} switches")
+
+
+def lake():
+    with caged_node() as node:
+        name = f"at{time.time_ns()}"
+        done(ringlet("snapshot", "bench", "--name", name, "--http-port", node.http_port))
+        figures(reads(node, TURN_SECONDS))
+        alone, beside = [], []
+        for turn in range(TURNS):
+            alone.append(figures(reads(node, TURN_SECONDS)))
+            export = subprocess.Popen([BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out", PLACE / "lake" / str(turn)], stdout=subprocess.DEVNULL)
+            beside.append(figures(reads(node, TURN_SECONDS)))
+            assert export.poll() is None, "the export has ended before the reads beside it"
+            export.send_signal(signal.SIGKILL)
+            export.wait()
+        written = sum(file.stat().st_size for file in (PLACE / "lake").rglob("*") if file.is_file())
+        shutil.rmtree(PLACE / "lake")
+        quiet_us, busy_us = (statistics.median(run["p99_us"] for run in runs) for runs in (alone, beside))
+        print(f"      p99 {quiet_us / 1000:.2f} ms alone, {busy_us / 1000:.2f} ms beside an export: {busy_us / quiet_us:.2f}x (goal 1.5); "
+              f"it wrote {written / 1e6 / (TURNS * TURN_SECONDS):.1f} MB/s", flush=True)
+
+
+def main():
+    passed = failed = 0
+    for step in [step for step in (build, switch, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
+        print(step.__name__, flush=True)
+        try:
+            step()
+            passed += 1
+        except Exception:
+            failed += 1
+            traceback.print_exc(limit=-3)
+    if not sys.argv[1:]:
+        shutil.rmtree(PLACE, ignore_errors=True)
+    print(f"{passed} passed, {failed} failed")
+    sys.exit(1 if failed else 0)
+
+
+main()
