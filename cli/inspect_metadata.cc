@@ -2,6 +2,7 @@
 // what that cannot read is a line of `damage`, and the rest is told all the same.
 #include "cli/inspect_metadata.h"
 
+#include "core/cluster/hints.h"
 #include "core/env/read_file.h"
 #include "core/local/disk_reserve.h"
 #include "core/local/schema_log.h"
@@ -106,6 +107,14 @@ Result<MetadataFacts> inspect_backup_log(OneFileDisk& disk, const std::string& p
   return found;
 }
 
+Result<MetadataFacts> inspect_hints(OneFileDisk& disk, const std::string& path) {
+  TRY(const Bytes bytes, read_file_now(disk, path));
+  const HintFile file = decode_hints(bytes);
+  MetadataFacts found{"hints", {{"file_bytes", uint64_t{bytes.size()}}, {"writes", uint64_t{file.hints.size()}}}, {}};
+  if (file.damaged) found.damage.push_back(path + " is damaged after " + std::to_string(file.hints.size()) + " writes");
+  return found;
+}
+
 }  // namespace
 
 Result<MetadataFacts> inspect_metadata(OneFileDisk& disk, const std::string& path, BytesView magic) {
@@ -120,11 +129,12 @@ Result<MetadataFacts> inspect_metadata(OneFileDisk& disk, const std::string& pat
   if (magic == "RINGSCHM" || named(SchemaLog::kFile)) return inspect_schema_log(disk);
   if (magic == "RINGSNAP" || named("manifest")) return inspect_manifest(disk, path);
   if (magic == "RINGBACK" || named("log")) return inspect_backup_log(disk, path);
+  if (magic == "RINGHINT") return inspect_hints(disk, path);
   if (named(DiskReserve::kFile)) return MetadataFacts{"space kept back for a full disk", {{"file_bytes", size}}, {}};
   if (named("LOCK")) return MetadataFacts{"lock of a data directory", {{"file_bytes", size}}, {}};
   return fail(Errc::invalid, path +
                                  " is no file of Ringlet's: neither a commit log segment, sstable, metadata.db, "
-                                 "schema.log, manifest nor log of backups");
+                                 "schema.log, manifest, hints nor log of backups");
 }
 
 }  // namespace ringlet::cli

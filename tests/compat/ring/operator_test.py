@@ -90,6 +90,32 @@ def lost_data():
 
 
 @test
+def from_backup():
+    """a node that is replaced gets back from its snapshot what it alone had; what others keep for it meanwhile can be inspected"""
+    with Ring() as ring:
+        one, two, three = ring.members
+        fill(ring)
+        session = ring.connect(one, level=ConsistencyLevel.ONE)
+        session.execute(replicated("lone", 1))
+        session.execute("CREATE TABLE lone.orders (id int PRIMARY KEY)")
+        for i in range(30):
+            session.execute(f"INSERT INTO lone.orders (id) VALUES ({i})")
+        done(one.ask("snapshot", "--name", "monday"))
+        three.kill()
+        until("the others notice", lambda: states(one)[three.address] == "down")
+        done(one.ask("cql", "-e", "INSERT INTO shop.orders (id, v) VALUES (0, 'v0')"))
+        until("a hint is kept", lambda: any("writes" in ringlet("inspect", file).out for file in one.data.glob("hints/*/*")))
+
+        four = ring.member()
+        four.start("--join", one.address, "--token", done(one.ask("invite", "--replace", three.address)).out.strip())
+        until("it has the third's place", lambda: all_up(one, two, four))
+        shutil.copytree(three.data / "snapshots/monday", four.data / "snapshots/monday")
+        done(four.ask("restore", "monday"))
+        held_whole(ring, one, two, four)
+        assert len(list(ring.connect(one, level=ConsistencyLevel.ONE).execute("SELECT id FROM lone.orders"))) == 30
+
+
+@test
 def moved():
     """a node that comes back at another address is found there by the others and by drivers; a snapshot is of the whole ring, and so is the way back"""
     with Ring() as ring:
