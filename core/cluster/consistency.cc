@@ -34,7 +34,7 @@ uint32_t replicas_needed(Consistency level, uint32_t factor) {
     case Consistency::three:
       return 3;
     case Consistency::all:
-      return factor;
+      return std::max(factor, 1u);  // nothing is acknowledged that nobody holds
     case Consistency::quorum:
     case Consistency::local_quorum:
     case Consistency::each_quorum:

@@ -18,7 +18,9 @@ Task<void> CopyWrites::write(const RingNode& to, Mutation mutation) {
   replicas_.mark_stamps(mutation);
   const ReplicatedMutation what = replicas_.prepare(std::move(mutation));
   const auto written = co_await replicas_.write(to, what, deadline_);
-  if (!written && problem_) problem_ = fail(written.error());
+  if (written || !problem_) co_return;
+  problem_ = fail(written.error());
+  failed_ = &to;
 }
 
 Task<Status> CopyWrites::finish() {

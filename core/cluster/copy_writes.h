@@ -14,6 +14,7 @@ class CopyWrites {
 
   Task<void> send(const RingNode& to, std::vector<Mutation> mutations);  // `to` must outlive finish()
   Task<Status> finish();                                                 // the first error; await it before this goes
+  const RingNode* failed() const { return failed_; }                     // whose error that is; null: nobody's
 
  private:
   Task<void> write(const RingNode& to, Mutation mutation);
@@ -21,6 +22,7 @@ class CopyWrites {
   Replicas& replicas_;
   const Instant deadline_;
   Status problem_;
+  const RingNode* failed_ = nullptr;
   TaskGroup under_way_;
 };
 

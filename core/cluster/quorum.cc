@@ -134,8 +134,9 @@ constexpr size_t kLateNodes = 5;  // among a timeout's arguments, behind those t
 
 std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, const std::string& problem) const {
   std::string late;
+  const NodeSet waited_for = verdict() == Verdict::impossible ? failed_ : asked_;  // the others have had no time yet
   for (size_t i = 0; i < ring.nodes().size(); ++i)
-    if ((asked_ & ~answered_ & ~refused_).test(i)) late += (late.empty() ? "" : ", ") + ring.nodes()[i].address;
+    if ((waited_for & ~answered_ & ~refused_).test(i)) late += (late.empty() ? "" : ", ") + ring.nodes()[i].address;
   const std::string why = late.empty() ? problem : "no answer in time from " + late;
   auto error = ringlet::timed_out(received(), required(), what + (why.empty() ? "" : ": " + why));
   blame(error.error(), std::move(late));

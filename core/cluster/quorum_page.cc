@@ -86,12 +86,14 @@ bool all_agree(const Round& round, const Table& table, Seconds now) {
   });
 }
 
-// False: a replica does not have yet what this read is about to show.
-Task<bool> repair(Replicas& replicas, const Round& round, MergedPage& merged) {
+// False: a replica does not have yet what this read is about to show, and is among the `unwritable` now.
+Task<bool> repair(Replicas& replicas, const Round& round, MergedPage& merged, NodeSet& unwritable) {
   CopyWrites writes(replicas, round.deadline);
   for (size_t i = 0; i < merged.lacking.size(); ++i)
     co_await writes.send(round.placement->ring().node(round.from[i]), std::move(merged.lacking[i]));
-  co_return (co_await writes.finish()).has_value();
+  const Status written = co_await writes.finish();
+  if (writes.failed() != nullptr) unwritable.set(round.placement->ring().find(writes.failed()->id)->raw);
+  co_return written.has_value();
 }
 
 // --- rows that replicas have found by their values -------------------------------------------------------------------
@@ -198,11 +200,21 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
     nodes.owners = others;
   }
   bool digests = true;
-  for (int rounds = 0; rounds < kPeerReadRoundsMax; ++rounds) {
+  NodeSet unwritable;  // asked no more, where the others are enough
+  for (size_t rounds = 0; rounds < kPeerReadRoundsMax + unwritable.count(); ++rounds) {
     Quorum quorum = Quorum::of_read(level, *placement, nodes, replicas.data_center());
-    CO_TRY_STATUS(quorum.check_alive(replicas.health().alive(placement->ring())));
+    const NodeSet alive = replicas.health().alive(placement->ring());
+    CO_TRY_STATUS(quorum.check_alive(alive));
+    const bool others_suffice = unwritable.any() && quorum.check_alive(alive & ~unwritable);
     const auto round = std::make_shared<Round>(placement, std::move(quorum), command, deadline);
-    co_await ask(replicas, round, in_order(replicas, *round, nodes.owners), digests, patience);
+    std::vector<NodeIndex> owners(nodes.owners.begin(), nodes.owners.end());
+    if (others_suffice)
+      for (const NodeIndex node : nodes.owners)
+        if (unwritable[node.raw]) {
+          std::erase(owners, node);
+          round->quorum.failed(node, Errc::io);
+        }
+    co_await ask(replicas, round, in_order(replicas, *round, owners), digests, patience);
     if (round->quorum.verdict() != Quorum::Verdict::done) co_return too_few(*round);
     if (!round->digests.empty() && !all_agree(*round, *table, replicas.seconds_now())) {
       digests = false;
@@ -213,7 +225,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
     if (differ && !command.range.values.empty())
       co_return co_await read_again(replicas, placement, nodes, level, command, merged.page, context);
     if (table->options.read_repair == "NONE" || PLANTED(shown_before_repaired) ||
-        co_await repair(replicas, *round, merged))
+        co_await repair(replicas, *round, merged, unwritable))
       co_return std::move(merged.page);
     if (replicas.now() >= deadline) break;
   }

@@ -61,7 +61,8 @@ Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, Bytes rec
   }
   holders.confirmed = round->confirmed;
   if (holders.confirmed > 0 || holders.asked.empty()) co_return holders;
-  co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + round->problem);
+  co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + round->problem,
+                 {"BATCH_LOG", "0", "1"});
 }
 
 void end_batch(Replicas& replicas, const Uuid& id, const BatchHolders& holders) {

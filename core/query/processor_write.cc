@@ -45,6 +45,10 @@ Task<Status> Processor::check_disk_usage(const WriteRequest& request, std::vecto
 Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const QueryOptions& options,
                                            ClientClock& client, const RequestContext& context) {
   if (request.parts.empty()) co_return QueryResult{};
+  if (const cql::ModifyPlan& first = *request.parts.front().plan;
+      first.is_counter() && options.consistency == Consistency::any)
+    co_return fail(Errc::invalid,
+                   "Consistency level ANY is not yet supported for counter table " + first.table()->name);
   ModifyRequest modify;
   modify.is_batch = request.is_batch;
   modify.logged = request.logged;
@@ -80,7 +84,7 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   if (!done && done.error().code == Errc::timeout) {
     std::vector<std::string>& arguments = done.error().arguments;
     arguments.resize(std::max<size_t>(arguments.size(), 1));
-    arguments.front() = write_type_of(request);
+    if (arguments.front() != "BATCH_LOG") arguments.front() = write_type_of(request);  // BATCH promises the rest
   }
   co_return done;
 }
