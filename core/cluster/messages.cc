@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/base/checksum.h"
+#include "core/cluster/generations.h"
 #include "core/data/keys.h"
 
 namespace ringlet {
@@ -156,6 +157,25 @@ Result<Error> read_refusal(ByteReader& in) {
   return error;
 }
 
+Result<Greeting> read_greeting(ByteReader& in, bool moved) {
+  Greeting greeting;
+  if (moved) greeting.address = in.sized_bytes();
+  if (moved && (greeting.address.empty() || greeting.address.size() > kAddressBytesMax)) return malformed("no address");
+  if (in.done()) return greeting;
+  TRY(greeting.generations, decode_generation_list(in));
+  return greeting;
+}
+
+Result<Welcome> read_welcome(ByteReader& in) {
+  Welcome welcome{Timestamp{in.signed_vint()}, Timestamp{in.signed_vint()}};
+  if (in.done()) return welcome;
+  welcome.lacking = Timestamp{in.signed_vint()};
+  const uint64_t thousandths = in.unsigned_vint();
+  if (thousandths > 1000 || (thousandths == 0 && welcome.lacking.raw == 0)) return malformed("a welcome without sense");
+  welcome.thousandths = static_cast<uint16_t>(thousandths);
+  return welcome;
+}
+
 }  // namespace
 
 Bytes encode_write(const KnownVersions& known, const Mutation& mutation) {
@@ -202,6 +222,9 @@ Bytes encode_welcome(const KnownVersions& known, Welcome welcome) {
   return message(Kind::welcome, known, [&](ByteWriter& out) {
     out.signed_vint(welcome.wall.raw);
     out.signed_vint(welcome.newest.raw);
+    if (welcome.lacking.raw == 0 && welcome.thousandths == 0) return;
+    out.signed_vint(welcome.lacking.raw);
+    out.unsigned_vint(welcome.thousandths);
   });
 }
 
@@ -217,6 +240,7 @@ Bytes encode_greeting(const KnownVersions& known, const Greeting& greeting) {
   const bool moved = !greeting.address.empty();
   return message(moved ? Kind::moved : Kind::greeting, known, [&](ByteWriter& out) {
     if (moved) out.sized_bytes(greeting.address);
+    if (!greeting.generations.empty()) encode_generation_list(greeting.generations, out);
   });
 }
 
@@ -269,19 +293,19 @@ Result<PeerMessage> decode_message(BytesView bytes) {
     case Kind::late:
       message.body = Late{Timestamp{in.signed_vint()}};
       break;
-    case Kind::welcome:
-      message.body = Welcome{Timestamp{in.signed_vint()}, Timestamp{in.signed_vint()}};
+    case Kind::welcome: {
+      TRY(message.body, read_welcome(in));
       break;
+    }
     case Kind::owing:
       message.body = Owing{};
       break;
-    case Kind::greeting:
-      message.body = Greeting{};
+    case Kind::greeting: {
+      TRY(message.body, read_greeting(in, false));
       break;
+    }
     case Kind::moved: {
-      Greeting greeting{std::string(in.sized_bytes())};
-      if (greeting.address.empty() || greeting.address.size() > kAddressBytesMax) return malformed("no address");
-      message.body = std::move(greeting);
+      TRY(message.body, read_greeting(in, true));
       break;
     }
     case Kind::digest:

@@ -9,7 +9,7 @@
 //   3 done      nothing: a write is durable
 //   4 page      u8 flags (bit 0 reversed, 1 there is more), fragments (core/cluster/fragment_page.cc)
 //   5 refused   u8 code, sized detail
-//   6 greeting  nothing
+//   6 greeting  [generations (generations.h)]
 //   7 digest    8 bytes, little-endian: of a page (page_digest.h)
 //   8 count     8 bytes id, little-endian, u8 consistency level, a mutation with increments (counted.h): done once the level is met
 //   9 batch     the record of a logged batch that begins or has ended (core/storage/batch_record.h)
@@ -17,8 +17,9 @@
 //   11 paxos    a request of Paxos (paxos.h); done where it commits
 //   12 agreed   the answer to any other: whether this replica agrees
 //   13 owing    nothing: whoever hears it has missed writes that nobody keeps for it, and owes itself a repair
-//   14 moved    sized HOST:PORT: a greeting from another address than the ring has for its sender
-//   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made: the answer to a greeting
+//   14 moved    sized HOST:PORT, [generations]: a greeting from another address than the ring has for its sender
+//   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made, [signed vint generation that the
+//               greeting lacks, vint thousandths of a transfer; not both 0]: the answer to a greeting
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
 #pragma once
@@ -52,9 +53,12 @@ struct KnownVersions {
 struct Done {};
 struct Greeting {
   std::string address{};  // where the sender hears its peers; empty: where the ring has it
+  std::vector<Timestamp> generations{};
 };
 struct Welcome {
-  Timestamp wall, newest;  // Stamps::newest_ahead() of all shards
+  Timestamp wall, newest;    // Stamps::newest_ahead() of all shards
+  Timestamp lacking{0};      // Generations::hear()
+  uint16_t thousandths = 0;  // of what the node has to bring, while it joins or leaves
 };
 struct Owing {};
 struct Late {

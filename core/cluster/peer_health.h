@@ -25,11 +25,13 @@ class PeerHealth {
     is_full ? void(full_.insert(node)) : void(full_.erase(node));
   }
   void told_time(const NodeId& node, int64_t ahead_s) { clock_ahead_s_[node] = ahead_s; }
+  void told_progress(const NodeId& node, uint16_t thousandths) { thousandths_[node] = thousandths; }
 
   // Of this node's clock; below 0: behind.
   int64_t clock_ahead_s(const NodeId& node) const {
     return clock_ahead_s_.contains(node) ? clock_ahead_s_.at(node) : 0;
   }
+  uint16_t thousandths(const NodeId& node) const { return thousandths_.contains(node) ? thousandths_.at(node) : 0; }
   bool is_silent(const NodeId& node) const { return silent_.contains(node); }
   bool is_down(const NodeId& node) const {
     const auto found = silent_.find(node);
@@ -61,6 +63,7 @@ class PeerHealth {
   std::map<NodeId, Silence> silent_;
   std::set<NodeId> full_;
   std::map<NodeId, int64_t> clock_ahead_s_;
+  std::map<NodeId, uint16_t> thousandths_;  // of their transfers
 };
 
 }  // namespace ringlet

@@ -36,6 +36,42 @@ RepairMarks decode_repair_marks(BytesView bytes) {
   return marks;
 }
 
+Bytes encode_replications(const Replications& replications) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kVersion);
+  for (const auto& [keyspace, all] : replications) {
+    out.sized_bytes(keyspace);
+    out.unsigned_vint(all.size());
+    for (const auto& replication : all) {
+      out.unsigned_vint(replication.size());
+      for (const auto& [key, value] : replication) {
+        out.sized_bytes(key);
+        out.sized_bytes(value);
+      }
+    }
+  }
+  return bytes;
+}
+
+Replications decode_replications(BytesView bytes) {
+  Replications replications;
+  ByteReader in(bytes);
+  if (in.u8() != kVersion) return replications;
+  while (!in.done()) {
+    auto& all = replications[std::string(in.sized_bytes())];
+    for (uint64_t m = in.unsigned_vint(); m > 0 && !in.bad(); --m) {
+      auto& replication = all.emplace_back();
+      for (uint64_t k = in.unsigned_vint(); k > 0 && !in.bad(); --k) {
+        std::string key(in.sized_bytes());
+        replication[std::move(key)] = in.sized_bytes();
+      }
+    }
+    if (in.bad() || all.empty()) return {};
+  }
+  return replications;
+}
+
 Token end_of_part(Token next, Token last, uint64_t width) {
   const uint64_t left = static_cast<uint64_t>(last.raw) - static_cast<uint64_t>(next.raw);
   return left <= width ? last : Token{static_cast<int64_t>(static_cast<uint64_t>(next.raw) + width)};

@@ -2,6 +2,7 @@
 //
 // Bytes, version 1: u8 version, n marks: 16 bytes table, signed vint seconds `through`, signed vint seconds `began`, 8 bytes token `next`
 // (big-endian), vint ring version.
+// Replications, version 1: u8 version, n keyspaces: sized name, vint m, m times: vint k, k sized keys and values.
 #pragma once
 
 #include <map>
@@ -21,6 +22,11 @@ using RepairMarks = std::map<TableId, RepairMark>;
 
 Bytes encode_repair_marks(const RepairMarks& marks);
 RepairMarks decode_repair_marks(BytesView bytes);  // malformed: none, so that everything is repaired again
+
+// By keyspace: the replication that the marks count for, last; before that, former ones whose rows this node has not handed over yet.
+using Replications = std::map<std::string, std::vector<std::map<std::string, std::string>>>;
+Bytes encode_replications(const Replications& replications);
+Replications decode_replications(BytesView bytes);  // malformed: none
 
 // The part of `first` to `last`, both included, that begins at `next` and is no wider than `width`.
 Token end_of_part(Token next, Token last, uint64_t width);

@@ -34,8 +34,9 @@ std::vector<NodeIndex> Replicas::in_order(const Ring& ring, std::span<const Node
   std::vector<NodeIndex> order(nodes.begin(), nodes.end());
   const auto rank = [&](NodeIndex index) {
     const RingNode& node = ring.node(index);
-    const int distance =
-        (health_.is_silent(node.id) ? 4 : 0) + (node.data_center == data_center() ? 0 : 2) + (is_self(node) ? 0 : 1);
+    const bool is_full = is_self(node) ? member_.space.full() : health_.is_full(node.id);
+    const int distance = (health_.is_silent(node.id) ? 8 : 0) + (is_full ? 4 : 0) +
+                         (node.data_center == data_center() ? 0 : 2) + (is_self(node) ? 0 : 1);
     return std::pair(distance, index);
   };
   std::ranges::sort(order, {}, rank);
@@ -158,7 +159,7 @@ Task<Result<Mutation>> Replicas::count_own(CountCommand command, const RequestCo
     co_return fail(Errc::timeout, "this increment has come before");
   };
   CO_TRY_STATUS(co_await shards_.run_on(owner, remember));
-  co_return co_await own_.count(std::move(command.increments), member_.info.counter_epoch, context);
+  co_return co_await own_.count(std::move(command.increments), member_.generations.counter_epoch(), context);
 }
 
 Task<Status> Replicas::tell_owing(const RingNode& node, Instant deadline) {
@@ -261,8 +262,30 @@ Greeting Replicas::own_greeting() const {
   const NodeInfo& own = member_.info;
   const RingRef& ring = ring_.ring();
   const auto at = ring->find(own.host_id);
-  if (!at || ring->node(*at).is_at(own.address, own.peer_port)) return {};
-  return {peer_address(own.address, own.peer_port)};
+  Greeting greeting;
+  if (at && !ring->node(*at).is_at(own.address, own.peer_port))
+    greeting.address = peer_address(own.address, own.peer_port);
+  if (home_.raw == 0) greeting.generations = member_.generations.own();
+  return greeting;
+}
+
+// Of the tables that have several copies; none: for ever.
+static int64_t shortest_gc_grace_seconds(const Schema& schema) {
+  int64_t shortest = INT64_MAX;
+  for (const auto& [name, keyspace] : schema.keyspaces)
+    if (ReplicationFactors::of(keyspace->replication).total > 1)
+      for (const auto& [table_name, table] : keyspace->tables)
+        shortest = std::min<int64_t>(shortest, table->options.gc_grace_seconds);
+  return shortest;
+}
+
+void Replicas::hear_of_lack(Timestamp known) {
+  Generations& generations = member_.generations;
+  if (home_.raw != 0 || member_.is_too_old || !lacks(generations.own(), known)) return;
+  if (!may_hold_deleted_rows(generations.own(), known, env_.clock.wall(), shortest_gc_grace_seconds(*home().schema)))
+    return generations.hear_of_lack(known);
+  member_.is_too_old = member_.was_let_go = true;
+  env_.log.error("ring", too_old_copy(member_.info.address));
 }
 
 // On the way that requests go, since that is what has to work again.
@@ -279,7 +302,11 @@ Task<std::optional<KnownVersions>> Replicas::greet(NodeId node) {
   if (refused != nullptr) hear_refusal(*refused, heard->known);
   health_.told_of_space(node, refused != nullptr && refused->code == Errc::no_space);
   if (!heard) co_return std::nullopt;
-  if (const auto* welcome = std::get_if<Welcome>(&heard->body)) hear_time(node, *welcome);
+  if (const auto* welcome = std::get_if<Welcome>(&heard->body)) {
+    hear_time(node, *welcome);
+    hear_of_lack(welcome->lacking);
+    health_.told_progress(node, welcome->thousandths);
+  }
   newest_told_ = {std::max(newest_told_.ring, heard->known.ring), std::max(newest_told_.schema, heard->known.schema)};
   co_return heard->known;
 }
@@ -359,6 +386,29 @@ Status Replicas::check_known(const KnownVersions& theirs, bool is_of_batch) cons
   return {};
 }
 
+Task<Bytes> Replicas::welcome(NodeId node, Greeting greeting, KnownVersions theirs) {
+  if (!greeting.address.empty() || theirs.ring == known().ring)
+    co_await member_.places.heard(node, std::move(greeting.address));
+  auto compare = [&](Shard&) -> Task<Result<Timestamp>> {
+    co_return member_.generations.hear(node, greeting.generations);
+  };
+  Result<Timestamp> lacking = Timestamp{0};  // a full mailbox: the next greeting will tell
+  if (!greeting.generations.empty()) lacking = co_await shards_.run_on(ShardId{0}, compare);
+  if (member_.space.full()) co_return encode_refusal(known(), member_.space.refusal());
+  co_return encode_welcome(
+      known(), {env_.clock.wall(), newest_own_stamp(), lacking.value_or(Timestamp{0}), member_.thousandths});
+}
+
+// The peer forgets the debt once it has its answer.
+Task<Status> Replicas::owe_repair(Instant deadline) {
+  constexpr Duration kBetweenLooks = millis(100);
+  member_.owes_repair = true;
+  while (member_.owes_repair && !stopping_ && now() < deadline)
+    (void)co_await stopped_.wait_until(now() + kBetweenLooks);
+  if (member_.owes_repair) co_return fail(Errc::timeout, "this node has not stored yet that it needs a repair");
+  co_return Status{};
+}
+
 Task<Bytes> Replicas::answer(PeerRequest request) {
   MUST(home().executor.is_current());
   auto message = decode_message(request.bytes);
@@ -366,12 +416,10 @@ Task<Bytes> Replicas::answer(PeerRequest request) {
   if (!message) co_return encode_refusal(known(), message.error());
   if (!ring()->find(request.from))
     co_return encode_refusal(known(), {Errc::unauthorized, "the node that asks is not in the ring", {}});
-  if (auto* greeting = std::get_if<Greeting>(&message->body)) {
-    if (!greeting->address.empty() || message->known.ring == known().ring)
-      co_await member_.places.heard(request.from, std::move(greeting->address));
-    co_return member_.space.full() ? encode_refusal(known(), member_.space.refusal())
-                                   : encode_welcome(known(), {env_.clock.wall(), newest_own_stamp()});
-  }
+  if (member_.is_too_old)
+    co_return encode_refusal(known(), {Errc::unavailable, "this node's data directory is too old a copy", {}});
+  if (auto* greeting = std::get_if<Greeting>(&message->body))
+    co_return co_await welcome(request.from, std::move(*greeting), message->known);
   if (PLANTED(older_schema_is_good_enough)) message->known.schema = std::min(message->known.schema, known().schema);
   if (is_behind(message->known)) co_await catch_up(message->known, request.deadline);
   const bool is_of_batch =
@@ -420,7 +468,7 @@ Task<Result<Bytes>> Replicas::carry_out(PeerMessage message, Instant deadline) {
     co_return encode_done(known());
   }
   if (std::holds_alternative<Owing>(message.body)) {
-    member_.owes_repair = true;
+    CO_TRY_STATUS(co_await owe_repair(deadline));
     co_return encode_done(known());
   }
   co_return fail(Errc::corrupt, "a peer's message asks for nothing");

@@ -74,7 +74,7 @@ class Replicas {
   const std::string& data_center() const { return member_.info.data_center; }
   const std::string& rack() const { return member_.info.rack; }
   bool is_self(const RingNode& node) const { return node.id == member_.info.host_id; }
-  // Whom to ask first: own copy, then this data centre's; who is silent comes last.
+  // Whom to ask first: own copy, then this data centre's; who cannot write comes after those, and who is silent last.
   std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes) const;
 
   ReplicatedMutation prepare(Mutation mutation, std::optional<paxos::ProposalId> decided = {}) const;
@@ -109,6 +109,7 @@ class Replicas {
   size_t& page_bytes(const TableId& table, bool one_partition) {
     return page_bytes_[table.raw[3] ^ table.raw[15]][one_partition];
   }
+  RingMember& member() { return member_; }
   PeerPlaces& places() { return member_.places; }
   const Speculation& speculation() const { return speculation_; }
 
@@ -146,6 +147,9 @@ class Replicas {
   Greeting own_greeting() const;
   Timestamp newest_own_stamp() const;
   void hear_time(const NodeId& node, const Welcome& welcome);
+  void hear_of_lack(Timestamp known);
+  Task<Bytes> welcome(NodeId node, Greeting greeting, KnownVersions theirs);
+  Task<Status> owe_repair(Instant deadline);
   void note_silence(const NodeId& node);
   Task<void> greet_silent();
   Task<void> greet_again(NodeId node);

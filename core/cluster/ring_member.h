@@ -4,6 +4,7 @@
 #include <atomic>
 #include <vector>
 
+#include "core/cluster/generations.h"
 #include "core/cluster/hints.h"
 #include "core/cluster/node_info.h"
 #include "core/cluster/paxos_acceptor.h"
@@ -15,17 +16,26 @@ namespace ringlet {
 
 struct RingMember {
   RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve)
-      : info(own), space(reserve), paxos(medium), places(env), hints(env), work(env.shards.size()) {}
+      : info(own),
+        space(reserve),
+        paxos(medium),
+        places(env),
+        hints(env),
+        generations(env, own.counter_epoch),
+        work(env.shards.size()) {}
   const NodeInfo& info;
   const DiskReserve& space;
   const PaxosMedium paxos;
   PeerPlaces places;
   Hints hints;
+  Generations generations;
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
   std::atomic<int64_t> newest_stamp{0};  // that a clock has made, as peers have told
-  std::atomic<bool> owes_repair{false};  // a peer has said so
+  std::atomic<bool> owes_repair{false};  // a peer has said so, and waits until that is on the medium
+  std::atomic<uint16_t> thousandths{0};  // of what this node has to bring
+  std::atomic<bool> is_too_old{false};   // its data directory, a copy: the node counts as let go
   std::atomic<bool> was_let_go{false};   // while it did not answer: a peer with a newer ring has said so
   std::vector<PeerWork> work;            // by shard, each on its shard's executor
 };

@@ -92,6 +92,10 @@ void Raft::take(const NodeId& from, const Appended& appended) {
     if (appended.index <= peer.match || appended.index > log_.last().index) return;
     peer.match = appended.index;
     peer.next = next(appended.index);
+  } else if (appended.index == peer.match && appended.last < peer.match) {
+    // The member lacks what it has acknowledged: it was started from an older copy. Or the answer is late, and something is sent twice.
+    peer.match = {};
+    peer.next = next(appended.last);
   } else {
     const bool is_answer_to_last = next(appended.index) == peer.next && appended.index > peer.match;
     if (!is_answer_to_last) return;

@@ -52,6 +52,18 @@ std::set<TableId> table_ids(const Schema& schema) {
   return ids;
 }
 
+// Who holds which rows goes by the data centre and rack that a node had when it came into its ring.
+void keep_place(const RingRef& ring, NodeInfo& info, Log& log) {
+  const auto at = ring ? ring->find(info.host_id) : std::nullopt;
+  if (!at) return;
+  const RingNode& own = ring->node(*at);
+  if (own.data_center != info.data_center || own.rack != info.rack)
+    log.warning("ring", "this node stays in " + own.data_center + "/" + own.rack +
+                            ", where its ring has it, whatever --dc and --rack say");
+  info.data_center = own.data_center;
+  info.rack = own.rack;
+}
+
 // Until its repairs tell how far they are (repairs.h), a node of a ring forgets no deletion: another replica may not have heard of it.
 void keep_deletions(Shards& shards, const Schema& schema) {
   auto repaired = std::make_shared<Engine::RepairedThrough>();
@@ -108,6 +120,7 @@ Task<Status> Node::open() {
   if (ring_entry_.is_let_in()) info_.cluster_name = ring_entry_.cluster_name;
   CO_TRY(catalog_, co_await Catalog::open(env_, *local_, info_.host_id,
                                           joins ? Catalog::FirstStart::joining : Catalog::FirstStart::own_ring));
+  keep_place(co_await catalog_->ring(), info_, env_.log);
   logins_ = std::make_unique<Logins>(env_, *catalog_, options_.login_required);
 
   std::vector<std::unique_ptr<Shard>> shards;

@@ -70,12 +70,14 @@ Task<Status> Node::wait_for_schema(Instant deadline) {
       was_let_go |= co_await replicas->ask_whether_let_go();
       asks_again = env_.clock.now() + kBetweenQuestions;
     }
+    if (replicas != nullptr && replicas->member().is_too_old) co_return fail(Errc::config, too_old_copy(info_.address));
     if (was_let_go)
       co_return fail(
           Errc::config,
           "this node was let go from its ring: to join again, it begins with an empty --data and a new token "
           "of `ringlet invite`");
-    const bool is_current = replicas == nullptr || replicas->has_caught_up();
+    const bool is_current =
+        replicas == nullptr || (replicas->has_caught_up() && !replicas->member().generations.has_to_fetch());
     if (has_schema && (is_current || env_.clock.now() >= serves_at)) co_return Status{};
     if (env_.clock.now() >= deadline)
       co_return fail(Errc::timeout,

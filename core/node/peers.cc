@@ -8,6 +8,7 @@ namespace ringlet {
 Task<Status> Peers::take_part(RingRef ring) {
   MUST(ring->find(member_.info.host_id));
   if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
+  if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
   member_.newest_ring = ring->version().raw;
   auto tell = [&](Shard& shard) -> Task<void> {
     coordinators_[shard.id.raw]->take_part(env_, member_, ring);
@@ -52,6 +53,8 @@ Task<void> Peers::watch() {
     if (!co_await stopped_.wait_until(env_.clock.now() + seconds(1))) {
       co_await shards_.visit_all(look);
       if (member_.space.full()) co_await local_.look_for_space(env_);
+      if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
+      co_await member_.generations.keep_up(local_);
     }
 }
 

@@ -38,6 +38,7 @@ Task<void> teach(Replicas& replicas, const RingNode& node, const ReplicatedReque
 Task<Status> RangeTransfer::bring_all(Replicas& replicas, RingRef ring, SchemaRef schema, std::optional<NodeId> dead) {
   if (std::exchange(ring_, ring->version()) != ring->version()) done_.clear();
   wanted_ = brought_ = 0;
+  of_next_ = 0;
   for (const auto& [name, keyspace] : schema->keyspaces) wanted_ += keyspace->tables.size();
   for (const auto& [name, keyspace] : schema->keyspaces) {
     const auto placement = std::make_shared<const Placement>(ring, keyspace->replication);
@@ -48,6 +49,7 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, RingRef ring, SchemaRe
         done_.insert(key);
       }
       ++brought_;
+      of_next_ = 0;
     }
     const auto agreements = std::pair(keyspace->replication, paxos_table()->id);
     if (PLANTED(agreements_not_brought) || done_.contains(agreements)) continue;
@@ -62,6 +64,7 @@ Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placeme
   Token first{INT64_MIN};
   for (const Placement::Range& tokens : placement->ranges()) {
     PageCommand command{table, range_of(first, tokens.last), kRowsAtOnce};
+    of_next_ = (static_cast<double>(first.raw) + 0x1p63) / 0x1p64;
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
     const ReplicaNodes nodes = placement->replicas_of(tokens);
     if (nodes.joining.empty()) continue;
@@ -78,9 +81,11 @@ Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placeme
   co_return Status{};
 }
 
-Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table) {
+Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table,
+                                      const std::map<std::string, std::string>* former) {
   const PlacementRef placement = replicas.placement_of(table);
   if (!placement) co_return Status{};
+  const PlacementRef before = former ? std::make_shared<const Placement>(replicas.ring(), *former) : nullptr;
   const auto is_self = [&](NodeIndex node) { return replicas.is_self(placement->ring().node(node)); };
   std::vector<NodeIndex> self;
   for (uint16_t node = 0; node < placement->ring().nodes().size(); ++node)
@@ -91,6 +96,7 @@ Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table) {
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
     const ReplicaNodes nodes = placement->replicas_of(tokens);
     if (std::ranges::any_of(nodes.owners, is_self)) continue;
+    if (before && std::ranges::none_of(before->replicas_of(tokens.last).owners, is_self)) continue;
     const Range range{placement, {.owners = self, .joining = nodes.owners}, Consistency::one};
     CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command)));
   }

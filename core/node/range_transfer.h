@@ -19,10 +19,13 @@ class RangeTransfer {
   // All tables of the schema, as far as earlier calls for this version of the ring have not brought them. `dead`: an owner that nobody
   // waits for; what it alone had is lost. Errc::busy: there is a newer ring.
   Task<Status> bring_all(Replicas& replicas, RingRef ring, SchemaRef schema, std::optional<NodeId> dead);
-  // What this node holds of the table, and others own, goes to those: a restore has brought it.
-  Task<Status> give_away(Replicas& replicas, TableId table);
+  // What this node holds of the table, and others own, goes to those: a restore has brought it. With `former`, only what this node owns
+  // under that replication.
+  Task<Status> give_away(Replicas& replicas, TableId table, const std::map<std::string, std::string>* former = nullptr);
   void stop() { stopping_ = true; }
-  double done() const { return wanted_ == 0 ? 0 : static_cast<double>(brought_) / static_cast<double>(wanted_); }
+  double done() const {
+    return wanted_ == 0 ? 0 : (static_cast<double>(brought_) + of_next_) / static_cast<double>(wanted_);
+  }
   bool has_lost() const { return has_lost_; }
 
  private:
@@ -41,6 +44,7 @@ class RangeTransfer {
   RingVersion ring_;  // for which all below was done: between two versions, a node may have missed writes
   std::set<std::pair<std::map<std::string, std::string>, TableId>> done_;  // replication, and a table under it
   size_t brought_ = 0, wanted_ = 0;                                        // tables
+  double of_next_ = 0;                                                     // the share of a further table
   bool has_lost_ = false, stopping_ = false;
 };
 

@@ -11,7 +11,7 @@
 namespace ringlet {
 namespace {
 
-constexpr Duration kLookEvery = seconds(60);
+constexpr Duration kLookEvery = seconds(60), kLookSoon = seconds(5);  // soon: writes under way have arrived
 constexpr uint64_t kPartBytes = 4u << 20;
 constexpr uint64_t kPartsBetweenNotes = 32;  // a power cut repeats at most so many
 constexpr int64_t kClockStepSeconds = 3600;  // backwards; less than what hints may bring late is taken off every mark
@@ -28,12 +28,16 @@ bool is_shared_here(const Placement& placement, Token token, const Replicas& rep
 Task<Status> Repairs::open() {
   CO_TRY(const auto stored, co_await local_.setting("repair-marks"));
   if (stored) marks_ = decode_repair_marks(*stored);
+  CO_TRY(const auto replications, co_await local_.setting("repair-replications"));
+  if (replications) replications_ = decode_replications(*replications);
+  if (std::ranges::any_of(replications_, [](const auto& known) { return known.second.size() > 1; })) look_soon();
   co_await tell_engines();
   co_return Status{};
 }
 
 void Repairs::stop() {
   stopping_ = true;
+  transfer_.stop();
   stopped_.notify_all();
 }
 
@@ -42,34 +46,93 @@ void Repairs::cancel() {
   stopped_.notify_all();
 }
 
+void Repairs::look_soon() {
+  next_look_ = std::min(next_look_, env_.clock.now() + kLookSoon);
+  stopped_.notify_all();
+}
+
+void Repairs::want(const TableId& table) {
+  marks_[table] = {};
+  wanted_again_ |= task_ && task_->table == table;
+  look_soon();
+}
+
+Task<Status> Repairs::want_all() {
+  for (const auto& [table, mark] : marks_) want(table);
+  return store();
+}
+
+// The marks first: after a power cut in between, a change of a replication is noticed once more.
+Task<Status> Repairs::store() {
+  co_await remember();  // or older marks would be written later
+  CO_TRY_STATUS(co_await local_.set_setting("repair-marks", encode_repair_marks(marks_)));
+  co_return co_await local_.set_setting("repair-replications", encode_replications(replications_));
+}
+
 Task<void> Repairs::keep() {
   while (!stopping_) {
-    (void)co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
-    if (!stopping_) co_await look();
+    next_look_ = std::min(next_look_, env_.clock.now() + kLookEvery);
+    if (co_await stopped_.wait_until(next_look_)) continue;
+    next_look_ = kNever;
+    co_await look();
   }
 }
 
+// Ends at the first error, since a replica that is away fails all tables alike.
 Task<void> Repairs::look() {
   co_await tell_engines();
-  if (task_) co_return;  // its marks would overwrite those that say what is owed
-  if (member_.owes_repair.exchange(false)) {
-    for (auto& [table, mark] : marks_) mark = {};
-    co_await remember();
+  if (task_) co_return;
+  co_await turn_.acquire();
+  for (const auto& [keyspace, all] : Replications(replications_)) (void)co_await hand_over(keyspace);
+  turn_.release();
+  for (const TableId& id : due_tables()) {
+    if (stopping_) break;
+    const TableRef table = replicas_.table(id);
+    failed_.erase(id);
+    if (!table || co_await repair(table)) continue;
+    failed_[id] = env_.clock.now();
+    break;
   }
-  if (const TableRef due = most_overdue()) (void)co_await repair(due);  // or at the next look
 }
 
-TableRef Repairs::most_overdue() {
+// The most overdue first, but those last that have failed.
+std::vector<TableId> Repairs::due_tables() const {
   const Seconds today = now();
-  TableRef most;
-  Seconds through = today;
-  for (const auto& [table, mark] : marks_) {
-    const bool is_due = mark.began.raw != 0 || mark.through.raw + kRepairSecondsMax <= today.raw;
-    if (!is_due || mark.through >= through) continue;
-    most = replicas_.table(table);
-    through = mark.through;
+  std::multimap<std::pair<Instant, Seconds>, TableId> in_order;
+  for (const auto& [table, mark] : marks_)
+    if (mark.began.raw != 0 || mark.through.raw + kRepairSecondsMax <= today.raw)
+      in_order.emplace(std::pair(failed_.contains(table) ? failed_.at(table) : Instant{}, mark.through), table);
+  std::vector<TableId> due;
+  for (const auto& [rank, table] : in_order) due.push_back(table);
+  return due;
+}
+
+// True: there is something new to store.
+bool Repairs::note_replications(const Schema& schema) {
+  bool changed = std::erase_if(replications_, [&](const auto& known) { return !schema.keyspace(known.first); }) > 0;
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    auto& all = replications_[name];
+    if (!all.empty() && all.back() == keyspace->replication) continue;
+    if (!all.empty())
+      for (const auto& [table_name, table] : keyspace->tables) want(table->id);
+    std::erase(all, keyspace->replication);
+    all.push_back(keyspace->replication);
+    changed = true;
   }
-  return most;
+  return changed;
+}
+
+// REQUIRES: turn_ is held.
+Task<Status> Repairs::hand_over(std::string name) {
+  const KeyspaceRef keyspace = shards_[ShardId{0}].schema->keyspace(name);
+  if (!keyspace || !replications_.contains(name) || replications_[name].size() == 1) co_return Status{};
+  const auto all = replications_[name];
+  for (const auto& former : std::span(all).first(all.size() - 1))
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (!is_data_set(table->id)) CO_TRY_STATUS(co_await transfer_.give_away(replicas_, table->id, &former));
+  if (!replications_.contains(name) || replications_[name] != all) co_return Status{};  // it has changed again
+  replications_[name] = {all.back()};
+  co_return co_await store();
 }
 
 bool Repairs::is_shared(const Table& table) const {
@@ -85,6 +148,7 @@ Task<void> Repairs::tell_engines() {
   RepairMarks marks;
   const Seconds latest{now().raw + kClockStepSeconds};
   const SchemaRef schema = shards_[ShardId{0}].schema;
+  const bool has_news = note_replications(*schema);
   for (const auto& [name, keyspace] : schema->keyspaces)
     for (const auto& [table_name, table] : keyspace->tables)
       if (!is_data_set(table->id) && is_shared(*table)) {
@@ -92,6 +156,7 @@ Task<void> Repairs::tell_engines() {
         if (std::max(mark.through, mark.began) > latest) mark = {};
       }
   marks_ = std::move(marks);
+  std::erase_if(failed_, [this](const auto& failed) { return !marks_.contains(failed.first); });
   auto repaired = std::make_shared<Engine::RepairedThrough>();
   for (const auto& [table, mark] : marks_) repaired->emplace(table, Seconds{mark.through.raw - kHintSecondsMax});
   auto tell = [&repaired](Shard& shard) -> Task<void> {
@@ -99,13 +164,14 @@ Task<void> Repairs::tell_engines() {
     co_return;
   };
   co_await shards_.visit_all(tell);
+  if (has_news) (void)co_await store();  // or the next start notices the same
 }
 
 Task<Result<RepairReport>> Repairs::repair(TableRef table) {
   RepairReport report;
-  if (!is_shared(*table)) co_return report;
   co_await turn_.acquire();
-  const Status done = co_await repair_in_turn(std::move(table), report);
+  Status done = co_await hand_over(table->keyspace);
+  if (done && is_shared(*table)) done = co_await repair_in_turn(std::move(table), report);
   turn_.release();
   if (!done) co_return fail(done.error());
   co_return report;
@@ -116,7 +182,7 @@ Task<Status> Repairs::repair_in_turn(TableRef table, RepairReport& report) {
                       .table = table->id,
                       .kind = "repair",
                       .began = env_.clock.now()};
-  cancelled_ = false;
+  cancelled_ = wanted_again_ = false;
   Status done = co_await run(table, report);
   task_.reset();
   shards_[ShardId{0}].engine.show_repair({});
@@ -147,7 +213,7 @@ Task<Status> Repairs::run(TableRef table, RepairReport& report) {
     }
     if (range.last.raw != INT64_MAX) mark.next = Token{range.last.raw + 1};
   }
-  marks_[table->id] = {.through = mark.began, .ring = mark.ring};
+  if (!wanted_again_) marks_[table->id] = {.through = mark.began, .ring = mark.ring};
   co_return Status{};
 }
 
@@ -167,7 +233,7 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
     report.writes += part.writes;
     done = end == last;
     if (end.raw != INT64_MAX) mark.next = Token{end.raw + 1};
-    marks_[task_->table] = mark;
+    if (!wanted_again_) marks_[task_->table] = mark;
     show(mark.next);
     if (++report.parts % kPartsBetweenNotes == 0) co_await remember();
     const Instant ended = env_.clock.now();

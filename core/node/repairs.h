@@ -1,9 +1,11 @@
 // Repairs: keeps the replicas of this node's ranges equal (core/cluster/range_repair.h), by itself and when asked.
 //
 //   by itself   each table within kRepairSecondsMax of its last repair; soon where a peer says that this node has missed writes which
-//               nobody keeps for it
+//               nobody keeps for it, and where a keyspace's replication has changed
 //   asked       `ringlet repair`, answered when done
 // Always holds
+//   - rows that this node owned under a former replication, and owns no more, go to their owners first
+//   - a table that cannot be repaired keeps no other one waiting
 //   - one part of a range at a time, and a pause after each as long as it took
 //   - a repair goes on where it was: after a stop, and when a replica was away
 //   - a table counts as repaired when all of its ranges here are, as of the repair's beginning; only what was deleted before, and before
@@ -16,6 +18,7 @@
 #include "core/cluster/range_repair.h"
 #include "core/cluster/repair_marks.h"
 #include "core/local/local_store.h"
+#include "core/node/range_transfer.h"
 
 namespace ringlet {
 
@@ -36,8 +39,9 @@ class Repairs {
 
   // Waits for its turn. Errc::unavailable, timeout: a replica is away, and the next repair goes on from there.
   Task<Result<RepairReport>> repair(TableRef table);
-  void cancel();                                           // the running one, at its next part
-  void want(const TableId& table) { marks_[table] = {}; }  // soon, all of it
+  void cancel();                    // the running one, at its next part
+  void want(const TableId& table);  // soon, all of it
+  Task<Status> want_all();          // the same, and stored
   // How far each table is: after every change of the schema, too, before anything of a new table can be forgotten.
   Task<void> tell_engines();
 
@@ -45,7 +49,11 @@ class Repairs {
   Seconds now() const { return member_.paxos.clock->now(env_.clock); }
   bool is_shared(const Table& table) const;
   Task<void> look();
-  TableRef most_overdue();
+  void look_soon();
+  std::vector<TableId> due_tables() const;
+  bool note_replications(const Schema& schema);
+  Task<Status> hand_over(std::string keyspace);
+  Task<Status> store();
   Task<Status> repair_in_turn(TableRef table, RepairReport& report);
   Task<Status> run(TableRef table, RepairReport& report);
   Task<Status> repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report);
@@ -58,11 +66,16 @@ class Repairs {
   Shards& shards_;
   Replicas& replicas_;
   RingMember& member_;
-  RepairMarks marks_;                // of tables that other nodes hold, too
+  RepairMarks marks_;  // of tables that other nodes hold, too
+  Replications replications_;
+  std::map<TableId, Instant> failed_;  // when their last repair did
+  RangeTransfer transfer_;
+  Instant next_look_ = kNever;
   std::optional<StorageTask> task_;  // what runs
   uint64_t width_ = 0;               // of its parts, in tokens
   bool stopping_ = false, cancelled_ = false;
-  Event stopped_;  // or cancelled
+  bool wanted_again_ = false;  // the table of task_, whose marks count for nothing then
+  Event stopped_;              // or cancelled, or next_look_ is earlier
   Semaphore turn_{1};
 };
 

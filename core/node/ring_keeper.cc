@@ -19,6 +19,26 @@ std::string how_to_replace(const std::string& address) {
          "` on a node of the ring prints a token, with which a node with an empty --data takes its place";
 }
 
+// A keyspace of which no quorum could answer any more, in all or in the data centre of the node that leaves.
+Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving) {
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
+    const uint32_t copies = factors.in(leaving.data_center);
+    const auto stays = [&](const RingNode& node) {
+      return node.id != leaving.id && node.state == State::normal &&
+             (!factors.by_data_center || node.data_center == leaving.data_center);
+    };
+    const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
+    if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
+    return fail(Errc::invalid, "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
+                                   (factors.by_data_center ? " in " + leaving.data_center : "") + ", and " +
+                                   std::to_string(staying) +
+                                   " nodes would stay there, too few for a quorum: let another node join first, or "
+                                   "change that by ALTER KEYSPACE");
+  }
+  return {};
+}
+
 const RingNode* find_node(const Ring& ring, const std::string& which) {
   const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
   const auto found = std::ranges::find_if(ring.nodes(), is_meant);
@@ -180,12 +200,15 @@ Task<void> RingKeeper::keep() {
   co_await Executor::current()->yield();  // whoever told of the ring goes on first
   while (!stopping_) {
     const RingRef ring = ring_;
+    replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
     co_await greet_all(*ring);
     const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
     if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring)) running_.spawn(bring(ring));
     if (const auto own = ring->find(info_.host_id);
         own && !placing_ && !stopping_ && !was_let_go() && !is_in_place(ring->node(*own)))
       running_.spawn(tell_place(ring));
+    if (!placing_ && !stopping_ && !was_let_go() && replicas_->member().generations.has_to_fetch())
+      running_.spawn(replace_self(ring));
     if (pause > Duration{} && !stopping_) (void)co_await news_.wait_until(env_.clock.now() + pause);
   }
 }
@@ -255,6 +278,24 @@ Task<void> RingKeeper::tell_place(RingRef ring) {
   placing_ = false;
 }
 
+// Where the ring cannot do that now: at the next look.
+Task<void> RingKeeper::replace_self(RingRef ring) {
+  const auto at = ring->find(info_.host_id);
+  if (!at || ring->node(*at).state != State::normal) co_return;
+  placing_ = true;
+  RingNode own = ring->node(*at);
+  own.state = State::replacing;
+  CatalogCommand command{catalog_.schema()->version, {PutNode{std::move(own)}}};
+  const bool is_newest = co_await catalog_.ring() == ring;
+  if (is_newest && make_way(*ring, info_.host_id, command) && co_await catalog_.propose(std::move(command))) {
+    env_.log.warning("ring",
+                     "this node was started from an older copy of its data directory: it fetches what the others hold");
+    replicas_->member().generations.is_fetching();
+    replicas_->member().owes_repair = true;
+  }
+  placing_ = false;
+}
+
 // --- who answers -----------------------------------------------------------------------------------------------------
 
 Task<void> RingKeeper::greet(NodeId node) {
@@ -269,6 +310,7 @@ Task<void> RingKeeper::greet(NodeId node) {
   Sight& sight = sights_[node];
   sight.clock_ahead_s = health.clock_ahead_s(node);
   sight.is_full = health.is_full(node);
+  sight.progress = health.thousandths(node) / 1000.0;
   if (answers) sight.has_lost_data = false;
   if (std::exchange(sight.answers, answers) == answers) co_return;
   sight.since = env_.clock.wall();
@@ -402,6 +444,7 @@ Task<Status> RingKeeper::let_go(std::string which) {
     const bool is_self = found->id == info_.host_id, died_leaving = !is_self && found->state == State::leaving;
     const bool is_joining = found->state == State::joining;                          // nothing is read from it yet
     if (!has_its_place(*found) && !died_leaving && !is_joining) co_return Status{};  // it is on its way
+    if (is_self && !is_joining) CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found));
     RingNode leaving = *found;
     leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
     if (is_joining) leaving.tokens.clear();

@@ -6,6 +6,8 @@
 //   - all that a change needs to go on is in the catalog: whoever leads after a crash goes on with it
 //   - each second every other node is greeted, so that all know who answers
 //   - the ring has each node where that says it is: who was started at another address changes its own entry
+//   - who was started from an older copy of its data directory (core/cluster/generations.h) replaces itself: nobody reads there until the
+//     node has fetched what the others hold
 // On shard 0's executor, which owns the catalog. A node that is alone does nothing of it until it lets somebody in.
 #pragma once
 
@@ -54,6 +56,7 @@ class RingKeeper {
     bool has_lost_data = false;  // another node is at its address, or asks there to be let in
     int64_t clock_ahead_s = 0;   // of this node's
     bool is_full = false;        // its disk: it cannot write
+    double progress = 0;         // of its transfer, 0 to 1
   };
   Sight sight_of(const NodeId& node) const;
   bool is_alone() const { return replicas_ == nullptr; }
@@ -66,6 +69,7 @@ class RingKeeper {
   bool is_in_place(const RingNode& own) const;
   Result<CatalogCommand> place_here(const Ring& ring);
   Task<void> tell_place(RingRef ring);
+  Task<void> replace_self(RingRef ring);
   void tell_of_changes(const RingRef& before);
   Task<Duration> lead(RingRef ring);                    // returns when to look again
   Task<bool> has_heard(NodeId node, const Ring& ring);  // of this version
@@ -92,7 +96,7 @@ class RingKeeper {
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
   bool bringing_ = false, stopping_ = false;
-  bool placing_ = false, told_of_conflict_ = false;  // of its address
+  bool placing_ = false, told_of_conflict_ = false;  // of its own entry
   std::optional<Instant> alone_since_;               // nobody answers
   Event news_;
   TaskGroup running_;

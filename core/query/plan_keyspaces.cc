@@ -154,6 +154,12 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
   }
   PutKeyspace put{alter.name, keyspace->replication, keyspace->durable_writes};
   TRY(auto warnings, apply_properties(alter.properties, planning, put));
+  uint32_t nodes = 0;
+  for (const auto& [name, count] : planning.data_centers) nodes += count;
+  if (nodes > 1 && !keyspace->tables.empty() && put.replication != keyspace->replication)
+    warnings.push_back("The nodes now bring the rows of " + alter.name +
+                       " to their new replicas, and reads may miss rows meanwhile: `ringlet repair " + alter.name +
+                       "` on every node returns when that is done");
   auto plan = schema_plan(schema, std::move(put), "UPDATED", "KEYSPACE", alter.name);
   plan.warnings = std::move(warnings);
   return plan;

@@ -7,6 +7,7 @@
 #include "core/cluster/token_allocator.h"
 #include "core/node/invitations.h"
 #include "core/node/ring_keeper.h"
+#include "core/query/system_tables.h"
 #include "net/http/answers.h"
 
 namespace ringlet::http {
@@ -52,20 +53,30 @@ void add_place(const RingNode& entry, Json& json) {
   if (entry.state > RingNode::State::normal && entry.state != RingNode::State::joined) json["state"] = "leaving";
 }
 
-// How many copies most tables have that are not the node's own.
-uint32_t usual_copies(const Schema& schema) {
-  uint32_t most = 1;
-  for (const auto& [name, keyspace] : schema.keyspaces)
-    most = std::max(most, ReplicationFactors::of(keyspace->replication).total);
-  return most;
+// Of the keyspace with the most copies; where there is none, what tokens are placed for.
+std::map<std::string, std::string> usual_replication(const Schema& schema, const Ring& ring, uint32_t& copies) {
+  std::map<std::string, std::string> usual{{"class", "NetworkTopologyStrategy"}};
+  for (const RingNode& node : ring.nodes()) usual[node.data_center] = "3";
+  copies = 0;
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    const uint32_t total = ReplicationFactors::of(keyspace->replication).total;
+    if (total <= copies || is_own_telemetry(*keyspace)) continue;
+    copies = total;
+    usual = keyspace->replication;
+  }
+  copies = std::max(copies, 1u);
+  return usual;
 }
 
 Task<Response> show_ring(Node& node) {
   const RingRef ring = co_await node.catalog().ring();
   Json own = co_await own_facts(node);
   if (!ring) co_return Response{.body = dump(Json{{"nodes", Json::array({std::move(own)})}, {"copies", 1}})};
-  const std::map<std::string, std::string> one_copy{{"class", "SimpleStrategy"}, {"replication_factor", "1"}};
-  const std::vector<double> owned = effective_ownership(Placement(ring, one_copy));
+  uint32_t copies = 0;
+  const std::vector<double> owned =
+      effective_ownership(Placement(ring, usual_replication(*node.catalog().schema(), *ring, copies)));
+  double all = 0;
+  for (const double part : owned) all += part;
   Json nodes = Json::array();
   for (size_t i = 0; i < ring->nodes().size(); ++i) {
     const RingNode& entry = ring->nodes()[i];
@@ -77,14 +88,14 @@ Task<Response> show_ring(Node& node) {
       json["since_ms"] = sight.since.raw / 1000;
       if (sight.has_lost_data) json["trouble"] = "its data is lost, it seems: another node is at its address";
       if (sight.is_full) json["trouble"] = "its disk is full";
+      if (sight.answers && entry.is_moving()) json["progress"] = sight.progress;
     }
     add_place(entry, json);
-    json["owns"] = owned[i];
+    json["owns"] = all > 0 ? owned[i] / all : 0;
     if (is_self && entry.is_moving()) json["progress"] = node.ring_keeper().transfer().done();
     nodes.push_back(std::move(json));
   }
-  co_return Response{.body =
-                         dump(Json{{"nodes", std::move(nodes)}, {"copies", usual_copies(*node.catalog().schema())}})};
+  co_return Response{.body = dump(Json{{"nodes", std::move(nodes)}, {"copies", copies}})};
 }
 
 Task<Response> invite(const Request& request, Node& node) {

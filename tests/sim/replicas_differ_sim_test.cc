@@ -98,6 +98,81 @@ TEST_CASE("sim: an index on a static column finds the rows that other replicas h
   });
 }
 
+TEST_CASE("sim: reads at QUORUM go on while one replica's disk takes no writes") {
+  static constexpr FaultKind kFaults[] = {FaultKind::no_space, FaultKind::io_error};
+  for (const FaultKind kind : kFaults)
+    run_cluster(1, {}, [kind](SimCluster& cluster) -> Task<void> {
+      Scene scene{cluster};
+      co_await cluster.start({table_of(1, "t", native_type(TypeKind::int_))});
+      cluster.world(1).disk.plan({.kind = kind, .for_good = true});
+      for (int k = 0; k < 9; ++k) {
+        co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = " + to_string(k));
+        co_await scene.expect(k % 3, "SELECT v FROM k.t WHERE k = " + to_string(k), {1});
+      }
+      co_await cluster.crash(1);
+    });
+}
+
+TEST_CASE("sim: rows reach their new replicas soon after a keyspace's replication has changed, whoever loses power") {
+  in_ring({.factor = 1}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.u (k int PRIMARY KEY, v int)");
+    for (size_t machine = 0; machine < 3; ++machine) require_ok(co_await scene.cluster.ask(machine, repair_everything));
+    for (const std::string table : {"t", "u"})
+      for (int k = 0; k < 20; ++k) co_await scene.run(0, "UPDATE k." + table + " SET v = 1 WHERE k = " + to_string(k));
+    const auto altered = co_await scene.cluster.query(
+        0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+    CHECK((altered && altered->warnings.size() == 1));
+    co_await scene.pass(seconds(20));
+    for (size_t machine = 0; machine < 3; ++machine)
+      for (const std::string table : {"t", "u"})
+        co_await scene.expect(machine, "SELECT v FROM k." + table, Numbers(20, 1), Consistency::one);
+  });
+  in_ring({.machines = 2, .factor = 1, .centers = 2}, [](Scene& scene) -> Task<void> {
+    const std::string alter = "ALTER KEYSPACE k WITH replication = {'class': 'NetworkTopologyStrategy', ";
+    co_await scene.run(0, alter + "'dc1': 1}");
+    co_await scene.pass(seconds(20));
+    for (int k = 0; k < 20; ++k) co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = " + to_string(k));
+    const Status left = co_await scene.cluster.let_go(1, "");
+    CHECK((!left && left.error().detail.contains("too few for a quorum")));
+    co_await scene.run(0, alter + "'dc0': 1}");
+    co_await scene.cluster.crash(1);
+    scene.cluster.node(1).options().info.data_center = "forgotten";
+    co_await scene.cluster.wake(1, 0);
+    CHECK_EQ(scene.cluster.node(1).node().info().data_center, "dc1");
+    co_await scene.pass(seconds(20));
+    co_await scene.expect(0, "SELECT v FROM k.t", Numbers(20, 1));
+  });
+}
+
+TEST_CASE("sim: a node that has missed writes which nobody keeps repairs all of its tables at once") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    for (const std::string table : {"a", "b", "c"})
+      co_await scene.run(0, "CREATE TABLE k." + table + " (k int PRIMARY KEY) WITH gc_grace_seconds = 0");
+    for (size_t machine = 0; machine < 3; ++machine) require_ok(co_await scene.cluster.ask(machine, repair_everything));
+    scene.cut_off(2);
+    for (const std::string table : {"a", "b", "c"}) co_await scene.run(0, "INSERT INTO k." + table + " (k) VALUES (1)");
+    co_await scene.pass(seconds(10));
+    scene.cluster.network.mend();
+    co_await scene.pass(seconds(20));
+    for (const std::string table : {"a", "b", "c"})
+      co_await scene.expect(2, "SELECT k FROM k." + table, {1}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a write that cannot be kept promises nothing") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0,
+                       "CREATE KEYSPACE none WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 0}");
+    co_await scene.run(0, "CREATE TABLE none.t (k int PRIMARY KEY)");
+    co_await scene.run(0, "CREATE TABLE k.n (k int PRIMARY KEY, v counter)");
+    CHECK_FALSE(co_await scene.cluster.query(0, "INSERT INTO none.t (k) VALUES (1)", Consistency::all));
+    CHECK_FALSE(co_await scene.cluster.query(0, "UPDATE k.n SET v = v + 1 WHERE k = 1", Consistency::any));
+    scene.cut_off(0);
+    const auto batch = co_await scene.cluster.query(0, kBatch);
+    CHECK_EQ(batch ? "" : batch.error().arguments.at(0), "BATCH_LOG");
+  });
+}
+
 TEST_CASE(
     "sim: a deleted range that a read has met stays deleted for the next read, though a page ended within the range") {
   in_ring({}, [](Scene& scene) -> Task<void> {

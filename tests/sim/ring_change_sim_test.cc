@@ -81,6 +81,28 @@ Task<void> decide_on_two(SimCluster& cluster, int32_t key, int32_t value) {
   co_await caller.hop();
 }
 
+Task<std::vector<int64_t>> must(SimCluster& cluster, size_t machine, std::string text,
+                                Consistency level = Consistency::all) {
+  const auto answer = co_await cluster.query(machine, std::move(text), level);
+  require_ok(answer ? Status{} : fail(answer.error()));
+  co_return numbers_in(*answer);
+}
+
+// Of a node that has stopped in order, and then runs again.
+Task<DiskState> copy_of(SimCluster& cluster, size_t machine) {
+  co_await cluster.shut_down(machine);
+  DiskState copy = cluster.world(machine).disk.state();
+  co_await cluster.wake(machine, 0);
+  co_await sleep(cluster, 3000);
+  co_return copy;
+}
+
+Task<void> start_from(SimCluster& cluster, size_t machine, const DiskState& copy) {
+  co_await cluster.crash(machine);
+  cluster.world(machine).disk.restart(copy);
+  co_await cluster.wake(machine, 0);
+}
+
 }  // namespace
 
 TEST_SUITE("ring_change_sim") {
@@ -113,6 +135,50 @@ TEST_SUITE("ring_change_sim") {
         co_await check_rows(scene, 1);
       });
     }
+  }
+
+  TEST_CASE(
+      "sim: who is started from an older copy of its data directory fetches schema and rows, and loses no increment") {
+    for (const uint64_t seed : seeds(4)) {
+      run_cluster(seed, {.shards = 1 + seed % 2}, [&](SimCluster& cluster) -> Task<void> {
+        constexpr const char* kCount = "UPDATE k.n SET v = v + 1 WHERE k = 1";
+        co_await found_ring(cluster, 3);
+        co_await must(cluster, 0, "CREATE TABLE k.n (k int PRIMARY KEY, v counter)");
+        const size_t machine = seed % 3;
+        const DiskState copy = co_await copy_of(cluster, machine);
+        co_await must(cluster, 0, "CREATE TABLE k.late (k int PRIMARY KEY)");
+        co_await must(cluster, 0, "INSERT INTO k.late (k) VALUES (7)");
+        for (int i = 0; i < 5; ++i) co_await must(cluster, machine, kCount);
+        co_await start_from(cluster, machine, copy);
+        CHECK_EQ((co_await why_no_schema(cluster, machine)).detail, "");
+        co_await must(cluster, machine, kCount, Consistency::quorum);
+        co_await settle(cluster, 3);
+        CHECK_EQ((co_await must(cluster, machine, "SELECT k FROM k.late", Consistency::one)).size(), 1);
+        co_await must(cluster, machine, kCount);
+
+        const RingRef ring = co_await cluster.node(0).node().catalog().ring();
+        co_await copy_of(cluster, machine);  // an ordinary restart, which changes nothing in the ring
+        co_await must(cluster, machine, kCount);
+        CHECK_EQ((co_await cluster.node(0).node().catalog().ring())->version(), ring->version());
+        CHECK_EQ((co_await must(cluster, 0, "SELECT v FROM k.n")).at(0), 8);
+      });
+    }
+  }
+
+  TEST_CASE("sim: a copy of a data directory so old that its rows may have been deleted since is not let back in") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster, 3);
+      co_await must(cluster, 0, "INSERT INTO k.t (k, v) VALUES (1, 1)");
+      const DiskState copy = co_await copy_of(cluster, 2);
+      for (size_t machine = 0; machine < 3; ++machine) co_await cluster.shut_down(machine);
+      co_await sleep(cluster, int64_t{30} * 86400 * 1000);
+      co_await cluster.heal();
+      co_await start_from(cluster, 2, copy);
+      CHECK((co_await why_no_schema(cluster, 2)).detail.contains("ringlet invite --replace"));
+      CHECK_FALSE(co_await cluster.query(2, "SELECT v FROM k.t", Consistency::one));
+      CHECK_FALSE(co_await cluster.query(0, "SELECT v FROM k.t", Consistency::all));
+      CHECK(co_await cluster.query(0, "SELECT v FROM k.t"));
+    });
   }
 
   TEST_CASE("sim: who comes back with an empty disk and no invitation is told what to do, and so are the others") {

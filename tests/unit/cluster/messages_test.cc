@@ -85,6 +85,17 @@ TEST_SUITE("messages") {
     CHECK_EQ(welcome.newest.raw, 9);
   }
 
+  TEST_CASE("a greeting names generations, and its answer one that they lack, in the same bytes for ever") {
+    const Bytes greeting = encode_greeting(kKnown, {"", {Timestamp{1}, Timestamp{3}}});
+    CHECK_EQ(to_hex(greeting.substr(greeting.size() - 3)), "020206");
+    CHECK_EQ(std::get<Greeting>(decode_message(greeting)->body).generations.at(1).raw, 3);
+    const Bytes answer = encode_welcome(kKnown, {Timestamp{5}, Timestamp{9}, Timestamp{2}, 100});
+    CHECK_EQ(to_hex(answer.substr(answer.size() - 4)), "0a120464");
+    const auto welcome = std::get<Welcome>(decode_message(answer)->body);
+    CHECK_EQ(welcome.lacking.raw, 2);
+    CHECK_EQ(welcome.thousandths, 100);
+  }
+
   TEST_CASE("what a node says is what its peer hears") {
     const std::vector<Bytes> messages = one_of_each();
     const auto written = decode_message(messages[0]), read = decode_message(messages[1]),

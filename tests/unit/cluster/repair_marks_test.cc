@@ -16,6 +16,15 @@ TEST_SUITE("repair_marks") {
     CHECK(decode_repair_marks("").empty());
   }
 
+  TEST_CASE("the bytes of replications are frozen, and malformed ones are none") {
+    const Replications replications{{"k", {{{"a", "1"}}, {{"b", "2"}}}}};
+    const Bytes bytes = encode_replications(replications);
+    CHECK_EQ(to_hex(bytes), "01016b0201016101310101620132");
+    CHECK((decode_replications(bytes) == replications));
+    for (size_t size = 0; size < bytes.size(); ++size)
+      CHECK(decode_replications(BytesView(bytes).substr(0, size)).empty());
+  }
+
   TEST_CASE("parts of a range cover it, to the very last token") {
     CHECK_EQ(end_of_part(Token{0}, Token{100}, 30), Token{30});
     CHECK_EQ(end_of_part(Token{90}, Token{100}, 30), Token{100});
