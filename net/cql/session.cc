@@ -39,6 +39,9 @@ Task<void> Session::run() {
   stream_->stop();
   Bytes().swap(out_);
   note_room();
+  taking_.clear();
+  ended_.notify_all();
+  co_await watching_.join();
 }
 
 void Session::stop() {
@@ -110,20 +113,52 @@ Task<void> Session::wait_for_room() {
 
 Task<void> Session::wait_for_memory() {
   const size_t bytes = std::min(request_memory(reader_.incomplete_bytes()), host_.memory.bytes() / 4 * 3);
+  waits_for_memory_ = true;
+  ++host_.waiting_for_memory;
   while (!reading_.grow_to(bytes) && !closing_) {
     reading_.set(0);  // or two requests that wait could keep each other's memory
     co_await wait_for_room();
   }
+  --host_.waiting_for_memory;
+  waits_for_memory_ = false;
 }
 
 // Sets the time by which the rest of a request must have come, once for each request of which a part is here.
 void Session::expect_arrival() {
   if (stage_ != Stage::ready) return;
   if (!reader_.holds_part()) return arrival_.clear();
+  if (reading_.held() != 0) note_progress();
   if (arrival_.is_set() && arriving_ == frames_) return;
   arriving_ = frames_;
   const auto size_seconds = static_cast<int64_t>(reader_.incomplete_bytes() / kRequestBytesPerSecond);
   arrival_.set(host_.env.clock.now() + seconds(kRequestSecondsMax + size_seconds));
+}
+
+// Called before each wait for a client for whom memory is held.
+void Session::note_progress() {
+  progress_at_ = host_.env.clock.now();
+  if (watching_.running() == 0) watching_.spawn(watch_for_stall());
+}
+
+// Lets the deadline of a client that has stalled pass early, once others need the memory that is held for that client.
+Task<void> Session::watch_for_stall() {
+  const Clock& clock = host_.env.clock;
+  for (;;) {
+    if (co_await ended_.wait_until(clock.now() + seconds(1))) co_return;
+    const bool holds_answers = taking_.is_set() && answers_.held() != 0;
+    const bool holds_request = arrival_.is_set() && reading_.held() != 0;
+    if (!taking_.is_set() && !holds_request) co_return;  // answers may still grow while none is taken
+    if ((holds_answers || holds_request) && clock.now() >= progress_at_ + seconds(kStalledSecondsMax) &&
+        others_wait_for_memory())
+      (holds_answers ? taking_ : arrival_).set(clock.now());
+  }
+}
+
+// Reads that wait for memory do not say whose they are: they count as soon as another session has a request under way.
+bool Session::others_wait_for_memory() const {
+  const size_t own_requests = in_flight_.running() - (sending_ && in_flight_.running() != 0 ? 1 : 0);
+  return host_.waiting_for_memory > (waits_for_memory_ ? 1 : 0) ||
+         (host_.memory.freed().has_waiters() && host_.requests_in_flight > own_requests);
 }
 
 void Session::refuse_late_request() {

@@ -9,7 +9,8 @@
 //   - the shard's memory for requests is shared: where it is short, a session with answers or requests of its own under way
 //     is not read, and a large request waits, unread, until there is room for it; a quiet client is always served
 //   - every wait for the client has its time, but for the one between requests: until STARTUP and login, until a request that was begun
-//     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again
+//     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again. Who holds memory
+//     that others wait for has kStalledSecondsMax from one byte to the next
 //   - answers of one turn leave in one write
 //   - after stop() nothing more is read; what is in flight is answered, then the connection ends. After abandon() it ends as soon
 //     as what is in flight has seen that nobody waits for it
@@ -35,6 +36,9 @@
 namespace ringlet::wire {
 
 constexpr size_t kOutputKeptBytesMax = 64u << 10;  // larger output buffers are freed once they are sent
+
+// Without a byte of a large request or of its answers moved, while another client waits for the memory that they hold: closed.
+constexpr int64_t kStalledSecondsMax = 5;
 
 // Bytes that a request is charged to its shard's memory: for the message as sent, and for carrying it out.
 constexpr size_t request_memory(size_t message_bytes) {
@@ -83,6 +87,7 @@ struct SessionHost {
   std::vector<std::unique_ptr<RequestInFlight>> spare = {};  // to be used again
   std::vector<std::unique_ptr<DirectRequest>> spare_direct = {};
   const TlsServer* tls = nullptr;  // who has to come over TLS; null: nobody
+  size_t waiting_for_memory = 0;   // sessions with a large request that is not read yet
 };
 
 class Session {
@@ -135,12 +140,16 @@ class Session {
   Task<void> send_rest();
   void all_sent();
   void drop_sent();
+  void drop_answers();
   Task<void> send_the_last();
   size_t answer_bytes_max() const;
   bool must_not_read() const;
   Task<void> wait_for_room();
   Task<void> wait_for_memory();
   void expect_arrival();
+  void note_progress();
+  Task<void> watch_for_stall();
+  bool others_wait_for_memory() const;
   void refuse_late_request();
   void count_answers();
   void note_room();
@@ -153,6 +162,9 @@ class Session {
   PeerDeadline arrival_;   // of STARTUP, then of a request that was begun
   PeerDeadline taking_;    // of the next byte of its answers
   uint64_t arriving_ = 0;  // frames_ when it began
+  Instant progress_at_;    // of the last byte that moved while memory was held for the client
+  Event ended_;
+  TaskGroup watching_;
   Bytes out_;
   size_t sent_ = 0;  // of out_
   FrameWriter writer_{out_};
@@ -166,7 +178,7 @@ class Session {
   uint64_t requests_ = 0, frames_ = 0;
   uint32_t fetching_ = 0;  // reads that wait for another shard: answers that are ready leave with the next of them
   uint32_t logins_refused_ = 0;
-  bool logging_in_ = false;
+  bool logging_in_ = false, waits_for_memory_ = false;
   TaskGroup in_flight_;
 };
 

@@ -143,6 +143,13 @@ void Session::drop_sent() {
   sent_ = 0;
 }
 
+// The stream has failed. Frees the answers at once: requests in flight may take seconds to end, and others need the memory.
+void Session::drop_answers() {
+  closing_ = gone_ = true;
+  writer_.flush();
+  all_sent();
+}
+
 Task<void> Session::send_the_last() {
   if (sending_ || out_.empty()) co_return;
   sending_ = true;
@@ -157,7 +164,7 @@ Task<void> Session::send_rest() {
     if (out_.empty()) break;
     const auto taken = stream_->try_write(BytesView(out_).substr(sent_));
     if (!taken) {
-      closing_ = gone_ = true;
+      drop_answers();
       break;
     }
     sent_ += *taken;
@@ -167,9 +174,13 @@ Task<void> Session::send_rest() {
     }
     drop_sent();
     if (*taken > 0) note_room();
-    if (*taken > 0 || !taking_.is_set()) taking_.set(host_.env.clock.now() + seconds(kAnswerSecondsMax));
+    count_answers();
+    if (*taken > 0 || !taking_.is_set()) {
+      taking_.set(host_.env.clock.now() + seconds(kAnswerSecondsMax));
+      note_progress();
+    }
     if (!co_await stream_->wait_writable()) {
-      closing_ = gone_ = true;
+      drop_answers();
       break;
     }
   }

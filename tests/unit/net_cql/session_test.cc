@@ -243,6 +243,36 @@ TEST_SUITE("session") {
     });
   }
 
+  TEST_CASE(
+      "who stalls with a large request or with answers is closed early once another client waits for that memory") {
+    for (const bool with_answers : {false, true})
+      with_session([with_answers](sim::SimWorld& world, SessionHost& host, TestStream& stalled) -> Task<void> {
+        const auto large_query = [](uint32_t bytes) {
+          Bytes body;
+          ByteWriter(body).big(bytes);
+          return request(Version::v4, Opcode::query, body + Bytes(bytes, 'x') + hex("0001 00"));
+        };
+        stalled.takes_answers = !with_answers;
+        if (with_answers) static_cast<NoQueries&>(host.processor).warnings.assign(30, std::string(60'000, 'x'));
+        stalled.send(with_answers ? large_query(1) : large_query(1u << 20).substr(0, 100'000));
+        co_await pass(world, seconds(2 * kStalledSecondsMax));
+        CHECK_FALSE(stalled.ended());  // nobody needs the memory yet
+        static_cast<NoQueries&>(host.processor).warnings.clear();
+
+        auto owned = std::make_unique<TestStream>();
+        TestStream& stream = *owned;
+        Session other(host, std::move(owned));
+        TaskGroup running;
+        running.spawn(other.run());
+        stream.send(startup_v4() + large_query(3u << 19));
+        co_await pass(world, seconds(2));
+        CHECK(stalled.ended());
+        CHECK_EQ(read_answers(stream.answers, Version::v4, Compression::none, false).size(), 2);
+        stream.end();
+        co_await running.join();
+      });
+  }
+
   TEST_CASE("a client that always has answers to come holds no more than those") {
     with_session([](sim::SimWorld& world, SessionHost& host, TestStream& stream) -> Task<void> {
       static_cast<NoQueries&>(host.processor).warnings = {std::string(60'000, 'x')};
