@@ -88,7 +88,8 @@ class ModifyRun {
         locks_(work_.size()),
         existing_(work_.size()),
         coordinator_(coordinator),
-        context_(context) {}
+        context_(context),
+        memory_(context.memory) {}
 
   Task<Result<QueryResult>> run() {
     Result<QueryResult> result = co_await locked();
@@ -130,6 +131,7 @@ class ModifyRun {
       CO_TRY(const bool was_applied, co_await turns.begin());
       if (was_applied) co_return applied_answer(work_.front());
       turn_ = turns.stamp();
+      read_bytes_ = 0;
       CO_TRY_STATUS(co_await read(0, PLANTED(condition_read_from_one) ? Consistency::one : turns.read_level()));
       CO_TRY(Judged judged, co_await judge(turns.read_level()));
       CO_TRY(const bool decided,
@@ -158,11 +160,12 @@ class ModifyRun {
       CO_TRY(Mutation mutation, work_[i].build(&existing_[i]));
       CO_TRY_STATUS(check_bytes(mutation.bytes(), request_.mutation_bytes_max));
       bytes += mutation.bytes();
-      CO_TRY_STATUS(check_bytes(bytes, kAllTimesMutation * request_.mutation_bytes_max));
+      CO_TRY_STATUS(check_bytes(bytes, bytes_of_all_max(kAllTimesMutation)));
       if (request_.guardrails != nullptr)
         CO_TRY_STATUS(check_collections(mutation, *work_[i].table, *request_.guardrails, warnings));
       judged.mutations.push_back(std::move(mutation));
     }
+    CO_TRY_STATUS(hold(read_bytes_ + bytes - std::min(bytes, request_.bound_bytes)));
     if (request_.is_batch)  // one statement may write many partitions, too
       CO_TRY_STATUS(check_batch_size(work_, judged.mutations, request_.logged, request_.batches, warnings));
     std::erase_if(judged.mutations, [](const Mutation& mutation) { return mutation.empty(); });
@@ -176,6 +179,11 @@ class ModifyRun {
     ReadCommand command = rows_of(work, kReadTimesMutation * request_.mutation_bytes_max);
     command.client_default = request_.client_default;
     CO_TRY(const ReadAnswer answer, co_await coordinator_.lock_and_read(command, level, locks_[i], context_));
+    read_bytes_ += answer.page.bytes();
+    if (const size_t most = bytes_of_all_max(kReadTimesMutation); i > 0 && read_bytes_ > most)
+      co_return fail(Errc::invalid, "the rows that this write has to read first are larger than " +
+                                        std::to_string(most >> 10) + " KiB: write fewer partitions at once");
+    CO_TRY_STATUS(hold(read_bytes_));
     // As in Cassandra: increments count no tombstones, conditions and lists do.
     const uint32_t tombstones_max = work.table->is_counter ? UINT32_MAX : request_.tombstones_max;
     CO_TRY(existing_[i], existing_partition(answer.page, request_.now, tombstones_max));
@@ -183,6 +191,23 @@ class ModifyRun {
     if (work.conditional() || work.table->is_counter)
       work.stamp(std::max({answer.stamp, turn_, Timestamp{existing_[i].newest.raw + 1}}));
     co_return Status{};
+  }
+
+  // Of all partitions together: `times` what one may have, where the shard's memory for requests has so much.
+  size_t bytes_of_all_max(size_t times) const {
+    const size_t of_one = request_.mutation_bytes_max;
+    return std::clamp(context_.memory == nullptr ? SIZE_MAX : context_.memory->bytes(), of_one, times * of_one);
+  }
+
+  // Counts bytes that are allocated already. A request may overdraw the memory, so that each can run alone; a large one that finds
+  // the memory overdrawn is refused, for it could not wait without keeping its bytes and locks.
+  Status hold(size_t bytes) {
+    if (context_.memory == nullptr || bytes <= kRequestBytesCharged) return {};
+    memory_.set(0);
+    if (bytes > kLargeRequestBytes && context_.memory->short_of(0))
+      return fail(Errc::overloaded, "writes under way fill the memory for requests: try again later");
+    memory_.set(bytes);
+    return {};
   }
 
   Task<Result<QueryResult>> refuse(Consistency level) {
@@ -208,6 +233,8 @@ class ModifyRun {
   std::vector<ExistingPartition> existing_;  // of each partition, empty where nothing reads first
   Coordinator& coordinator_;
   const RequestContext& context_;
+  MemoryShare memory_;
+  size_t read_bytes_ = 0;          // of existing_
   Timestamp turn_ = kNoTimestamp;  // what a turn at a partition of several nodes has to be stamped at least
 };
 

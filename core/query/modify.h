@@ -5,6 +5,7 @@
 //   judge   conditions, and build every mutation: pure, in core/cql/partition_work.h
 //   apply   all of it; a logged batch over several partitions is written to the log as one record first
 // So a refusal at any step changes nothing, and after a crash all of a logged batch is there or none.
+// What is read and built may be many times the request's size: it counts against the memory for requests until the write has ended.
 #pragma once
 
 #include "core/base/limits.h"
@@ -20,7 +21,8 @@ struct ModifyRequest {
   bool is_batch = false, logged = false;
   uint32_t replication_factor = 1;                // the largest of the tables' keyspaces
   size_t mutation_bytes_max = kMutationBytesMax;  // of one partition; larger is Errc::invalid
-  uint32_t tombstones_max = kTombstoneFail;       // met by reads before the write; more: Errc::tombstones
+  size_t bound_bytes = 0;  // of the bound values: the session has charged so much to the memory for requests
+  uint32_t tombstones_max = kTombstoneFail;  // met by reads before the write; more: Errc::tombstones
   BatchBounds batches;
   const Guardrails* guardrails = nullptr;  // null: the request's author is free of them
   Consistency consistency = Consistency::one, serial_consistency = Consistency::serial;

@@ -70,7 +70,10 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   CO_TRY(const auto timeout_ns, cql::evaluate_timeout_ns(request.timeout, own));
   give_up_after(timeout_ns, timed);
   modify.writes.reserve(request.parts.size());
+  const BoundValue* counted = nullptr;  // the statements of a batch's text share their values
   for (const WriteRequest::Part& part : request.parts) {
+    if (std::exchange(counted, part.evaluation->values.data()) != part.evaluation->values.data())
+      for (const BoundValue& value : part.evaluation->values) modify.bound_bytes += value.bytes.size();
     CO_TRY(modify.writes.emplace_back(), part.plan->bind(*part.evaluation, defaults));
     CO_TRY_STATUS(check_timestamp(modify.writes.back().timestamp, services_.node, services_.env.clock));
     give_up_after(modify.writes.back().timeout_ns, timed);

@@ -210,6 +210,18 @@ Task<void> write_both_ways(sim::SimWorld& world, Node& node, StatementNode& stat
 }  // namespace
 
 TEST_SUITE("direct") {
+  TEST_CASE("a write with large values in its text goes the long way, which counts their copies") {
+    with_node([](sim::SimWorld& world, Node& node, StatementNode& statements) -> Task<void> {
+      co_await run_all(statements, {"CREATE KEYSPACE test WITH replication = {'class': 'SimpleStrategy'}",
+                                    "CREATE TABLE test.t (k int PRIMARY KEY, v text)"});
+      Prepared with(world, node);
+      const Bytes id = co_await with.prepare("INSERT INTO t (k, v) VALUES (1, '" + std::string(50'000, 'v') + "')");
+      const auto how = with.processor.execute_directly(id, QueryOptions{}, with.client, with.told, with.rows);
+      CHECK(how == QueryProcessor::Direct::declined);
+      if (how == QueryProcessor::Direct::entered) co_await with.told.told.wait();
+    });
+  }
+
   TEST_CASE("a write the long way overtakes none that was sent before it the short way") { with_node(write_both_ways); }
   TEST_CASE("reading one row the short way gives what the long way gives, from memtables and from sstables") {
     with_node(compare_reads);

@@ -48,6 +48,54 @@ TEST_SUITE("memory bounds") {
     });
   }
 
+  TEST_CASE("a node of 256 MiB takes a mutation of nearly 16 MiB") {
+    with_node({.memory_bytes = 256u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      const Bytes value((16u << 20) - 1000, 'v');
+      QueryOptions options;
+      options.values.push_back({BoundValue::Kind::bytes, value});
+      ClientState client;
+      const RequestContext context{scene.world.clock};
+      const std::string insert = "INSERT INTO test.t (k, c, v) VALUES (2, 1, ?)";
+      CHECK((co_await scene.node.processor(ShardId{0}).query(insert, options, client, context)).has_value());
+      CHECK_EQ((co_await scene.rows("SELECT c FROM t WHERE k = 2")).size(), 1);
+    });
+  }
+
+  TEST_CASE("writes that build or read many times their own size count for that, and not all run at once") {
+    const std::vector<std::string> setup = {"CREATE TABLE w (k int, c int, v blob, l list<int>, PRIMARY KEY (k, c))"};
+    with_node({.setup = setup}, [](NodeScene& scene) -> Task<void> {
+      const auto numbers = [](int first, int count) {
+        std::string list = std::to_string(first);
+        for (int i = 1; i < count; ++i) list += ", " + std::to_string(first + i);
+        return "(" + list + ")";
+      };
+      const std::string set_value = "UPDATE test.w SET l = [1], v = 0x" + std::string(20'000, '0');
+      const std::string set_element = "UPDATE test.w SET l[0] = 2";
+      MemoryBudget budget(1u << 20);
+      size_t done = 0, overloaded = 0;
+      const auto write = [&](std::string cql) -> Task<void> {
+        const auto result = co_await ask(scene, budget, std::move(cql));
+        done += result ? 1 : 0;
+        overloaded += !result && result.error().code == Errc::overloaded ? 1 : 0;
+      };
+      (void)co_await scene.rows(set_value + " WHERE c = 0 AND k IN " + numbers(0, 1000));
+      for (const std::string& start : {set_value + " WHERE c = 0 AND k IN ", set_value + " WHERE k = 0 AND c IN ",
+                                       set_element + " WHERE c = 0 AND k IN "}) {
+        done = overloaded = 0;
+        TaskGroup writing;
+        for (int i = 0; i < 10; ++i) writing.spawn(write(start + numbers(i * 60, 60)));  // 600,000 bytes each
+        co_await writing.join();
+        CHECK_GE(done, 1);
+        CHECK_LE(done, 2);
+        CHECK_EQ(done + overloaded, 10);
+        CHECK(!budget.short_of(budget.bytes()));
+      }
+      const auto refused = co_await ask(scene, budget, set_element + " WHERE c = 0 AND k IN " + numbers(0, 1000));
+      REQUIRE(!refused);
+      CHECK(refused.error().detail.ends_with("write fewer partitions at once"));
+    });
+  }
+
   TEST_CASE("a scan that finds no memory waits for others to end, and is Overloaded when they do not") {
     for (const size_t shards : {1, 3})
       with_node({.shards = shards, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
