@@ -8,7 +8,7 @@ namespace ringlet {
 
 constexpr std::string_view kComponent = "storage";
 constexpr uint64_t kShareOfDisk = 16;  // never more than this part of it
-constexpr uint64_t kLastBytesLeast = 1u << 20, kLastBytesWorthIt = 64u << 10;
+constexpr uint64_t kLastBytesLeast = 1u << 20, kBlockBytes = 4u << 10;
 
 // Free bytes from which on writes are welcome: both parts can be kept back, with some to spare.
 static uint64_t room_for(uint64_t reserve, uint64_t last, bool last_held) {
@@ -63,10 +63,17 @@ void DiskReserve::look() {
     take_what_is_left(space->free_bytes);
 }
 
-// Takes the last reserve anew from the space that there is, before others use it.
+// Fills the last reserve up from the space that there is, before others use it.
 void DiskReserve::take_what_is_left(uint64_t free_bytes) {
-  const uint64_t bytes = std::min(last_bytes(), free_bytes - free_bytes / 8);
-  if (!last_held_ && bytes >= kLastBytesWorthIt) last_held_ = take(kLastFile, bytes).has_value();
+  if (free_bytes < kBlockBytes) return;
+  const auto kept = disk_.open(kLastFile, OpenMode::create_or_open);
+  if (!kept) return;
+  last_held_ = true;
+  const uint64_t held = (*kept)->size_now().value_or(0);
+  for (const uint64_t more : {free_bytes, free_bytes - free_bytes / 8}) {  // some file systems need blocks of their own
+    const uint64_t bytes = std::min(last_bytes(), held + more / kBlockBytes * kBlockBytes);
+    if (bytes <= held || (*kept)->reserve_now(bytes)) return;
+  }
 }
 
 uint64_t DiskReserve::last_bytes() const { return std::max(bytes_ / 4, kLastBytesLeast); }

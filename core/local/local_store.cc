@@ -293,6 +293,7 @@ Task<Status> SqliteLocalStore::close() {
   if (database_ != nullptr) status = database_->execute("PRAGMA wal_checkpoint(RESTART)");
   database_.reset();
   closed_ = true;
+  reserve().look();  // on a full disk: the next start needs the room that SQLite's log has had
   co_await home->hop();
   co_return status;
 }

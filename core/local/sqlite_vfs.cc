@@ -51,8 +51,10 @@ int write_file(sqlite3_file* handle, const void* in, int bytes, sqlite3_int64 of
   const BytesView from(static_cast<const char*>(in), static_cast<size_t>(bytes));
   vfs_of(handle).count_written(from.size());
   Status done = file_of(handle).write(static_cast<uint64_t>(offset), from);
-  if (!done && done.error().code == Errc::no_space && vfs_of(handle).reserve().release_last())
+  if (!done && done.error().code == Errc::no_space && vfs_of(handle).reserve().release_last()) {
     done = file_of(handle).write(static_cast<uint64_t>(offset), from);
+    vfs_of(handle).reserve().look();  // takes the rest back
+  }
   return done ? SQLITE_OK : keep(vfs_of(handle), std::move(done).error(), SQLITE_IOERR_WRITE);
 }
 

@@ -114,7 +114,12 @@ Result<LogSegmentFile> LogSegmentMaker::create(SegmentId id, const LogSegmentOrd
   if (is_full(file) && order.enough_bytes != 0) {
     made.bytes = order.enough_bytes;
     file = try_to_create(id, made.bytes);
-    if (is_full(file) && local_.reserve().release_last()) file = try_to_create(id, made.bytes);
+    if (is_full(file) && local_.reserve().release_last()) {
+      constexpr uint64_t kMetadataBytes = 192u << 10;  // stay for a start, and for TRUNCATE and DROP
+      const auto space = env_.disk.space();
+      if (!space || space->free_bytes >= made.bytes + kMetadataBytes) file = try_to_create(id, made.bytes);
+      local_.reserve().look();  // takes the rest back
+    }
   }
   TRY(made.file, std::move(file));
   return made;

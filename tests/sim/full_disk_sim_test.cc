@@ -200,6 +200,30 @@ TEST_SUITE("full_disk_sim") {
     }
   }
 
+  TEST_CASE("sim: where others take every block that becomes free, the node starts again and again, and is emptied") {
+    for (const uint64_t seed : seeds(2)) {
+      run_sim(seed, kTwoShards, [&](SimWorld& world) -> Task<void> {
+        FullDisk node(world, seed);
+        co_await node.begin();
+        co_await node.fill();
+        for (int32_t round = 0; round < 8; ++round) {
+          CAPTURE(round);
+          node.take_every_block();
+          (void)co_await node.remove(round);  // refused in the end: each start needs a segment of the log for that
+          node.take_every_block();
+          require_ok(co_await node.driver().stop());
+          node.take_every_block();
+          require_ok(co_await node.driver().start(2));
+          co_await node.check();
+        }
+        node.take_every_block();
+        require_ok(co_await node.driver().truncate(node.given_up()));
+        co_await node.check();
+        require_ok(co_await node.driver().stop());
+      });
+    }
+  }
+
   TEST_CASE("sim: a power cut on a full disk loses nothing acknowledged, and the node starts on it") {
     for (const uint64_t seed : seeds(4)) {
       run_sim(seed, kTwoShards, [&](SimWorld& world) -> Task<void> {
