@@ -12,6 +12,8 @@ namespace {
 // While the node's clock is certainly wrong clients know the time better, and nobody knows how long the node was off.
 constexpr int64_t kTenYearsMicros = int64_t{3653} * 86400 * 1'000'000;
 constexpr int64_t kSameTimeMicros = 200'000, kForgottenMicros = 10'000'000;
+// What a client sends in one go may be moved to a little beyond the wall clock (client_clock.h).
+constexpr int64_t kMovedAheadMicros = 10'000;
 
 }  // namespace
 
@@ -42,7 +44,10 @@ int64_t WriteOrder::settle_late(Place& place, int64_t at, int64_t behind_us) {
   if (clock_is_wrong()) return place.given = ++place.newest;
   if (micros_between(at, above) > kClocksApartMicros && behind_us <= kClocksApartMicros) return at;
   at += behind_us;  // when it was sent, by this node's clock
-  if (at <= place.given && place.given > clock_.wall().raw)
+  const int64_t wall = clock_.wall().raw;
+  if (place.moved > wall + kMovedAheadMicros)  // the clock has stepped back: the moved time is a node's from the future
+    place.given = std::max(place.given, place.moved);
+  if (at <= place.given && place.given > wall)
     at = ++place.given;
   else
     place.moved = std::max(place.moved, at);

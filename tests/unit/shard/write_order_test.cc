@@ -134,6 +134,17 @@ TEST_SUITE("write_order") {
     for (int n = 0; n < 100; ++n) CHECK_EQ(scene.write(last_week + n, StampedBy::client), last_week + n);
   }
 
+  TEST_CASE(
+      "a driver wins over a timestamp that was moved to the node's time, after the node's clock has stepped back") {
+    Scene scene;
+    (void)scene.by_node();
+    scene.clock.pass(seconds(4));
+    const int64_t moved = scene.by_client(-5 * kSecond);
+    scene.clock.at -= 3 * kSecond;
+    scene.client = {};
+    CHECK_GT(scene.by_client(0), moved);
+  }
+
   TEST_CASE("USING TIMESTAMP is never moved, and moves nobody") {
     Scene scene;
     const int64_t now = scene.by_node();
