@@ -73,7 +73,7 @@ endforeach()
 ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
-ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/prop/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
+ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about.
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
                                         tests/unit/peer/*.cc

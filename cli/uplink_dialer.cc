@@ -1,3 +1,4 @@
+// Gives each uplink the loop, the resolver and the TLS context that its connections need.
 #include "cli/uplink_dialer.h"
 
 #include "cli/client/client_tls.h"

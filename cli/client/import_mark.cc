@@ -1,3 +1,4 @@
+// The mark as a JSON file. A file of another version, or with a member missing, counts as no mark.
 #include "cli/client/import_mark.h"
 
 #include <unistd.h>

@@ -1,3 +1,4 @@
+// mbedTLS's SHA-256 in storage of our own, so that the header needs none of mbedTLS's.
 #include "core/access/sha256.h"
 
 extern "C" {

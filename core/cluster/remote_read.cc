@@ -19,6 +19,7 @@ class RemoteStream final : public FragmentStream {
  public:
   RemoteStream(Shards& shards, ShardId owner, TableId table, const ReadRange& range, uint32_t rows_hint)
       : shards_(shards), owner_(owner), table_(table), range_(range), rows_wanted_(std::clamp(rows_hint, 1u, 1024u)) {}
+  ~RemoteStream() override { MUST(!read_); }  // close() has ended the read on its owner's thread
 
   Result<Step> next(Fragment& out) override {
     while (!reader_.at_end()) {

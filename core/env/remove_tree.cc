@@ -1,3 +1,4 @@
+// Removes depth first. Stops at the first failure, which leaves the rest in place.
 #include "core/env/remove_tree.h"
 
 namespace ringlet {

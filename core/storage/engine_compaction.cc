@@ -57,6 +57,7 @@ Task<void> Engine::compaction_loop(bool small) {
     ++next->looked_at;
     const size_t damaged = next->damaged.size();
     const auto did = co_await compact_in_turn(next, small);
+    MUST(next->looked_at > 0);
     --next->looked_at;
     // A failed merge is tried again at the next look: a full disk may have room by then. If it failed for a damaged
     // file, the table is planned again at once, without that file.
@@ -160,6 +161,7 @@ Task<Result<Engine::StoreRef>> Engine::begin_alone(TableId table) {
 Task<void> Engine::end_alone(StoreRef store) {
   co_await end_turn(false);
   if (!store->held) store->cancel_jobs = false;
+  MUST(store->compacting > 0 && store->wanted_alone > 0);
   --store->compacting;
   --store->wanted_alone;
   job_ended_.notify_all();
@@ -457,6 +459,7 @@ void Engine::take_part(const SplitHold& hold, FileId foreign, std::shared_ptr<Ss
 
 void Engine::end_split(const SplitHold& hold) {
   must_be_home();
+  MUST(hold->compacting > 0 && hold->wanted_alone > 0);
   --hold->compacting;
   --hold->wanted_alone;
   job_ended_.notify_all();

@@ -90,6 +90,7 @@ Task<Status> Engine::clear_emptied(const Emptying& emptying) {
 void Engine::end_emptying(const Emptying& emptying) {
   must_be_home();
   TableStore& store = *emptying.store;
+  MUST(store.compacting > 0);
   --store.compacting;
   if (!store.dropped) store.held = store.cancel_jobs = false;
   job_ended_.notify_all();

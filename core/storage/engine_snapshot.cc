@@ -44,6 +44,7 @@ void Engine::add_files(const SplitHold& hold, const std::vector<std::shared_ptr<
 
 void Engine::end_adding(const SplitHold& hold) {
   must_be_home();
+  MUST(hold->compacting > 0);
   --hold->compacting;
   job_ended_.notify_all();
   compaction_wanted_.notify_all();

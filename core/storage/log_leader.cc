@@ -50,8 +50,8 @@ Task<void> LogLeader::serve(LogRequestList& waiting) {
   LogRequestList batch;
   while (!waiting.empty()) {
     count_release();
-    if (tail_.landed())
-      (void)co_await land();  // where it failed for good, no segment is open, and whoever needs one is told
+    if (tail_.sync_has_ended())
+      (void)co_await end_background_sync();  // where it failed for good, no segment is open, and whoever needs one is told
     const uint64_t start = tail_.end();
     bool must_sync = false;
     const Stop stop = fill(waiting, batch, must_sync);
@@ -62,7 +62,7 @@ Task<void> LogLeader::serve(LogRequestList& waiting) {
       status = co_await start_sync();
     }
     if (!status) {
-      tail_.cut(std::max(start, tail_.synced()));  // a sync of some of it may have landed before another one failed
+      tail_.cut(std::max(start, tail_.synced()));  // a sync of some of it may have succeeded before another one failed
       if (!waiting.empty() && waiting.front()->put != 0)
         batch.push_back(waiting.pop_front());  // its beginning is cut off
     }
@@ -114,7 +114,7 @@ LogLeader::Stop LogLeader::fill_with(LogRequest& request, bool& must_sync) {
   const bool tries_again = request.kind == LogRequest::Kind::sync && in_trouble_;
   if (!tail_.open() && !tries_again) return tail_.unsynced_bytes() == 0 ? Stop::nothing_left : Stop::segment_full;
   if (request.kind == LogRequest::Kind::start_sync) {
-    take_off();
+    begin_background_sync();
     return Stop::nothing_left;
   }
   must_sync = true;
@@ -149,22 +149,22 @@ void LogLeader::write_group() {
 }
 
 // Mode periodic: the sync goes on beside whoever leads, and appends with it.
-void LogLeader::take_off() {
-  if (!tail_.open() || tail_.flying() || tail_.waiting_bytes() == 0) return;
+void LogLeader::begin_background_sync() {
+  if (!tail_.open() || tail_.sync_in_flight() || tail_.waiting_bytes() == 0) return;
   count(counters.syncs, 1);
-  tail_.take_off();
+  tail_.begin_background_sync();
 }
 
 Task<Status> LogLeader::start_sync() {
-  CO_TRY_STATUS(co_await land());
-  take_off();
+  CO_TRY_STATUS(co_await end_background_sync());
+  begin_background_sync();
   co_return Status{};
 }
 
-Task<Status> LogLeader::land() {
-  if (!tail_.flying()) co_return Status{};
+Task<Status> LogLeader::end_background_sync() {
+  if (!tail_.sync_in_flight()) co_return Status{};
   const uint64_t before = tail_.synced();
-  Status status = co_await tail_.land();
+  Status status = co_await tail_.end_background_sync();
   if (status) {
     note(status);
     count(counters.bytes_written, tail_.synced() - before);
@@ -176,7 +176,7 @@ Task<Status> LogLeader::land() {
 }
 
 Task<Status> LogLeader::sync() {
-  CO_TRY_STATUS(co_await land());
+  CO_TRY_STATUS(co_await end_background_sync());
   const uint64_t bytes = tail_.unsynced_bytes();
   // After a failure a new segment shows whether anything can be stored now.
   if (in_trouble_ && (bytes == 0 || !tail_.open())) co_return co_await next_segment(0);
@@ -295,7 +295,7 @@ void LogLeader::answer(LogRequestList& batch, const Status& status) {
       forget_uses(request);
     request.executor->post(request.waiter);
   }
-  if (periodic() && tail_.waiting_bytes() > kLogBatchBytesMax / 4) take_off();
+  if (periodic() && tail_.waiting_bytes() > kLogBatchBytesMax / 4) begin_background_sync();
   if (tail_.open() && tail_.past_half() && !maker_.started() && !stopped_) {
     files_.free_unused(tail_.segment());
     maker_.start(order(options_.segment_bytes));

@@ -53,9 +53,9 @@ class LogLeader {
   Stop put_all(LogRequest& request, bool& must_sync);
   Status refusal(const LogRequest& request) const;
   Task<Status> sync();
-  Task<Status> land();
+  Task<Status> end_background_sync();
   Task<Status> start_sync();
-  void take_off();
+  void begin_background_sync();
   Task<Status> next_segment(uint64_t record_bytes);
   Task<Result<LogSegmentFile>> obtain(uint64_t needed);
   Task<Result<LogSegmentFile>> finish_making();

@@ -50,47 +50,49 @@ LogPosition LogTail::append(log_format::RecordHeader header, BytesView payload) 
 }
 
 void LogTail::cut(uint64_t end) {
-  MUST(end >= synced_ + flying_bytes_.size());
-  unsynced_.resize(end - synced_ - flying_bytes_.size());
+  MUST(end >= synced_ + in_flight_bytes_.size());
+  unsynced_.resize(end - synced_ - in_flight_bytes_.size());
   known_tables_ = {};
 }
 
 Task<Status> LogTail::sync() {
-  MUST(!flying());
+  MUST(!sync_in_flight());
   if (unsynced_.empty()) co_return Status{};
-  flown_ = PLANTED(log_not_synced) ? co_await segment_.file->write(synced_, unsynced_)
-                                   : co_await segment_.file->write_and_sync(synced_, unsynced_);
-  if (flown_) {
+  last_sync_ = PLANTED(log_not_synced) ? co_await segment_.file->write(synced_, unsynced_)
+                                       : co_await segment_.file->write_and_sync(synced_, unsynced_);
+  if (last_sync_) {
     synced_ += unsynced_.size();
     empty(unsynced_);
   } else {
     segment_.file.reset();
     broken_ = true;
   }
-  co_return flown_;
+  co_return last_sync_;
 }
 
-void LogTail::take_off() {
-  MUST(open() && !flying() && !unsynced_.empty());
-  flying_bytes_.swap(unsynced_);
+void LogTail::begin_background_sync() {
+  MUST(open() && !sync_in_flight() && !unsynced_.empty());
+  in_flight_bytes_.swap(unsynced_);
   known_tables_ = {};
-  flight_.start(fly());
+  background_sync_.start(sync_in_background());
 }
 
-Task<void> LogTail::fly() { flown_ = co_await segment_.file->write_and_sync(synced_, flying_bytes_); }
+Task<void> LogTail::sync_in_background() {
+  last_sync_ = co_await segment_.file->write_and_sync(synced_, in_flight_bytes_);
+}
 
-Task<Status> LogTail::land() {
-  co_await flight_.finish();
-  if (flown_) {
-    synced_ += flying_bytes_.size();
+Task<Status> LogTail::end_background_sync() {
+  co_await background_sync_.finish();
+  if (last_sync_) {
+    synced_ += in_flight_bytes_.size();
   } else {
     segment_.file.reset();
     broken_ = true;
-    flying_bytes_ += unsynced_;
-    unsynced_.swap(flying_bytes_);
+    in_flight_bytes_ += unsynced_;
+    unsynced_.swap(in_flight_bytes_);
   }
-  empty(flying_bytes_);
-  co_return flown_;
+  empty(in_flight_bytes_);
+  co_return last_sync_;
 }
 
 bool LogTail::lost_now() const { return !segment_.file->in_place_now().value_or(true); }

@@ -1,3 +1,4 @@
+// Keeps one open batch for each lane and partition, and begins another at the bound on statements or bytes.
 #include "core/uplink/batches.h"
 
 #include <iterator>

@@ -1,3 +1,4 @@
+// Parses the filter as the WHERE clause of a SELECT. Anything but = and IN on partition key columns is Errc::invalid.
 #include "core/uplink/key_filter.h"
 
 #include <algorithm>

@@ -1,3 +1,4 @@
+// STARTUP, login, and rounds of requests. A deadline that passes ends the stream, and is Errc::timeout.
 #include "net/client/cql_link.h"
 
 #include "net/transport/peer_deadline.h"

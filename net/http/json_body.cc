@@ -1,3 +1,4 @@
+// One reader for each type of member. A wrong type is Errc::invalid, with the member's name.
 #include "net/http/json_body.h"
 
 #include "core/base/json.h"

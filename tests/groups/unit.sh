@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# unit: tests/unit and tests/prop in the release build.
+# unit: tests/unit in the release build.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 

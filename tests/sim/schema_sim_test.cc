@@ -91,6 +91,27 @@ TEST_SUITE("schema") {
     }
   }
 
+  TEST_CASE("sim: a new table among hundreds copies no other table, and costs the disk what it costs among few") {
+    run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      auto node = co_await Node::start(world.env, small_node());
+      REQUIRE(node.has_value());
+      REQUIRE((co_await run(**node, ShardId{0}, kCreateKs)).has_value());
+      size_t done = 0;
+      std::vector<uint64_t> operations;  // of each hundred
+      TableRef first;
+      for (size_t i = 0; i < 300; ++i) {
+        if (i % 100 == 0) operations.push_back(0);
+        const uint64_t before = world.disk.operations();
+        co_await create(**node, i, done);
+        operations.back() += world.disk.operations() - before;
+        if (i == 0) first = (*node)->catalog().schema()->table("ks", "t0");
+      }
+      CHECK_LE(operations.back(), operations.front() * 3 / 2);
+      CHECK((*node)->catalog().schema()->table("ks", "t0") == first);
+      CHECK((co_await (*node)->stop(world.clock.now() + seconds(60))).has_value());
+    });
+  }
+
   TEST_CASE("sim: a schema change reaches a shard that takes no more requests") {
     run_sim(1, {.shards = 3}, [](SimWorld& world) -> Task<void> {
       auto node = co_await Node::start(world.env, small_node());

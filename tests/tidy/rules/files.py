@@ -21,7 +21,8 @@ def first_comment(text):
 
 def check_header_comment(tree):
     return [f"{p}:1: starts with no comment that says what it is"
-            for p in tree.paths(".h") if tree.texts[p] is not None and not tree.texts[p].startswith("// ")]
+            for p in [*tree.paths(".h"), *(p for p in tree.paths(".cc") if not p.startswith("tests/"))]
+            if tree.texts[p] is not None and not tree.texts[p].startswith("// ")]
 
 
 def check_pragma_once(tree):
@@ -87,7 +88,7 @@ def check_hosts(tree):
 
 
 RULES = [
-    Rule("every header starts with a comment", check_header_comment, [{"core/base/planted.h": "#pragma once\n// later\n"}]),
+    Rule("every header, and every source file of the product, starts with a comment", check_header_comment, [{"core/base/planted.h": "#pragma once\n// later\n"}]),
     Rule("every header is included once", check_pragma_once, [{"core/base/planted.h": "// x\nint y;\n"}]),
     Rule(f"files are at most {LINES_MAX} lines long, or say why not", check_length,
          [{"core/base/planted.cc": "int x;\n" * 700}], {"core/base/planted.cc": "// Long because: a table.\n" + "int x;\n" * 700}),
