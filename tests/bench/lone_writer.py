@@ -1,7 +1,8 @@
 """One client that waits for each write before it sends the next: Ringlet in both log modes beside Apache Cassandra 5.
 
 All three run at the same time, on the same disk, and take turns with the same load generator (load.cc), so that they have the same
-neighbours. The first round is for warming up. Cassandra syncs its log every ten seconds, as it does by default.
+neighbours. The first round is for warming up; before it Cassandra gets many writers, since one alone takes minutes to have the JVM compile
+the path of a write. Cassandra syncs its log every ten seconds, as it does by default.
 RINGLET_SECONDS (10) is how long a turn takes, RINGLET_ROUNDS (5) how many each has; the median of them is printed.
 """
 import contextlib
@@ -20,6 +21,7 @@ from free_port import free_port
 SECONDS = int(os.environ.get("RINGLET_SECONDS", "10"))
 ROUNDS = int(os.environ.get("RINGLET_ROUNDS", "5"))
 BOTH_CORES = "0,1"
+COMPILING_SECONDS = 60
 
 
 class Ringlet(bench.Server):
@@ -62,6 +64,7 @@ def main():
                             ("Ringlet, --log-mode periodic", lambda: Ringlet("periodic"))):
             servers[name] = start()
             running.callback(servers[name].stop)
+        bench.load(servers["Cassandra 5"], "ringlet", "write", connections=8, seconds=COMPILING_SECONDS, core=BOTH_CORES)
         seen = measure(servers)
         sync_us = bench.durable_write_p50_us()
     for name, median in seen.items():

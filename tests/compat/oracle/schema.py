@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from values import SCALARS, Type, number, random_type, text
 
 LARGE_ROWS = 300  # of a partition of a large table, whose files have many blocks
+FOLDINGS = ("'case_sensitive': false", "'ascii': true", "'case_sensitive': false, 'normalize': true, 'ascii': true")  # SAI's options for text
 KEY_SCALARS = tuple(name for name in SCALARS if name != "duration")
 
 
@@ -116,6 +117,9 @@ def random_index(rng, table):
     part = rng.choice(parts)
     target = f"{part}({column.name})" if part else column.name
     using = rng.choice(["", " USING 'sai'"])
+    indexed = kind.parts[0 if part == "keys" else -1] if kind.cells and part != "entries" else kind
+    if using and indexed.kind in ("text", "ascii") and column in table.values and rng.random() < 0.6:
+        using += f" WITH OPTIONS = {{{rng.choice(FOLDINGS)}}}"
 
     def add():
         table.indexes.append(Index(name, column, part or ("values" if kind.cells else "")))
