@@ -148,10 +148,15 @@ std::unique_ptr<FragmentStream> Engine::find_by_values(EngineRead& read, const T
 
 // Waits on job_ended_, since every change of a table's files, and of its definition, ends a job.
 Task<void> Engine::value_loop() {
-  while (!stopping_) {
+  for (bool failing = false; !stopping_;) {
     Status done;
     if (const auto [store, file] = next_to_index(); store) {
       done = co_await index_file(store, file);
+      const bool failed = !done && !stopping_ && done.error().code != Errc::cancelled;
+      if (!std::exchange(failing, failed) && failed)
+        env_.log.warning("storage", "cannot build the indexes of " + store->table->keyspace + "." + store->table->name +
+                                        ": " + done.error().detail +
+                                        "; queries read the table until a later attempt succeeds");
     } else if (const StoreRef left = next_to_clear(); left) {
       done = co_await clear_values(left);
     } else {

@@ -218,6 +218,8 @@ TEST_SUITE("index_sim") {
       co_await run(driver, "CREATE INDEX ON ks.t (v)");
       const std::vector<FileId> begun = co_await index_files(world, driver);
       REQUIRE_EQ(begun.size(), 1);
+      const auto tells = [](const LogLine& line) { return line.text.starts_with("cannot build the indexes of ks.t"); };
+      CHECK_EQ(std::ranges::count_if(driver.node().env().log.lines_after(0), tells), 1);
       co_await cut_power(world, driver, 0);
       require_ok(co_await driver.start(1));
       const std::vector<FileId> made = co_await index_files(world, driver);
