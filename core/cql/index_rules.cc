@@ -159,11 +159,12 @@ std::vector<ValueCondition> indexed_conditions(const Table& table, std::span<con
       if (condition) conditions.push_back(*std::move(condition));
       continue;
     }
-    const TableIndex* index = index_of(table, *test.column, {IndexedPart::value, IndexedPart::full});
+    const TableIndex* index = index_of(table, *test.column, {IndexedPart::value, IndexedPart::full, kFoldedValues});
     if (index == nullptr) continue;
+    const IndexedPart part = part_of_entries(*index, *test.column);
     if (test.op == Op::equal || test.op == Op::in)
-      conditions.push_back(one_of(test, index->part));
-    else if (test.op != Op::like && index->part == IndexedPart::value)
+      conditions.push_back(one_of(test, part));
+    else if (test.op != Op::like && part == IndexedPart::value)
       add_bound(test, slices);
   }
   std::ranges::partition(conditions, &ValueCondition::is_one_value);
@@ -205,11 +206,16 @@ bool has_like_index(const Table& table, const Column& column) {
          });
 }
 
+// As in Cassandra, IN compares texts as they are, and so does what a legacy index of the same column serves.
 std::optional<TextRules> text_rules(const Table& table, const Restriction& restriction) {
   const Column& column = *restriction.columns[0];
   const bool like = restriction.kind == Kind::test && restriction.tests[0].op == Op::like;
-  if (restriction.columns.size() != 1 || !is_text(*column.type) || (!like && !restriction.picks_values()))
+  if (restriction.columns.size() != 1 || !is_text(*column.type) || (!like && restriction.kind != Kind::equal))
     return std::nullopt;
+  const auto serves = [&](const TableIndex& index) {
+    return index.kind == IndexKind::legacy && answers(index, column, restriction);
+  };
+  if (std::ranges::any_of(table.indexes, serves)) return std::nullopt;
   for (const TableIndex& index : table.indexes) {
     if (index.column != column.name || (like && index.kind != IndexKind::sasi)) continue;
     TextRules rules = text_rules_of(index);
@@ -219,6 +225,10 @@ std::optional<TextRules> text_rules(const Table& table, const Restriction& restr
 }
 
 std::optional<TextRules> element_rules(const Table& table, const Column& column, const RestrictionTest& test) {
+  const auto serves = [&](const TableIndex& index) {
+    return index.kind == IndexKind::legacy && answers_test(index, column, test);
+  };
+  if (std::ranges::any_of(table.indexes, serves)) return std::nullopt;
   for (const TableIndex& index : table.indexes)
     if (answers_test(index, column, test) && text_rules_of(index).folds()) return text_rules_of(index);
   return std::nullopt;

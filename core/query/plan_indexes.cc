@@ -102,8 +102,19 @@ Status check_column(const Table& table, const Column& column, IndexKind kind) {
   if (kind != IndexKind::sai) return {};
   if (!is_word(column.name))
     return invalid("Column '" + column.name + "' contains non-alphanumeric-underscore characters");
-  const bool of_blobs = type.is_multi_cell() && type.parameters.back()->kind == TypeKind::blob;
-  if (type.kind == TypeKind::blob || of_blobs) return invalid("Unsupported type: blob");
+  return {};
+}
+
+// Of an index of entries, and of a frozen collection's, that is the collection's type.
+const Type& indexed_type(const Type& whole, Part part) {
+  return part == Part::keys ? *whole.parameters.front() : part == Part::values ? *whole.parameters.back() : whole;
+}
+
+Status check_sai_type(const Type& whole, Part part) {
+  const Type& type = indexed_type(whole, part);
+  const auto is_blob = [](const TypeRef& half) { return half->kind == TypeKind::blob; };
+  if (type.kind == TypeKind::blob || (part == Part::entries && std::ranges::any_of(type.parameters, is_blob)))
+    return invalid("Unsupported type: blob");
   if (type.kind == TypeKind::vector && type.parameters[0]->kind != TypeKind::float_)
     return invalid("SAI ANN indexes are only allowed on vector columns with float elements");
   return {};
@@ -126,7 +137,7 @@ constexpr const char* kOfVectors[] = {"similarity_function", "optimize_for", "ma
                                       "construction_beam_width"};
 
 // "null" is what Cassandra calls an index that is being made.
-Status check_vector_options(const Options& options, const Column& column) {
+Status check_vector_options(const Options& options, const Type& vector) {
   const auto written = [&options](const char* name, const char* otherwise) {
     const auto found = options.find(name);
     return lower_case(found == options.end() ? otherwise : found->second);
@@ -142,13 +153,14 @@ Status check_vector_options(const Options& options, const Column& column) {
   if (goal != "latency" && goal != "recall")
     return invalid("optimize_for '" + upper_case(goal) +
                    "' was not recognized for index null. Valid values are: LATENCY, RECALL");
-  if (function == "cosine" && column.type->dimension == 1)
+  if (function == "cosine" && vector.dimension == 1)
     return invalid("Cosine similarity is not supported for single-dimension vectors");
   return {};
 }
 
 Status check_sai_options(const Options& options, const Column& column, Part part) {
-  const bool is_vector = column.type->kind == TypeKind::vector;
+  const Type& indexed = indexed_type(*column.type, part);
+  const bool is_vector = indexed.kind == TypeKind::vector;
   std::string strangers;
   for (const auto& [name, value] : options) {
     if (has(kOfVectors, name) && !is_vector)
@@ -158,14 +170,10 @@ Status check_sai_options(const Options& options, const Column& column, Part part
   if (!strangers.empty())
     return config("Properties specified [" + strangers + "] are not understood by StorageAttachedIndex");
   const bool of_text = std::ranges::any_of(options, [](const auto& option) { return has(kOfText, option.first); });
-  if (is_vector && !of_text) return check_vector_options(options, column);
+  if (is_vector && !of_text) return check_vector_options(options, indexed);
   if (options.empty()) return {};
   if (is_key(column))
     return invalid("Analysis options are not supported on primary key columns, but found " + options.begin()->first);
-  const Type& whole = *column.type;
-  const Type& indexed = part == Part::keys     ? *whole.parameters.front()
-                        : part == Part::values ? *whole.parameters.back()
-                                               : whole;
   if (indexed.kind != TypeKind::text && indexed.kind != TypeKind::ascii)
     return invalid("CQL type " + to_cql(indexed) + " cannot be analyzed.");
   for (const char* name : kOfText) TRY_STATUS(check_boolean(options, name));
@@ -256,6 +264,7 @@ Result<TableIndex> shape_index(const cql::CreateIndex& create, const Table& tabl
   index.column = column->name;
   TRY_STATUS(check_column(table, *column, index.kind));
   TRY(index.part, part_of(*target, *column->type));
+  if (index.kind == IndexKind::sai) TRY_STATUS(check_sai_type(*column->type, index.part));
   if (index.kind == IndexKind::blooming) index.part = Part::bits;
   if (index.kind != IndexKind::legacy) index.class_name = *create.using_class;
   TRY(index.options, options_of(create, index.kind, *column, index.part));

@@ -111,7 +111,7 @@ TEST_SUITE("indexes") {
           // with the rows that are returned, and those that are read
           {"name = 'éMILE42'", 1, 1},
           {"name = 'emile42'", 0, 1},
-          {"name IN ('émile1', 'ÉMILE1', 'émile50')", 2, 2},
+          {"name IN ('Émile1', 'ÉMILE1', 'émile50')", 1, 2},
           {"tags CONTAINS 'Emile42'", 1, 1},
           {"l CONTAINS 'e\u0301mile7'", 1, 1},
           {"m CONTAINS KEY 'émile42'", 1, 1},
