@@ -99,12 +99,16 @@ class History:
         if any(s.text.startswith("ALTER TYPE") for s in self.done) and outcomes[0].shown() == outcomes[1].shown():
             remarks += " -- the same values of a type that has grown"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
-        fewer = not outcomes[0].error and theirs < ours + bool(SUMS_UP.search(statement.text))
+        fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or outcomes[1].error == "function_failed")
+        remarks += " -- on a table with indexes" if self.table.indexes else ""
         indexed = [i.column for i in self.table.indexes]
         for role, columns in (("key", ("partition", "clustering")), ("static column", ("static",))):
             names = [c.name for c in indexed if c.role in columns]
             if fewer and re.search(rf"WHERE.*\b({'|'.join(names) or '-'})\b", statement.text):
                 remarks += f" -- finds less by the index of a {role}"
+        asked = [i for i in self.table.indexes if re.search(rf"WHERE.*\b{i.column.name}\b", statement.text)]
+        if fewer and any(not a.using and "OPTIONS" in b.using and (a.column, a.part) != (b.column, b.part) for a in asked for b in asked):
+            remarks += " -- options for text beside a legacy index"
         kinds = {c.name: c.type.kind for c in self.table.columns}
         for sides in re.findall(r"\b(\w+) [-+*/%] (\w+)\b", statement.text):
             if {"decimal", "bigint"} <= {kinds.get(side) for side in sides}:

@@ -2,6 +2,9 @@
 
 import re
 
+# Where one node finds a row that the other does not, a function may fail on that row.
+FINDS_LESS, FINDS_MORE = "^rows( and function_failed)?$", "^(function_failed and )?rows$"
+
 # (how they differ, the statement, Cassandra's words, ours, why); each a pattern that has to be found.
 KNOWN = [
     ("key markers of PREPARE", r"BEGIN| IN |[pk]\d+ [<>]", "", "", "a statement of several keys names no key: Cassandra names the last marker of each column"),
@@ -29,18 +32,20 @@ KNOWN = [
     ("names", r" IF .*\] [<>]=? '1969", "", "", "in a condition on an element of a map Cassandra takes times before 1970 for later than all others"),
     ("^invalid and rows", r"IN \(\).*ORDER BY", "Cannot page queries", "", "an answer that can have no row needs no pages"),
     ("^rows$", r"log10\(", "", "", "Cassandra gives the logarithm of 1 another scale"),
-    ("^rows$", r" s\d CONTAINS", "", "", "Cassandra finds elements that were removed from a static collection"),
-    ("^rows$", " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),
-    ("^rows$", " -- a vector beside SAI", "", "", "Cassandra counts, or shows, rows with other vectors where it goes by an SAI index"),
-    ("^rows$", " -- finds less by the index of a key", "", "", "Cassandra's index of a key misses rows without a marker, static rows, and empty texts in descending order"),
-    ("^rows$", " -- finds less by the index of a static column", "", "", "Cassandra leaves out rows between small pages"),
+    (FINDS_MORE, r" s\d CONTAINS", "", "", "Cassandra finds elements that were removed from a static collection"),
+    (FINDS_LESS, " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),
+    (FINDS_MORE, " -- a vector beside SAI", "", "", "Cassandra counts, or shows, rows with other vectors where it goes by an SAI index"),
+    (FINDS_LESS, " -- finds less by the index of a key", "", "", "Cassandra's index of a key misses rows without a marker, static rows, and empty texts in descending order"),
+    (FINDS_LESS, " -- finds less by the index of a static column", "", "", "Cassandra leaves out rows between small pages"),
+    (FINDS_LESS, " -- options for text beside a legacy index", "", "", "Cassandra forgets that an index ignores case where a legacy index serves another condition"),
     ("^rows$", " -- the same values of a type that has grown", "", "", "in a key Cassandra sends no null for a field that was added later"),
     ("^rows$", " -- a decimal and a bigint", "", "", "Cassandra computes with a decimal and a bigint by way of a double"),
-    ("^rows$", r" IN (\?|\(.*(null|\?))", "", "", "Cassandra's filter takes no choice that comes after null"),
+    (FINDS_LESS, r" IN (\?|\(.*(null|\?))", "", "", "Cassandra's filter takes no choice that comes after null"),
     ("^rows$", r"JSON.*AS float", "", "", "Java 17 writes some floats with a digit more than they need"),
     ("^invalid and ok", "ALTER TABLE t ADD", "incompatible with previously dropped column", "", "Cassandra keeps the type of a dropped column with its user types as tuples, and does not know it again"),
     ("ok and syntax", r"v\d = v\d \d", "", "", "Cassandra adds to a counter without a +"),
     ("^invalid and rows", "", "Multi-column slice restrictions cannot be used for filtering", "", "Cassandra compares several columns together in slices alone"),
+    ("^invalid and rows", " -- on a table with indexes", "Multicolumn IN filters are not supported", "", "an index of an earlier clustering column makes Cassandra refuse what it answers without one"),
     ("tombstones|server", "", "UNKNOWN|Exception|Error|^$", "", "Cassandra fails inside"),
 ]
 

@@ -25,6 +25,7 @@ class Index:
     name: str
     column: Column
     part: str            # values, keys, entries, full; "" of a whole value
+    using: str           # what follows the target; "" of a legacy index
 
 
 @dataclass
@@ -37,6 +38,7 @@ class Table:
     indexes: list = field(default_factory=list)
     made: int = 0
     large: bool = False
+    default_ttl: int = 0
 
     def of(self, *roles):
         return [c for c in self.columns if c.role in roles]
@@ -91,10 +93,11 @@ def random_table(rng):
     options = []
     if has_rows and rng.random() < 0.5:
         options.append("CLUSTERING ORDER BY (%s)" % ", ".join(f"{c.name} {rng.choice(['ASC', 'DESC'])}" for c in columns if c.role == "clustering"))
-    if not counter and rng.random() < 0.15:
-        options.append("default_time_to_live = 1000000")
+    default_ttl = 1000000 if not counter and rng.random() < 0.15 else 0
+    if default_ttl:
+        options.append(f"default_time_to_live = {default_ttl}")
     statements.append(f"CREATE TABLE t ({body}, PRIMARY KEY {primary})" + (" WITH " + " AND ".join(options) if options else ""))
-    return Table(columns, statements, counter, rng.random() < 0.6, large=large)
+    return Table(columns, statements, counter, rng.random() < 0.6, large=large, default_ttl=default_ttl)
 
 
 def grown(kind, user, field, part):
@@ -118,11 +121,13 @@ def random_index(rng, table):
     target = f"{part}({column.name})" if part else column.name
     using = rng.choice(["", " USING 'sai'"])
     indexed = kind.parts[0 if part == "keys" else -1] if kind.cells and part != "entries" else kind
+    if indexed.kind == "vector" and indexed.parts[0].kind == "float" and indexed.size > 1:
+        using = ""  # in a collection too, Cassandra's SAI takes such vectors for those of ANN: it fails writes of zeros, and every CONTAINS
     if using and indexed.kind in ("text", "ascii") and column in table.values and rng.random() < 0.6:
         using += f" WITH OPTIONS = {{{rng.choice(FOLDINGS)}}}"
 
     def add():
-        table.indexes.append(Index(name, column, part or ("values" if kind.cells else "")))
+        table.indexes.append(Index(name, column, part or ("values" if kind.cells else ""), using))
         if not column.few:  # so that queries find rows
             column.few = [kind.random(rng) for _ in range(4)]
 

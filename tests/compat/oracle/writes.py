@@ -50,18 +50,26 @@ class Writer:
     def __init__(self, rng, table, expiring=False):
         self.rng, self.table, self.clock = rng, table, 1000
         self.ttls = [0, SHORT_TTL_SECONDS, SHORT_TTL_SECONDS] if expiring else [0, 100000, 5000000]
+        self.expiring = set()  # (timestamp, time to live) of the writes so far
 
-    def timestamp(self):
-        """Mostly later than the ones before, now and then the same or an earlier one."""
+    def timestamp(self, ttls):
+        """Mostly later than the ones before, now and then the same or an earlier one; but never that of another write with one of these
+        times to live: such a tie goes to the later second of the node's own clock."""
         self.clock += self.rng.choice([0, 1, 1, 2])
-        return self.clock - (self.rng.randrange(20) if self.rng.random() < 0.2 else 0)
+        stamp = self.clock - (self.rng.randrange(20) if self.rng.random() < 0.2 else 0)
+        while any((stamp, ttl) in self.expiring for ttl in ttls):
+            stamp += 1
+        self.expiring |= {(stamp, ttl) for ttl in ttls if ttl}
+        return stamp
 
     def using(self, b, ttl=True, in_batch=False):
         parts = []
+        own_ttl = self.rng.choice(self.ttls) if ttl and b.chance(0.4 if SHORT_TTL_SECONDS in self.ttls else 0.1) else None
+        ttls = [] if not ttl else [self.table.default_ttl if own_ttl is None else own_ttl]
         if not in_batch and (self.table.stamped or b.chance(0.5)):
-            parts.append(f"TIMESTAMP {b.count('bigint', self.timestamp())}")
-        if ttl and b.chance(0.4 if SHORT_TTL_SECONDS in self.ttls else 0.1):
-            parts.append(f"TTL {b.count('int', self.rng.choice(self.ttls))}")
+            parts.append(f"TIMESTAMP {b.count('bigint', self.timestamp(ttls))}")
+        if own_ttl is not None:
+            parts.append(f"TTL {b.count('int', own_ttl)}")
         b.ordered |= not parts or "TIMESTAMP" not in parts[0]
         return " USING " + " AND ".join(parts) if parts else ""
 
@@ -217,7 +225,8 @@ class Writer:
         if not self.table.stamped and not self.table.counter and b.chance(0.6):
             b.ordered, b.fixed = True, {c.name: c.value(self.rng) for c in self.table.partition}
         whole = bool(b.fixed) or b.chance(0.5)
-        stamp = f" USING TIMESTAMP {b.count('bigint', self.timestamp())}" if whole and not b.fixed and not self.table.counter else ""
+        ttls = [*self.ttls, self.table.default_ttl]
+        stamp = f" USING TIMESTAMP {b.count('bigint', self.timestamp(ttls))}" if whole and not b.fixed and not self.table.counter else ""
         kind = "COUNTER " if self.table.counter else self.rng.choice(["", "", "UNLOGGED "])
         forms = [self.update] if self.table.counter else [self.insert, self.update, self.delete]
         texts = [self.rng.choice(forms)(b, whole) for _ in range(self.rng.randrange(1, 5))]
