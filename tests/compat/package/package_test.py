@@ -49,11 +49,27 @@ class Machine:
         return self.run("stat", "-c", "%U %a", path).strip()
 
     @contextlib.contextmanager
-    def serving(self):
+    def serving(self, *tracer):
         """The service's own command, as its own user; gives a function that runs statements from outside."""
-        command = next(line for line in (self.path / "lib/systemd/system/ringlet.service").read_text().splitlines() if line.startswith("ExecStart="))
-        with served(["chroot", "--userspec=ringlet:ringlet", self.path, *command.removeprefix("ExecStart=").split()]) as cql:
+        with served([*tracer, "chroot", "--userspec=ringlet:ringlet", self.path, *self.service_setting("ExecStart")]) as cql:
             yield cql
+
+    def service_setting(self, name):
+        """Its words."""
+        return " ".join(re.findall(rf"^{name}=(.*)", (self.path / "lib/systemd/system/ringlet.service").read_text(), re.MULTILINE)).split()
+
+    def system_calls(self, names):
+        """With systemd's groups, as @clock, replaced by their members."""
+        members = {}
+        for line in self.run("systemd-analyze", "syscall-filter").splitlines():
+            if line.startswith("@"):
+                members[line] = group = []
+            elif re.fullmatch(r" +[\w@-]+", line):
+                group.append(line.strip())
+
+        def expanded(name):
+            return set().union(*map(expanded, members[name])) if name.startswith("@") else {name}
+        return set().union(*map(expanded, names))
 
 
 @contextlib.contextmanager
@@ -121,6 +137,21 @@ def service_is_sound():
         assert "enabled" in debian.run("systemctl", "is-enabled", "ringlet")
         debian.run("systemd-analyze", "verify", "--man=no", "ringlet.service")
         debian.run("systemd-analyze", "security", "--offline=yes", "--threshold=20", "ringlet.service")
+
+
+@test
+def service_is_not_hindered():
+    """The service allows each system call that a node makes from its start to its end, also the one that asks whether the clock is right."""
+    with machine() as debian, Folder() as folder:
+        debian.install(only("*.deb"))
+        with debian.serving("strace", "--daemonize", "--follow-forks", "--output", folder / "trace") as cql:
+            cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TABLE k.t (a int PRIMARY KEY); INSERT INTO k.t (a) VALUES (7)")
+        made = set(re.findall(r"^\d+ +(\w+)\(", (folder / "trace").read_text().partition('execve("/usr/bin/ringlet"')[2], re.MULTILINE))
+        assert made & {"adjtimex", "clock_adjtime", "clock_adjtime64"}, made
+        allowed = debian.system_calls(debian.service_setting("SystemCallFilter"))
+        if debian.service_setting("ProtectClock") == ["yes"]:
+            allowed -= debian.system_calls(["@clock"])
+        assert made <= allowed, made - allowed
 
 
 @test

@@ -5,6 +5,7 @@ source "$(dirname "$0")/../lib.sh"
 source "$root/toolchains/private_apt.sh"
 
 need mmdebstrap mmdebstrap
+need strace strace
 (cd "$root" && toolchains/release.sh "$(dpkg --print-architecture)")
 
 if [ ! -d bare-debian ]; then
