@@ -19,7 +19,6 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8 TZ=UTC
 umask 022
 work=build/firmware/$board
-data_uuid=52494e47-4c45-4554-8000-000000000001  # of every data partition: a gateway has one
 
 # What a gateway trusts is the public half of the key that signed its image (toolchains/release.sh signs with the same).
 key=${RINGLET_SIGNING_KEY:-build/signing-key.pem}
@@ -87,9 +86,7 @@ make_root() {
   mkdir -p "$tree/lib/modules/$release"
   cp "$work/debian/lib/modules/$release"/modules.{order,builtin,builtin.modinfo} "$tree/lib/modules/$release/"
   depmod -b "$tree" "$release"
-  mke2fs -q -t ext4 -b 4096 -U "$data_uuid" -E "hash_seed=$data_uuid,resize=268435456,lazy_itable_init=0" -J size=4 -i 65536 -m 0 \
-    "$work/data.img" 24M
-  gzip -9n <"$work/data.img" >"$tree/etc/data.img.gz"
+  firmware/image/data.sh "$tree/etc/data.img.gz"
   all_alike "$tree"
   mksquashfs "$tree" "$work/root.squashfs" -quiet -no-progress -noappend -all-root -comp zstd -b 256K -reproducible >/dev/null
 }

@@ -14,6 +14,7 @@ FIRST = 16 * MIB       # boards put their own loaders before it
 BOOT_SIZE = 32 * MIB
 SLOT_SIZE = 96 * MIB
 MARK_AT, MARK = 440, b"RING"  # the disk's signature, by which the initrd knows it
+BLANK = b"RINGLET-BLANK"      # a data partition that begins so is made by the next start (root/etc/start)
 FAT, LINUX = 0x0C, 0x83
 
 
@@ -38,6 +39,8 @@ def main(out, boot, slot):
                         disk.seek(len(block), 1)
                     else:
                         disk.write(block)
+        disk.seek(data)
+        disk.write(BLANK)
         disk.truncate(data + 64 * MIB)
 
 

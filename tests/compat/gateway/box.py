@@ -1,6 +1,8 @@
 """A gateway without a kernel of its own: the image's user space in namespaces (box.sh), which begins in a second or two. What U-Boot does is played
-here, what its start does with disks is left out."""
+here. Its data partition is a loop device, its boot partition a folder."""
 
+import errno
+import gzip
 import os
 import pathlib
 import shutil
@@ -15,13 +17,7 @@ from machine import PASSWORD, WAIT_SECONDS, Gateway
 from suite import BINARY, ROOT, Outcome
 
 STATE_AT = (0x7000 * 512, 0x7008 * 512)  # cli/firmware/slot_state.h
-START = """#!/bin/sh
-mkdir -p /run/etc /data/ringlet/firmware
-rm -f /data/ringlet/firmware/order /data/ringlet/firmware/update
-chown -R ringlet:ringlet /data/ringlet
-if [ -f /data/admin-password.txt ]; then chown ringlet:ringlet /data/admin-password.txt; chmod 600 /data/admin-password.txt; fi
-ip link set lo up
-"""
+BLANK = b"RINGLET-BLANK"  # firmware/image/disk.py
 
 
 def take_try(disk):
@@ -45,14 +41,15 @@ def take_try(disk):
 
 
 class Box(Gateway):
-    """At 10.25.0.2, unless its network.txt says something else. A slot that begins with DEAD does not start."""
+    """At 10.25.0.2, unless its network.txt says something else. A slot that begins with DEAD does not start. A new one has a small data partition,
+    which its first start makes; the others' is made and grown here, since not every host lets a box grow a mounted file system."""
 
-    def __init__(self, network="address = 10.25.0.2/24\n"):
+    def __init__(self, files=None, is_new=False):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ringlet-gateway-"))
         self.host, self.port, self.http_port = "10.25.0.2", 9042, 8080
         self.process, self.told, self.news, self.is_on = None, "", threading.Condition(), False
         self.root = self.folder / "root"
-        for name in ("bin", "sbin", "dev", "proc", "sys", "run", "data"):
+        for name in ("bin", "sbin", "dev", "proc", "sys", "run", "data", "boot"):
             (self.root / name).mkdir(parents=True)
         busybox = shutil.copy(shutil.which("busybox"), self.root / "bin/busybox")
         for name in subprocess.run([busybox, "--list"], capture_output=True, text=True, check=True).stdout.split():
@@ -61,18 +58,50 @@ class Box(Gateway):
         (self.root / "sbin/init").symlink_to("../bin/busybox")
         shutil.copy(BINARY, self.root / "bin/ringlet")
         shutil.copytree(ROOT / "firmware/image/root/etc", self.root / "etc", symlinks=True)
-        (self.root / "etc/start").write_text(START)
+        shutil.copy(shutil.which("e2fsck.static"), self.root / "sbin/e2fsck")
+        subprocess.run([ROOT / "firmware/image/data.sh", self.root / "etc/data.img.gz"], check=True)
         key = subprocess.run(["openssl", "pkey", "-in", os.environ["RINGLET_SIGNING_KEY"], "-pubout"], capture_output=True, text=True, check=True).stdout
         for name, text in {"board": "box", "version": "1.0", "built": "1700000000", "signed-by.pem": key}.items():
             (self.root / "etc" / name).write_text(text)
-        (self.root / "data/network.txt").write_text(network)
-        (self.root / "data/admin-password.txt").write_text(PASSWORD)
-        for name, size in {"disk": 16 << 20, "a": 96 << 20, "b": 96 << 20}.items():
+        self.put({"network.txt": "address = 10.25.0.2/24\n", "admin-password.txt": PASSWORD, **(files or {})})
+        for name, size in {"disk": 16 << 20, "a": 96 << 20, "b": 96 << 20, "data": (64 if is_new else 512) << 20}.items():
             (self.folder / name).touch()
             os.truncate(self.folder / name, size)
+        attached = subprocess.run(["losetup", "--find", "--show", self.folder / "data"], capture_output=True, text=True, check=True)
+        self.data = pathlib.Path(attached.stdout.strip())
+        if is_new:
+            self.overwrite_data(BLANK)
+        else:
+            self.overwrite_data(gzip.decompress((self.root / "etc/data.img.gz").read_bytes()).replace(BLANK, bytes(len(BLANK)), 1))
+            subprocess.run(["resize2fs", "-f", self.data], capture_output=True, check=True)
         os.mkfifo(self.folder / "console")
         self.console = open(os.open(self.folder / "console", os.O_RDWR), "rb", buffering=0)  # both ends: it never ends
         threading.Thread(target=self._hear_console, daemon=True).start()
+
+    def put(self, files):
+        for name, text in files.items():
+            (self.root / "boot" / name).write_text(text)
+
+    def overwrite_data(self, content):
+        """The first bytes of the data partition."""
+        with open(self.data, "r+b") as partition:
+            partition.write(content)
+
+    def shell(self, command):
+        """What `command` says, run there as root."""
+        init = pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().strip()
+        return subprocess.run([shutil.which("nsenter"), "--target", init, "--mount", "--pid", "--root", "--wd", "/bin/sh", "-c", command],
+                              env={"PATH": "/bin"}, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+    def _wait_until_unmounted(self):
+        """The kernel gives up a killed system's mounts after that system's end."""
+        end = time.monotonic() + WAIT_SECONDS
+        while True:
+            try:
+                return os.close(os.open(self.data, os.O_RDONLY | os.O_EXCL))
+            except OSError as error:
+                assert error.errno == errno.EBUSY and time.monotonic() < end, error
+                time.sleep(0.02)
 
     def _say(self, text):
         with self.news:
@@ -100,11 +129,12 @@ class Box(Gateway):
             (self.folder / "arguments").write_text(f"ringlet.slot={slot}{' ringlet.trial' if on_trial else ''}\n")
             heard = len(self.told)
             command = ["ip", "netns", "exec", os.environ["RINGLET_GATEWAY_NET"], "unshare", "--mount", "--pid", "--uts", "--ipc", "--fork", "--kill-child"]
-            self.process = subprocess.Popen([*command, pathlib.Path(__file__).with_name("box.sh"), self.folder], stdin=subprocess.DEVNULL)
+            self.process = subprocess.Popen([*command, pathlib.Path(__file__).with_name("box.sh"), self.folder, self.data], stdin=subprocess.DEVNULL)
             with self.news:
                 self.news.wait_for(lambda: not self.is_on or "Requesting system reboot" in self.told[heard:])
             self.process.kill()
             self.process.wait()
+            self._wait_until_unmounted()
 
     def cut_power(self):
         with self.news:
@@ -115,6 +145,7 @@ class Box(Gateway):
     def __exit__(self, kind, *rest):
         if self.is_on:
             self.cut_power()
+        subprocess.run(["losetup", "--detach", self.data], check=True)
         super().__exit__(kind, *rest)
 
     def ringlet(self, *arguments, host=None, timeout=4 * WAIT_SECONDS):

@@ -126,11 +126,14 @@ class Gateway:
         file.write_text(self.ask("/api/v1/certificates")["authority"]["pem"])
         return file
 
-    def connect(self):
-        """The Python driver's cluster, as anybody would make it."""
+    def connect(self, certificate=None):
+        """The Python driver's cluster, as anybody would make it: the administrator's, or that of who has the file `certificate`, with its key."""
+        tls = ssl.create_default_context(cafile=str(self.authority()))
+        if certificate:
+            tls.load_cert_chain(certificate)
         profile = ExecutionProfile(request_timeout=60, consistency_level=ConsistencyLevel.ONE)
-        return Cluster([self.host], port=self.port, ssl_context=ssl.create_default_context(cafile=str(self.authority())), connect_timeout=30,
-                       control_connection_timeout=30, auth_provider=PlainTextAuthProvider("admin", PASSWORD),
+        return Cluster([self.host], port=self.port, ssl_context=tls, connect_timeout=30, control_connection_timeout=30,
+                       auth_provider=None if certificate else PlainTextAuthProvider("admin", PASSWORD),
                        execution_profiles={EXEC_PROFILE_DEFAULT: profile})
 
     def login(self, host):

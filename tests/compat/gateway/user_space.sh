@@ -7,6 +7,7 @@ source "$(dirname "$0")/../lib.sh"
 export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem} RINGLET_GATEWAY_NET=ringlet-gateway-$$
 "$root/toolchains/signing_key.sh" "$RINGLET_SIGNING_KEY"
 need busybox busybox-static
+need e2fsck.static e2fsck-static
 python_with "$here/../python/requirements.txt" python
 
 other=ringlet-other-$$

@@ -1,4 +1,5 @@
-"""What a gateway's user space does by itself and for who reaches it: updates and the way back, a hanging database, its name, another network."""
+"""What a gateway's user space does by itself and for who reaches it: updates and the way back, a hanging database, its name, another network, a
+data partition that is full or damaged, files on the boot partition."""
 
 import json
 import os
@@ -10,7 +11,7 @@ import pathlib
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 from box import Box  # noqa: E402
-from suite import ROOT, done, refused, run_all, test  # noqa: E402
+from suite import ROOT, Folder, done, refused, run_all, test  # noqa: E402
 
 
 def with_data(box):
@@ -99,6 +100,121 @@ def another_network():
         settings.write_text("name = press-9\naddress = 10.26.0.3/24\n")
         refused(box.ringlet("firmware", "network", settings), "those from before hold again")
         assert "press-8" in done(box.ringlet("firmware", host="press-8.local")).out
+
+
+def refusal_of(session, statement):
+    """None where the statement was carried out."""
+    try:
+        session.execute(statement)
+    except Exception as error:  # the driver has a class for each
+        return str(error)
+    return None
+
+
+ANOTHER_READING = "INSERT INTO plant.readings (device, value) VALUES (2, 'after')"
+
+
+@test
+def full_partition():
+    """With its data partition full to the last block it starts, is kept, says that it is full and answers reads; with space it takes writes again"""
+    with Box() as box:
+        box.start().ready()
+        with_data(box)
+        box.hear("this system works")
+        box.shell("kill -STOP $(cat /run/node.pid); rm /data/ringlet/reserve; sync")
+        assert box.shell("fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler; sync; stat -f -c %a /data") == "0\n"
+        box.cut_power()
+        box.start().ready()
+        box.hear("this system works")
+        box.hear("is full")
+        has_data(box)
+        with box.connect() as cluster:
+            session = cluster.connect()
+            assert "full" in refusal_of(session, ANOTHER_READING)
+            box.shell("rm /data/filler; sync")
+            box.hear("space again")
+            session.execute(ANOTHER_READING)
+
+
+@test
+def damage_while_running():
+    """Damage that the kernel meets in the data partition is told, and mended by a start that nobody has to ask for"""
+    with Box() as box:
+        box.start().ready()
+        with_data(box)
+        heard = len(box.told)
+        pathlib.Path("/sys/fs/ext4", box.data.name, "trigger_fs_error").write_text("by a test")
+        box.hear("takes no more writes", after=heard)
+        box.ready(after=box.hear("mending what can be mended", after=heard).end())
+        has_data(box)
+        with box.connect() as cluster:
+            cluster.connect().execute(ANOTHER_READING)
+
+
+@test
+def damaged_partition():
+    """With its superblock and a table's file damaged it starts, says both, and serves the other table"""
+    with Box() as box:
+        box.start().ready()
+        with_data(box)
+        with box.connect() as cluster:
+            session = cluster.connect()
+            session.execute("CREATE TABLE plant.notes (id int PRIMARY KEY, text text)")
+            session.execute("INSERT INTO plant.notes (id, text) VALUES (1, 'on a bad block')")
+        done(box.ringlet("flush", "plant.notes"))
+        file = box.shell("grep -rl 'on a bad block' /data/ringlet/sstables").strip()
+        box.shell(f"dd if=/dev/zero of={file} bs=16 count=1 conv=notrunc,fsync 2>&1")
+        box.cut_power()
+        box.overwrite_data(bytes(8192))
+        box.start().hear("the data partition is damaged")
+        box.ready()
+        has_data(box)
+        with box.connect() as cluster:
+            assert refusal_of(cluster.connect(), "SELECT * FROM plant.notes")
+        box.hear(file.rpartition("/")[2])
+
+
+@test
+def lost_partition():
+    """A data partition that cannot be mended is not taken for a new one: it is left as it is until a file asks for the reset, which a cut does not hinder"""
+    with Box(is_new=True) as box:  # too small for a spare superblock
+        box.start().ready()
+        box.cut_power()
+        box.overwrite_data(bytes(4096))
+        before = box.data.read_bytes()
+        box.start().hear("is left as it is")
+        box.cut_power()
+        assert box.data.read_bytes() == before
+        box.put({"reset.txt": "yes"})
+        box.start().hear("erasing all data")
+        box.cut_power()
+        box.start().hear("with the code")
+
+
+def certificate_for(name, *options):
+    """With its key, as one text."""
+    return subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "-",
+                           "-subj", f"/CN={name}", *options], capture_output=True, text=True, check=True).stdout
+
+
+@test
+def settings_by_files():
+    """A file of settings changes those that it names and no others, and clients of an authority that was put beside it need no password"""
+    with Folder() as folder:
+        authority, client = folder / "authority.pem", folder / "client.pem"
+        authority.write_text(certificate_for("plant"))
+        client.write_text(certificate_for("app", "-CA", authority, "-CAkey", authority, "-addext", "subjectAltName=URI:spiffe://plant/app",
+                                          "-addext", "basicConstraints=CA:false"))
+        public = authority.read_text().partition("-----END PRIVATE KEY-----\n")[2]
+        with Box({"ringlet.toml": 'memory = "48M"', "authority.pem": public}) as box:
+            box.start().ready()
+            assert box.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20
+            with box.connect() as cluster:
+                session = cluster.connect()
+                session.execute("CREATE ROLE app WITH LOGIN = true")
+                session.execute("ADD IDENTITY 'spiffe://plant/app' TO ROLE app")
+            with box.connect(client) as cluster:
+                assert [row.role for row in cluster.connect().execute("LIST ROLES")] == ["app"]
 
 
 if __name__ == "__main__":
