@@ -163,7 +163,9 @@ void add_uplink(CommandLine& line) {
                    "add: files that wait take no more than this; the oldest rows of more are lost, and counted")
       ->type_name("SIZE")
       ->preset("1G");
-  command->add_option("--keep-days", &work->keep_days, "add: what waits for longer is lost, and counted")
+  command
+      ->add_option("--keep-days", &work->keep_days,
+                   "add: what waits for longer while the node runs is lost, and counted")
       ->type_name("DAYS")
       ->preset("10");
   command->add_option("--rate", &work->rate, "add: bytes a second at most")->type_name("SIZE");

@@ -11,6 +11,7 @@
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
+#include "net/client/type_match.h"
 
 namespace ringlet::cli {
 namespace {
@@ -78,14 +79,15 @@ class Side {
     TRY(side.one_, side.client_.prepare(select + " WHERE " + question.where + " LIMIT 1"));
     side.asked_.page_size = kPageRows;
     side.asked_.consistency = kLocalQuorum;
-    TRY_STATUS(side.go_on());
     return side;
   }
 
+  const std::vector<CqlColumn>& columns() const { return all_.columns; }
   bool at_end() const { return at_end_; }
   const Row& row() const { return page_.rows[at_]; }
   const Bytes& place() const { return place_; }  // as the order of places is that of rows
 
+  Status begin() { return go_on(); }
   Status next() {
     ++at_;
     return go_on();
@@ -224,6 +226,11 @@ Result<Comparison> compare_tables(const ComparisonOptions& options) {
   TRY(const Question question, question_about(client, options));
   TRY(Side here, Side::open(options.here, question));
   TRY(Side there, Side::open(options.there, question));
+  for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
+    if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
+      return fail(Errc::invalid, same.error().detail);
+  TRY_STATUS(here.begin());
+  TRY_STATUS(there.begin());
   Result<Comparison> found = Comparer(question, here, there).run(progress);
   progress.clear();
   if (found) found->seconds = progress.seconds();

@@ -145,7 +145,7 @@ Task<Status> Node::open() {
   if (strays_.left.empty() && !manifest.dead.empty()) CO_TRY_STATUS(co_await local_->forget_dead(manifest.dead));
   CO_TRY_STATUS(co_await clock_mark_->load(!manifest.live.empty()));
   CO_TRY_STATUS(open_tables(manifest));
-  uplinks_ = std::make_unique<Uplinks>(env_, *local_, *shards_, clock_mark_->purge_clock(), options_.memory_bytes);
+  uplinks_ = std::make_unique<Uplinks>(env_, *local_, *shards_, options_.memory_bytes);
   CO_TRY_STATUS(co_await uplinks_->open(catalog_->schema()));
   known_damage_ = std::make_unique<KnownDamage>(env_, *local_);
   CO_TRY_STATUS(co_await known_damage_->load(*shards_));

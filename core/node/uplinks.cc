@@ -53,11 +53,10 @@ class Uplinks::OfShard final : public ChangeFeed {
   }
 };
 
-Uplinks::Uplinks(Env& env, LocalStore& local, Shards& shards, const PurgeClock& clock, size_t memory_bytes)
+Uplinks::Uplinks(Env& env, LocalStore& local, Shards& shards, size_t memory_bytes)
     : env_(env),
       local_(local),
       shards_(shards),
-      clock_(clock),
       near_bytes_(std::clamp(memory_bytes / 256, kNearBytesLeast, kNearBytesMost)) {
   for (uint16_t s = 0; s < shards.count(); ++s) of_shards_.push_back(std::make_unique<OfShard>());
 }
@@ -87,21 +86,19 @@ Task<Status> Uplinks::open(SchemaRef schema) {
 
 Task<Result<std::vector<std::unique_ptr<UplinkSender>>>> Uplinks::make_senders(SettingsRef settings) {
   std::vector<UplinkProgress> left;
-  for (uint16_t s = 0; left.empty() || s < left.front().shard_count; ++s) {
+  std::optional<uint16_t> shards_before;  // as the first record tells
+  for (uint16_t s = 0; s < shards_before.value_or(shards_.count()); ++s) {
     CO_TRY(const auto stored, co_await local_.setting(progress_setting(settings->name, ShardId{s})));
-    if (!stored || stored->empty()) {
-      if (left.empty()) break;
-      left.emplace_back();  // that shard has stored nothing yet: it begins with the log
-      continue;
-    }
-    CO_TRY(UplinkProgress progress, decode_progress(*stored));
-    left.push_back(std::move(progress));
+    left.emplace_back();  // a shard that has stored nothing yet begins with the log
+    if (!stored || stored->empty()) continue;
+    CO_TRY(left.back(), decode_progress(*stored));
+    if (!shards_before) shards_before = left.back().shard_count;
   }
   const std::vector<UplinkProgress> progress = spread_progress(std::move(left), shards_.count());
   std::vector<std::unique_ptr<UplinkSender>> senders;
   for (uint16_t s = 0; s < shards_.count(); ++s)
     senders.push_back(std::make_unique<UplinkSender>(
-        UplinkSender::Parts{env_, local_, shards_[ShardId{s}].engine, clock_, ShardId{s}, shards_.count(), near_bytes_},
+        UplinkSender::Parts{env_, local_, shards_[ShardId{s}].engine, ShardId{s}, shards_.count(), near_bytes_},
         settings, progress[s]));
   Executor& home = *Executor::current();
   std::vector<std::string> damaged;

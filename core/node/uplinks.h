@@ -22,7 +22,7 @@ inline constexpr size_t kUplinksMax = 8, kUplinkTablesMax = 64;  // Invalid
 
 class Uplinks {
  public:
-  Uplinks(Env& env, LocalStore& local, Shards& shards, const PurgeClock& clock, size_t memory_bytes);
+  Uplinks(Env& env, LocalStore& local, Shards& shards, size_t memory_bytes);
   ~Uplinks();
 
   // Before the log is replayed: what it holds and nobody has acknowledged belongs to the uplinks, too.
@@ -63,7 +63,6 @@ class Uplinks {
   Env& env_;
   LocalStore& local_;
   Shards& shards_;
-  const PurgeClock& clock_;
   const size_t near_bytes_;
   UplinkDialer dialer_;                              // empty: there is no network yet
   std::vector<SettingsRef> all_;                     // in the order in which they were made

@@ -15,11 +15,10 @@ Task<Status> set_change_feed(Engine& engine, TableId table, ChangeFeed* feed) {
 Status link_flushed_file(Disk& disk, const std::vector<std::string>& folders, const TableId& table, FileId id) {
   const std::string path = sstable_path(table, id);
   for (const std::string& folder : folders) {
-    TRY(const bool there, disk.exists(folder));
-    if (!there) {
-      TRY_STATUS(disk.make_directory(folder));
-      TRY_STATUS(disk.sync_directory(folder.substr(0, folder.rfind('/'))));
-    }
+    // Each folder on the way, each time: another shard or a killed process may have made one without syncing its name.
+    TRY_STATUS(disk.make_directory(folder));
+    for (size_t slash = 0; slash != std::string::npos; slash = folder.find('/', slash + 1))
+      TRY_STATUS(disk.sync_directory(folder.substr(0, slash)));
     const Status linked = disk.link(path, folder + path.substr(path.rfind('/')));
     if (!linked && linked.error().code != Errc::exists) return linked;
     TRY_STATUS(disk.sync_directory(folder));

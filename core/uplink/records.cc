@@ -1,8 +1,8 @@
 // Settings, version 1: u8 version, vint n, n x (name, vint hosts x (host, vint port), user, password, u8 flags (bit 0 TLS, bit 1 paused),
 //   authority, vint keep bytes, vint keep seconds, vint bytes a second, vint tables x (keyspace, table, keyspace there, table there, vint
 //   columns x name, where)); texts are sized bytes.
-// Progress, version 1: u8 version, vint shards, vint cursors x (name, vint segment, vint offset), vint rows lost, signed vint first and
-//   last, vint rows refused.
+// Progress, version 2: u8 version, vint shards, vint cursors x (name, vint segment, vint offset), vint rows lost, signed vint first and
+//   last, vint rows refused, vint files x (vint id, vint seconds waited). Version 1 ends before the files.
 #include "core/uplink/records.h"
 
 #include <algorithm>
@@ -10,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 1;
+constexpr uint8_t kVersion = 1, kProgressVersion = 2;
 constexpr uint8_t kTls = 1, kPaused = 2;
 
 std::string text(ByteReader& in) { return std::string(in.sized_bytes()); }
@@ -89,6 +89,10 @@ void UplinkLosses::add(const UplinkLosses& more) {
 }
 
 std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, uint16_t shards) {
+  std::map<FileId, uint64_t> waited;  // a file may be any shard's now
+  for (const UplinkProgress& one : left)
+    for (const auto& [file, seconds] : one.waited_seconds) waited[file] = std::max(waited[file], seconds);
+  for (UplinkProgress& one : left) one.waited_seconds = waited;
   if (left.size() == shards) return left;
   std::vector<UplinkProgress> all(shards);
   if (left.empty()) return all;
@@ -101,7 +105,10 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
       at = of_one == one.cursors.end() ? LogPosition{} : std::min(at, of_one->second);
     }
   }
-  for (UplinkProgress& one : all) one.cursors = least;
+  for (UplinkProgress& one : all) {
+    one.cursors = least;
+    one.waited_seconds = waited;
+  }
   return all;
 }
 
@@ -130,7 +137,7 @@ Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes) {
 Bytes encode_progress(const UplinkProgress& progress) {
   Bytes bytes;
   ByteWriter out(bytes);
-  out.u8(kVersion);
+  out.u8(kProgressVersion);
   out.unsigned_vint(progress.shard_count);
   out.unsigned_vint(progress.cursors.size());
   for (const auto& [table, at] : progress.cursors) {
@@ -142,13 +149,20 @@ Bytes encode_progress(const UplinkProgress& progress) {
   out.signed_vint(progress.losses.first.raw);
   out.signed_vint(progress.losses.last.raw);
   out.unsigned_vint(progress.refused_rows);
+  out.unsigned_vint(progress.waited_seconds.size());
+  for (const auto& [file, seconds] : progress.waited_seconds) {
+    out.unsigned_vint(file.raw);
+    out.unsigned_vint(seconds);
+  }
   return bytes;
 }
 
 Result<UplinkProgress> decode_progress(BytesView bytes) {
   ByteReader in(bytes);
   UplinkProgress progress;
-  if (in.u8() != kVersion) return fail(Errc::invalid, "how far uplinks are is told by another version of Ringlet");
+  const uint8_t version = in.u8();
+  if (version != kVersion && version != kProgressVersion)
+    return fail(Errc::invalid, "how far uplinks are is told by another version of Ringlet");
   progress.shard_count = static_cast<uint16_t>(in.unsigned_vint());
   each(in, [&] {
     std::string table = text(in);
@@ -159,6 +173,11 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
   progress.losses.first = Timestamp{in.signed_vint()};
   progress.losses.last = Timestamp{in.signed_vint()};
   progress.refused_rows = in.unsigned_vint();
+  if (version == kProgressVersion)
+    each(in, [&] {
+      const FileId file{in.unsigned_vint()};
+      progress.waited_seconds[file] = in.unsigned_vint();
+    });
   TRY_STATUS(whole(in, "how far an uplink is"));
   return progress;
 }

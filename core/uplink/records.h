@@ -32,7 +32,7 @@ struct UplinkSettings {
   std::string authority;  // PEM of who may have signed the target's certificate; none: whoever it is
   std::vector<UplinkTable> tables;
   uint64_t keep_bytes = uint64_t{1} << 30;     // of files that wait: the oldest of more are lost
-  int64_t keep_seconds = int64_t{10} * 86400;  // older ones are
+  int64_t keep_seconds = int64_t{10} * 86400;  // those that have waited for longer are
   uint64_t bytes_per_second = 0;               // to the target; 0: no bound
   bool paused = false;
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
@@ -52,6 +52,7 @@ struct UplinkProgress {
   std::map<std::string, LogPosition> cursors;  // by the table's name here, "keyspace.table"
   UplinkLosses losses;
   uint64_t refused_rows = 0;
+  std::map<FileId, uint64_t> waited_seconds;  // of each file, while the node ran: no clock can be wrong about that
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 

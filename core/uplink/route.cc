@@ -99,8 +99,15 @@ static Result<std::vector<ResultColumn>> markers_of(const cassandra::Statement& 
   return std::move(markers).take();
 }
 
+std::vector<TypeRef> marker_types(const cassandra::Statement& statement, const TableRef& table) {
+  std::vector<TypeRef> types;
+  if (const auto markers = markers_of(statement, table))
+    for (const ResultColumn& marker : *markers) types.push_back(marker.type);
+  return types;
+}
+
 std::string to_text(const cassandra::Statement& statement, const TableRef& table) {
-  const auto markers = markers_of(statement, table);  // none where the table has changed since
+  const std::vector<TypeRef> types = marker_types(statement, table);
   std::string text;
   bool quoted = false;
   size_t next = 0;
@@ -111,7 +118,7 @@ std::string to_text(const cassandra::Statement& statement, const TableRef& table
       continue;
     }
     const std::optional<Bytes>& value = statement.values[next];
-    text += value ? to_literal(markers ? *(*markers)[next].type : *native_type(TypeKind::blob), *value) : "null";
+    text += value ? to_literal(types.empty() ? *native_type(TypeKind::blob) : *types[next], *value) : "null";
     ++next;
   }
   return text;

@@ -46,7 +46,9 @@ class RouteTeller {
   bool is_taken_ = false;  // the partition
 };
 
-// With its values in their places, for people. `table`: that its text names.
+// The types of its values; none where the table has changed since. `table`: that its text names.
+std::vector<TypeRef> marker_types(const cassandra::Statement& statement, const TableRef& table);
+// With its values in their places, for people.
 std::string to_text(const cassandra::Statement& statement, const TableRef& table);
 
 }  // namespace ringlet

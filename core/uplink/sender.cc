@@ -16,11 +16,12 @@ constexpr size_t kWindowLeast = 64u << 10, kWindowMost = 1u << 20;  // bytes on 
 constexpr size_t kFilePiecesMax = 10'000;
 constexpr Duration kPatienceLeast = seconds(1), kPatienceMost = seconds(60);
 constexpr Duration kAnswerWithin = seconds(20);
-constexpr int64_t kBytesPerSecondLeast = 8u << 10;  // on the worst link that still counts as one
-constexpr Duration kBlocked = seconds(60);          // until a table is tried again that the target did not take
-constexpr Duration kCoverEvery = seconds(30);       // a table is flushed at most so often for the sake of an uplink
-constexpr uint64_t kStoreBytes = 1u << 20;          // what a crash makes us send again at most,
-constexpr Duration kStoreEvery = seconds(300);      // or what came in so long
+constexpr int64_t kBytesPerSecondLeast = 8u << 10;      // on the worst link that still counts as one
+constexpr Duration kBlocked = seconds(60);              // until a table is tried again that the target did not take
+constexpr Duration kCoverEvery = seconds(30);           // a table is flushed at most so often for the sake of an uplink
+constexpr uint64_t kStoreBytes = 1u << 20;              // what a crash makes us send again at most,
+constexpr Duration kStoreEvery = seconds(300);          // or what came in so long
+constexpr Duration kStoreWaitingEvery = seconds(3600);  // how long files have waited
 
 enum class Verdict : uint8_t { applied, again, refused, not_this_table };
 
@@ -63,7 +64,8 @@ UplinkSender::UplinkSender(const Parts& parts, std::shared_ptr<const UplinkSetti
       window_bytes_(kWindowLeast),
       patience_(kPatienceLeast),
       dice_(parts.env.rng.stream("uplink " + settings_->name)),
-      stored_at_(parts.env.clock.now()) {
+      stored_at_(parts.env.clock.now()),
+      counted_at_(stored_at_) {
   for (const UplinkTable& table : settings_->tables) {
     const auto cursor = progress.cursors.find(table.name());
     tables_.push_back(std::make_unique<OfTable>(
@@ -368,11 +370,25 @@ Task<void> UplinkSender::cover(size_t lane, uint64_t opening) {
 // --- files ------------------------------------------------------------------------------------------------------------
 
 Task<void> UplinkSender::look_after_files() {
+  count_waiting_time();
   std::vector<UplinkLane::WaitingFile> gone = take_beyond_bounds();
   for (const auto& of : tables_)
     for (UplinkLane::WaitingFile& file : of->lane.take_unneeded()) gone.push_back(file);
   co_await store_when_due();  // a power cut must not forget what is lost
   if (!gone.empty()) co_await remove_files(std::move(gone));
+}
+
+void UplinkSender::count_waiting_time() {
+  const int64_t elapsed = (parts_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
+  if (elapsed == 0) return;
+  counted_at_ = counted_at_ + seconds(elapsed);
+  const auto before = std::exchange(progress_.waited_seconds, {});
+  for (const auto& of : tables_)
+    for (const UplinkLane::WaitingFile& file : of->lane.files()) {
+      const auto known = before.find(file.id);
+      if (!file.is_copy)
+        progress_.waited_seconds[file.id] = known == before.end() ? 0 : known->second + static_cast<uint64_t>(elapsed);
+    }
 }
 
 // On a full disk what waits goes bit by bit: writers come first.
@@ -383,19 +399,19 @@ std::vector<UplinkLane::WaitingFile> UplinkSender::take_beyond_bounds() {
   for (const auto& of : tables_)
     for (const UplinkLane::WaitingFile& file : of->lane.files()) bytes += counts(file) ? file.bytes : 0;
   const uint64_t most = is_full ? bytes / 2 : settings_->keep_bytes / parts_.shard_count;
-  const Seconds too_old{parts_.clock.now(parts_.env.clock).raw - settings_->keep_seconds};
   std::vector<UplinkLane::WaitingFile> taken;
   while (true) {
     OfTable* with_oldest = nullptr;
     for (const auto& of : tables_) {
       const UplinkLane::WaitingFile* next = of->lane.next_file();
-      if (next != nullptr && counts(*next) &&
-          (with_oldest == nullptr || next->rows.last < with_oldest->lane.next_file()->rows.last))
+      if (next != nullptr && counts(*next) && (with_oldest == nullptr || next->id < with_oldest->lane.next_file()->id))
         with_oldest = of.get();
     }
     if (with_oldest == nullptr) return taken;
     const UplinkLane::WaitingFile oldest = *with_oldest->lane.next_file();
-    const bool is_old = to_seconds(oldest.rows.last) < too_old;
+    const auto waited = progress_.waited_seconds.find(oldest.id);
+    const bool is_old = !oldest.is_copy && waited != progress_.waited_seconds.end() &&
+                        waited->second > static_cast<uint64_t>(settings_->keep_seconds);
     if (bytes <= most && !is_old) return taken;
     lose(oldest, is_old ? "they waited too long" : is_full ? "the disk is full" : "more waited than may");
     if (file_ && reading_.id == oldest.id && reading_.is_copy == oldest.is_copy) file_.reset();
@@ -423,7 +439,9 @@ Task<void> UplinkSender::remove_files(std::vector<UplinkLane::WaitingFile> files
 // --- how far it is ----------------------------------------------------------------------------------------------------
 
 Task<void> UplinkSender::store_when_due() {
-  const bool is_late = unstored_bytes_ > 0 && parts_.env.clock.now() - stored_at_ >= kStoreEvery;
+  const Duration since = parts_.env.clock.now() - stored_at_;
+  const bool is_late = (unstored_bytes_ > 0 && since >= kStoreEvery) ||
+                       (!progress_.waited_seconds.empty() && since >= kStoreWaitingEvery);
   if (unstored_bytes_ >= kStoreBytes || is_late) (void)co_await store();
 }
 

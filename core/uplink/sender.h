@@ -18,7 +18,6 @@
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
 #include "core/storage/engine.h"
-#include "core/storage/purge_clock.h"
 #include "core/uplink/batches.h"
 #include "core/uplink/lane.h"
 #include "core/uplink/uplink_file.h"
@@ -45,7 +44,6 @@ class UplinkSender {
     Env& env;
     LocalStore& local;
     Engine& engine;
-    const PurgeClock& clock;  // by which files are too old
     ShardId shard;
     uint16_t shard_count;
     size_t near_bytes;  // for the newest writes of all its tables
@@ -103,6 +101,7 @@ class UplinkSender {
   void complete_near();
   Task<void> cover(size_t lane, uint64_t opening);
   Task<void> look_after_files();
+  void count_waiting_time();
   std::vector<UplinkLane::WaitingFile> take_beyond_bounds();
   Task<void> remove_files(std::vector<UplinkLane::WaitingFile> files);
   void lose(const UplinkLane::WaitingFile& file, const std::string& why);
@@ -121,7 +120,7 @@ class UplinkSender {
   Duration patience_;
   const std::unique_ptr<Rng> dice_;
   uint64_t sent_rows_ = 0, sent_bytes_ = 0, unstored_bytes_ = 0;
-  Instant stored_at_;
+  Instant stored_at_, counted_at_;
   std::string trouble_;
   Timestamp trouble_since_{INT64_MAX};
   bool stopping_ = false;

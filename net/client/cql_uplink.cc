@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "net/client/circle.h"
+#include "net/client/type_match.h"
 #include "net/transport/tcp.h"
 
 namespace ringlet::client {
@@ -34,6 +34,13 @@ Status meaning_of(const CqlAnswer& answer) {
     default:
       return fail(Errc::overloaded, why);
   }
+}
+
+Status check_types(const CqlPrepared& there, const cassandra::Statement& statement, const TableRef& table) {
+  const std::vector<TypeRef> here = marker_types(statement, table);
+  for (size_t i = 0; i < here.size() && i < there.binds.size(); ++i)
+    TRY_STATUS(check_type_there(there.binds[i].name, *here[i], *there.binds[i].type));
+  return {};
 }
 
 }  // namespace
@@ -116,21 +123,24 @@ Task<Result<std::unique_ptr<Stream>>> CqlUplink::dial(const UplinkHost& host, In
 
 // A statement that the target cannot even prepare is of a table that it lacks, or that looks different there.
 Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant deadline, Refusals& refusals) {
-  std::set<std::string> texts;
+  std::map<std::string, std::pair<const cassandra::Statement*, TableRef>> texts;
   for (const UplinkBatch& batch : batches)
     for (const cassandra::Statement& statement : batch.statements)
-      if (!prepared_.contains(statement.text)) texts.insert(statement.text);
+      if (!prepared_.contains(statement.text)) texts.try_emplace(statement.text, &statement, batch.table);
   if (texts.empty()) co_return Status{};
   Bytes requests;
   int16_t stream = 0;
-  for (const std::string& text : texts) append_prepare(stream++, text, requests);
+  for (const auto& [text, first] : texts) append_prepare(stream++, text, requests);
   std::vector<std::optional<CqlAnswer>> answers(texts.size());
   CO_TRY_STATUS(co_await link_->ask(requests, answers, deadline));
   auto answer = answers.begin();
-  for (const std::string& text : texts) {
+  for (const auto& [text, first] : texts) {
     const CqlAnswer& about = **answer++;
     if (const auto* prepared = std::get_if<CqlPrepared>(&about.body)) {
-      prepared_[text] = prepared->id;
+      if (const Status fits = check_types(*prepared, *first.first, first.second))
+        prepared_[text] = prepared->id;
+      else
+        refusals.insert({text, fits.error()});
       continue;
     }
     const Status why = meaning_of(about);

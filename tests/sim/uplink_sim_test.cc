@@ -6,8 +6,7 @@
 
 #include "core/node/uplinks.h"
 #include "core/query/live_rows.h"
-#include "tests/sim/cql_client.h"
-#include "tests/sim/replay_note.h"
+#include "tests/sim/site.h"
 
 namespace ringlet::sim {
 namespace {
@@ -15,51 +14,6 @@ namespace {
 constexpr const char* kTable =
     "CREATE TABLE k.t (p int, c int, d int, s text static, a text, b text, m map<text, text>, g set<int>, "
     "PRIMARY KEY (p, c, d)) WITH CLUSTERING ORDER BY (c DESC, d ASC)";
-
-// One machine with its node, which may lose power.
-struct Site {
-  Site(uint64_t seed, SimScheduler& scheduler, SimNetwork& network, const std::string& name)
-      : world(seed, {.shards = 2, .steps_max = 200'000'000}, scheduler, network, name), node(world), cql(world, node) {
-    node.options().memory_bytes = 64u << 20;
-  }
-
-  Task<void> start() {
-    Executor& caller = *Executor::current();
-    co_await world.shards.front()->hop();
-    require_ok(co_await node.start(2));
-    co_await caller.hop();
-    up = true;
-  }
-  Task<void> stop(Instant deadline = kNever) {
-    up = false;
-    co_await clients.join();
-    Executor& caller = *Executor::current();
-    co_await world.shards.front()->hop();
-    (void)co_await node.stop(deadline);
-    co_await caller.hop();
-  }
-  Task<void> lose_power(uint64_t survivor) {
-    up = false;
-    world.disk.crash();
-    co_await stop(world.clock.now());
-    world.restart(survivor);
-    co_await start();
-  }
-  // False: it has no power, or loses it meanwhile.
-  Task<bool> run(std::string text) {
-    if (!up) co_return false;
-    clients.enter();
-    const auto done = co_await cql.run(std::move(text));
-    clients.leave();
-    co_return up&& done.has_value();
-  }
-
-  SimWorld world;
-  NodeDriver node;
-  CqlClient cql;
-  TaskGroup clients;
-  bool up = false;
-};
 
 struct Weather {
   unsigned cut_percent = 0, deaf_percent = 0, twice_percent = 0;  // of batches: lost, answer lost, applied twice
@@ -337,6 +291,33 @@ Task<void> too_much_waits(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> old_rows_wait(Scene& scene) {
+  Site& gateway = scene.gateway;
+  co_await scene.begin({.keep_seconds = 3 * 3600});
+  const auto wait_in_a_file = [&](int number) -> Task<void> {
+    scene.weather.is_down = true;
+    CHECK(co_await gateway.run(numbered(number, "from 2001") + " USING TIMESTAMP 1000000000000000"));
+    require_ok(co_await gateway.node.flush(*gateway.node.node().catalog().schema()->table("k", "t")));
+    co_await gateway.lose_power(0);
+    co_await scene.dial();
+  };
+  co_await wait_in_a_file(1);
+  gateway.world.clock.jump_wall(seconds(400 * 86400));
+  co_await gateway.sleep(seconds(600));
+  scene.weather.is_down = false;
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await content_of(scene.target)).size(), 2);
+
+  co_await wait_in_a_file(2);
+  for (const uint64_t lost : {0, 1}) {
+    co_await gateway.sleep(seconds(2 * 3600 + 60));
+    CHECK_EQ((co_await scene.uplink()).report.losses.rows, lost);
+    co_await gateway.lose_power(0);
+    co_await scene.dial();
+  }
+  co_await scene.end();
+}
+
 Task<void> one_row_is_refused(Scene& scene) {
   co_await scene.begin();
   scene.weather.refused = "bad";
@@ -361,6 +342,10 @@ TEST_CASE("sim: what a gateway holds is at the other end of its uplink, whatever
 
 TEST_CASE("sim: rows that waited for an uplink in vain are counted, and no writer waits for them") {
   for (const uint64_t seed : seeds(3)) play(seed, too_much_waits);
+}
+
+TEST_CASE("sim: rows are too old for an uplink by how long they waited, whatever their timestamps and the clock say") {
+  for (const uint64_t seed : seeds(2)) play(seed, old_rows_wait);
 }
 
 TEST_CASE("sim: a row that the target refuses is set aside, and the others arrive") {

@@ -1,4 +1,4 @@
-// The bytes of uplinks in metadata.db: frozen, version 1.
+// The bytes of uplinks in metadata.db: frozen.
 #include "core/uplink/records.h"
 
 #include <doctest/doctest.h>
@@ -30,10 +30,12 @@ TEST_SUITE("uplink records") {
     progress.cursors["k.t"] = {SegmentId{3}, 400};
     progress.losses = {5, Timestamp{1}, Timestamp{2}};
     progress.refused_rows = 6;
+    Bytes of_version_1;
+    REQUIRE(from_hex("010201036b2e7403819005020406", of_version_1));
+    CHECK(decode_progress(of_version_1).value() == progress);
+    progress.waited_seconds[FileId{7}] = 8;
     const Bytes stored = encode_progress(progress);
-    CHECK_EQ(to_hex(stored),
-             "010201036b2e74038190050204"
-             "06");
+    CHECK_EQ(to_hex(stored), "020201036b2e7403819005020406010708");
     CHECK(decode_progress(stored).value() == progress);
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
   }
