@@ -9,6 +9,7 @@
 #include "core/cluster/page_digest.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_count.h"
+#include "core/data/change_log.h"
 #include "core/data/timestamps.h"
 
 namespace ringlet {
@@ -20,7 +21,7 @@ void Replicas::set_ring(RingRef ring) {
 
 PlacementRef Replicas::placement_of(const TableId& table) {
   const TableRef known = home().schema->table(table);
-  if (!known) return nullptr;
+  if (!known || is_change_log(table)) return nullptr;  // each node has a change log of its own
   return ring_.placement(home().schema->keyspace(known->keyspace)->replication);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 
 namespace ringlet {
@@ -75,17 +76,36 @@ Status apply_change(Schema& schema, const DropKeyspace& drop) {
   drop_grants(schema, functions_resource(drop.name));
   return {};
 }
+
+// Makes, changes or drops the change log of the table of that name, as the table now asks for. An ordinary table keeps its name.
+void settle_change_log(const Schema& schema, Keyspace& keyspace, const std::string& name) {
+  const auto find = [&keyspace](const std::string& wanted) {
+    const auto found = keyspace.tables.find(wanted);
+    return found == keyspace.tables.end() ? nullptr : found->second;
+  };
+  const std::string log_name = change_log_name(name);
+  const TableRef base = find(name), log = find(log_name);
+  if (log && !is_change_log(log->id)) return;
+  if (base && base->options.cdc && check_change_log(*base, schema))
+    keyspace.tables[log_name] = make_change_log(*base, log);
+  else
+    keyspace.tables.erase(log_name);
+}
+
 Status apply_change(Schema& schema, const PutTable& put) {
+  if (is_change_log(put.table->id)) return {};  // follows its base table
   TRY(const auto keyspace, open_keyspace(schema, put.table->keyspace));
   auto table = std::make_shared<Table>(*put.table);
   table->version = schema.version;
   table->durable_writes = keyspace->durable_writes;
   keyspace->tables[table->name] = std::move(table);
+  settle_change_log(schema, *keyspace, put.table->name);
   return {};
 }
 Status apply_change(Schema& schema, const DropTable& drop) {
   TRY(const auto keyspace, open_keyspace(schema, drop.keyspace));
   if (keyspace->tables.erase(drop.name) == 0) return unfit("there is no table " + drop.keyspace + "." + drop.name);
+  settle_change_log(schema, *keyspace, drop.name);
   drop_grants(schema, table_resource(drop.keyspace, drop.name));
   return {};
 }

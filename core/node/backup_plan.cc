@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/time_text.h"
 
@@ -122,6 +123,7 @@ class Plan {
     for (const auto& [name, keyspace] : schema->keyspaces)
       for (const auto& [table_name, table] : keyspace->tables) {
         if (is_set_aside(table_name)) continue;  // its source has it
+        if (is_change_log(table->id)) continue;
         if (snapshot_.whole) wanted_.insert(table->id);
         seen_[table->id] = {table, keyspace};
       }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/data/change_log.h"
 #include "core/meta/schema_difference.h"
 #include "core/node/auto_snapshots.h"
 #include "core/node/snapshot_folder.h"
@@ -320,7 +321,7 @@ Task<BackupPlace> Backups::begin_next_run() {
 
 // Passes over files of system tables, which no snapshot holds either, and of tables that were dropped meanwhile.
 std::vector<std::pair<std::string, Bytes>> Backups::keep(const ManifestFile& file) {
-  if (!schema_->table(file.table)) return {};
+  if (!schema_->table(file.table) || is_change_log(file.table)) return {};
   if (writer_) {
     SnapshotFile entry = snapshot_file(file);
     Status kept = room_for_more();

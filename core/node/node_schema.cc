@@ -2,6 +2,7 @@
 // goes, and its files. Nothing here can refuse the change: what is left over is told in the log.
 #include <algorithm>
 
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/meta/schema_difference.h"
 #include "core/node/node.h"
@@ -43,6 +44,7 @@ Task<void> Node::keep_lost(SchemaRef before, SchemaRef after, std::vector<TableI
   constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
   for (const TableId& id : lost) {
     const TableRef table = before->table(id);
+    if (is_change_log(id)) continue;
     if (!peers_ && !is_set_aside(table->name)) continue;  // before_loss() has kept the table
     const auto kept = kept_.extract(id);
     if (!kept.empty() && env_.clock.now() < kept.mapped() + kSoon) continue;
@@ -62,8 +64,11 @@ Task<void> Node::tell_backups(SchemaRef after) { note_left_over(co_await backups
 
 Task<void> Node::take_over(CatalogState before, CatalogState after) {
   co_await carry_out(before.schema, after.schema);
-  if (!catalog_->proposes())  // whoever made the change here tells of it
-    for (const SchemaChange& change : schema_events(*before.schema, *after.schema)) announce(change);
+  // Whoever made the change here tells of it, and knows nothing of the change logs that follow.
+  for (const SchemaChange& change : schema_events(*before.schema, *after.schema)) {
+    const TableRef table = (change.change == "DROPPED" ? before : after).schema->table(change.keyspace, change.name);
+    if (!catalog_->proposes() || (table && is_change_log(table->id))) announce(change);
+  }
   if (before.ring == after.ring) co_return;
   const Status met = co_await meet(after.ring);
   if (!met) env_.log.warning("ring", "this node cannot take part in its ring: " + met.error().detail);

@@ -7,6 +7,7 @@
 #include "core/cluster/copy_writes.h"
 #include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
+#include "core/data/change_log.h"
 #include "core/data/token_range.h"
 #include "core/node/data_set_plan.h"
 
@@ -44,7 +45,7 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, RingRef ring, SchemaRe
     const auto placement = std::make_shared<const Placement>(ring, keyspace->replication);
     for (const auto& [table_name, table] : keyspace->tables) {
       const auto key = std::pair(keyspace->replication, table->id);
-      if (!done_.contains(key) && !is_waiting(*table)) {
+      if (!done_.contains(key) && !is_waiting(*table) && !is_change_log(table->id)) {
         CO_TRY_STATUS(co_await bring_table(replicas, placement, table->id, dead));
         done_.insert(key);
       }

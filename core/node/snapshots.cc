@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/base/numbers.h"
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/node/restore.h"
 #include "core/node/snapshot_folder.h"
@@ -171,7 +172,7 @@ Result<std::vector<TableRef>> Snapshots::tables_in(const TableScope& scope) cons
   for (const auto& [name, keyspace] : schema->keyspaces)
     for (const auto& [table_name, table] : keyspace->tables)
       if ((scope.keyspace.empty() || scope.keyspace == name) && (scope.table.empty() || scope.table == table_name) &&
-          !is_set_aside(table_name))
+          !is_set_aside(table_name) && !is_change_log(table->id))
         tables.push_back(table);
   if (tables.empty() && !scope.table.empty())
     return fail(Errc::not_found, "there is no table " + scope.keyspace + "." + scope.table);

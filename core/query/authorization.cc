@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <concepts>
 
+#include "core/data/change_log.h"
+
 namespace ringlet {
 namespace {
 
@@ -50,7 +52,9 @@ Status check(const Asker& asker, const cql::SelectPlan& plan) {
   // Traces hold what others asked: for them a login is the least.
   const bool is_stranger = asker.who.role == kNobody && table.keyspace == "system_traces";
   if (everybody_reads(table) && !is_stranger) return {};
-  return asker.has(Permission::select, table_resource(table.keyspace, table.name));
+  // A change log shows what its base table holds, to the same people.
+  return asker.has(Permission::select,
+                   table_resource(table.keyspace, is_change_log(table.id) ? base_name_of(table) : table.name));
 }
 Status check(const Asker& asker, const cql::ModifyPlan& plan) {
   const std::string table = table_resource(plan.table()->keyspace, plan.table()->name);

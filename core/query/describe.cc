@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/identifier.h"
 #include "core/data/value.h"
@@ -53,7 +54,7 @@ class Rows {
     types_in_order(keyspace);
     std::map<std::pair<std::string, std::string>, const Table*> tables;  // by name, whatever its case
     for (const auto& [name, table] : keyspace.tables)
-      if (!is_set_aside(name)) tables[{folded(name), name}] = table.get();
+      if (!is_set_aside(name) && !is_change_log(table->id)) tables[{folded(name), name}] = table.get();
     for (const auto& [name, table] : tables) this->table(*table);
   }
 

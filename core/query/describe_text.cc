@@ -1,11 +1,12 @@
 // The schema as CQL text, in Cassandra's layout. What is printed can be read back by our own parser and makes the same.
 #include <algorithm>
 
-#include "core/data/data_set.h"
+#include "core/data/change_log.h"
 #include "core/data/identifier.h"
 #include "core/data/text_value.h"
 #include "core/query/compact_storage.h"
 #include "core/query/describe.h"
+#include "core/query/table_options.h"
 
 namespace ringlet {
 namespace {
@@ -86,13 +87,21 @@ std::string order_text(const Table& table) {
   return "CLUSTERING ORDER BY (" + out + ")";
 }
 
+std::string cdc_text(const TableOptions& options) {
+  const ChangeLogBounds bounds = change_log_bounds(options);
+  if (!options.cdc || bounds == ChangeLogBounds{}) return truth(options.cdc);
+  return map_text({{"enabled", "true"},
+                   {"max_bytes", std::to_string(bounds.max_bytes)},
+                   {"ttl", std::to_string(bounds.ttl_seconds)}});
+}
+
 std::vector<std::string> option_texts(const TableOptions& options) {
   std::vector<std::string> texts = {
       "additional_write_policy = " + quoted(options.additional_write_policy),
       std::string("allow_auto_snapshot = ") + truth(options.allow_auto_snapshot),
       "bloom_filter_fp_chance = " + floating_text(options.bloom_filter_fp_chance),
       "caching = " + map_text(options.caching),
-      std::string("cdc = ") + truth(options.cdc),
+      "cdc = " + cdc_text(options),
       "comment = " + quoted(options.comment),
       "compaction = " + map_text(options.compaction),
       "compression = " + map_text(options.compression),
@@ -132,7 +141,7 @@ std::string dropped_text(const Table& table) {
 
 std::map<std::string, std::string> shown_extensions(const TableOptions& options) {
   auto shown = options.extensions;
-  shown.erase(std::string(kNoteExtension));
+  std::erase_if(shown, [](const auto& one) { return is_own_extension(one.first); });
   return shown;
 }
 

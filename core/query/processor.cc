@@ -335,8 +335,8 @@ Task<Result<QueryResult>> Processor::change_schema(const cql::Statement& stateme
 }
 
 // Under a new id, as after DROP and CREATE: whatever is on its way to the old one, hints, late batches and other nodes' repairs too, finds no
-// table any more. A node that is away gets there before it answers again.
-Task<Status> Processor::truncate_in_ring(TableRef table) {
+// table any more. A node that is away gets there before it answers again. A change log begins anew in the same step.
+Task<Status> Processor::truncate_by_new_id(TableRef table) {
   for (;;) {
     const SchemaRef known = home().schema;
     const TableRef now = known->table(table->keyspace, table->name);
@@ -357,11 +357,11 @@ Task<Result<QueryResult>> Processor::truncate(const cql::Truncate& truncate, con
   if (schema()->keyspace(table->keyspace)->is_virtual)
     co_return fail(Errc::invalid, "Truncation is not supported by table " + table->keyspace + "." + table->name);
   if (table->is_virtual) co_return fail(Errc::unauthorized, "system keyspace is not user-modifiable.");
-  CO_TRY_STATUS(refuse_data_set(*table));
+  CO_TRY_STATUS(refuse_read_only(*table));
   auto kept = co_await services_.before_loss(false, table->keyspace, table->name);
   if (!kept) co_return fail(Errc::truncate_failed, kept.error().detail);
-  CO_TRY_STATUS(services_.coordinator.is_shared(table->id) ? co_await truncate_in_ring(table)
-                                                           : co_await services_.coordinator.truncate(table->id));
+  const bool by_new_id = services_.coordinator.is_shared(table->id) || table->options.cdc;
+  CO_TRY_STATUS(by_new_id ? co_await truncate_by_new_id(table) : co_await services_.coordinator.truncate(table->id));
   QueryResult done;
   if (!kept->empty()) done.warnings.push_back(*std::move(kept));
   co_return done;

@@ -80,7 +80,7 @@ class Processor final : public QueryProcessor {
   Task<Result<QueryResult>> change_schema(const cql::Statement& statement, const std::string& keyspace,
                                           const Identity& who);
   Task<Result<QueryResult>> truncate(const cql::Truncate& truncate, const std::string& keyspace);
-  Task<Status> truncate_in_ring(TableRef table);
+  Task<Status> truncate_by_new_id(TableRef table);
   DataCenters data_centers();
   void audit(const PreparedStatement& statement, const ClientState& client, const Result<QueryResult>& done);
   Result<uint32_t> factor_of(const Table& table);  // its keyspace's replication factor
@@ -107,7 +107,7 @@ Status hold_plan(const PreparedRef& statement, MemoryShare& plans);
 // Notes text, consistency levels and page size in a request's trace. The text is shown as it is: hide its passwords before.
 void trace_request(TraceSink& trace, std::string shown_query, const QueryOptions& options);
 
-Status refuse_data_set(const Table& table);  // Errc::invalid: it is only read
+Status refuse_read_only(const Table& table);  // Errc::invalid: a data set or a change log
 
 // Errc::invalid where these statements may not stand together in a batch of this kind.
 Status check_batch(BatchRequest::Kind kind, const std::vector<const cql::ModifyPlan*>& statements,

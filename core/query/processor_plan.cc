@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/cql/modify_usings.h"
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/query/processor_impl.h"
 
@@ -25,14 +26,14 @@ bool names_its_keyspace(const cql::Statement& statement) {
   return false;
 }
 
-// Refuses writes to data sets and system keyspaces, before any other check of the statement. Virtual keyspaces pass: the planner
+// Refuses writes to data sets, change logs and system keyspaces, before any other check of the statement. Virtual keyspaces pass: the planner
 // refuses them, with another message.
 Status check_writable(const cql::TableName& name, const cql::PlanContext& context) {
   TRY(const TableRef table, cql::find_table(context, name));
   const KeyspaceRef keyspace = context.schema.keyspace(table->keyspace);
   if (is_system_keyspace(table->keyspace) && !keyspace->is_virtual)
     return fail(Errc::unauthorized, "system keyspace is not user-modifiable.");
-  return refuse_data_set(*table);
+  return refuse_read_only(*table);
 }
 
 Result<cql::ModifyPlan> plan_modify(const cql::ModifyPlan::Ast& ast, const cql::PlanContext& context,
@@ -103,8 +104,8 @@ ResultMetadataRef no_columns() {
 
 }  // namespace
 
-Status refuse_data_set(const Table& table) {
-  if (!is_data_set(table.id)) return {};
+Status refuse_read_only(const Table& table) {
+  if (!is_data_set(table.id)) return refuse_change_log(table);
   return fail(Errc::invalid,
               table.keyspace + "." + table.name +
                   " holds a data set, which is only read: `ringlet dataset` builds and loads the next one");

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/data/change_log.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/schema_plan.h"
 #include "core/query/system_tables.h"
@@ -104,6 +105,17 @@ Status check_sizes(const PlannedSchemaChange& plan) {
   return {};
 }
 
+// A change log follows its base table, and no statement names it; only a changed type brings both along.
+Status check_change_logs(const PlannedSchemaChange& plan, const Schema& schema) {
+  if (plan.change.target != "TABLE") return {};
+  if (const TableRef named = schema.table(plan.change.keyspace, plan.change.name))
+    TRY_STATUS(refuse_change_log(*named));
+  const auto* put = std::get_if<PutTable>(&plan.command.changes.front());
+  if (put == nullptr) return {};
+  if (is_change_log(put->table->id)) return fail(Errc::config, "This table id is one of a CDC log");
+  return put->table->options.cdc ? check_change_log(*put->table, schema) : Status{};
+}
+
 // In the same command: nobody else can have made a thing of that name in between.
 void grant_to_creator(const Schema& schema, const SchemaPlanning& planning, PlannedSchemaChange& plan) {
   if (!schema.access || schema.access->find(planning.creator) == nullptr || plan.change.change != "CREATED") return;
@@ -193,6 +205,7 @@ Result<std::optional<PlannedSchemaChange>> plan_schema_statement(const cql::Stat
                         },
                         statement));
   if (planned) TRY_STATUS(check_sizes(*planned));
+  if (planned) TRY_STATUS(check_change_logs(*planned, schema));
   if (planned && planning.guardrails != nullptr)
     TRY_STATUS(check_schema_change(planned->command, schema, *planning.guardrails, planned->warnings));
   if (planned) grant_to_creator(schema, planning, *planned);

@@ -1,6 +1,5 @@
 // Checks each option of a table with Cassandra's bounds and messages, and completes the maps to their stored form.
 #include "core/query/table_options.h"
-#include "core/data/data_set.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,6 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/data/change_log.h"
 #include "core/storage/compaction_options.h"
 
 namespace ringlet {
@@ -129,24 +129,44 @@ Status take_texts(StatementProperties& properties, TableOptions& options) {
   return {};
 }
 
+Status take_cdc_option(const std::string& key, const std::string& value, ChangeLogBounds& bounds,
+                       std::vector<std::string>& warnings) {
+  constexpr int64_t kLogBytesLeast = 64 << 10;
+  const int64_t number = integer_in(value).value_or(-1);
+  if (key == "ttl") {
+    if (number < 0 || number > kTtlSecondsMax)
+      return config("Invalid CDC option: ttl must be from 0 to " + std::to_string(kTtlSecondsMax) + " seconds");
+    bounds.ttl_seconds = static_cast<uint64_t>(number);
+  } else if (key == "max_bytes") {
+    if (number < kLogBytesLeast)
+      return config("Invalid CDC option: max_bytes must be at least " + std::to_string(kLogBytesLeast));
+    bounds.max_bytes = static_cast<uint64_t>(number);
+  } else if (key == "preimage" || key == "postimage" || key == "delta") {
+    if (upper(value) != (key == "delta" ? "FULL" : "FALSE"))
+      warnings.push_back("The CDC option " + key +
+                         " has no effect: the log holds what was written, and no images of rows");
+  } else if (key != "enabled") {
+    return config("Invalid CDC option: " + key);
+  }
+  return {};
+}
+
 // Cassandra's cdc is true or false, Scylla's a map.
 Status take_cdc(StatementProperties& properties, TableOptions& options, std::vector<std::string>& warnings) {
   if (!properties.has("cdc")) return {};
-  bool wanted = false;
+  ChangeLogBounds bounds;
   if (properties.is_map("cdc")) {
     TRY(const auto given, properties.map("cdc"));
-    for (const auto& [key, value] : *given) {
-      static const std::set<std::string> kKeys = {"enabled", "preimage", "postimage", "ttl", "delta"};
-      if (!kKeys.contains(key)) return config("Invalid CDC option: " + key);
-    }
+    for (const auto& [key, value] : *given) TRY_STATUS(take_cdc_option(key, value, bounds, warnings));
     const auto enabled = given->find("enabled");
-    wanted = enabled != given->end() && upper(enabled->second) == "TRUE";
+    if (enabled == given->end() && !given->empty())
+      return config("Invalid CDC options: 'enabled' must say whether the table has a log");
+    options.cdc = enabled != given->end() && upper(enabled->second) == "TRUE";
   } else {
     TRY(const auto given, properties.boolean("cdc"));
-    wanted = *given;
+    options.cdc = *given;
   }
-  options.cdc = wanted;
-  if (wanted) warnings.push_back("cdc is remembered, but this version keeps no log of changes");
+  set_change_log_bounds(options, options.cdc ? bounds : ChangeLogBounds{});
   return {};
 }
 
@@ -163,11 +183,11 @@ Status take_flags(StatementProperties& properties, TableOptions& options) {
 Status take_extensions(StatementProperties& properties, TableOptions& options) {
   TRY(const auto given, properties.map("extensions"));
   if (!given) return {};
-  std::erase_if(options.extensions, [](const auto& one) { return one.first != kNoteExtension; });
+  std::erase_if(options.extensions, [](const auto& one) { return !is_own_extension(one.first); });
   for (const auto& [key, hex] : *given) {
     Bytes bytes;
     if (!from_hex(hex, bytes)) return config("extensions: the value of '" + key + "' must be a blob");
-    if (key == kNoteExtension) return config("extensions: '" + key + "' is the node's own");
+    if (is_own_extension(key)) return config("extensions: '" + key + "' is the node's own");
     options.extensions[key] = std::move(bytes);
   }
   return {};

@@ -14,6 +14,9 @@ namespace ringlet {
 Status apply_table_properties(StatementProperties& properties, TableOptions& options,
                               std::vector<std::string>& warnings);
 
+// What the node notes in a table's extensions, no statement shows or changes.
+inline bool is_own_extension(std::string_view name) { return name.starts_with("ringlet."); }
+
 // The map options in their stored form: full class names, defaults filled in.
 Result<StatementProperties::Map> stored_compaction(StatementProperties::Map given);
 Result<StatementProperties::Map> stored_compression(StatementProperties::Map given, std::vector<std::string>& warnings);

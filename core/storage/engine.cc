@@ -41,7 +41,16 @@ void Engine::create_table(TableRef table) {
   must_be_home();
   MUST(!tables_.contains(table->id));
   const TableId id = table->id;
-  tables_.emplace(id, std::make_shared<TableStore>(std::move(table), cache_));
+  const StoreRef store = std::make_shared<TableStore>(std::move(table), cache_);
+  tables_.emplace(id, store);
+  // A table and its change log come in either order.
+  if (is_change_log(id)) {
+    store->stream = change_stream(manifest_, shard_, shard_count_);
+    if (const StoreRef base = find(base_id_of(*store->table))) base->change_log = store;
+  } else if (store->table->options.cdc) {
+    for (const auto& [other_id, other] : tables_)
+      if (is_change_log(other_id) && base_id_of(*other->table) == id) store->change_log = other;
+  }
   flush_wanted_.notify_all();
 }
 
@@ -91,6 +100,9 @@ Task<Status> Engine::drop_table(TableId table) {
   if (!store) co_return Status{};
   store->dropped = true;
   tables_.erase(table);
+  store->change_log = nullptr;
+  if (const StoreRef base = find(base_id_of(*store->table)); base && base->change_log == store)
+    base->change_log = nullptr;
   count_backlog(store->backlog, -1);
   store->backlog = {};
   job_ended_.notify_all();  // for writers that wait for merges of this table

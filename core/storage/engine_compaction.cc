@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/base/planted.h"
+#include "core/storage/change_log_plan.h"
 #include "core/storage/compaction_plan.h"
 #include "core/storage/compaction_run.h"
 #include "core/storage/engine.h"
@@ -24,6 +25,20 @@ std::vector<FileId> ids_of(const std::vector<CompactionOutput>& outputs) {
   std::vector<FileId> ids;
   for (const CompactionOutput& output : outputs) ids.push_back(output.id);
   return ids;
+}
+
+// `files`: one for each of the store's.
+std::vector<CompactionJob> jobs_of_change_log(const TableStore& log, const std::vector<PlanFile>& files,
+                                              uint16_t shard_count, Seconds now) {
+  std::multimap<BytesView, size_t> by_position;
+  for (size_t i = 0; i < files.size(); ++i) by_position.emplace((*log.files)[i]->statistics().last_position, i);
+  std::vector<PlanFile> ordered;
+  for (const auto& [position, i] : by_position) ordered.push_back(files[i]);
+  ChangeLogBounds bounds = change_log_bounds(log.table->options);
+  bounds.max_bytes /= shard_count;
+  std::vector<CompactionJob> jobs;
+  if (auto job = plan_change_log(ordered, bounds, now)) jobs.push_back(*std::move(job));
+  return jobs;
 }
 
 constexpr uint64_t kFlushBytesLeast = 64u << 10;  // smaller files cost as much as this
@@ -104,14 +119,16 @@ Task<Result<bool>> Engine::compact_once(StoreRef store, bool small) {
   std::vector<PlanFile> files = plan_files(*store);
   if (store->major != nullptr)
     for (PlanFile& file : files) file.busy |= store->major->contains(file.id);
-  std::vector<CompactionJob> jobs = plan_compaction(files, options, plan);
+  const bool is_log = is_change_log(store->table->id);
+  std::vector<CompactionJob> jobs =
+      is_log ? jobs_of_change_log(*store, files, shard_count_, context.now) : plan_compaction(files, options, plan);
   const FlashAllowance allowance = budget_->allowance();
   hold_back(*store, jobs, allowance);
   // A merge needs room before it gives any.
   if (local_.reserve().full())
     std::erase_if(jobs, [](const CompactionJob& job) { return job.kind != CompactionJob::Kind::drop; });
   if (small) std::erase_if(jobs, [this](const CompactionJob& job) { return !is_small(job); });
-  if (jobs.empty() && !small) co_return co_await compact_for_reads(store);
+  if (jobs.empty() && !small && !is_log) co_return co_await compact_for_reads(store);
   if (jobs.empty()) co_return false;
   counts_.compactions_pressed += allowance.bounded && is_piled_up(cost_of(jobs.front())) ? 1 : 0;
   JobRequest request;

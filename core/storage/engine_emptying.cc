@@ -49,6 +49,11 @@ Task<Result<Engine::Emptying>> Engine::begin_emptying(TableId table) {
     edit.flushed.push_back({table, shard_.raw, shard_count_, through.segment.raw, through.offset});
   emptying.log_end = log_->end();
   edit.flushed.push_back(truncation_note(table, shard_, emptying.log_end));
+  // The commit log forgets the writes that go, and with them what their changes would be made of again.
+  if (const Status kept = store->change_log ? co_await wait_until_flushed(store->change_log) : Status{}; !kept) {
+    end_emptying(emptying);
+    co_return fail(kept.error());
+  }
   co_return emptying;
 }
 

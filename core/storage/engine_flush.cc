@@ -3,6 +3,7 @@
 
 #include "core/base/murmur3.h"
 #include "core/base/must.h"
+#include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/logged_mutation.h"
 #include "core/data/shard_of.h"
@@ -67,6 +68,7 @@ Result<std::vector<std::shared_ptr<SstableReader>>> Engine::open_written(const T
 Status Engine::open_table(TableRef table, const ManifestState& manifest) {
   MUST(home_ == nullptr);  // before run(), as all of the start
   const TableId id = table->id;
+  manifest_ = manifest.id;
   create_table(std::move(table));
   const StoreRef store = find(id);
   std::vector<std::shared_ptr<SstableReader>> files;
@@ -112,11 +114,12 @@ Status Engine::replay(Mutation mutation, LogPosition end, uint64_t bytes) {
   last_ = Sequence{last_.raw + 1};
   store->active->apply(mutation, prefix, last_, Sequence{0});
   store->active->use_log(end, bytes);
-  if (store->feed != nullptr) {
+  if (store->feed != nullptr || store->change_log) {
     Bytes encoded;
     ByteWriter out(encoded);
     encode_mutation_body(mutation, out);
-    store->feed->written(store->table, encoded, end);
+    if (store->feed != nullptr) store->feed->written(store->table, encoded, end);
+    if (store->change_log) active_bytes_ += log_change(*store, encoded, end, env_.clock.wall(), last_, Sequence{0});
   }
   active_bytes_ += store->active->bytes() - before;
   return {};
@@ -287,6 +290,16 @@ Task<void> Engine::flush_loop() {
 
 Task<Status> Engine::flush_oldest(StoreRef store) {
   std::shared_ptr<Memtable> memtable = store->frozen.front();
+  // The order of change_rows.h: the commit log, then the change log, then its base table.
+  for (StoreRef log; (log = store->change_log) && !log->frozen.empty() &&
+                     log->flushed_through < memtable->log_through() && !PLANTED(flushed_before_its_changes);) {
+    log->flushing = true;
+    const Status flushed = co_await flush_oldest(log);
+    log->flushing = false;
+    CO_TRY_STATUS(flushed);
+  }
+  // Where the commit log fails, flushes are what saves the writes.
+  if (is_change_log(store->table->id) && home_ != nullptr) (void)co_await log_->sync();
   if (!store->written) {
     Executor& home = *Executor::current();
     const TableRef table = store->table;
@@ -375,7 +388,8 @@ Result<std::shared_ptr<SstableReader>> Engine::write_sstable(const Memtable& mem
   options.shard_count = shard_count_;
   options.compress = table_compresses(*table);
   options.filter_fp_chance = table->options.bloom_filter_fp_chance;
-  if (!table->keyspace.empty()) options.watch = watch_partitions(table);  // an index's entries are nobody's partitions
+  // An index's entries and a change log's streams are nobody's partitions.
+  if (!table->keyspace.empty() && !is_change_log(table->id)) options.watch = watch_partitions(table);
   TRY(auto writer, SstableWriter::create(env_.disk, table, options));
   const ReadRange everything;
   auto stream = memtable.stream(everything, Sequence{UINT64_MAX});

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/storage/change_feed.h"
+#include "core/storage/change_rows.h"
 #include "core/storage/compaction_reads.h"
 #include "core/storage/engine.h"
 #include "core/storage/hidden_columns.h"
@@ -91,7 +92,9 @@ struct TableStore {
   std::optional<Error> flush_error, compaction_error;
   TableCounts counts;
   ReadCredits read_credits;
-  ChangeFeed* feed = nullptr;  // null: nobody reads behind the writers
+  ChangeFeed* feed = nullptr;              // null: nobody reads behind the writers
+  std::shared_ptr<TableStore> change_log;  // null: the table has none
+  ChangeStream stream;                     // of a change log: the partition that this shard writes
 
   // Those that a merge, a verify or a read could not read.
   std::set<FileId> damaged_files() const {
@@ -124,6 +127,9 @@ struct TableStore {
 
 // While the disk counts as full: asks whether it still is, once in a while. `look_at`: when next.
 Task<void> look_for_space(LocalStore& local, Env& env, Instant& look_at);
+
+// Puts a write of `base`, whose record ends at `end`, into its change log's memtable. Returns the bytes that this takes there.
+size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin);
 
 // Replaces `removed` by `added` in a table's file list.
 inline void swap_files(TableStore& store, const std::vector<FileId>& removed,

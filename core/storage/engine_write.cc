@@ -70,7 +70,7 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   const StoreRef store = find(mutation.table);
   if (!store) return fail(Errc::invalid, "the table of this write does not exist any more");
   if (stopping_) return fail(Errc::cancelled, "the node stops");
-  if (!store->table->durable_writes) {
+  if (!store->table->durable_writes && !store->change_log) {  // changes have their positions from the log
     Bytes encoded;
     ByteWriter out(encoded);
     encode_mutation_body(mutation, out);
@@ -138,6 +138,8 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     store.active->use_log(logged.end, logged.record.size());
     if (store.feed != nullptr) [[unlikely]]
       store.feed->written(store.table, logged.record, logged.end);
+    if (store.change_log) [[unlikely]]
+      active_bytes_ += log_change(store, logged.record, logged.end, env_.clock.wall(), last_, newest_pin());
     write.waiter->written({});
   }
   relieve_memory();
@@ -156,6 +158,19 @@ void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   if (store.rows->on() && !is_missed) store.rows->written(prefix_);
   ++counts_.writes;
   counts_.user_bytes += encoded.size();
+}
+
+size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin) {
+  TableStore& log = *base.change_log;
+  if (end <= log.flushed_through) return 0;  // a replay: the log was flushed, and its base table was not
+  const Mutation rows = change_rows(*base.table, body, log.stream, end, now);
+  if (rows.empty()) return 0;
+  Bytes prefix;
+  append_partition_prefix(rows.token, rows.partition_key, prefix);
+  const size_t before = log.active->bytes();
+  log.active->apply(rows, prefix, at, newest_pin);
+  log.active->use_log(end, 0);
+  return log.active->bytes() - before;
 }
 
 void Engine::relieve_memory() {
@@ -191,6 +206,9 @@ void Engine::freeze(TableStore& store) {
   active_bytes_ -= store.active->bytes();
   frozen_bytes_ += store.active->bytes();
   store.frozen.push_back(std::exchange(store.active, std::make_shared<Memtable>(store.table)));
+  if (!store.change_log) return;
+  freeze(*store.change_log);
+  want_flush(*store.change_log);
 }
 
 }  // namespace ringlet

@@ -20,8 +20,10 @@ void WriteGroup::add(const Mutation& mutation, const std::shared_ptr<TableStore>
 }
 
 std::span<LogAppend> WriteGroup::records() {
-  for (const Write& write : writes_)
-    records_.push_back({(*write.store)->table->id, BytesView(encoded_).substr(write.at, write.bytes), true, {}});
+  for (const Write& write : writes_) {
+    const Table& table = *(*write.store)->table;
+    records_.push_back({table.id, BytesView(encoded_).substr(write.at, write.bytes), table.durable_writes, {}});
+  }
   return records_;
 }
 

@@ -7,6 +7,7 @@
 #include "core/cql/modify_plan.h"
 #include "core/cql/parser.h"
 #include "core/cql/plan_context.h"
+#include "core/data/change_log.h"
 #include "core/data/keys.h"
 #include "core/data/mutation.h"
 #include "core/data/value.h"
@@ -17,6 +18,7 @@ static Status check_table(const Table& table) {
   const std::string name = table.keyspace + "." + table.name;
   if (table.is_counter) return fail(Errc::invalid, name + " has counters, whose increments have no timestamp");
   if (table.is_compact) return fail(Errc::invalid, name + " has COMPACT STORAGE: its rows may lack columns of the key");
+  if (is_change_log(table.id)) return fail(Errc::invalid, name + " is a CDC log: send its base table");
   if (table.is_virtual) return fail(Errc::invalid, name + " is made when it is read: nothing is ever written to it");
   return {};
 }

@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
 #include "core/cluster/token_allocator.h"
+#include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/node/repairs.h"
 #include "net/http/answers.h"
@@ -157,7 +158,7 @@ Task<Response> FileCommands::cancel() {
 static Task<std::optional<std::vector<TokenSpan>>> owned(Node& node, const Table& table) {
   const RingRef ring = co_await node.catalog().ring();
   const KeyspaceRef keyspace = node.catalog().schema()->keyspace(table.keyspace);
-  if (!ring || !keyspace) co_return std::nullopt;
+  if (!ring || !keyspace || is_change_log(table.id)) co_return std::nullopt;
   std::vector<TokenSpan> spans;
   for (const auto& [first, last] : held_by(Placement(ring, keyspace->replication), node.info().host_id))
     spans.push_back({first, last});

@@ -6,9 +6,11 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
+from answers import until
 from cassandra import AuthenticationFailed, InvalidRequest, Unauthorized
 from cassandra.auth import PlainTextAuthProvider
 from cassandra.cluster import Cluster, NoHostAvailable
+from cassandra.query import dict_factory
 from suite import Folder, Node, done, refused, ringlet, run_all, test
 
 
@@ -168,6 +170,43 @@ def restart():
         with node:
             log_in(node, "admin", "found")
             why_refused(node, "admin", "changed")
+
+
+@test
+def change_log():
+    """who may read a table follows its change log by a cursor, in pages and over a kill of the node; nobody else does, and nobody writes it"""
+    with Folder() as folder, Guarded(folder, "--shards", "2") as node:
+        admin = log_in(node, "admin", "secret")
+        admin.execute("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}")
+        admin.execute("CREATE TABLE k.t (p int, c int, m map<text, int>, PRIMARY KEY (p, c)) WITH cdc = {'enabled': true, 'ttl': 3600}")
+        admin.execute("CREATE ROLE ann WITH LOGIN = true AND PASSWORD = 'ann'")
+        assert "<table k.t>" in error_of(Unauthorized, log_in(node, "ann", "ann"), "SELECT * FROM k.t_cdc_log")
+        admin.execute("GRANT SELECT ON k.t TO ann")
+        error_of(InvalidRequest, admin, "TRUNCATE k.t_cdc_log")
+        until("the driver hears of the log", lambda: "t_cdc_log" in admin.cluster.metadata.keyspaces["k"].tables)
+        cursors = {}
+
+        def new_changes():
+            ann = log_in(node, "ann", "ann")
+            ann.row_factory, ann.default_fetch_size = dict_factory, 7
+            after = ann.prepare('SELECT * FROM k.t_cdc_log WHERE "cdc$stream_id" = ? AND "cdc$position" > ?')
+            changes = []
+            for stream in [row["cdc$stream_id"] for row in ann.execute('SELECT DISTINCT "cdc$stream_id" FROM k.t_cdc_log')]:
+                for row in ann.execute(after, (stream, cursors.get(stream, 0))):
+                    changes.append((row["p"], row["c"], dict(row["m"]), row["cdc$timestamp"], row["cdc$ttl"]))
+                    cursors[stream] = row["cdc$position"]
+            return sorted(changes, key=lambda change: change[0])  # those of a partition stay in their order
+
+        def write(session, numbers):
+            for n in numbers:
+                session.execute(f"INSERT INTO k.t (p, c, m) VALUES ({n % 9}, {n}, {{'n': {n}}}) USING TIMESTAMP {1000 - n} AND TTL 900")
+            return [(n % 9, n, {"n": n}, 1000 - n, 900) for n in sorted(numbers, key=lambda n: n % 9)]
+
+        assert write(admin, range(40)) == new_changes() and len(cursors) == 2
+        unread = write(admin, range(40, 80))
+        node.kill()
+        with node:
+            assert new_changes() == unread and new_changes() == []
 
 
 @test

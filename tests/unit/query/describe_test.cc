@@ -103,6 +103,7 @@ TEST_SUITE("describe") {
              kReadings,
              "CREATE TABLE t (k int PRIMARY KEY)",
              "CREATE TABLE t (k int PRIMARY KEY, n counter)",
+             "CREATE TABLE t (k int PRIMARY KEY) WITH cdc = {'enabled': true, 'ttl': 60}",
              "CREATE TABLE t (k int, c int, d text, PRIMARY KEY (k, c, d)) WITH CLUSTERING ORDER BY (c ASC, d DESC)",
              "CREATE TABLE t (k int PRIMARY KEY, a frozen<addr>, b list<frozen<addr>>, v vector<float, 3>, m map<text, "
              "frozen<list<int>>>)",
