@@ -92,6 +92,7 @@ struct Serving {
   std::unique_ptr<Node> node;
   std::unique_ptr<HealthMonitor> health;
   std::unique_ptr<DataSets> data_sets;
+  std::unique_ptr<Rollups> rollups;
   std::unique_ptr<CqlServer> cql;
   std::unique_ptr<http::AdminApi> admin;
   std::unique_ptr<http::HttpServer> http;
@@ -118,7 +119,7 @@ Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving)
   TRY(serving.cql, CqlServer::open(*serving.node, machine.loops(), config.listen, config.cql_port, serving.tls.get()));
   serving.admin = std::make_unique<http::AdminApi>(
       *serving.node, serving.probe, *serving.health, [&serving] { return count_clients(*serving.cql); },
-      *serving.certificates, *serving.data_sets);
+      *serving.certificates, *serving.data_sets, *serving.rollups);
   std::vector<std::string> names = own_names();
   for (std::string& name : host_names(config)) names.push_back(std::move(name));
   serving.admin->know_hosts(std::move(names));
@@ -171,6 +172,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   if (opened) opened = co_await serving.certificates->start();
   serving.health = make_health(serving);
   serving.data_sets = std::make_unique<DataSets>(*serving.node, open_data_set_source);
+  serving.rollups = std::make_unique<Rollups>(*serving.node);
   if (opened) opened = open_ports(machine, config, serving);
   if (!opened) {
     co_await serving.certificates->stop();
@@ -178,6 +180,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
     (void)co_await serving.node->stop(machine.env().clock.now() + kStopWithin);
     serving.cql.reset();
     serving.data_sets.reset();
+    serving.rollups.reset();
     serving.node.reset();
     co_return opened;
   }
@@ -188,6 +191,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   run_cql(serving);
   serving.http->run();
   serving.data_sets->start();
+  serving.rollups->start();
   if (serving.telemetry && !is_alone) co_await serving.telemetry->start();
   co_await open_to_others(machine, config, *serving.node);
   co_await serving.node->uplinks().begin(uplink_dialer(machine, serving.node->info().host_id));
@@ -200,6 +204,7 @@ Task<Status> stop(Machine& machine, Serving& serving) {
   serving.admin->stop();
   serving.http->stop();
   co_await serving.data_sets->stop();
+  co_await serving.rollups->stop();
   if (serving.telemetry) co_await serving.telemetry->stop();
   co_await serving.health->stop();
   co_await serving.closing.join();
@@ -215,6 +220,7 @@ Task<Status> stop(Machine& machine, Serving& serving) {
   serving.telemetry.reset();
   serving.health.reset();
   serving.data_sets.reset();
+  serving.rollups.reset();
   serving.node.reset();
   co_return stopped;
 }

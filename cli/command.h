@@ -33,6 +33,7 @@ void add_dataset(CommandLine& line);
 void add_lake(CommandLine& line);
 void add_restore(CommandLine& line);
 void add_uplink(CommandLine& line);
+void add_rollup(CommandLine& line);
 void add_cql(CommandLine& line);
 void add_import(CommandLine& line);
 void add_export(CommandLine& line);

@@ -18,7 +18,8 @@ struct Group {
 // The order in which help lists them.
 const Group kGroups[] = {
     {"Run a node", {add_serve, add_invite, add_decommission}},
-    {"Work with data", {add_cql, add_import, add_export, add_dataset, add_sstable, add_lake, add_uplink, add_compare}},
+    {"Work with data",
+     {add_cql, add_import, add_export, add_dataset, add_sstable, add_lake, add_uplink, add_rollup, add_compare}},
     {"See how a node is", {add_status, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
     {"Keep data and bring it back", {add_snapshot, add_restore, add_backup}},
     {"Say who may log in", {add_role}},

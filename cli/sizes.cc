@@ -33,6 +33,15 @@ Result<size_t> parse_size(const std::string& text) {
 
 Result<uint64_t> parse_rate(const std::string& text) { return text == "0" ? Result<uint64_t>(0) : parse_bytes(text); }
 
+Result<uint64_t> parse_seconds(const std::string& text) {
+  uint32_t number = 0;
+  const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  constexpr std::pair<std::string_view, uint64_t> kUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86400}};
+  for (const auto& [name, seconds] : kUnits)
+    if (error == std::errc() && name == unit) return number * seconds;
+  return fail(Errc::config, "'" + text + "' is no span of time like 90s, 5m, 2h or 1d");
+}
+
 Result<PartOf> parse_part(const std::string& text) {
   PartOf of;
   char rest = 0;

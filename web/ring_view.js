@@ -4,6 +4,7 @@ import { ask } from "./node.js";
 import { dialog } from "./dialog.js";
 import { requestsOf } from "./health.js";
 import { ring } from "./ring.js";
+import { rollupsPart } from "./rollups.js";
 import { uplinksPart } from "./uplinks.js";
 import { bytes, many, number, span, when } from "./words.js";
 
@@ -39,7 +40,7 @@ export async function ringView() {
     requestsOf,
     told: `Ring of ${many(nodes.length, "node")}. The list beside it says the same.`,
   });
-  const uplinks = await uplinksPart();
+  const [uplinks, rollups] = await Promise.all([uplinksPart(), rollupsPart()]);
   const rates = nodes.map(() => h("td", { class: "figure wide" }));
   const racks = [...new Set(nodes.map((n) => n.rack))].sort();
   const line = (n, i) =>
@@ -104,11 +105,13 @@ export async function ringView() {
         alone ? h("div", {}, h("h2", {}, say(nodes[0].name)), facts(nodes[0], 1)) : h("div", {}, list()),
       ),
       uplinks.element,
+      rollups.element,
     ),
     ready: () => dial.draw(),
     tick: () => {
       dial.draw();
       uplinks.tick();
+      rollups.tick();
       rates.forEach((rate, i) => (rate.textContent = number(requestsOf(i, 0) || 0)));
     },
   };

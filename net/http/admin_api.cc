@@ -10,6 +10,7 @@
 #include "net/http/log_requests.h"
 #include "net/http/query_requests.h"
 #include "net/http/ring_requests.h"
+#include "net/http/rollup_requests.h"
 #include "net/http/session_requests.h"
 #include "net/http/status_requests.h"
 #include "net/http/table_requests.h"
@@ -20,8 +21,8 @@
 namespace ringlet::http {
 
 AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-                   CertificateKeeper& certificates, DataSets& data_sets)
-    : reporter_(node, probe, health, std::move(cql)),
+                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups)
+    : reporter_(node, probe, health, rollups, std::move(cql)),
       gate_(node),
       commands_(reporter_, data_sets),
       snapshots_(node),
@@ -44,6 +45,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
   add_uplink_requests(routes_, node);
+  add_rollup_requests(routes_, rollups);
   add_session_requests(routes_, gate_);
   add_web_page(routes_);
 }

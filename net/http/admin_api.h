@@ -19,7 +19,7 @@ class AdminApi {
  public:
   // Everything outlives it. On shard 0's executor, as is all below.
   AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-           CertificateKeeper& certificates, DataSets& data_sets);
+           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups);
 
   void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
   Task<Response> handle(const Request& request) const { return routes_.handle(request); }

@@ -33,6 +33,8 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/firmware", "change the firmware"},
                             {"POST", "/api/v1/invitations", "invite nodes into the ring"},
                             {"POST", "/api/v1/ring", "let a node leave the ring"},
+                            {"POST", "/api/v1/rollups", "roll up"},
+                            {"DELETE", "/api/v1/rollups", "remove the roll-up"},
                             {"POST", "/api/v1/uplinks", "change the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
 

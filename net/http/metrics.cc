@@ -211,6 +211,20 @@ void uplink_metrics(Metrics& m, const NodeReport& report) {
              [](R r) { return r.trouble.empty() ? 0 : 1; });
 }
 
+void rollup_metrics(Metrics& m, const NodeReport& report) {
+  if (report.rollups.empty()) return;
+  using R = const RollupStatus&;
+  const auto each = [&](std::string_view name, std::string_view type, std::string_view help, uint64_t (*get)(R)) {
+    m.family(name, type, help);
+    for (R one : report.rollups) m.value(get(one), {{"keyspace", one.keyspace}, {"table", one.target}});
+  };
+  each("rollup_written_windows_total", "counter", "Rows that a roll-up has written, for late rows again.",
+       [](R r) { return r.written_windows; });
+  each("rollup_open_windows", "gauge", "Windows that have changes, and are not written yet.",
+       [](R r) { return r.open_windows; });
+  each("rollup_trouble", "gauge", "1: the roll-up is not filled.", [](R r) { return uint64_t{!r.trouble.empty()}; });
+}
+
 void shard_metrics(Metrics& m, const NodeReport& report) {
   using S = const ShardReport&;
   per_shard(m, report, "writes_total", "counter", "Mutations applied.", [](S s) { return s.engine.writes; });
@@ -292,6 +306,7 @@ std::string metrics_text(const NodeReport& report, const Node& node) {
   flash_metrics(m, report, node);
   backup_metrics(m, report.backups);
   uplink_metrics(m, report);
+  rollup_metrics(m, report);
   shard_metrics(m, report);
   table_metrics(m, report);
   return m.take();

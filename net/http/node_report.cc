@@ -54,6 +54,7 @@ Task<Result<NodeReport>> Reporter::report() {
   report.last_day = node_.flash().last_day(report.written);
   report.backups = co_await node_.backups().state();
   CO_TRY(report.uplinks, co_await node_.uplinks().report());
+  report.rollups = rollups_.status();
   report.disk_full = node_.local().reserve().full();
   report.uptime = node_.env().clock.now() - started_;
   Executor& home = *Executor::current();  // files are read where waiting harms no request

@@ -9,6 +9,7 @@
 #include "core/env/host_probe.h"
 #include "core/health/health_monitor.h"
 #include "core/node/node.h"
+#include "core/node/rollups.h"
 #include "core/node/uplinks.h"
 
 namespace ringlet::http {
@@ -36,6 +37,7 @@ struct NodeReport {
   WrittenBytes written, last_day;  // to flash: since the start; in the last day of running
   BackupState backups;
   std::vector<Uplinks::Line> uplinks;
+  std::vector<RollupStatus> rollups;
   Result<DiskSpace> disk;
   bool disk_full = false;  // writes are refused
   HostReading host;
@@ -54,8 +56,13 @@ struct NodeReport {
 class Reporter {
  public:
   using CqlCounter = std::function<Task<CqlCounts>()>;
-  Reporter(Node& node, HostProbe& probe, HealthMonitor& health, CqlCounter cql)
-      : node_(node), probe_(probe), health_(health), cql_(std::move(cql)), started_(node.env().clock.now()) {}
+  Reporter(Node& node, HostProbe& probe, HealthMonitor& health, const Rollups& rollups, CqlCounter cql)
+      : node_(node),
+        probe_(probe),
+        health_(health),
+        rollups_(rollups),
+        cql_(std::move(cql)),
+        started_(node.env().clock.now()) {}
 
   Node& node() const { return node_; }
   Task<Result<NodeReport>> report();
@@ -64,6 +71,7 @@ class Reporter {
   Node& node_;
   HostProbe& probe_;
   HealthMonitor& health_;
+  const Rollups& rollups_;
   const CqlCounter cql_;
   const Instant started_;
 };

@@ -1,8 +1,9 @@
-"""Uplinks by the ringlet command, end to end: two nodes, real sockets, TLS and a password. Run by cli_test.py."""
+"""Uplinks and roll-ups by the ringlet command, end to end: two nodes, real sockets, TLS and a password. Run by cli_test.py."""
 
 import json
 import pathlib
 import sys
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until  # noqa: E402
@@ -49,6 +50,57 @@ def late_table():
         for action in ("pause", "resume"):
             done(ringlet("uplink", action, "there", *admin))
         arrives(a, b)
+
+
+@test
+def other_type():
+    """A column of another type at the target gets no bytes that it would misread: the uplink waits and says why, and so does compare."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        admin = ["--http-port", a.http_port]
+        done(a.cql(SCHEMA))
+        done(b.cql(SCHEMA.replace("s int static", "s float static")))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", *admin))
+        done(a.cql("UPDATE k.t SET s = 7 WHERE p = 1"))
+        until("the type is noticed", lambda: "s is int here and float there" in done(ringlet("uplink", *admin)).out)
+        assert rows(b) == []
+        refused(ringlet("compare", "k.t", "--port", a.port, "--with", f"127.0.0.1:{b.port}"), "s is int here and float there")
+        done(b.cql("DROP KEYSPACE k; " + SCHEMA))
+        done(ringlet("uplink", "resume", "there", *admin))
+        arrives(a, b)
+
+
+@test
+def rollup():
+    """A roll-up is filled with what was there and what comes late, is told of in the metrics, and is what an uplink sends."""
+    keyspace = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "2") as a, Node(folder / "b", "--telemetry=false") as b:
+        admin = ["--http-port", a.http_port]
+
+        def write(ms, value):
+            done(a.cql(f"INSERT INTO k.r (id, at, v, state) VALUES ('x', maxTimeuuid({ms}), {value}, 's{value}')"))
+
+        def windows(node):
+            answer = done(node.cql("SELECT toUnixTimestamp(at) AS at, samples, v_avg, v_min, v_max, v_last, state_last FROM k.r_1s", "--json"))
+            return [list(row.values()) for row in answer.rows()]
+
+        done(a.cql(keyspace + "CREATE TABLE k.r (id text, at timeuuid, v int, state text, PRIMARY KEY (id, at)); CREATE TABLE k.u (id int PRIMARY KEY)"))
+        for ms, value in ((5000, 4), (5999, 1), (6000, 9)):
+            write(ms, value)
+        refused(ringlet("rollup", "add", "k.u", *admin), "timestamp")
+        refused(ringlet("rollup", "add", "k.r", "--keep", "median", *admin), "median")
+        assert ringlet("rollup", "add", "k.r", "--every", "soon", *admin).code == 2
+        assert "k.r_1s" in done(ringlet("rollup", "add", "k.r", "--every", "1s", *admin)).out
+        until("what was there is rolled up", lambda: windows(a) == [[5000, 2, 2.5, 1, 4, 1, "s1"], [6000, 1, 9, 9, 9, 9, "s9"]])
+        done(b.cql(keyspace + done(a.cql("DESCRIBE TABLE k.r_1s", "--json")).rows()[0]["create_statement"]))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.r_1s", *admin))
+        write(5500, 7)
+        until("the late row has arrived", lambda: windows(b) == [[5000, 3, 4, 1, 7, 1, "s1"]])
+        metrics = urllib.request.urlopen(f"http://127.0.0.1:{a.http_port}/metrics").read().decode()
+        assert 'rollup_trouble{keyspace="k",table="r_1s"} 0' in metrics and 'uplink_lost_rows{uplink="there"} 0' in metrics
+        done(a.cql("ALTER TABLE k.r WITH cdc = false"))
+        until("the roll-up says what it lacks", lambda: "no change log" in done(ringlet("rollup", *admin)).out)
+        assert "there is no roll-up" in done(ringlet("rollup", "remove", "k.r_1s", *admin)).out
+        assert len(windows(a)) == 2
 
 
 @test

@@ -106,6 +106,14 @@ test("What flows on to another cluster is told with what waits and what was lost
   same(sent, [{ name: "cloud", paused: true }]);
 });
 
+test("A roll-up is told with how far it is, and with what is in its way", async () => {
+  const rollup = { keyspace: "k", table: "t", into: "t_60s", every_seconds: 60, state: "waiting", written_windows: 7, open_windows: 2, trouble: "there is no table k.t" };
+  const page = await open("/#/ring", { before: (p) => p.route("**/api/v1/rollups", (route) => route.fulfill({ json: { rollups: [rollup] } })) });
+  await page.getByRole("heading", { name: "k.t_60s: waiting" }).waitFor();
+  await page.getByText("7 windows written").waitFor();
+  await page.getByText("there is no table k.t").waitFor();
+});
+
 test("A gateway's network is changed from the page, and kept by who reaches it then", async () => {
   const orders = [];
   const page = await open("/#/access", { before: (p) => p.route("**/api/v1/firmware", async (route) => {

@@ -1,0 +1,200 @@
+// Roll-ups of readings that come on time and late, while the power is cut and the clock jumps: in the end each window has its row.
+#include <doctest/doctest.h>
+
+#include <map>
+
+#include "core/node/rollups.h"
+#include "tests/sim/sim_cluster.h"
+#include "tests/sim/site.h"
+
+namespace ringlet::sim {
+namespace {
+
+constexpr const char* kTable =
+    "CREATE TABLE k.t (id int, at timestamp, v int, PRIMARY KEY (id, at)) WITH CLUSTERING ORDER BY (at DESC)";
+constexpr const char* kReadings = "SELECT id, at, v FROM k.t";
+constexpr const char* kWindows = "SELECT id, at, samples, cast(v_sum AS int), v_min, v_max, v_last FROM k.t_60s";
+constexpr int64_t kWindowMs = 60'000;
+const RollupWish kWish{"k", "t", 60, {"sum", "min", "max", "last"}, {}};
+
+std::string reading(uint64_t id, int64_t at_ms, uint64_t value) {
+  return "INSERT INTO k.t (id, at, v) VALUES (" + std::to_string(id) + ", " + std::to_string(at_ms) + ", " +
+         std::to_string(value) + ")";
+}
+
+// From the cells of kReadings, those of kWindows.
+std::vector<int64_t> rolled_up(const std::vector<int64_t>& readings) {
+  std::vector<int64_t> windows;
+  for (size_t i = 0; i < readings.size(); i += 3) {
+    const int64_t id = readings[i], at = readings[i + 1] / kWindowMs * kWindowMs, value = readings[i + 2];
+    if (windows.empty() || windows.end()[-7] != id || windows.end()[-6] != at)
+      windows.insert(windows.end(), {id, at, 0, 0, value, value, value});
+    const auto row = windows.end() - 7;
+    ++row[2];
+    row[3] += value;
+    row[4] = std::min(row[4], value);
+    row[5] = std::max(row[5], value);
+  }
+  return windows;
+}
+
+struct Scene : LoneSite {
+  using LoneSite::LoneSite;
+
+  Task<void> begin() {
+    co_await site.start();
+    const std::vector<std::string> tables = {kTable};
+    co_await site.cql.make(tables);
+    roll_up();
+  }
+  void roll_up() {
+    rollups = std::make_unique<Rollups>(site.node.node());
+    rollups->start();
+  }
+  Task<void> lose_power() {
+    site.world.disk.crash();
+    co_await rollups->stop();
+    co_await site.lose_power(roll(dice, 5));
+    roll_up();
+  }
+  Task<void> end() {
+    co_await rollups->stop();
+    co_await site.stop();
+  }
+  Task<void> check_all_windows() {
+    co_await site.sleep(seconds(200));
+    const auto expected = rolled_up(co_await site.numbers(kReadings));
+    CHECK_FALSE(expected.empty());
+    CHECK(co_await site.numbers(kWindows) == expected);
+    CHECK_EQ(rollups->status().at(0).state, std::string("up to date"));
+  }
+  int64_t now_ms() const { return site.world.clock.wall().raw / 1000; }
+
+  std::unique_ptr<Rollups> rollups;
+};
+
+Task<void> everything_happens(Scene& scene, bool is_durable) {
+  Site& site = scene.site;
+  co_await scene.begin();
+  if (!is_durable) co_await site.cql.must("ALTER KEYSPACE k WITH durable_writes = false");
+  int64_t true_ms = scene.now_ms();  // the sensors' time
+  for (int i = 0; i < 300; ++i) {
+    if (i == 20) {
+      // Rows from before the change log may be in memory alone: no power cut shall take what was rolled up.
+      require_ok(co_await site.node.flush(*site.node.node().catalog().schema()->table("k", "t")));
+      require_ok(co_await scene.rollups->add(kWish));
+    }
+    const int64_t late_ms = roll(scene.dice, 8) == 0 ? static_cast<int64_t>(roll(scene.dice, 900'000)) : 0;
+    co_await site.cql.must(reading(roll(scene.dice, 6), true_ms - late_ms, roll(scene.dice, 1000)));
+    const auto pause_ms = static_cast<int64_t>(roll(scene.dice, 20'000));
+    true_ms += pause_ms;
+    co_await site.sleep(millis(pause_ms));
+    const uint64_t event = i < 20 ? 99 : roll(scene.dice, 100);
+    if (event < 3) {
+      co_await scene.lose_power();
+    } else if (event == 3) {
+      co_await scene.end();
+      co_await site.start();
+      scene.roll_up();
+    } else if (event == 4) {
+      site.world.clock.jump_wall(seconds((static_cast<int64_t>(roll(scene.dice, 5)) - 2) * 40 * 86400));
+    }
+  }
+  co_await scene.check_all_windows();
+  co_await scene.end();
+}
+
+Task<void> windows_are_written_once(Scene& scene) {
+  Site& site = scene.site;
+  site.shards = 1;
+  co_await scene.begin();
+  require_ok(co_await scene.rollups->add(kWish));
+  co_await site.sleep(millis(kWindowMs - scene.now_ms() % kWindowMs));
+  const int64_t first_ms = scene.now_ms();
+  for (uint64_t second = 0; second < 180; ++second) {
+    co_await site.cql.must(reading(1, scene.now_ms(), second));
+    co_await site.sleep(millis(1000 - scene.now_ms() % 1000));
+  }
+  CHECK_EQ((co_await site.numbers("SELECT samples FROM k.t_60s")), std::vector<int64_t>{60, 60});
+  co_await scene.check_all_windows();
+  CHECK_EQ(scene.rollups->status().at(0).written_windows, 3);
+
+  // The source is emptied, and a straggler comes.
+  co_await site.cql.must("TRUNCATE k.t");
+  co_await site.cql.must(reading(1, first_ms, 5));
+  co_await site.sleep(seconds(200));
+  CHECK_EQ((co_await site.numbers("SELECT samples FROM k.t_60s")), std::vector<int64_t>{60, 60, 60});
+  co_await scene.end();
+}
+
+Task<void> changes_are_lost(Scene& scene) {
+  Site& site = scene.site;
+  co_await scene.begin();
+  co_await site.cql.must("ALTER TABLE k.t WITH cdc = {'enabled': true, 'ttl': 600}");
+  require_ok(co_await scene.rollups->add(kWish));
+  for (uint64_t id = 0; id < 8; ++id) co_await site.cql.must(reading(id, scene.now_ms(), id));
+  co_await scene.check_all_windows();
+  co_await scene.rollups->stop();
+  for (uint64_t id = 0; id < 8; ++id) co_await site.cql.must(reading(id, scene.now_ms(), id));
+  co_await site.sleep(seconds(1200));
+  CHECK((co_await site.numbers("SELECT id FROM k.t_cdc_log")).empty());
+  for (uint64_t id = 0; id < 8; ++id) co_await site.cql.must(reading(id, scene.now_ms(), id));
+  scene.roll_up();
+  co_await scene.check_all_windows();
+  co_await scene.end();
+}
+
+template <class Plot>
+void play(uint64_t seed, Plot plot) {
+  Scene scene(seed);
+  INFO(scene.note.text());
+  scene.site.world.run(plot(scene));
+}
+
+}  // namespace
+
+TEST_CASE("sim: every window is rolled up, through late rows, power cuts and clocks that jump") {
+  for (const uint64_t seed : seeds(6))
+    play(seed, [seed](Scene& scene) { return everything_happens(scene, seed % 2 == 0); });
+}
+
+TEST_CASE("sim: a window is written once, when it is over, and outlives its source's rows") {
+  for (const uint64_t seed : seeds(2)) play(seed, windows_are_written_once);
+}
+
+TEST_CASE("sim: a roll-up whose change log has lost what it had not read reads its source again") {
+  for (const uint64_t seed : seeds(2)) play(seed, changes_are_lost);
+}
+
+TEST_CASE("sim: a roll-up that one node of a ring is asked for has the rows of all nodes") {
+  run_cluster(1, {.machines = 3, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
+    const std::vector<Table> tables = {table_of(1, "other", native_type(TypeKind::int_))};
+    co_await cluster.found(tables);
+    for (const size_t machine : {1, 2}) {
+      co_await cluster.join(machine);
+      co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(30));
+    }
+    CHECK((co_await cluster.query(0, kTable)).has_value());
+    std::vector<std::unique_ptr<Rollups>> all;
+    const auto start = [&all](Node& node) -> Task<Status> {
+      all.emplace_back(std::make_unique<Rollups>(node))->start();
+      co_return all.size() == 1 ? co_await all.front()->add(kWish) : Status{};
+    };
+    for (size_t machine = 0; machine < cluster.size(); ++machine) require_ok(co_await cluster.ask(machine, start));
+    for (uint64_t i = 0; i < 60; ++i) {
+      CHECK((co_await cluster.query(i % 3, reading(i % 20, static_cast<int64_t>(i) * 1500, i))).has_value());
+      co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(i < 59 ? 3 : 100));
+    }
+    const auto readings = co_await cluster.query(1, kReadings), windows = co_await cluster.query(2, kWindows);
+    CHECK(numbers_in(windows.value()) == rolled_up(numbers_in(readings.value())));
+    for (size_t machine = 0; machine < cluster.size(); ++machine) {
+      const auto stop = [&](Node&) -> Task<Status> {
+        co_await all[machine]->stop();
+        co_return Status{};
+      };
+      require_ok(co_await cluster.ask(machine, stop));
+    }
+  });
+}
+
+}  // namespace ringlet::sim
