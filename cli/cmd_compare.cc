@@ -17,6 +17,7 @@ struct CompareCommand {
   std::string table, columns;
   CqlFlags here, there = {.host = "", .login = {}, .tls = {}};
   std::string name_there;
+  uint32_t timeout_seconds = 30;
   bool json = false;
 };
 
@@ -40,6 +41,7 @@ int run_compare(const CompareCommand& command) {
     if (!TableName::parse(name)) return wrong_usage("name the table as KEYSPACE.TABLE, not '" + name + "'");
   options.columns = split_list(command.columns);
   options.quiet = command.json;
+  options.silent_seconds_max = static_cast<int>(std::min<uint32_t>(command.timeout_seconds, INT32_MAX));
   auto here = target_of(command.here), there = target_of(command.there);
   if (!here || !there) return fail_with(here ? there.error() : here.error());
   options.here.target = *std::move(here);
@@ -77,6 +79,9 @@ void add_compare(CommandLine& line) {
   command->add_flag("--with-tls", work->there.tls.wanted, "speak TLS there");
   command->add_option("--with-ca", &work->there.tls.ca_file, "speak TLS there, and trust this authority, a PEM file")
       ->type_name("FILE");
+  command->add_option("--timeout", &work->timeout_seconds, "give up on a node that is silent for so long; 0: never")
+      ->type_name("SECONDS")
+      ->preset("30");
   command->add_flag("--json", work->json, "print what was found as JSON");
   add_cql_flags(*command, work->here);
   command->add_examples({{"ringlet compare telemetry.readings --with db.example.com",

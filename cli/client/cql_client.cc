@@ -6,9 +6,9 @@
 
 namespace ringlet::cli {
 
-Result<CqlClient> CqlClient::connect(const CqlTarget& target) {
+Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds_max) {
   CqlClient client;
-  TRY(client.socket_, ClientSocket::connect(target.host, target.port, target.tls));
+  TRY(client.socket_, ClientSocket::connect(target.host, target.port, target.tls, silent_seconds_max));
   Bytes startup, response;
   append_startup(0, startup);
   auto greeted = client.ask(startup);

@@ -71,8 +71,8 @@ using Row = std::vector<std::optional<Bytes>>;
 // The table in one of the clusters.
 class Side {
  public:
-  static Result<Side> open(const ComparedTable& table, const Question& question) {
-    TRY(CqlClient client, CqlClient::connect(table.target));
+  static Result<Side> open(const ComparedTable& table, const Question& question, int silent_seconds_max) {
+    TRY(CqlClient client, CqlClient::connect(table.target, silent_seconds_max));
     Side side(std::move(client), question);
     const std::string select = "SELECT " + question.columns + " FROM " + TableName::parse(table.name)->cql();
     TRY(side.all_, side.client_.prepare(select));
@@ -222,10 +222,10 @@ class Comparer {
 
 Result<Comparison> compare_tables(const ComparisonOptions& options) {
   Progress progress("compare", options.quiet);
-  TRY(CqlClient client, CqlClient::connect(options.here.target));
+  TRY(CqlClient client, CqlClient::connect(options.here.target, options.silent_seconds_max));
   TRY(const Question question, question_about(client, options));
-  TRY(Side here, Side::open(options.here, question));
-  TRY(Side there, Side::open(options.there, question));
+  TRY(Side here, Side::open(options.here, question, options.silent_seconds_max));
+  TRY(Side there, Side::open(options.there, question, options.silent_seconds_max));
   for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
     if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
       return fail(Errc::invalid, same.error().detail);

@@ -20,6 +20,7 @@ struct ComparisonOptions {
   ComparedTable here, there;
   std::vector<std::string> columns;  // beside those of the key; none: all that the table has here
   bool quiet = false;
+  int silent_seconds_max = 0;  // of either side; then Errc::timeout
 };
 
 struct Comparison {

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import socket
 import sys
 import urllib.request
 
@@ -67,6 +68,15 @@ def other_type():
         done(b.cql("DROP KEYSPACE k; " + SCHEMA))
         done(ringlet("uplink", "resume", "there", *admin))
         arrives(a, b)
+
+
+@test
+def silent_target():
+    """compare gives up on a target that takes the connection and says nothing."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, socket.create_server(("127.0.0.1", 0)) as silent:
+        done(a.cql(SCHEMA))
+        target = f"127.0.0.1:{silent.getsockname()[1]}"
+        refused(ringlet("compare", "k.t", "--port", a.port, "--with", target, "--timeout", 5), f"{target} does not answer")
 
 
 @test
