@@ -1,6 +1,6 @@
 // Runs each call on the local executor. After a failed sync the database is opened again, which settles what its log
-// holds. If that fails after a change of manifest or catalog, its outcome is unknown, and all such changes fail until a
-// restart.
+// holds. If that fails after a change of manifest or catalog, its outcome is unknown, and all such changes fail until their
+// owner has read anew: the catalog does that by itself, the manifest is read by a restart.
 #include "core/local/local_store.h"
 
 #include <algorithm>
@@ -52,7 +52,7 @@ class SqliteLocalStore final : public LocalStore {
   }
   Task<void> remember(std::string name, Bytes value) override;
   uint64_t written_bytes() const override { return vfs_.written_bytes(); }
-  Task<Result<Catalog>> catalog() override { return on_local(local_tables::catalog); }
+  Task<Result<Catalog>> catalog() override;
   Task<Result<RaftLog>> raft_log() override { return on_local(local_tables::raft_log); }
   Task<Status> edit_catalog(CatalogEdit edit) override {
     return decide(local_tables::edit_catalog, std::move(edit), append_committed);
@@ -86,6 +86,8 @@ class SqliteLocalStore final : public LocalStore {
   Status open_database();
   uint64_t& last_number(const ManifestEdit&) { return manifest_edits_; }
   uint64_t& last_number(const CatalogEdit&) { return catalog_edits_; }
+  bool& is_undecided(const ManifestEdit&) { return manifest_undecided_; }
+  bool& is_undecided(const CatalogEdit&) { return catalog_undecided_; }
 
   Env& env_;
   SqliteVfs vfs_;
@@ -94,8 +96,8 @@ class SqliteLocalStore final : public LocalStore {
   bool schema_log_stale_ = false;
   std::unique_ptr<SqliteDatabase> database_;  // null when closed, or when it has to be opened again
   bool closed_ = false;
-  bool undecided_ = false;                           // see decide_now()
-  uint64_t manifest_edits_ = 0, catalog_edits_ = 0;  // the last ones' numbers
+  bool manifest_undecided_ = false, catalog_undecided_ = false;  // see decide_now()
+  uint64_t manifest_edits_ = 0, catalog_edits_ = 0;              // the last ones' numbers
   std::map<std::string, Bytes> remembered_;
 };
 
@@ -137,6 +139,20 @@ Task<Status> SqliteLocalStore::decide(Status (*call)(SqliteDatabase&, const Chan
   co_return done;
 }
 
+// Who has read the catalog knows what became of an undecided change. schema.log may lack that change.
+Task<Result<LocalStore::Catalog>> SqliteLocalStore::catalog() {
+  Executor* home = Executor::current();
+  co_await env_.local.hop();
+  const Result<uint64_t> edits = co_await on_local(local_tables::catalog_edits);
+  Result<Catalog> found = edits ? co_await on_local(local_tables::catalog) : fail(edits.error());
+  if (found && std::exchange(catalog_undecided_, false)) {
+    catalog_edits_ = *edits;
+    schema_log_stale_ = true;
+  }
+  co_await home->hop();
+  co_return found;
+}
+
 Task<void> SqliteLocalStore::remember(std::string name, Bytes value) {
   Executor* home = Executor::current();
   co_await env_.local.hop();
@@ -154,10 +170,10 @@ void SqliteLocalStore::keep_outside(const Change& change, Keep<Change> keep) {
 }
 
 // A commit whose sync failed may have happened. The database is opened again, which settles it, and then asked. Where even
-// that fails nobody can tell, and further changes of this kind could build on a wrong belief: only a restart reads anew.
+// that fails nobody can tell, and further changes of this kind could build on a wrong belief.
 template <class Change>
 Status SqliteLocalStore::decide_now(Status (*call)(SqliteDatabase&, const Change&), const Change& change) {
-  if (undecided_)
+  if (manifest_undecided_ || is_undecided(change))
     return fail(
         Errc::io,
         "metadata.db failed in the middle of a change, and nobody knows whether it took effect: restart the node");
@@ -167,7 +183,7 @@ Status SqliteLocalStore::decide_now(Status (*call)(SqliteDatabase&, const Change
   database_.reset();
   Status reopened = open_database();
   const Result<bool> took = reopened ? local_tables::took_effect(*database_, change) : fail(reopened.error());
-  undecided_ = !took;
+  is_undecided(change) = !took;
   return took && *took ? Status{} : done;
 }
 

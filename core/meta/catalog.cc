@@ -112,7 +112,12 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
 // REQUIRES: steps_ is held.
 Task<Status> Catalog::step(raft::Input input) {
   if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
-  if (!raft_) CO_TRY_STATUS(co_await wake_raft());
+  if (!raft_) {  // the medium may hold the last step though storing it has failed
+    CO_TRY(const LocalStore::Catalog committed, co_await local_.catalog());
+    CO_TRY(CatalogState state, replay(committed));
+    if (state.schema->version != state_.schema->version) state_ = std::move(state);
+    CO_TRY_STATUS(co_await wake_raft());
+  }
   const bool was_alone = raft_->is_alone();
   raft::Output output = raft_->step(input);
   const auto applied = apply_committed(state_, output);

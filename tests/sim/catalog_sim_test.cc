@@ -286,6 +286,22 @@ TEST_SUITE("catalog_sim") {
     CHECK((candidates.granted == std::vector{true, false, true}));
   }
 
+  TEST_CASE("sim: a node whose disk has failed for a moment, at any operation of a change, follows the others again") {
+    for (const FaultKind kind : {FaultKind::no_space, FaultKind::io_error})
+      for (uint64_t nth = 1; nth <= 16; ++nth)
+        with_ring(nth, [&](Ring3& ring) -> Task<void> {
+          co_await ring.sleep(seconds(1));
+          ring.machines[2]->world.disk.plan({.kind = kind, .nth = nth, .for_good = true});
+          CHECK(co_await ring.make(0, "first"));
+          co_await ring.sleep(seconds(1));
+          ring.machines[2]->world.disk.clear_faults();
+          co_await ring.agree({"first"});
+          co_await ring.machines[2]->lose_power(0);
+          co_await ring.machines[2]->start();
+          CHECK(ring.machines[2]->catalog->schema()->keyspace("last"));
+        });
+  }
+
   TEST_CASE("sim: whatever happens to machines and network, no acknowledged change is lost, and all have one schema") {
     size_t acknowledged = 0, runs = 0;
     for (const uint64_t seed : seeds(20)) {
