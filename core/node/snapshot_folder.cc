@@ -170,6 +170,8 @@ Status clear_half_snapshots(Disk& disk) {
     const std::string name = folder.substr(0, folder.size() - 1);
     TRY(const bool half, is_half(disk, name));
     if (half) TRY_STATUS(remove_half(disk, name));
+    // The last process may have ended before the manifest's name was synced. The folder may be somebody's, and refuse that.
+    if (!half) (void)disk.sync_directory(snapshot_folder(name));
   }
   return {};
 }

@@ -1,6 +1,7 @@
 // Every disk operation of everyday work made to fail, one after the other, once and for good: whatever the node then answers, it
 // loses nothing acknowledged, shows nothing that was not written, says what failed and where, comes to an end, and starts again when
-// the disk is well.
+// the disk is well. An allocation that fails ends the process, and all that outlives a process is what its disk operations have done: so
+// the end of the process at each of those stands for every allocation that may fail.
 #include <doctest/doctest.h>
 
 #include <cstdlib>
@@ -25,6 +26,13 @@ bool names_what_and_where(const Error& error) {
   return false;
 }
 
+// Unlike a power cut, the end of a process leaves all that was written to be read, and what was not synced still unsynced.
+Task<void> end_process(SimWorld& world, NodeDriver& driver) {
+  world.disk.crash();
+  if (driver.running()) (void)co_await driver.stop(world.clock.now());
+  world.disk.restart(world.disk.state());
+}
+
 // Runs the scenario with its n-th operation failing. False: it ended before it came to so many.
 bool reaches(const SweepScenario& scenario, Fault fault, uint64_t survivor) {
   bool reached = false;
@@ -43,6 +51,11 @@ bool reaches(const SweepScenario& scenario, Fault fault, uint64_t survivor) {
     co_await Executor::current()->sleep_until(world.clock.now() + millis(1500));  // what it left to be done behind
     reached = world.disk.faults_fired() > 0;
     world.disk.clear_faults();
+    const bool has_ended = reached && fault.kind == FaultKind::crash;
+    if (has_ended) {
+      co_await end_process(world, driver);
+      scene.errors.clear();  // nobody was there to tell them
+    }
     for (const Error& error : scene.errors)
       CHECK_MESSAGE(names_what_and_where(error), "an error that does not say where: ", error.detail);
     if (driver.running()) {
@@ -51,7 +64,7 @@ bool reaches(const SweepScenario& scenario, Fault fault, uint64_t survivor) {
       const bool goes_on = co_await scene.write("healed");
       CHECK_MESSAGE(goes_on, "no write is taken though the disk is well: ", scene.errors.back().detail);
       co_await scene.settle();
-    } else if (fault.nth % 2 == 0) {  // the process was killed, the machine was not
+    } else if (has_ended || fault.nth % 2 == 0) {  // the process was killed, the machine was not
       require_ok(co_await driver.start(scene.shards));
       co_await scene.check(true);
     }
@@ -75,6 +88,9 @@ void sweep(FaultKind kind, bool for_good) {
   uint64_t runs = 0;
   for (const SweepScenario& scenario : sweep_scenarios()) {
     if (only != nullptr && scenario.name != std::string(only)) continue;
+    NodeOptions options;
+    scenario.configure(options);
+    if (kind == FaultKind::crash && options.log.mode == LogMode::periodic) continue;  // promises nothing for that
     uint64_t nth = 1;
     for (bool reached = true; reached; nth += kStride) {
       reached = false;
@@ -84,8 +100,8 @@ void sweep(FaultKind kind, bool for_good) {
     const std::string name = scenario.name;
     MESSAGE(name, ": ", nth - 1 - kStride, " operations");
     CHECK_GT(nth, 1 + kStride);
+    add_figure("sweeps over every operation");
   }
-  add_figure("sweeps over every operation", sweep_scenarios().size());
   MESSAGE("scenarios: ", sweep_scenarios().size(), ", runs: ", runs);
 }
 
@@ -99,6 +115,9 @@ TEST_SUITE("sweep_sim") {
   TEST_CASE(
       "sim: from every disk operation of everyday work on, the disk may be full, and nothing acknowledged is lost") {
     sweep(FaultKind::no_space, true);
+  }
+  TEST_CASE("sim: at every disk operation of everyday work the process may end, and nothing acknowledged is lost") {
+    sweep(FaultKind::crash, false);
   }
 }
 
