@@ -507,6 +507,7 @@ Task<Status> Node::stop(Instant deadline) {
   if (shards_ && log_) {
     auto stop = [&](Shard& shard) { return shard.engine.stop(deadline); };
     note(co_await shards_->run_on_all(stop));
+    if (peers_) co_await peers_->cleanups().join();
     if (clock_mark_) note(co_await clock_mark_->store());
     if (flash_) note(co_await flash_->store_exact());
     note(co_await uplinks_->store());

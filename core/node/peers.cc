@@ -2,6 +2,7 @@
 #include "core/node/peers.h"
 
 #include "core/base/ring_limits.h"
+#include "core/node/ring_snapshots.h"
 
 namespace ringlet {
 
@@ -9,6 +10,7 @@ Task<Status> Peers::take_part(RingRef ring) {
   MUST(ring->find(member_.info.host_id));
   if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
   if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
+  if (!sender_) CO_TRY_STATUS(co_await cleanups_.open());
   member_.newest_ring = ring->version().raw;
   auto tell = [&](Shard& shard) -> Task<void> {
     coordinators_[shard.id.raw]->take_part(env_, member_, ring);
@@ -18,12 +20,14 @@ Task<Status> Peers::take_part(RingRef ring) {
   };
   co_await shards_.visit_all(tell);
   member_.places.set_ring(*ring, member_.info.host_id);
+  cleanups_.ring_changed(ring);
   if (sender_) co_return Status{};
   sender_ = std::make_unique<HintSender>(member_.hints, *coordinators_.front()->replicas());
   repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
   CO_TRY_STATUS(co_await repairs_->open());
   env_.net.serve(member_.info.host_id, *this);
   behind_.spawn(repairs_->keep());
+  cleanups_.begin(*repairs_);
   behind_.spawn(sender_->keep());
   behind_.spawn(watch());
   co_return Status{};
@@ -33,6 +37,7 @@ Task<void> Peers::stop() {
   if (!sender_) co_return;
   sender_->stop();
   repairs_->stop();
+  cleanups_.stop();
   stopping_ = true;
   stopped_.notify_all();
   co_await env_.net.stop();

@@ -12,6 +12,7 @@
 #include "core/cluster/hint_sender.h"
 #include "core/cluster/ring_member.h"
 #include "core/meta/catalog.h"
+#include "core/node/cleanups.h"
 #include "core/node/repairs.h"
 
 namespace ringlet {
@@ -20,19 +21,21 @@ class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
   Peers(Env& env, Shards& shards, const Coordinators& coordinators, Catalog& catalog, LocalStore& local,
-        PeerService& snapshots, const NodeInfo& own, PaxosMedium paxos)
+        RingSnapshots& snapshots, const NodeInfo& own, PaxosMedium paxos)
       : env_(env),
         shards_(shards),
         coordinators_(coordinators),
         catalog_(catalog),
         local_(local),
         snapshots_(snapshots),
-        member_(env, own, paxos, local.reserve()) {}
+        member_(env, own, paxos, local.reserve()),
+        cleanups_(env, local, catalog, shards, snapshots, own.host_id) {}
 
   Task<Status> take_part(RingRef ring);  // or in a newer version of it. REQUIRES: this node is in it
   Task<void> stop();                     // no request of a client is under way any more
   const Hints& hints() const { return member_.hints; }
   Repairs* repairs() { return repairs_.get(); }  // null: not yet taking part
+  Cleanups& cleanups() { return cleanups_; }
 
   Task<Bytes> answer(PeerRequest request) override;
 
@@ -44,8 +47,9 @@ class Peers final : public PeerService {
   const Coordinators& coordinators_;
   Catalog& catalog_;
   LocalStore& local_;
-  PeerService& snapshots_;
+  RingSnapshots& snapshots_;
   RingMember member_;
+  Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<HintSender> sender_;  // null: not yet taking part
   bool stopping_ = false;

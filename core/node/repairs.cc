@@ -122,6 +122,11 @@ bool Repairs::note_replications(const Schema& schema) {
   return changed;
 }
 
+bool Repairs::has_to_hand_over(const Keyspace& keyspace) const {
+  const auto known = replications_.find(keyspace.name);
+  return known != replications_.end() && known->second != std::vector{keyspace.replication};
+}
+
 // REQUIRES: turn_ is held.
 Task<Status> Repairs::hand_over(std::string name) {
   const KeyspaceRef keyspace = shards_[ShardId{0}].schema->keyspace(name);

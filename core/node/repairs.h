@@ -39,9 +39,10 @@ class Repairs {
 
   // Waits for its turn. Errc::unavailable, timeout: a replica is away, and the next repair goes on from there.
   Task<Result<RepairReport>> repair(TableRef table);
-  void cancel();                    // the running one, at its next part
-  void want(const TableId& table);  // soon, all of it
-  Task<Status> want_all();          // the same, and stored
+  void cancel();                                          // the running one, at its next part
+  void want(const TableId& table);                        // soon, all of it
+  Task<Status> want_all();                                // the same, and stored
+  bool has_to_hand_over(const Keyspace& keyspace) const;  // rows of a former replication, perhaps
   // How far each table is: after every change of the schema, too, before anything of a new table can be forgotten.
   Task<void> tell_engines();
 

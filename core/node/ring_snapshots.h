@@ -68,7 +68,8 @@ class RingSnapshots final : public PeerService {
     std::string address, step;
     double done = 0;
   };
-  std::vector<Progress> progress() const;  // of a restore that this node leads; none: there is none
+  std::vector<Progress> progress() const;                     // of a restore that this node leads; none: there is none
+  bool is_restoring() const { return own_ && !own_->ended; }  // here, whoever leads
 
   Task<Bytes> answer(PeerRequest request) override;
   void stop();  // before Snapshots::stop(), which waits for this

@@ -11,7 +11,6 @@
 #include <set>
 
 #include "core/base/limits.h"
-#include "core/base/planted.h"
 
 namespace ringlet {
 namespace {
@@ -183,7 +182,6 @@ Task<Status> LogLeader::sync() {
   if (bytes == 0) co_return Status{};
   count(counters.syncs, 1);
   Status status = co_await tail_.sync();
-  if (PLANTED(failed_sync_tried_again) && !status) status = co_await tail_.sync();
   if (status) {
     note(status);
     count(counters.bytes_written, bytes);

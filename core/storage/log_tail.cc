@@ -60,6 +60,7 @@ Task<Status> LogTail::sync() {
   if (unsynced_.empty()) co_return Status{};
   last_sync_ = PLANTED(log_not_synced) ? co_await segment_.file->write(synced_, unsynced_)
                                        : co_await segment_.file->write_and_sync(synced_, unsynced_);
+  if (PLANTED(failed_sync_tried_again) && !last_sync_) last_sync_ = co_await segment_.file->sync();
   if (last_sync_) {
     synced_ += unsynced_.size();
     empty(unsynced_);

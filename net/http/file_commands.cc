@@ -6,9 +6,8 @@
 #include "core/base/json.h"
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
-#include "core/cluster/token_allocator.h"
-#include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/node/cleanups.h"
 #include "core/node/repairs.h"
 #include "net/http/answers.h"
 #include "net/http/compaction_report.h"
@@ -154,17 +153,6 @@ Task<Response> FileCommands::cancel() {
   co_return Response{.body = dump(Json{{"cancelled", std::move(cancelled)}})};
 }
 
-// The tokens of a table that this node has to do with; nullopt: all of them, as it is alone.
-static Task<std::optional<std::vector<TokenSpan>>> owned(Node& node, const Table& table) {
-  const RingRef ring = co_await node.catalog().ring();
-  const KeyspaceRef keyspace = node.catalog().schema()->keyspace(table.keyspace);
-  if (!ring || !keyspace || is_change_log(table.id)) co_return std::nullopt;
-  std::vector<TokenSpan> spans;
-  for (const auto& [first, last] : held_by(Placement(ring, keyspace->replication), node.info().host_id))
-    spans.push_back({first, last});
-  co_return spans;
-}
-
 Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) {
   if (work == Work::repair) co_return co_await repair(std::move(table), told);
   if (work == Work::flush || work == Work::compact) {
@@ -173,8 +161,14 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
     };
     co_return co_await node_.shards().run_on_all(run);
   }
-  const FileWork what = work == Work::cleanup       ? FileWork::cleanup
-                        : work == Work::scrub       ? FileWork::scrub
+  if (work == Work::cleanup) {
+    const CleanupParts parts{node_.catalog(),      node_.shards(), node_.ring_snapshots(),
+                             node_.info().host_id, stopping_,      node_.repairs()};
+    CO_TRY(const FileWorkReport cleaned, co_await clean_up(parts, std::move(table)));
+    told.update(file_work_json(cleaned));
+    co_return Status{};
+  }
+  const FileWork what = work == Work::scrub         ? FileWork::scrub
                         : work == Work::upgrade     ? FileWork::upgrade
                         : work == Work::upgrade_all ? FileWork::upgrade_all
                         : work == Work::timestamps  ? FileWork::timestamps
@@ -184,17 +178,13 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
     CO_TRY(fetched, co_await data_sets_.mend(table));
   }
   FileWorkReport report;
-  std::optional<std::vector<TokenSpan>> kept;
   auto run = [&](Shard& shard) -> Task<Status> {
-    CO_TRY(FileWorkReport more, co_await shard.engine.work_on_files(table->id, what, kept));
+    CO_TRY(FileWorkReport more, co_await shard.engine.work_on_files(table->id, what, std::nullopt));
     report.add(std::move(more));
     co_return Status{};
   };
   Status done;
-  for (uint16_t s = 0; done && s < node_.shards().count(); ++s) {
-    if (what == FileWork::cleanup) kept = co_await owned(node_, *table);  // the shard before may have taken hours
-    done = co_await node_.shards().run_on(ShardId{s}, run);
-  }
+  for (uint16_t s = 0; done && s < node_.shards().count(); ++s) done = co_await node_.shards().run_on(ShardId{s}, run);
   if (what == FileWork::scrub) co_await node_.known_damage().add_scrub(table->id, report.damage);
   CO_TRY_STATUS(done);
   if (fetched > 0)

@@ -1,6 +1,7 @@
 // Rings whose replicas differ in their rows, their clocks or their pace: one case each of what storms (storm.h) meet by chance.
 #include <doctest/doctest.h>
 
+#include "core/node/cleanups.h"
 #include "core/node/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
@@ -26,11 +27,22 @@ struct Scene {
     CHECK_MESSAGE(found == wanted, text, " through node ", machine, " shows ", found.size(), " cells");
   }
   Task<void> pass(Duration time) { co_await Executor::current()->sleep_until(cluster.scheduler.now() + time); }
+  Task<void> attempt(size_t machine, std::string text, Consistency level, Status& told) {
+    const auto answer = co_await cluster.query(machine, std::move(text), level);
+    told = answer ? Status{} : fail(answer.error());
+  }
+  void be_patient(Duration time) {
+    NodeDriver::Wishes wishes = cluster.node(0).wishes();
+    wishes.patience = time;
+    cluster.wish(wishes);
+  }
+  void stall_disk(size_t machine) { cluster.world(machine).disk.plan({.kind = FaultKind::stall, .for_good = true}); }
+  void cut(size_t one, size_t other) {
+    cluster.network.cut(cluster.world(one).net, cluster.world(other).net);
+    cluster.network.cut(cluster.world(other).net, cluster.world(one).net);
+  }
   void cut_off(size_t machine) {
-    for (size_t other = 0; other < cluster.size(); ++other) {
-      cluster.network.cut(cluster.world(machine).net, cluster.world(other).net);
-      cluster.network.cut(cluster.world(other).net, cluster.world(machine).net);
-    }
+    for (size_t other = 0; other < cluster.size(); ++other) cut(machine, other);
   }
   // The others get the write by a hint, seconds later.
   Task<void> write_alone(size_t machine, std::string text) {
@@ -59,7 +71,117 @@ void in_ring(ClusterOptions options, Task<void> (*play)(Scene&)) {
 constexpr const char* kBatch =
     "BEGIN BATCH INSERT INTO k.t (k, v) VALUES (1, 7); INSERT INTO k.t (k, v) VALUES (2, 7); APPLY BATCH";
 
+std::string insert_once(int k) { return "INSERT INTO k.t (k, v) VALUES (" + to_string(k) + ", 1) IF NOT EXISTS"; }
+std::string update_of(int k) { return "UPDATE k.t SET v = 1 WHERE k = " + to_string(k); }
+std::string select_of(int k) { return "SELECT v FROM k.t WHERE k = " + to_string(k); }
+
 }  // namespace
+
+TEST_CASE(
+    "sim: a conditional write whose coordinator is cut off at any moment stays as the next serial read finds it") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    for (int k = 0; k < 40; ++k) {
+      Status told;
+      TaskGroup client;
+      client.spawn(scene.attempt(0, insert_once(k), Consistency::quorum, told));
+      co_await scene.pass(micros(200 * k));
+      scene.cut_off(0);
+      co_await client.join();
+      co_await scene.pass(seconds(3));
+      const Numbers first = co_await scene.run(1, select_of(k), Consistency::serial);
+      scene.cluster.network.mend();
+      scene.cut_off(1);
+      co_await scene.pass(seconds(4));
+      co_await scene.expect(0, select_of(k), first, Consistency::serial);
+      scene.cluster.network.mend();
+      co_await scene.pass(seconds(3));
+    }
+  });
+}
+
+TEST_CASE("sim: a conditional write that was acknowledged at ONE outlives a power cut of all, and of one for good") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    scene.be_patient(seconds(10));
+    for (const size_t machine : {1, 2}) scene.stall_disk(machine);
+    co_await scene.run(0, insert_once(1), Consistency::one);
+    TaskGroup all;
+    for (const size_t machine : {0, 1, 2}) all.spawn(scene.cluster.crash(machine));
+    co_await all.join();
+    for (const size_t machine : {1, 2}) {
+      scene.cluster.world(machine).disk.clear_faults();
+      co_await scene.cluster.wake(machine, 0);
+    }
+    co_await scene.pass(seconds(5));
+    co_await scene.expect(1, select_of(1), {1}, Consistency::serial);
+  });
+}
+
+TEST_CASE("sim: a conditional write is told Unavailable only where nothing is done, whenever a replica is found down") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    scene.be_patient(seconds(10));
+    for (int k = 0; k < 8; ++k) {
+      scene.stall_disk(0);
+      scene.cut_off(2);
+      co_await scene.pass(millis(500 * k));
+      Status told;
+      co_await scene.attempt(0, insert_once(k), Consistency::all, told);
+      scene.cluster.world(0).disk.clear_faults();
+      co_await scene.cluster.heal();
+      if (!told && told.error().code == Errc::unavailable)
+        co_await scene.expect(1, select_of(k), {}, Consistency::serial);
+    }
+  });
+}
+
+// The first table is with the newcomer when the cable is cut, and is not fetched again. The power cut takes the hints.
+TEST_CASE("sim: what is acknowledged while a newcomer is out of reach is there once the newcomer has its place") {
+  run_cluster(1, {.factor = 1}, [](SimCluster& cluster) -> Task<void> {
+    const TypeRef number = native_type(TypeKind::int_);
+    Scene scene{cluster};
+    co_await cluster.found({table_of(1, "t", number), table_of(2, "u", number)});
+    co_await cluster.join(1);
+    co_await settle(cluster, 2);
+    co_await cluster.join(2);
+    while (cluster.node(2).node().ring_keeper().transfer().done() == 0) co_await scene.pass(micros(50));
+    scene.cut(1, 2);
+    scene.be_patient(millis(100));
+    std::vector<Status> told(30);
+    TaskGroup clients;
+    for (int k = 0; k < std::ssize(told); ++k)
+      clients.spawn(scene.attempt(1, update_of(k), Consistency::quorum, told[k]));
+    co_await clients.join();
+    co_await cluster.crash(1);
+    co_await cluster.wake(1, 0);
+    cluster.network.mend();
+    co_await settle(cluster, 3);
+    CHECK(std::ranges::any_of(told, &Status::has_value));
+    for (int k = 0; k < std::ssize(told); ++k)
+      if (told[k]) co_await scene.expect(0, select_of(k), {1});
+  });
+}
+
+TEST_CASE("sim: a node that has not heard of a newcomer reads no quorum of the owners that were") {
+  run_cluster(1, {.machines = 4}, [](SimCluster& cluster) -> Task<void> {
+    Scene scene{cluster};
+    co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
+    for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+    co_await settle(cluster, 3);
+    for (const size_t other : {0, 3}) scene.cut(2, other);
+    co_await cluster.join(3);
+    co_await scene.pass(seconds(20));
+    for (const size_t other : {0, 3}) scene.cut(1, other);
+    scene.be_patient(millis(30));
+    int acknowledged = 0;
+    for (int k = 0; k < 10; ++k) {
+      if (!co_await cluster.query(0, update_of(k))) continue;
+      ++acknowledged;
+      const auto shown = co_await cluster.query(2, select_of(k));
+      if (shown) CHECK(numbers_in(*shown) == Numbers{1});
+    }
+    CHECK_GT(acknowledged, 0);
+    cluster.network.mend();
+  });
+}
 
 TEST_CASE("sim: a row is found by two indexes though each of its values is on another replica") {
   in_ring({}, [](Scene& scene) -> Task<void> {
@@ -284,6 +406,63 @@ TEST_CASE("sim: a node whose hints have grown too old is told to repair itself")
     scene.cluster.network.mend();
     co_await scene.pass(seconds(130));
     co_await scene.expect(2, "SELECT v FROM k.t", {1}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a cleanup right after a change of replication drops no row that its new replicas lack") {
+  in_ring({.machines = 2, .factor = 1, .centers = 2}, [](Scene& scene) -> Task<void> {
+    const std::string alter = "ALTER KEYSPACE k WITH replication = {'class': 'NetworkTopologyStrategy', ";
+    co_await scene.run(0, alter + "'dc1': 1}");
+    co_await scene.pass(seconds(20));
+    co_await scene.run(0, update_of(1));
+    co_await scene.run(0, alter + "'dc0': 1}");
+    const auto clean = [](Node& node) -> Task<Status> {
+      const bool stopping = false;
+      const CleanupParts parts{node.catalog(),      node.shards(), node.ring_snapshots(),
+                               node.info().host_id, stopping,      node.repairs()};
+      const auto done = co_await clean_up(parts, node.catalog().schema()->table("k", "t"));
+      co_return done ? Status{} : fail(done.error());
+    };
+    CHECK_FALSE(co_await scene.cluster.ask(1, clean));
+    co_await scene.pass(seconds(20));
+    CHECK(co_await scene.cluster.ask(1, clean));
+    co_await scene.expect(0, select_of(1), {1});
+  });
+}
+
+// The second machine loses power before its cleanup is due, and the first has its rows in a memtable.
+TEST_CASE(
+    "sim: rows of a range that has gone to another node, and were deleted there, are not back when the range is") {
+  run_cluster(1, {.machines = 4}, [](SimCluster& cluster) -> Task<void> {
+    constexpr int kRows = 60;
+    const Table table = table_of(1, "t", native_type(TypeKind::int_));
+    Scene scene{cluster};
+    co_await cluster.found({table});
+    for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+    co_await settle(cluster, 3);
+    for (int k = 0; k < 2 * kRows; ++k)
+      co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = " + to_string(k), Consistency::all);
+    co_await cluster.join(3);
+    co_await settle(cluster, 4);
+    co_await scene.pass(seconds(1));
+    co_await cluster.crash(1);
+    co_await cluster.wake(1, 0);
+    co_await scene.pass(seconds(3));
+    for (int k = 0; k < kRows; ++k)
+      co_await scene.run(0, "DELETE FROM k.t WHERE k = " + to_string(k), Consistency::all);
+    co_await scene.pass(seconds(60));
+
+    for (size_t machine = 0; machine < 4; ++machine) co_await cluster.shut_down(machine);
+    co_await scene.pass(seconds(30 * 86400));
+    co_await cluster.heal();
+    for (size_t machine = 0; machine < 4; ++machine) {
+      require_ok(co_await cluster.ask(machine, repair_everything));
+      require_ok(co_await cluster.node(machine).flush(table));
+      require_ok(co_await cluster.node(machine).compact(table));
+    }
+    require_ok(co_await cluster.let_go(3, ""));
+    co_await settle(cluster, 3);
+    CHECK_EQ((co_await scene.run(0, "SELECT k FROM k.t", Consistency::all)).size(), kRows);
   });
 }
 

@@ -267,6 +267,26 @@ std::string numbered(int i, const std::string& text) {
   return "INSERT INTO k.t (p, c, d, a) VALUES (" + std::to_string(i) + ", 0, 0, '" + text + "')";
 }
 
+// The first rows make each shard write down how far it is. Of the others, some are in a file by then, and some in the log alone.
+Task<void> power_goes_while_the_link_is_down(Scene& scene) {
+  co_await scene.begin();
+  for (int i = 0; i < 8; ++i) co_await scene.gateway.cql.must(numbered(i, "sent"));
+  CHECK(co_await scene.gets_through());
+  scene.weather.is_down = true;
+  for (int i = 8; i < 16; ++i) co_await scene.gateway.cql.must(numbered(i, "flushed"));
+  const TableRef table = scene.gateway.node.node().catalog().schema()->table("k", "t");
+  require_ok(co_await scene.gateway.node.flush(*table));
+  for (int i = 16; i < 24; ++i) co_await scene.gateway.cql.must(numbered(i, "logged"));
+  co_await Executor::current()->sleep_until(scene.scheduler.now() + seconds(400));
+  co_await scene.gateway.lose_power(1);
+  scene.weather = {};
+  co_await scene.dial();
+  CHECK(co_await scene.gets_through());
+  const Content here = co_await content_of(scene.gateway), there = co_await content_of(scene.target);
+  CHECK_EQ(difference(here, there), "");
+  co_await scene.end();
+}
+
 Task<void> too_much_waits(Scene& scene) {
   constexpr int kRows = 400;
   co_await scene.begin({.keep_bytes = 200'000});
@@ -338,6 +358,10 @@ Task<void> one_row_is_refused(Scene& scene) {
 
 TEST_CASE("sim: what a gateway holds is at the other end of its uplink, whatever failed on the way") {
   for (const uint64_t seed : seeds(25)) play(seed, everything_fails_and_comes_back);
+}
+
+TEST_CASE("sim: rows that have waited for a link for minutes arrive after a power cut") {
+  for (const uint64_t seed : seeds(2)) play(seed, power_goes_while_the_link_is_down);
 }
 
 TEST_CASE("sim: rows that waited for an uplink in vain are counted, and no writer waits for them") {

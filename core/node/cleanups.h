@@ -1,0 +1,66 @@
+// Cleanups: a node drops the rows of ranges that have gone to others. Deletions do not reach such rows any more, and are forgotten in time: were
+// the range to come back to this node, the rows would be back, too.
+//
+//   by itself   each table of which a change of the ring has taken a range, once the ring has been the same for kCleanupAfter
+//   asked       `ringlet cleanup`
+// Always holds
+//   - what a node holds or is getting stays, and so does what a restore or a change of replication has yet to hand to its owners
+//   - a cleanup that is owed stays so over restarts and errors, until it has come to its end
+// On shard 0's executor.
+#pragma once
+
+#include <set>
+
+#include "core/env/task_group.h"
+#include "core/local/local_store.h"
+#include "core/meta/catalog.h"
+#include "core/shard/shard.h"
+
+namespace ringlet {
+
+class Repairs;
+class RingSnapshots;
+
+inline constexpr Duration kCleanupAfter = seconds(30);  // far longer than a write by the older ring can be under way
+
+struct CleanupParts {
+  Catalog& catalog;
+  Shards& shards;
+  const RingSnapshots& snapshots;
+  NodeId self;
+  const bool& stopping;
+  const Repairs* repairs = nullptr;  // null: the node is alone
+};
+// Errc::busy: rows have yet to be handed to their owners.
+Task<Result<FileWorkReport>> clean_up(CleanupParts parts, TableRef table);
+
+class Cleanups {
+ public:
+  Cleanups(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const RingSnapshots& snapshots, NodeId self)
+      : env_(env), local_(local), parts_{catalog, shards, snapshots, self, stopping_} {}
+
+  Task<Status> open();
+  void ring_changed(RingRef ring);
+  void begin(const Repairs& repairs) {
+    parts_.repairs = &repairs;
+    running_.spawn(keep());
+  }
+  void stop();
+  Task<void> join() { return running_.join(); }  // once the engines have stopped, which ends their part of a cleanup
+
+ private:
+  Task<void> keep();
+  Task<Status> clean_up_owed();
+  Task<void> store();
+
+  Env& env_;
+  LocalStore& local_;
+  bool stopping_ = false, is_stored_ = true;
+  CleanupParts parts_;
+  RingRef ring_;  // by which owed_ was worked out; null: this node has not been in one
+  std::set<TableId> owed_;
+  Event news_;
+  TaskGroup running_;
+};
+
+}  // namespace ringlet
