@@ -90,7 +90,8 @@ std::unique_ptr<Dialect> make_dialect(const Options& options) {
                     Cql::query("CREATE KEYSPACE IF NOT EXISTS bench WITH replication = "
                                "{'class': 'SimpleStrategy', 'replication_factor': 1}"));
   blocking_exchange(fd, plain, Cql::query("CREATE TABLE IF NOT EXISTS bench.kv (k text PRIMARY KEY, v blob)"));
-  const std::string insert = prepare(fd, plain, "INSERT INTO bench.kv (k, v) VALUES (?, ?)");
+  const bool writes = options.text("op", "read") != "read";  // a data set refuses even to prepare a write
+  const std::string insert = writes ? prepare(fd, plain, "INSERT INTO bench.kv (k, v) VALUES (?, ?)") : "";
   const std::string select = prepare(fd, plain, "SELECT v FROM bench.kv WHERE k = ?");
   close(fd);
   return std::make_unique<Cql>(insert, select, value_bytes);
