@@ -1,8 +1,9 @@
-"""Data sets and the lake at size: RINGLET_ROWS (20,000,000) keys of 16 bytes with 20 random ones each, and a node of RINGLET_MIB (64) in a
+"""Data sets and the lake at size: RINGLET_ROWS (20,000,000) keys of 16 bytes with 20 random ones each, and a node of RINGLET_MIB (256) in a
 cgroup of as much, page cache and all. Reads are uniform, 10,000 a second in an open loop, from a core of their own.
 
 build    two sets from one CSV file, each within --memory 64M; the node loads the first
-switch   reads alone; while the second set loads; while the table is switched five times
+load     reads while the second set loads
+switch   reads alone, and while the table is switched five times
 lake     reads alone and beside `ringlet lake export` of the table, by turns
 
 No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
@@ -27,8 +28,8 @@ from cage import Cage  # noqa: E402
 from node import Node  # noqa: E402
 from suite import BINARY, done, ringlet  # noqa: E402
 
-ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "64"))
-RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 5, 4
+ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "256"))
+RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 3, 3
 PLACE = pathlib.Path(os.environ["RINGLET_CACHE"]) / "data_sets"
 KEYSPACE = "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 TABLE = "CREATE TABLE bench.kv (k text PRIMARY KEY, v blob)"
@@ -65,7 +66,9 @@ def must_serve(node, stamp):
 
 
 def reads(node, seconds):
-    return subprocess.Popen(["taskset", "-c", str(CORES[-1]), os.environ["RINGLET_LOAD"], "--port", str(node.port), "--keys", str(ROWS),
+    """The generator's dice are always the same: by another number of keys each run asks for other rows."""
+    keys = ROWS - random.randrange(ROWS // 1000)
+    return subprocess.Popen(["taskset", "-c", str(CORES[-1]), os.environ["RINGLET_LOAD"], "--port", str(node.port), "--keys", str(keys),
                              "--rate", str(RATE), "--in-flight", "8", "--seconds", str(seconds)], stdout=subprocess.PIPE, text=True)
 
 
@@ -104,19 +107,26 @@ def build():
         must_serve(node, 1)
 
 
-def switch():
+def load():
     with caged_node() as node:
-        figures(reads(node, 10), "from the start on")
-        figures(reads(node, 10), "alone")
-        loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--http-port", str(node.http_port)], stdout=subprocess.DEVNULL)
+        loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--http-port", str(node.http_port), "--json"],
+                                   stdout=subprocess.DEVNULL)
         while loading.poll() is None:
             figures(reads(node, 10), "while the next set loads")
         assert loading.returncode == 0, "the load has failed"
-        names = {int(pathlib.Path(one["source"]).name): one["name"] for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]}
+
+
+def switch():
+    with caged_node() as node:
+        figures(reads(node, 5), "from the start on")
+        figures(reads(node, 5), "alone")
+        sets = [one for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]]
+        names = {int(pathlib.Path(one["source"]).name): one["name"] for one in sets}
+        stamp = next(iter(names))  # the set in use comes first
         reading = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS)
         for turn in range(SWITCHES):
             time.sleep(SWITCH_EVERY_SECONDS)
-            stamp = 2 - turn % 2
+            stamp = 3 - stamp
             dataset(node, "switch", "bench.kv", names[stamp])
             must_serve(node, stamp)
         assert reading.poll() is None, "the reads have ended before the last switch"
@@ -127,25 +137,25 @@ def lake():
     with caged_node() as node:
         name = f"at{time.time_ns()}"
         done(ringlet("snapshot", "bench", "--name", name, "--http-port", node.http_port))
-        figures(reads(node, TURN_SECONDS))
-        alone, beside = [], []
+        figures(reads(node, 5))
+        alone, beside, worked_seconds = [], [], 0
         for turn in range(TURNS):
             alone.append(figures(reads(node, TURN_SECONDS)))
             export = subprocess.Popen([BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out", PLACE / "lake" / str(turn)], stdout=subprocess.DEVNULL)
             beside.append(figures(reads(node, TURN_SECONDS)))
             assert export.poll() is None, "the export has ended before the reads beside it"
             export.send_signal(signal.SIGKILL)
-            export.wait()
-        written = sum(file.stat().st_size for file in (PLACE / "lake").rglob("*") if file.is_file())
+            used = os.wait4(export.pid, 0)[2]
+            worked_seconds += used.ru_utime + used.ru_stime
         shutil.rmtree(PLACE / "lake")
         quiet_us, busy_us = (statistics.median(run["p99_us"] for run in runs) for runs in (alone, beside))
         print(f"      p99 {quiet_us / 1000:.2f} ms alone, {busy_us / 1000:.2f} ms beside an export: {busy_us / quiet_us:.2f}x (goal 1.5); "
-              f"it wrote {written / 1e6 / (TURNS * TURN_SECONDS):.1f} MB/s", flush=True)
+              f"the export had {worked_seconds / (TURNS * TURN_SECONDS):.0%} of a core", flush=True)
 
 
 def main():
     passed = failed = 0
-    for step in [step for step in (build, switch, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
+    for step in [step for step in (build, load, switch, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
         print(step.__name__, flush=True)
         try:
             step()

@@ -2,7 +2,7 @@
 # Numbers, side by side with Redis in one session: run.sh [ARGUMENTS]; or of the engine alone, with RocksDB: run.sh engine [ARGUMENTS];
 # or what --memory promises, held with a lot on disk: run.sh memory [mixed|wide|quiet]; or what indexes spare and cost: run.sh indexes;
 # or a ring beside one node and Apache Cassandra: run.sh ring [ARGUMENTS]; or what a statement costs inside the node: run.sh language; or one
-# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|switch|lake].
+# writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake].
 # The first ends with "N passed, N failed": a run that could not be made is a failure; how fast it was is for a reader to judge.
 set -euo pipefail
 source "$(dirname "$0")/../../toolchains/lib.sh"
