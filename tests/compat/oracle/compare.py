@@ -99,7 +99,7 @@ class History:
         if any(s.text.startswith("ALTER TYPE") for s in self.done) and outcomes[0].shown() == outcomes[1].shown():
             remarks += " -- the same values of a type that has grown"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
-        fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or outcomes[1].error == "function_failed")
+        fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or known.fails_on_a_row(outcomes[1]))
         remarks += " -- on a table with indexes" if self.table.indexes else ""
         indexed = [i.column for i in self.table.indexes]
         for role, columns in (("key", ("partition", "clustering")), ("static column", ("static",))):

@@ -31,6 +31,7 @@ KNOWN = [
     ("names", r" IF .*\] [<>]=? \(.*null", "", "", "Cassandra orders elements of a map by their bytes where a part of a tuple is null"),
     ("names", r" IF .*\] [<>]=? '1969", "", "", "in a condition on an element of a map Cassandra takes times before 1970 for later than all others"),
     ("^invalid and rows", r"IN \(\).*ORDER BY", "Cannot page queries", "", "an answer that can have no row needs no pages"),
+    ("^rows$", r"\b(\w+)\[(.*?)(\.\.|\]).*\b\1\[\2(\.\.|\]).* FROM", "", "", "of two slices of a collection that begin alike Cassandra reads the first alone"),
     ("^rows$", r"log10\(", "", "", "Cassandra gives the logarithm of 1 another scale"),
     (FINDS_MORE, r" s\d CONTAINS", "", "", "Cassandra finds elements that were removed from a static collection"),
     (FINDS_LESS, " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),
@@ -50,9 +51,15 @@ KNOWN = [
 ]
 
 
+def fails_on_a_row(outcome):
+    return outcome.error == "function_failed" or outcome.words.startswith("The floor function")
+
+
 def reason(kind, statement, outcomes, remarks=""):
     """Why this difference is meant; "" if it is not. `remarks`: what the patterns look for behind the statement."""
     asked = statement.text + remarks
+    if sum(map(fails_on_a_row, outcomes)) == 1:
+        kind = " and ".join("function_failed" if fails_on_a_row(outcome) else outcome.kind() for outcome in outcomes)
     for how, text, theirs, ours, why in KNOWN:
         if re.search(how, kind) and re.search(text, asked) and re.search(theirs, outcomes[0].words) and re.search(ours, outcomes[1].words):
             return why
