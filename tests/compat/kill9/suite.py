@@ -15,8 +15,7 @@ from cassandra.policies import FallthroughRetryPolicy
 from ledgers import KEYSPACE, Batches, Conditions, Counters, Registers, Rows, Writer, create
 from node import Node
 
-CYCLES = int(os.environ.get("RINGLET_KILL_CYCLES", "60"))
-SECONDS = float(os.environ.get("RINGLET_KILL_SECONDS", "165"))
+CYCLES = int(os.environ.get("RINGLET_KILL_CYCLES", "60"))      # that end by SIGKILL; those with SIGTERM come on top
 SHARDS = [int(n) for n in os.environ.get("RINGLET_KILL_SHARDS", "1 2").split()]
 SEED = int(os.environ.get("RINGLET_SEED", str(random.SystemRandom().randrange(1 << 32))))
 logging.getLogger("cassandra").setLevel(logging.CRITICAL)
@@ -167,16 +166,13 @@ def main():
         cluster, session = connect(node, True)
         create(session)
         cluster.shutdown()
-        for number in range(CYCLES):
-            if time.monotonic() - began > SECONDS:
-                print(f"out of time after {number} cycles")
-                break
+        while passed - terms < CYCLES:
             try:
                 terms += cycle(node, rng, writers, registers)
                 passed += 1
             except Exception as error:
                 failed += 1
-                print(f"FAIL  cycle {number}: {error}", flush=True)
+                print(f"FAIL  cycle {passed}: {error}", flush=True)
                 break                  # the ledger is of no use any more
     finally:
         if node.process and node.alive():
