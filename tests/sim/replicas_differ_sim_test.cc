@@ -142,7 +142,7 @@ TEST_CASE("sim: what is acknowledged while a newcomer is out of reach is there o
     co_await cluster.join(1);
     co_await settle(cluster, 2);
     co_await cluster.join(2);
-    while (cluster.node(2).node().ring_keeper().transfer().done() == 0) co_await scene.pass(micros(50));
+    while (cluster.node(2).node().ring_keeper().transfer().done() < 0.5) co_await scene.pass(micros(50));
     scene.cut(1, 2);
     scene.be_patient(millis(100));
     std::vector<Status> told(30);
