@@ -19,6 +19,7 @@
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
 #include "core/data/value.h"
+#include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
 #include "core/storage/merge_stream.h"
 
@@ -30,8 +31,8 @@ constexpr size_t kBytesInFlightMax = 64u << 20;
 constexpr size_t kTableIdChars = 32;
 
 int64_t now_us() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::microseconds>(now).count();
+  static const OsClock clock;
+  return clock.wall().raw;
 }
 
 // .../KEYSPACE/TABLE-<32 hex digits>/..., as Cassandra's data directory has it.

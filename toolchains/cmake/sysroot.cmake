@@ -37,6 +37,6 @@ set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(CMAKE_LIBRARY_ARCHITECTURE ${RINGLET_TARGET})
 
 if(RINGLET_ARCH STREQUAL "armhf")
-  # 32-bit ARM: files past 2 GiB and times past 2038.
-  set(CMAKE_CXX_FLAGS_INIT "-D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64")
+  # 32-bit ARM: files past 2 GiB and times past 2038; the short instructions of Thumb-2, as Debian's own libraries have them.
+  set(CMAKE_CXX_FLAGS_INIT "-D_FILE_OFFSET_BITS=64 -D_TIME_BITS=64 -mthumb")
 endif()

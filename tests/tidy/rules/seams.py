@@ -64,6 +64,11 @@ def check_throw(tree):
     return find(tree, tree.cpp(under="core/"), r"\bthrow\b", "core/ returns Result, it does not throw")
 
 
+def check_narrow_time(tree):
+    return find(tree, [p for p in tree.cpp() if not p.startswith("tests/")], r"\bsystem_clock\b|\bstd::filesystem\b",
+                "on armhf Debian's libstdc++ was built with a time that ends in 2038")
+
+
 def check_sleeping_tests(tree):
     return find(tree, [p for p in tree.cpp(under="tests/") if not p.startswith("tests/bench/")],
                 r"\bsleep_(for|until)\s*\((?=.*chrono)|\b(u|nano)?sleep\s*\(\s*\d|\bthis_thread::sleep", "tests never sleep")
@@ -88,6 +93,9 @@ RULES = [
          {"core/shard/planted.cc": "std::unordered_map<int, int> seen;\n// order does not matter: a sum\nfor (auto& s : seen) n += s.second;\n"}),
     Rule("nobody uses assert", check_assert, [{"net/cql/planted.cc": "assert(x);\n"}], {"net/cql/planted.cc": "static_assert(x);\n"}),
     Rule("core throws nothing", check_throw, [{"core/data/planted.cc": "throw 1;\n"}], {"core/data/planted.cc": "// throw\n"}),
+    Rule("the program takes no date from libstdc++", check_narrow_time,
+         [{"cli/planted.cc": "auto t = std::chrono::system_clock::now();\n"}, {"net/http/planted.cc": "std::filesystem::exists(p);\n"}],
+         {"cli/planted.cc": "auto t = std::chrono::steady_clock::now();\n"}),
     Rule("tests never sleep", check_sleeping_tests,
          [{"tests/unit/planted_test.cc": "std::this_thread::sleep_for(std::chrono::seconds(1));\n"}],
          {"tests/unit/planted_test.cc": "co_await clock.sleep_until(then);\n"}),

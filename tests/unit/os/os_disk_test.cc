@@ -218,6 +218,29 @@ class RingLoop final : public Executor {
 Task<void> keep(Task<int> task, int& answer) { answer = co_await task; }
 
 TEST_SUITE("os_disk_suspending") {
+  TEST_CASE_FIXTURE(Fixture, "bytes beyond 4 GiB of a file are where they were put, by every way to write and read") {
+    constexpr uint64_t kFar = (uint64_t{5} << 30) + 3;
+    auto file = disk->open("sparse", OpenMode::create).value();
+    REQUIRE(file->write_now(kFar, "far"));
+    CHECK_EQ(file->size_now().value(), kFar + 3);
+    char back[3];
+    CHECK_EQ(BytesView(back, file->read_now(kFar % (uint64_t{1} << 32), back).value()), Bytes(3, '\0'));
+    if (const auto cached = file->read_cached(kFar, back).value()) CHECK_EQ(BytesView(back, *cached), "far");
+    CHECK_EQ(BytesView(back, file->read_now(kFar, back).value()), "far");
+
+    const std::unique_ptr<IoRing> ring = disk->open_ring();
+    if (ring != nullptr) {
+      ring->attach();
+      RingLoop loop;
+      int failures = 0;
+      loop.run(*ring, write_and_check(*file, kFar + 100, loop, failures));
+      CHECK_EQ(failures, 0);
+      CHECK_GT(file->size_now().value(), kFar + 100);
+    }
+    REQUIRE(file->truncate_now(kFar));
+    CHECK_EQ(file->size_now().value(), kFar);
+  }
+
   TEST_CASE_FIXTURE(Fixture, "reads and synced writes by I/O threads resume on the executor they came from") {
     const OsClock clock;
     auto file = disk->open("a", OpenMode::create).value();
