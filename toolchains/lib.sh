@@ -19,7 +19,8 @@ install_packages() {
   (
     flock 9
     as_root apt-get update -qq || say "apt-get update reported errors; going on with the lists there are"
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null 9>&- ||
+    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=600 "$@" \
+      >/dev/null 9>&- ||
       die "apt-get could not install: $*"
   ) 9>"$root/build/apt.lock"
 }
