@@ -44,7 +44,16 @@ enum class Errc : uint8_t {
 };
 
 struct Error {
-  Errc code;
+  // Not inline: thousands of places pass errors on, and copies of this code in each would be a twentieth of the binary.
+  Error();
+  Error(Errc code, std::string detail, std::vector<std::string> arguments = {});
+  Error(const Error&);
+  Error(Error&&) noexcept;
+  Error& operator=(const Error&);
+  Error& operator=(Error&&) noexcept;
+  ~Error();
+
+  Errc code{};
   std::string detail;                  // names what, where and what to do
   std::vector<std::string> arguments;  // what the protocol wants beside the message, as listed at the code
 };
@@ -53,10 +62,10 @@ template <class T>
 using Result = std::expected<T, Error>;
 using Status = Result<void>;
 
-inline std::unexpected<Error> fail(Errc code, std::string detail, std::vector<std::string> arguments = {}) {
-  return std::unexpected<Error>(Error{code, std::move(detail), std::move(arguments)});
-}
-inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, const char* detail);
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail);
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail, std::vector<std::string> arguments);
+[[gnu::cold]] std::unexpected<Error> fail(Error error);
 
 }  // namespace ringlet
 

@@ -1,0 +1,22 @@
+// The code that makes, moves and destroys errors, once for the whole program.
+#include "core/base/result.h"
+
+namespace ringlet {
+
+Error::Error(Errc code, std::string detail, std::vector<std::string> arguments)
+    : code(code), detail(std::move(detail)), arguments(std::move(arguments)) {}
+Error::Error() = default;
+Error::Error(const Error&) = default;
+Error::Error(Error&&) noexcept = default;
+Error& Error::operator=(const Error&) = default;
+Error& Error::operator=(Error&&) noexcept = default;
+Error::~Error() = default;
+
+std::unexpected<Error> fail(Errc code, const char* detail) { return fail(code, std::string(detail)); }
+std::unexpected<Error> fail(Errc code, std::string detail) { return fail(Error(code, std::move(detail))); }
+std::unexpected<Error> fail(Errc code, std::string detail, std::vector<std::string> arguments) {
+  return fail(Error(code, std::move(detail), std::move(arguments)));
+}
+std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+
+}  // namespace ringlet
