@@ -6,11 +6,11 @@
 
 namespace ringlet::cli {
 
-Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds_max) {
+Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds_max, ClockOf clock) {
   CqlClient client;
   TRY(client.socket_, ClientSocket::connect(target.host, target.port, target.tls, silent_seconds_max));
   Bytes startup, response;
-  append_startup(0, startup);
+  append_startup(0, startup, Packing::none, clock);
   auto greeted = client.ask(startup);
   if (!greeted && greeted.error().code == Errc::io && client.received_.empty())
     return fail(Errc::io, "what listens at " + join_host_port(target.host, target.port) +

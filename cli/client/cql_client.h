@@ -11,7 +11,9 @@ using namespace client;  // the protocol's words
 
 class CqlClient {
  public:
-  static Result<CqlClient> connect(const CqlTarget& target, int silent_seconds_max = 0);  // as ClientSocket's
+  // `silent_seconds_max`: as ClientSocket's.
+  static Result<CqlClient> connect(const CqlTarget& target, int silent_seconds_max = 0,
+                                   ClockOf clock = ClockOf::client);
 
   // An error the node answers with is in the CqlAnswer; what is no answer at all is the Result's.
   Result<CqlAnswer> query(std::string_view text, const CqlOptions& options = {});

@@ -26,7 +26,7 @@ Result<std::unique_ptr<CqlPipeline>> CqlPipeline::open(const CqlTarget& target, 
                                                        Done done) {
   std::unique_ptr<CqlPipeline> pipeline(new CqlPipeline(window, std::move(done)));
   for (size_t i = 0; i < connections; ++i) {
-    TRY(CqlClient client, CqlClient::connect(target));
+    TRY(CqlClient client, CqlClient::connect(target, 0, ClockOf::node));
     Connection connection;
     connection.socket = client.take_socket();
     connection.socket.set_nonblocking();

@@ -18,7 +18,7 @@ class CqlPipeline {
     uint64_t number = 0;
     size_t statement = 0;  // of those that use() names
     CqlValues values;
-    std::optional<int64_t> timestamp = {};  // the client's default; none where the statement has its own
+    std::optional<int64_t> timestamp = {};  // a default, by the node's clock; none where the statement has its own
     uint64_t lane = 0;                      // rows of one lane go over one connection, in their order
     int attempts = 0;
   };

@@ -102,6 +102,7 @@ void stamp_mutation(Timestamp at, const WriteDefaults& defaults, Mutation& mutat
   mutation.stamp = at;
   mutation.stamped_by = at == defaults.timestamp ? defaults.stamped_by : StampedBy::statement;
   mutation.client_behind_us = defaults.client_behind_us;
+  mutation.client_has_node_time = defaults.client_has_node_time;
   mutation.mixed = mutation.given = mutation.by_clock = mutation.ahead = false;
 }
 

@@ -49,8 +49,9 @@ struct Mutation {
   // Of what no statement stamped; `mixed`: there is more in it, from a batch.
   Timestamp stamp{0};
   StampedBy stamped_by = StampedBy::statement;
-  int64_t client_behind_us =
-      0;  // StampedBy::client: so far that clock lies behind the node's (core/shard/client_clock.h)
+  // StampedBy::client: how far the client's clock lies behind the node's, and whether it is the node's own (core/shard/client_clock.h).
+  int64_t client_behind_us = 0;
+  bool client_has_node_time = false;
   bool mixed = false;
   bool given = false;     // encoded: a node gave its newest timestamp, by its own clock
   bool by_clock = false;  // encoded: its newest timestamp tells what time it was

@@ -56,6 +56,7 @@ cql::WriteDefaults Processor::write_defaults(const QueryOptions& options, Client
   const Timestamp wall = services_.env.clock.wall();
   // A timestamp before 1970 tells no clock: the protocol allows any number.
   if (by_client && *options.timestamp >= 0) defaults.client_behind_us = client.behind_by(*options.timestamp, wall.raw);
+  defaults.client_has_node_time = client.has_node_time;
   defaults.now = options.now_in_seconds ? Seconds{*options.now_in_seconds} : to_seconds(wall);
   // A clock that stands before the data: what is to live for a week must not be gone once the clock is set.
   const Timestamp newest = home().stamps.newest();

@@ -19,6 +19,10 @@ inline constexpr int64_t kClocksApartMicros = 3'600'000'000;
 
 class ClientClock {
  public:
+  // The client says that it has asked this node for the time, as an import does. Its writes then are the node's own in one respect:
+  // they win over earlier ones of clients whose clocks are ahead of the node's.
+  bool has_node_time = false;
+
   // Microseconds; 0 where the client's clock is ahead, or none is known. At most wall - timestamp, some microseconds apart: a timestamp
   // moved by so much is none of the future.
   int64_t behind_by(int64_t timestamp, int64_t wall) {

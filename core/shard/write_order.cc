@@ -17,7 +17,7 @@ constexpr int64_t kMovedAheadMicros = 10'000;
 
 }  // namespace
 
-void WriteOrder::begin(Timestamp newest) { places_.fill({newest.raw, newest.raw, 0}); }
+void WriteOrder::begin(Timestamp newest) { places_.fill({newest.raw, newest.raw, 0, 0}); }
 
 void WriteOrder::place(Mutation& mutation) {
   if (mutation.stamped_by == StampedBy::statement) return hear_of_replica(mutation);
@@ -37,16 +37,18 @@ int64_t WriteOrder::settle_own(Place& place, int64_t at, StampedBy by) {
   return at;
 }
 
-int64_t WriteOrder::settle_late(Place& place, int64_t at, int64_t behind_us) {
+int64_t WriteOrder::settle_late(Place& place, const Mutation& mutation) {
+  int64_t at = mutation.stamp.raw;
+  const int64_t behind_us = mutation.client_behind_us, wall = clock_.wall().raw;
+  if (const int64_t was_past = std::max(place.moved, place.passed); was_past > wall + kMovedAheadMicros)
+    place.given = std::max(place.given, was_past);  // the clock has stepped back
+  if (mutation.client_has_node_time && place.newest > std::max(place.moved, place.passed)) place.given = place.newest;
   const int64_t above = std::max(place.given, place.moved);
   if (at > above || PLANTED(late_write_keeps_its_time))
     return at;  // only drivers are above it, and their order is theirs
   if (clock_is_wrong()) return place.given = ++place.newest;
   if (micros_between(at, above) > kClocksApartMicros && behind_us <= kClocksApartMicros) return at;
   at += behind_us;  // when it was sent, by this node's clock
-  const int64_t wall = clock_.wall().raw;
-  if (place.moved > wall + kMovedAheadMicros)  // the clock has stepped back: the moved time is a node's from the future
-    place.given = std::max(place.given, place.moved);
   if (at <= place.given && place.given > wall)
     at = ++place.given;
   else
@@ -111,7 +113,7 @@ void WriteOrder::forget_future(Timestamp now) {
   soon_ = 0;
   stamps_.forget_future(now);
   for (Place& place : places_)
-    if (place.newest > now.raw) place = {now.raw, std::min(place.given, now.raw), 0};
+    if (place.newest > now.raw) place = {now.raw, std::min(place.given, now.raw), 0, 0};
 }
 
 }  // namespace ringlet

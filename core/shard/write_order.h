@@ -5,6 +5,8 @@
 //   the driver's default   stays as it is, unless a node has given the place a newer timestamp: then it becomes the node's time of the
 //                          moment when it was sent, and so do those that follow, which keeps the order in which drivers wrote them.
 //                          It never becomes a time to come: what another node stamps later has to win
+//                          What had passed by this node's clock when it came counts as given by the node, once that clock has stepped
+//                          back behind it; for a client that has the node's time, so does what faster clocks have written
 //   none                   the node's time, or just above what the place has seen
 //   conditions, counters   the client's default or the node's time, whichever is earlier, or just above what the place has seen
 //
@@ -57,8 +59,8 @@ class WriteOrder {
   struct Place {
     int64_t newest = 0;  // of what no statement stamped
     int64_t given = 0;   // of those, by a node: a client's clock may not have reached it
-    int64_t moved =
-        0;  // of those, a client's in a node's time: its next ones follow, until they are above by themselves
+    int64_t moved = 0;   // of those, a client's in a node's time: its next ones follow, until they are above anyway
+    int64_t passed = 0;  // of those, a client's that was not ahead of the wall clock when it came
   };
   // Statements and drivers may name any number: one so old that the difference has no number of its own is as far away as can be.
   static int64_t micros_between(int64_t older, int64_t newer) {
@@ -74,11 +76,12 @@ class WriteOrder {
       hear_other_time(at);
     else
       heard_apart_ = 0;  // a client that agrees
-    if (at <= place.newest) return settle_late(place, at, mutation.client_behind_us);
+    if (at <= place.newest) return settle_late(place, mutation);
+    if (mutation.client_behind_us > 0) place.passed = at;
     return place.newest = at;
   }
   int64_t settle_own(Place& place, int64_t at, StampedBy by);
-  int64_t settle_late(Place& place, int64_t at, int64_t behind_us);
+  int64_t settle_late(Place& place, const Mutation& mutation);
   void hear_other_time(int64_t at);
   void hear_of_replica(const Mutation& mutation);
   bool clock_is_wrong() {

@@ -250,9 +250,10 @@ void skip_extras(uint8_t flags, ByteReader& in, CqlAnswer& answer) {
 
 }  // namespace
 
-void append_startup(int16_t stream, Bytes& out, Packing packing) {
-  message(kStartup, stream, out, [packing](ByteWriter& body) {
-    short_(packing == Packing::lz4 ? 3 : 2, body);
+void append_startup(int16_t stream, Bytes& out, Packing packing, ClockOf clock) {
+  message(kStartup, stream, out, [packing, clock](ByteWriter& body) {
+    short_(2 + (packing == Packing::lz4 ? 1 : 0) + (clock == ClockOf::node ? 1 : 0), body);
+    if (clock == ClockOf::node) string("RINGLET_CLOCK", body), string("node", body);
     if (packing == Packing::lz4) string("COMPRESSION", body), string("lz4", body);
     string("CQL_VERSION", body), string("3.0.0", body);
     string("DRIVER_NAME", body), string("ringlet", body);

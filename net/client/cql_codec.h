@@ -71,7 +71,8 @@ struct CqlOptions {
 using CqlValues = std::vector<std::optional<Bytes>>;  // nullopt is null
 
 enum class Packing : uint8_t { none, lz4 };
-void append_startup(int16_t stream, Bytes& out, Packing packing = Packing::none);
+enum class ClockOf : uint8_t { client, node };  // that the connection's default timestamps come from
+void append_startup(int16_t stream, Bytes& out, Packing packing = Packing::none, ClockOf clock = ClockOf::client);
 void append_auth_response(int16_t stream, std::string_view user, std::string_view password, Bytes& out);
 void append_query(int16_t stream, std::string_view text, const CqlOptions& options, Bytes& out);
 void append_prepare(int16_t stream, std::string_view text, Bytes& out);

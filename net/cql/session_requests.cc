@@ -151,6 +151,8 @@ void Session::take_startup(const Frame& frame, BytesView message) {
   for (const auto& [key, value] : startup.options)
     if (options_.size() < kClientOptionsMax && key.size() + value.size() <= kClientOptionBytesMax)
       options_[std::string(key)] = std::string(value);
+  const auto clock = options_.find("RINGLET_CLOCK");
+  client_.clock.has_node_time = clock != options_.end() && clock->second == "node";
   const bool login = host_.processor.wants_login() && !has_certificate();
   ByteWriter& out =
       writer_.begin(ResponseHead{version, login ? Opcode::authenticate : Opcode::ready, frame.header.stream});

@@ -19,11 +19,13 @@ enum class Writer {
   batch,
   batch_nobody_says,
   statement,
-  import
+  import,
+  old_data
 };
 constexpr Writer kWriters[] = {
-    Writer::driver, Writer::nobody_says,       Writer::condition, Writer::condition_nobody_says,
-    Writer::batch,  Writer::batch_nobody_says, Writer::statement, Writer::import};
+    Writer::driver,  Writer::nobody_says,       Writer::condition, Writer::condition_nobody_says,
+    Writer::batch,   Writer::batch_nobody_says, Writer::statement, Writer::import,
+    Writer::old_data};
 enum class Event { nothing, kill, power_cut, clean_stop, set_while_off, clock_is_set, clock_is_set_and_trusted };
 constexpr Event kEvents[] = {Event::nothing,
                              Event::kill,
@@ -46,15 +48,16 @@ struct Case {
   // USING TIMESTAMP is the client's own business: compared where all clocks are right. What is old on purpose can be told where they
   // are not wrong by years.
   bool has_answer() const {
-    const bool meant = is_one_of(Writer::import, {first, second}) && std::abs(node_off) == kYears;
+    const bool meant = is_one_of(Writer::old_data, {first, second}) && std::abs(node_off) == kYears;
     return (node_off == 0 || !is_one_of(Writer::statement, {first, second})) && !meant;
   }
   bool second_wins() const {
-    if (second == Writer::import) return first == Writer::import;  // last week's data
+    if (second == Writer::old_data) return first == Writer::old_data;  // last week's data
     // What is stored from the future stays there until it is brought down.
     const bool from_future = node_off == kYears && event == Event::clock_is_set_and_trusted;
     return !from_future ||
-           !is_one_of(first, {Writer::nobody_says, Writer::condition_nobody_says, Writer::batch_nobody_says}) ||
+           !is_one_of(first, {Writer::nobody_says, Writer::condition_nobody_says, Writer::batch_nobody_says,
+                              Writer::import}) ||
            is_one_of(second, {Writer::condition, Writer::condition_nobody_says});  // it has seen the first
   }
 };
@@ -97,7 +100,13 @@ class Clients {
     if (writer == Writer::batch) co_await run(batch, now());
     if (writer == Writer::batch_nobody_says) co_await run(batch);
     if (writer == Writer::statement) co_await run(insert + " USING TIMESTAMP " + std::to_string(now()));
-    if (writer == Writer::import) co_await run(insert, now() - 7 * kDay);
+    if (writer == Writer::import) {
+      const Bytes asked = co_await read("SELECT now() FROM system.local");
+      co_await Executor::current()->sleep_until(world_.clock.now() + millis(1));
+      const auto done = co_await attempt(insert, time_uuid_unix_micros(uuid_from_bytes(asked)), true);
+      require_ok(done ? Status{} : fail(done.error()));
+    }
+    if (writer == Writer::old_data) co_await run(insert, now() - 7 * kDay);
     co_await Executor::current()->sleep_until(world_.clock.now() + millis(1));
   }
 
@@ -125,9 +134,11 @@ class Clients {
     require_ok(done ? Status{} : fail(done.error()));
     co_return *std::move(done);
   }
-  Task<Result<QueryResult>> attempt(std::string text, std::optional<int64_t> timestamp = {}) {
+  Task<Result<QueryResult>> attempt(std::string text, std::optional<int64_t> timestamp = {},
+                                    bool has_node_time = false) {
     const ShardId home{static_cast<uint16_t>(next_++ % world_.shards.size())};
     ClientState client;
+    client.clock.has_node_time = has_node_time;
     QueryOptions options;
     options.timestamp = timestamp;
     const RequestContext context{world_.clock};

@@ -24,6 +24,7 @@ struct Scene {
     mutation.stamp = Timestamp{at};
     mutation.stamped_by = by;
     if (by == StampedBy::client && at >= 0) mutation.client_behind_us = client.behind_by(at, clock.wall().raw);
+    mutation.client_has_node_time = client.has_node_time;
     RowBuilder row(mutation.rows.emplace_back().row);
     row.cell({.column = ColumnId{1}, .at = Timestamp{at}, .value = "v"});
     row.finish();
@@ -50,6 +51,27 @@ TEST_SUITE("write_order") {
         last = at;
       }
     }
+  }
+
+  TEST_CASE("a driver whose clock steps back with the node's wins over what it wrote before") {
+    for (const int64_t back : {kSecond, 1800 * kSecond, kYear}) {
+      CAPTURE(back);
+      Scene scene;
+      scene.clock.at += back;
+      const int64_t before = scene.by_client(-100);
+      scene.clock.at -= back;
+      scene.client = {};
+      CHECK_GT(scene.by_client(-100), before);
+    }
+  }
+
+  TEST_CASE("an import wins over a driver with a faster clock, and its own rows keep their timestamps in any order") {
+    Scene scene;
+    const int64_t begun = scene.clock.at - kMilli, drivers = scene.by_client(5 * kSecond);
+    scene.client = {};
+    scene.client.has_node_time = true;
+    CHECK_GT(scene.write(begun, StampedBy::client), drivers);
+    for (const int64_t row : {3, 1, 2}) CHECK_EQ(scene.write(begun + row, StampedBy::client, 8), begun + row);
   }
 
   TEST_CASE("timestamps of clients stay as they are where nobody else writes") {
