@@ -347,6 +347,8 @@ EngineCounts Engine::counts() const {
     counts.compactions_held += store->compaction_held ? 1 : 0;
     counts.damaged_sstables += store->damaged_files().size();
     counts.lost_sstables += store->lost.size();
+    counts.future_sstables += store->active->max_timestamp() > soon ? 1 : 0;
+    for (const auto& memtable : store->frozen) counts.future_sstables += memtable->max_timestamp() > soon ? 1 : 0;
     for (const auto& file : *store->files)  // nobody knows the timestamps of one that cannot be opened
       if (!store->damaged.contains(file->id()))
         counts.future_sstables += file->statistics().max_timestamp > soon ? 1 : 0;

@@ -74,15 +74,18 @@ void Memtable::write_version(Version*& newest, BytesView row, Sequence at, Seque
   }
 }
 
+void Memtable::note_timestamp(Timestamp at) {
+  if (at == kNoTimestamp) return;
+  min_timestamp_ = std::min(min_timestamp_, at);
+  max_timestamp_ = std::max(max_timestamp_, at);
+}
+
 void Memtable::note_timestamps(BytesView row) {
   RowReader reader(row);
-  const auto note = [this](Timestamp t) {
-    if (t != kNoTimestamp && t < min_timestamp_) min_timestamp_ = t;
-  };
-  note(reader.liveness().at);
-  note(reader.deletion().at);
-  for (const ComplexDeletion& c : reader.complex_deletions()) note(c.deletion.at);
-  for (CellView cell; reader.next(cell);) note(cell.at);
+  note_timestamp(reader.liveness().at);
+  note_timestamp(reader.deletion().at);
+  for (const ComplexDeletion& c : reader.complex_deletions()) note_timestamp(c.deletion.at);
+  for (CellView cell; reader.next(cell);) note_timestamp(cell.at);
 }
 
 void Memtable::apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin) {
@@ -170,7 +173,7 @@ Memtable::Partition& Memtable::partition_of(BytesView prefix) {
 void Memtable::delete_partition(Partition& partition, const Deletion& deletion, Sequence at, Sequence newest_pin) {
   if (partition.deletions == nullptr)
     partition.deletions = deletions_.emplace_back(std::make_unique<std::vector<NumberedDeletion>>()).get();
-  min_timestamp_ = std::min(min_timestamp_, deletion.at);
+  note_timestamp(deletion.at);
   std::vector<NumberedDeletion>& known = *partition.deletions;
   if (!known.empty() && known.back().at > newest_pin) {
     known.back() = {at, newer(known.back().deletion, deletion)};
@@ -183,7 +186,7 @@ void Memtable::delete_partition(Partition& partition, const Deletion& deletion, 
 void Memtable::delete_range(Partition& partition, const RangeWrite& range, Sequence at, Sequence newest_pin) {
   if (partition.ranges == nullptr)
     partition.ranges = ranges_.emplace_back(std::make_unique<std::vector<NumberedRange>>()).get();
-  min_timestamp_ = std::min(min_timestamp_, range.deletion.at);
+  note_timestamp(range.deletion.at);
   std::vector<NumberedRange>& known = *partition.ranges;
   const auto covered = [&range](const RangeWrite& by_it) {
     return range.start <= by_it.start && by_it.end <= range.end &&

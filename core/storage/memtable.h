@@ -65,6 +65,7 @@ class Memtable {
   const Memtable* values() const { return values_.get(); }  // null: the table had no index when this was made
   uint64_t mutations() const { return mutations_; }
   Timestamp min_timestamp() const { return min_timestamp_; }  // of everything in it: purging elsewhere must respect it
+  Timestamp max_timestamp() const { return max_timestamp_; }
   const TableRef& table() const { return table_; }
   const std::vector<LogUse>& log_uses() const { return uses_; }
   LogPosition log_through() const { return through_; }  // the highest position in it
@@ -107,6 +108,7 @@ class Memtable {
   void write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin);
   void write_version(Version*& newest, BytesView row, Sequence at, Sequence newest_pin);
   Version* make_version(BytesView row, Sequence at, Version* older);
+  void note_timestamp(Timestamp at);
   void note_timestamps(BytesView row);
 
   TableRef table_;
@@ -119,7 +121,7 @@ class Memtable {
   std::vector<std::unique_ptr<std::vector<NumberedRange>>> ranges_;
   size_t range_bytes_ = 0;
   uint64_t mutations_ = 0;
-  Timestamp min_timestamp_{INT64_MAX};
+  Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
   std::vector<LogUse> uses_;
   LogPosition through_{};
   Sequence newest_{0};  // applied: mutations come in their order

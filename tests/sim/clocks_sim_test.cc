@@ -319,6 +319,19 @@ TEST_SUITE("clocks_sim") {
       });
   }
 
+  TEST_CASE("sim: data from the future is told of before it is flushed, also after a kill") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      Clients clients(world, 0);
+      co_await clients.start();
+      CHECK_EQ(clients.driver().counts().future_sstables, 0);
+      co_await clients.run("DELETE FROM k.t USING TIMESTAMP " + std::to_string(clients.now() + kYears) + " WHERE p = 1");
+      CHECK_EQ(clients.driver().counts().future_sstables, 1);
+      co_await clients.happen(Event::kill);
+      CHECK_EQ(clients.driver().counts().future_sstables, 1);
+      require_ok(co_await clients.driver().stop());
+    });
+  }
+
   TEST_CASE("sim: timestamps from the far future are refused, while the clock is trusted") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       Clients clients(world, 0);
