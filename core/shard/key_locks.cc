@@ -8,6 +8,8 @@ namespace ringlet {
 
 Task<Result<KeyLocks::Guard>> KeyLocks::lock(Bytes key, const RequestContext& context) {
   if (PLANTED(lock_excludes_nobody)) co_return Guard();
+  if (home_ == nullptr) home_ = Executor::current();
+  MUST(home_->is_current());
   const auto [entry, made] = held_.try_emplace(key);
   if (!made) {
     const auto waiter = entry->second.emplace(entry->second.end());
@@ -25,6 +27,7 @@ Task<Result<KeyLocks::Guard>> KeyLocks::lock(Bytes key, const RequestContext& co
 }
 
 void KeyLocks::unlock(const Bytes& key) {
+  MUST(home_->is_current());
   const auto entry = held_.find(key);
   MUST(entry != held_.end());
   for (Waiter& waiter : entry->second) {

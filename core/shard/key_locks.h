@@ -47,6 +47,7 @@ class KeyLocks {
     bool has_it = false;
   };
   void unlock(const Bytes& key);
+  const Executor* home_ = nullptr;           // of the first who has locked
   std::map<Bytes, std::list<Waiter>> held_;  // key -> those who wait for it
 };
 

@@ -22,7 +22,7 @@ struct Shard {
       : id(shard),
         executor(*env.shards[shard.raw]),
         engine(env, shard, shard_count, local, options),
-        stamps(env.clock, shard, shard_count),
+        stamps(env.clock, shard, shard_count, &executor),
         order(env.clock, stamps) {}
 
   const ShardId id;

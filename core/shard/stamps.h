@@ -11,8 +11,10 @@
 #include <algorithm>
 #include <atomic>
 
+#include "core/base/must.h"
 #include "core/base/types.h"
 #include "core/env/clock.h"
+#include "core/env/executor.h"
 
 namespace ringlet {
 
@@ -21,8 +23,9 @@ inline constexpr int64_t kClockStepMicros = 10'000'000;
 
 class Stamps {
  public:
-  Stamps(const Clock& clock, ShardId shard, uint16_t shard_count)
-      : clock_(clock), shard_(shard.raw), count_(shard_count) {}
+  // `home`: the shard's executor, which alone may draw; null: anybody.
+  Stamps(const Clock& clock, ShardId shard, uint16_t shard_count, const Executor* home = nullptr)
+      : clock_(clock), home_(home), shard_(shard.raw), count_(shard_count) {}
 
   // Before the first one: the newest time that is in the data. Stamps begin above it.
   void begin(Timestamp newest) {
@@ -31,6 +34,7 @@ class Stamps {
   }
 
   Timestamp next() {
+    MUST(home_ == nullptr || home_->is_current());
     const int64_t wall = clock_.wall().raw;
     if (wall < last_ - kClockStepMicros && !stands_before_data(wall)) last_ = wall - 1;
     last_ = align(std::max(last_ + 1, wall));
@@ -68,6 +72,7 @@ class Stamps {
   }
 
   const Clock& clock_;
+  const Executor* const home_;
   const int64_t shard_, count_;
   int64_t last_ = 0;
   std::atomic<int64_t> newest_{0}, ahead_{0};

@@ -324,7 +324,8 @@ TEST_SUITE("clocks_sim") {
       Clients clients(world, 0);
       co_await clients.start();
       CHECK_EQ(clients.driver().counts().future_sstables, 0);
-      co_await clients.run("DELETE FROM k.t USING TIMESTAMP " + std::to_string(clients.now() + kYears) + " WHERE p = 1");
+      co_await clients.run("DELETE FROM k.t USING TIMESTAMP " + std::to_string(clients.now() + kYears) +
+                           " WHERE p = 1");
       CHECK_EQ(clients.driver().counts().future_sstables, 1);
       co_await clients.happen(Event::kill);
       CHECK_EQ(clients.driver().counts().future_sstables, 1);
