@@ -18,7 +18,8 @@ set(RINGLET_SMALL
     core/cql/modify_json.cc core/cql/modify_conditions.cc core/cql/modify_operations.cc core/cql/plan_context.cc
     core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/table_options.cc
     core/query/statement_properties.cc core/query/processor_plan.cc core/query/prepared.cc core/query/trouble_log.cc
-    core/data/json*.cc core/data/text_value.cc core/data/time_text.cc core/data/schema.cc core/data/literal*.cc
+    core/data/json*.cc core/data/text_value.cc core/data/time_text.cc core/data/schema.cc core/data/literal*.cc core/data/change_log.cc
+    core/storage/change_log_plan.cc
     core/storage/compaction_options.cc core/storage/compaction_plan.cc core/storage/compaction_levels.cc
     core/storage/compaction_input.cc core/storage/compaction_budget.cc core/storage/engine_compaction.cc core/storage/engine_files.cc
     core/storage/tombstone_gc.cc core/storage/compaction_run.cc core/storage/sstable_salvage.cc core/storage/sstable_verify.cc
@@ -41,7 +42,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
       core/cql/parse*.cc core/cql/render.cc core/cql/type_resolver.cc core/cql/modify_plan.cc core/cql/relations.cc
       core/cql/restriction.cc core/cql/restrictions_builder.cc core/cql/plan_context.cc core/cql/hide_passwords.cc
       core/cql/index_rules.cc core/access/logins.cc core/access/hashing_turns.cc
-      core/data/schema.cc
+      core/data/schema.cc core/data/change_log.cc core/storage/change_log_plan.cc
       core/storage/compaction_options.cc core/storage/compaction_plan.cc core/storage/compaction_levels.cc
       core/storage/compaction_budget.cc core/storage/engine_files.cc core/storage/sstable_salvage.cc
       core/storage/engine_snapshot.cc core/storage/engine_emptying.cc core/storage/engine_lost_files.cc core/storage/sstable_adopt.cc core/storage/flash_day*.cc core/storage/stray_files.cc
