@@ -17,7 +17,7 @@ constexpr int64_t kMovedAheadMicros = 10'000;
 
 }  // namespace
 
-void WriteOrder::begin(Timestamp newest) { places_.fill({newest.raw, newest.raw, 0, 0}); }
+void WriteOrder::begin(Timestamp newest) { places_.fill({newest.raw, newest.raw}); }
 
 void WriteOrder::place(Mutation& mutation) {
   if (mutation.stamped_by == StampedBy::statement) return hear_of_replica(mutation);
@@ -37,12 +37,22 @@ int64_t WriteOrder::settle_own(Place& place, int64_t at, StampedBy by) {
   return at;
 }
 
+// Such a client tells nothing of whether the node's clock is right.
+int64_t WriteOrder::settle_imported(Place& place, const Mutation& mutation) {
+  if (place.newest > std::max({place.moved, place.passed, place.imported})) place.given = place.newest;
+  const int64_t at = mutation.stamp.raw <= place.newest ? settle_late(place, mutation) : mutation.stamp.raw;
+  place.newest = std::max(place.newest, at);
+  place.imported = std::max(place.imported, at);
+  return at;
+}
+
 int64_t WriteOrder::settle_late(Place& place, const Mutation& mutation) {
   int64_t at = mutation.stamp.raw;
   const int64_t behind_us = mutation.client_behind_us, wall = clock_.wall().raw;
-  if (const int64_t was_past = std::max(place.moved, place.passed); was_past > wall + kMovedAheadMicros)
+  if (const int64_t was_past = std::max({place.moved, place.passed, place.imported});
+      was_past > wall + kMovedAheadMicros)
     place.given = std::max(place.given, was_past);  // the clock has stepped back
-  if (mutation.client_has_node_time && place.newest > std::max(place.moved, place.passed)) place.given = place.newest;
+  if (!mutation.client_has_node_time) place.given = std::max(place.given, place.imported);
   const int64_t above = std::max(place.given, place.moved);
   if (at > above || PLANTED(late_write_keeps_its_time))
     return at;  // only drivers are above it, and their order is theirs
@@ -113,7 +123,7 @@ void WriteOrder::forget_future(Timestamp now) {
   soon_ = 0;
   stamps_.forget_future(now);
   for (Place& place : places_)
-    if (place.newest > now.raw) place = {now.raw, std::min(place.given, now.raw), 0, 0};
+    if (place.newest > now.raw) place = {now.raw, std::min(place.given, now.raw)};
 }
 
 }  // namespace ringlet

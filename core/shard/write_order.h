@@ -6,7 +6,9 @@
 //                          moment when it was sent, and so do those that follow, which keeps the order in which drivers wrote them.
 //                          It never becomes a time to come: what another node stamps later has to win
 //                          What had passed by this node's clock when it came counts as given by the node, once that clock has stepped
-//                          back behind it; for a client that has the node's time, so does what faster clocks have written
+//                          back behind it
+//   an import's default    is the node's time: above what faster clocks have written, and below what drivers write later. Among
+//                          themselves its rows keep their order, however they arrive
 //   none                   the node's time, or just above what the place has seen
 //   conditions, counters   the client's default or the node's time, whichever is earlier, or just above what the place has seen
 //
@@ -57,10 +59,11 @@ class WriteOrder {
 
  private:
   struct Place {
-    int64_t newest = 0;  // of what no statement stamped
-    int64_t given = 0;   // of those, by a node: a client's clock may not have reached it
-    int64_t moved = 0;   // of those, a client's in a node's time: its next ones follow, until they are above anyway
-    int64_t passed = 0;  // of those, a client's that was not ahead of the wall clock when it came
+    int64_t newest = 0;    // of what no statement stamped
+    int64_t given = 0;     // of those, by a node: a client's clock may not have reached it
+    int64_t moved = 0;     // of those, a client's in a node's time: its next ones follow, until they are above anyway
+    int64_t passed = 0;    // of those, a client's that was not ahead of the wall clock when it came
+    int64_t imported = 0;  // of those, of a client that has the node's time: given by the node, for all other clients
   };
   // Statements and drivers may name any number: one so old that the difference has no number of its own is as far away as can be.
   static int64_t micros_between(int64_t older, int64_t newer) {
@@ -72,6 +75,7 @@ class WriteOrder {
     Place& place = place_of(mutation.token);
     const int64_t at = mutation.stamp.raw;
     if (mutation.stamped_by != StampedBy::client) return settle_own(place, at, mutation.stamped_by);
+    if (mutation.client_has_node_time) return settle_imported(place, mutation);
     if (at > soon_ || at < soon_ - kClocksApartMicros) [[unlikely]]
       hear_other_time(at);
     else
@@ -81,6 +85,7 @@ class WriteOrder {
     return place.newest = at;
   }
   int64_t settle_own(Place& place, int64_t at, StampedBy by);
+  int64_t settle_imported(Place& place, const Mutation& mutation);
   int64_t settle_late(Place& place, const Mutation& mutation);
   void hear_other_time(int64_t at);
   void hear_of_replica(const Mutation& mutation);

@@ -74,6 +74,14 @@ TEST_SUITE("write_order") {
     for (const int64_t row : {3, 1, 2}) CHECK_EQ(scene.write(begun + row, StampedBy::client, 8), begun + row);
   }
 
+  TEST_CASE("a driver with a slower clock wins over an import before it") {
+    Scene scene;
+    scene.client.has_node_time = true;
+    const int64_t imported = scene.by_client(-kMilli);
+    scene.client = {};
+    CHECK_GT(scene.by_client(-5 * kSecond), imported);
+  }
+
   TEST_CASE("timestamps of clients stay as they are where nobody else writes") {
     Scene scene;
     for (const int64_t off : {int64_t{0}, -kSecond, 2 * kSecond, -kYear, kYear, -3 * kSecond}) {
