@@ -221,7 +221,9 @@ class Containment : public ModifyCondition {
   TermRef wanted_;
 };
 
+// Cassandra does not look into a map's keys.
 bool holds_duration(const Type& type) {
+  if (type.kind == TypeKind::map) return holds_duration(*type.parameters[1]);
   return type.kind == TypeKind::duration ||
          std::ranges::any_of(type.parameters, [](const TypeRef& p) { return holds_duration(*p); });
 }
