@@ -10,13 +10,16 @@
 namespace ringlet {
 namespace {
 
-// Other racks first, as a rack fails as a whole.
+// Other racks first, as a rack fails as a whole. Where all others are silent they are asked all the same: parts of the batch will be sent to
+// them, and must not arrive without it. None: all others are down.
 std::vector<NodeIndex> choose_holders(const Replicas& replicas, const Ring& ring) {
   std::vector<NodeIndex> others;
   for (uint16_t index = 0; index < ring.nodes().size(); ++index) {
     const RingNode& node = ring.node(NodeIndex{index});
-    if (!replicas.is_self(node) && !replicas.health().is_silent(node.id)) others.push_back(NodeIndex{index});
+    if (!replicas.is_self(node) && !replicas.health().is_down(node.id)) others.push_back(NodeIndex{index});
   }
+  const auto is_silent = [&](NodeIndex index) { return replicas.health().is_silent(ring.node(index).id); };
+  if (!std::ranges::all_of(others, is_silent)) std::erase_if(others, is_silent);
   std::vector<NodeIndex> chosen;
   for (const bool same_rack : {false, true})
     for (const NodeIndex index : replicas.in_order(ring, others))

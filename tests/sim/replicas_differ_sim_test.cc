@@ -337,6 +337,16 @@ TEST_CASE("sim: a repair over a slow link comes to its end, though one partition
   });
 }
 
+TEST_CASE("sim: a node that hears nothing of the others begins no logged batch that it alone would know of") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    scene.cut_off(0);
+    for (int attempt = 0; attempt < 2; ++attempt) {  // the first one finds out that the others are silent
+      const auto batch = co_await scene.cluster.query(0, kBatch);
+      CHECK_EQ(batch ? "" : batch.error().arguments.at(0), "BATCH_LOG");
+    }
+  });
+}
+
 TEST_CASE("sim: a logged batch waits for no node that has just stopped, and fails for none whose disk is full") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     scene.cut_off(2);
