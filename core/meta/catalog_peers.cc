@@ -1,9 +1,30 @@
-// The catalog's side that other members of the ring see: time for Raft, and its messages. Each is a request without an answer, since
-// Raft answers with messages of its own; what is lost or late does no harm.
+// The catalog's side that other members of the ring see: time for Raft, and its messages. Each is a request whose answer is only a receipt,
+// since Raft answers with messages of its own; what is lost or late does no harm.
+//
+// A node hears only those whom its ring names, and gives others no receipt. One that was away while the leader joined would never learn of
+// the leader, or of anything since: so a leader that gets no receipt hands its leadership to another voter.
+#include <vector>
+
 #include "core/base/ring_limits.h"
 #include "core/meta/catalog.h"
 
 namespace ringlet {
+namespace {
+
+constexpr const char* kReceipt = "\1";
+constexpr int64_t kHandOverEverySeconds = 4;
+
+// Each of the other voters in turn, since one may be dead, or as new as this node. None for most of the time, in which the ring can work.
+std::optional<NodeId> heir_at(Instant now, const raft::Members& members, const NodeId& self, const NodeId& behind) {
+  std::vector<NodeId> others(members.voters.begin(), members.voters.end());
+  std::erase(others, self);
+  std::erase(others, behind);
+  const int64_t second = now.nanos / seconds(1).nanos;
+  if (others.empty() || second % kHandOverEverySeconds != 0) return std::nullopt;
+  return others[static_cast<size_t>(second / kHandOverEverySeconds) % others.size()];
+}
+
+}  // namespace
 
 void Catalog::begin() { behind_.spawn(keep_time()); }
 
@@ -46,7 +67,7 @@ Task<Bytes> Catalog::hear(PeerRequest request) {
     --heard_;
   }
   co_await home.hop();
-  co_return Bytes{};
+  co_return Bytes(kReceipt);
 }
 
 Task<Status> Catalog::change_members(raft::Members members) {
@@ -66,7 +87,9 @@ void Catalog::post(raft::Outgoing outgoing) {
 
 Task<void> Catalog::deliver(NodeId to, Bytes message) {
   const Instant deadline = env_.clock.now() + millis(kRaftMessageMillisMax);
-  (void)co_await env_.net.call(to, Traffic::control, std::move(message), deadline);
+  const auto answer = co_await env_.net.call(to, Traffic::control, std::move(message), deadline);
+  if (!answer || *answer == kReceipt || !leads() || stopping_) co_return;
+  if (const auto heir = heir_at(env_.clock.now(), members_, self_, to)) (void)co_await take(raft::HandOver{*heir});
 }
 
 }  // namespace ringlet

@@ -347,6 +347,26 @@ TEST_CASE("sim: a node that hears nothing of the others begins no logged batch t
   });
 }
 
+TEST_CASE("sim: a node that was away while another one came catches up, though the newcomer leads the ring") {
+  in_ring({.machines = 5}, [](Scene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await cluster.crash(1);
+    co_await cluster.crash(4);
+    co_await cluster.replace(4);
+    co_await scene.pass(seconds(20));
+    const auto leads = [&](size_t machine) { return cluster.node(machine).node().catalog().leads(); };
+    for (int elections = 0; elections < 50 && !leads(4); ++elections) {
+      const size_t leader = leads(0) ? 0 : leads(2) ? 2 : 3;
+      co_await cluster.crash(leader);
+      co_await cluster.wake(leader, 1);
+      co_await scene.pass(seconds(10));
+    }
+    CHECK(leads(4));
+    co_await cluster.wake(1, 1);
+    co_await settle(cluster, 5);
+  });
+}
+
 TEST_CASE("sim: a logged batch waits for no node that has just stopped, and fails for none whose disk is full") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     scene.cut_off(2);

@@ -144,6 +144,7 @@ Task<std::optional<Result<Bytes>>> SimNetwork::knock(const Parcel& parcel) {
   SimNet& to = parcel.to;
   if (to.service_ == nullptr || (!to.knows(parcel.from.self_) && parcel.traffic != Traffic::data)) {
     if (dice_->below(2) == 0) co_return std::nullopt;
+    if (to.service_ != nullptr) co_return Result<Bytes>(Bytes());  // as net/peer answers those who are not in its ring
     co_return fail(Errc::unavailable, to.name() + " refuses the connection");
   }
   PeerService& service = *to.service_;
