@@ -138,7 +138,7 @@ def moved():
         assert refused.code == 1 and f"node {two.address} does not answer" in refused.err, refused
         assert "2 of 3" in one.ask("snapshot", "--list").out
         two.start()
-        until("it is back", lambda: all_up(one, two, three))
+        until("it is back", lambda: all_up(one, two, three) and all_up(three, one, two))
         assert "3 of 3" in three.ask("snapshot", "--list").out
         done(three.ask("restore", "monday", "--replace"))
         held_whole(ring, one, two, three)
