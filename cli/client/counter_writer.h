@@ -5,19 +5,21 @@
 #pragma once
 
 #include "cli/client/cql_client.h"
+#include "cli/client/import_values.h"
 #include "cli/client/table_facts.h"
 
 namespace ringlet::cli {
 
 class CounterWriter {
  public:
-  // `columns` are those of a file's rows.
+  // `columns` are those of a file's rows, `parts` are parts_of() them.
   static Result<CounterWriter> prepare(CqlClient client, const TableName& table,
-                                       const std::vector<TableColumn>& columns, const CqlOptions& options = {});
+                                       const std::vector<TableColumn>& columns, std::span<const RecordPart> parts,
+                                       const CqlOptions& options = {});
   const std::vector<TypeRef>& types() const { return types_; }  // one for each column
 
   // One value for each column; a null counter is left as it is.
-  Status write(const CqlValues& values);
+  Status write(const CqlValues& values, size_t part);
 
  private:
   struct Counter {
@@ -26,11 +28,12 @@ class CounterWriter {
     Bytes read, add;           // prepared statements
   };
   CounterWriter(CqlClient client, const CqlOptions& options) : client_(std::move(client)), options_(options) {}
-  Status prepare_counter(const TableName& table, const std::vector<TableColumn>& columns, size_t value);
+  Status prepare_counter(const TableName& table, const std::vector<TableColumn>& columns, const RecordPart& part,
+                         size_t value);
   Status bring_to(const Counter& counter, int64_t wanted, const CqlValues& values);
   CqlClient client_;
   CqlOptions options_;
-  std::vector<Counter> counters_;
+  std::vector<std::vector<Counter>> counters_;  // of each part
   std::vector<TypeRef> types_;
 };
 

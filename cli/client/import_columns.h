@@ -17,6 +17,9 @@ struct TableColumn {
   ColumnRole role = ColumnRole::regular;
   bool is_counter = false;
   bool is_descending = false;  // clustering
+  uint32_t position = 0;       // among the clustering columns
+
+  bool is_key() const { return role == ColumnRole::partition_key || role == ColumnRole::clustering; }
 };
 
 // One field of every row: a column's, or nobody's.

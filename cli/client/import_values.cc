@@ -52,20 +52,37 @@ Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> 
   return values;
 }
 
-Result<RecordPart> part_of(const CqlValues& values, std::span<const TableColumn> columns, bool may_be_static) {
-  const TableColumn* missing = nullptr;
-  const TableColumn* of_row = nullptr;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    const ColumnRole role = columns[i].role;
-    if (role == ColumnRole::clustering && !values[i]) missing = &columns[i];
-    if (role == ColumnRole::clustering && values[i]) of_row = &columns[i];
-    if (role == ColumnRole::regular && values[i]) of_row = &columns[i];
-    if (role == ColumnRole::partition_key && !values[i])
-      return fail(Errc::invalid, "column " + columns[i].name + ": the key is empty");
+std::vector<RecordPart> parts_of(std::span<const TableColumn> columns, bool is_dense) {
+  std::vector<RecordPart> parts;
+  const auto add = [&](uint32_t clustering_max, bool is_row) {
+    RecordPart& part = parts.emplace_back(RecordPart{{}, is_row});
+    for (size_t i = 0; i < columns.size(); ++i) {
+      if (columns[i].role == ColumnRole::clustering && columns[i].position >= clustering_max) continue;
+      if (is_row || columns[i].role != ColumnRole::regular) part.values.push_back(i);
+    }
+  };
+  add(UINT32_MAX, true);
+  const auto clustering = std::ranges::count(columns, ColumnRole::clustering, &TableColumn::role);
+  if (clustering > 0 && std::ranges::count(columns, ColumnRole::static_column, &TableColumn::role) > 0) add(0, false);
+  for (uint32_t kept = 1; is_dense && kept < clustering; ++kept) add(kept, true);
+  return parts;
+}
+
+Result<size_t> part_of(const CqlValues& values, std::span<const TableColumn> columns,
+                       std::span<const RecordPart> parts) {
+  const auto lacks_key = [&](size_t i) { return !values[i] && columns[i].is_key(); };
+  for (size_t at = 0; at < parts.size(); ++at) {
+    const std::vector<size_t>& named = parts[at].values;
+    bool fits = true;
+    for (size_t i = 0, next = 0; fits && i < columns.size(); ++i) {
+      const bool is_named = next < named.size() && named[next] == i;
+      next += is_named ? 1 : 0;
+      fits = is_named ? !lacks_key(i) : !values[i];
+    }
+    if (fits) return at;
   }
-  if (missing == nullptr) return RecordPart::whole_row;
-  if (of_row != nullptr || !may_be_static) return fail(Errc::invalid, "column " + missing->name + ": the key is empty");
-  return RecordPart::static_row;
+  const size_t missing = *std::ranges::find_if(parts.front().values, lacks_key);
+  return fail(Errc::invalid, "column " + columns[missing].name + ": the key is empty");
 }
 
 }  // namespace ringlet::cli

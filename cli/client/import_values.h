@@ -1,5 +1,5 @@
-// What a record of CSV says of its row: the values of the columns that the file has, and whether they are a row's or a partition's
-// alone. Pure. Errors name the column.
+// What a record of CSV says of its row: the values of the columns that the file has, and which of those columns the row has.
+// Pure. Errors name the column.
 #pragma once
 
 #include <optional>
@@ -23,8 +23,17 @@ Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, c
 Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
                             const FileOptions& options);
 
-// A partition without rows is exported with its static columns alone: its clustering columns and the others are null.
-enum class RecordPart : uint8_t { whole_row = 0, static_row = 1 };
-Result<RecordPart> part_of(const CqlValues& values, std::span<const TableColumn> columns, bool may_be_static);
+// The columns that one INSERT names. Most records are whole rows. A partition without rows is exported with its key and its static
+// columns alone, and a row of a dense table (COMPACT STORAGE) may lack the last clustering columns: the other fields are null.
+struct RecordPart {
+  std::vector<size_t> values;  // where those of its columns stand in a record's, ascending
+  bool is_row = true;          // else: of the partition
+};
+// The whole row is the first part; the partition's, where there is one, the last.
+std::vector<RecordPart> parts_of(std::span<const TableColumn> columns, bool is_dense);
+
+// The index of the part that has no null in its key and leaves no value out.
+Result<size_t> part_of(const CqlValues& values, std::span<const TableColumn> columns,
+                       std::span<const RecordPart> parts);
 
 }  // namespace ringlet::cli

@@ -20,8 +20,6 @@ constexpr uint64_t kProblemsShown = 10;
 constexpr auto kTrustAfter = std::chrono::seconds(3);
 constexpr auto kMarkEvery = std::chrono::milliseconds(500);
 
-bool is_role(const TableColumn& column, ColumnRole role) { return column.role == role; }
-
 bool is_same_file(const std::string& one, const std::string& other) {
   struct stat first{}, second{};
   return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
@@ -60,6 +58,7 @@ Status Importer::prepare() {
   TRY_STATUS(source_.find_columns(options_.file, facts.columns));
   for (const FileField& field : source_.fields())
     if (field.column) file_.columns.push_back(facts.columns[*field.column]);
+  parts_ = parts_of(file_.columns, facts.is_dense);
   // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
   keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on();
   mark_.table = options_.table;
@@ -72,7 +71,7 @@ Status Importer::prepare() {
   TRY_STATUS(choose_start(client));
   if (std::ranges::none_of(facts.columns, &TableColumn::is_counter)) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counters have no time to live: import them without one");
-  TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, options_.cql));
+  TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
   file_.types = counters_->types();
   return {};
 }
@@ -95,25 +94,16 @@ Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vecto
 }
 
 Status Importer::prepare_rows(CqlClient& client) {
-  std::vector<size_t> without_row;
-  bool has_static = false, has_clustering = false;
   for (size_t i = 0; i < file_.columns.size(); ++i) {
-    all_values_.push_back(i);
-    if (is_role(file_.columns[i], ColumnRole::partition_key)) partition_values_.push_back(i);
-    if (is_role(file_.columns[i], ColumnRole::partition_key) || is_role(file_.columns[i], ColumnRole::clustering))
-      key_values_.push_back(i);
-    has_static |= is_role(file_.columns[i], ColumnRole::static_column);
-    has_clustering |= is_role(file_.columns[i], ColumnRole::clustering);
-    if (is_role(file_.columns[i], ColumnRole::partition_key) || is_role(file_.columns[i], ColumnRole::static_column))
-      without_row.push_back(i);
+    if (file_.columns[i].role == ColumnRole::partition_key) partition_values_.push_back(i);
+    if (file_.columns[i].is_key()) key_values_.push_back(i);
   }
-  TRY(CqlPrepared row, prepare_insert(client, all_values_));
-  for (const size_t value : all_values_) file_.types.push_back(row.binds[value].type);
-  std::vector<Bytes> statements = {std::move(row.id)};
-  if (has_static && has_clustering) {
-    TRY(CqlPrepared statics, prepare_insert(client, without_row));
-    statements.push_back(std::move(statics.id));
-    static_values_ = std::move(without_row);
+  std::vector<Bytes> statements;
+  for (const RecordPart& part : parts_) {
+    TRY(CqlPrepared insert, prepare_insert(client, part.values));
+    if (statements.empty())
+      for (const size_t value : part.values) file_.types.push_back(insert.binds[value].type);
+    statements.push_back(std::move(insert.id));
   }
   const auto done = [this](const CqlPipeline::Row& sent, const CqlError* error) { acknowledge(sent.number, error); };
   TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
@@ -164,22 +154,21 @@ Status Importer::send(const CsvRecord& record) {
   const uint64_t row = next_row_++;
   if (looks_at_times_) look_at_times(record);
   auto values = values_of(record, source_.fields(), file_, options_.file);
-  const auto part = values ? part_of(*values, file_.columns, !static_values_.empty() || counters_)
-                           : Result<RecordPart>(fail(values.error()));
+  const auto part = values ? part_of(*values, file_.columns, parts_) : Result<size_t>(fail(values.error()));
   if (!part) {
     refuse(pending_.back(), part.error().detail);
     return {};
   }
   if (counters_) {
-    TRY_STATUS(send_counters(row, *values));
+    TRY_STATUS(send_counters(row, *values, *part));
   } else {
-    std::vector<PlaceWritten> written = places_of(*values, *part);
+    std::vector<PlaceWritten> written = places_of(*values, parts_[*part]);
     while (std::ranges::any_of(written, [this](const PlaceWritten& one) { return under_way_.must_wait(one); }))
       TRY_STATUS(turn(100));
-    if (*part == RecordPart::static_row) {
-      CqlValues of_partition;
-      for (const size_t value : static_values_) of_partition.push_back(std::move((*values)[value]));
-      *values = std::move(of_partition);
+    if (const std::vector<size_t>& named = parts_[*part].values; named.size() < values->size()) {
+      CqlValues of_part;
+      for (const size_t value : named) of_part.push_back(std::move((*values)[value]));
+      *values = std::move(of_part);
     }
     const uint64_t lane = written.back().place;  // of the partition, where rows have static columns
     while (!pipeline_->has_room(lane)) TRY_STATUS(turn(100));
@@ -191,7 +180,7 @@ Status Importer::send(const CsvRecord& record) {
       ByteWriter(values->emplace_back(Bytes()).value()).big(at);
       by_default.reset();
     }
-    pipeline_->push({row, static_cast<size_t>(*part), std::move(*values), by_default, lane});
+    pipeline_->push({row, *part, std::move(*values), by_default, lane});
     if (row % 32 == 0) TRY_STATUS(turn(0));
   }
   if (row % 256 == 0) {
@@ -201,10 +190,11 @@ Status Importer::send(const CsvRecord& record) {
   return {};
 }
 
-std::vector<PlaceWritten> Importer::places_of(const CqlValues& values, RecordPart part) const {
+std::vector<PlaceWritten> Importer::places_of(const CqlValues& values, const RecordPart& part) const {
   std::vector<PlaceWritten> places;
-  if (part == RecordPart::whole_row) places.push_back({hash_of(values, key_values_), hash_of(values, all_values_)});
-  if (!static_values_.empty()) places.push_back({hash_of(values, partition_values_), hash_of(values, static_values_)});
+  if (part.is_row) places.push_back({hash_of(values, key_values_), hash_of(values, part.values)});
+  if (const RecordPart& statics = parts_.back(); !statics.is_row)
+    places.push_back({hash_of(values, partition_values_), hash_of(values, statics.values)});
   return places;
 }
 
@@ -226,9 +216,9 @@ void Importer::look_at_times(const CsvRecord& record) {
   }
 }
 
-Status Importer::send_counters(uint64_t row, const CqlValues& values) {
+Status Importer::send_counters(uint64_t row, const CqlValues& values, size_t part) {
   if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
-  const Status written = counters_->write(values);
+  const Status written = counters_->write(values, part);
   if (written) {
     acknowledge(row, nullptr);
     return {};

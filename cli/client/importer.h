@@ -69,8 +69,8 @@ class Importer {
   Status choose_start(CqlClient& client);
   Status send_rows();
   Status send(const CsvRecord& record);
-  std::vector<PlaceWritten> places_of(const CqlValues& values, RecordPart part) const;
-  Status send_counters(uint64_t row, const CqlValues& values);
+  std::vector<PlaceWritten> places_of(const CqlValues& values, const RecordPart& part) const;
+  Status send_counters(uint64_t row, const CqlValues& values, size_t part);
   void look_at_times(const CsvRecord& record);
   Status turn(int wait_ms);
   Status keep_rate();
@@ -86,9 +86,9 @@ class Importer {
   const TableName table_;
   ImportSource source_;
   FileColumns file_;
-  std::vector<size_t> static_values_;  // those of a static_row; empty where the table or the file has no such rows
-  std::vector<size_t> all_values_, partition_values_, key_values_;
-  std::unique_ptr<CqlPipeline> pipeline_;  // its statements are those of RecordPart
+  std::vector<RecordPart> parts_;
+  std::vector<size_t> partition_values_, key_values_;
+  std::unique_ptr<CqlPipeline> pipeline_;  // its statements are those of parts_
   std::optional<CounterWriter> counters_;  // instead of the pipeline
   ImportMark mark_;                        // low-water: every row before it has been acknowledged or refused
   std::deque<Pending> pending_;            // from row mark_.rows on

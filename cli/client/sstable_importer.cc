@@ -245,13 +245,15 @@ class SstableImport {
   Status send_counters() {
     std::vector<TableColumn> columns;
     const auto add = [&columns](const std::vector<Column>& some, ColumnRole role, bool are_counters) {
-      for (const Column& column : some) columns.push_back({column.name, role, are_counters});
+      for (const Column& column : some) columns.push_back({column.name, role, are_counters, false, column.position});
     };
     add(table_->partition_key, ColumnRole::partition_key, false);
     add(table_->clustering, ColumnRole::clustering, false);
     add(table_->statics, ColumnRole::static_column, true);
     add(table_->regulars, ColumnRole::regular, true);
-    TRY(CounterWriter writer, CounterWriter::prepare(std::move(client_), *TableName::parse(summary_.table), columns));
+    const std::vector<RecordPart> parts = parts_of(columns, table_->is_dense());
+    TRY(CounterWriter writer,
+        CounterWriter::prepare(std::move(client_), *TableName::parse(summary_.table), columns, parts));
     CqlValues partition;
     return each_fragment([&](const Fragment& fragment) -> Status {
       if (fragment.kind == Fragment::Kind::partition) {
@@ -261,8 +263,9 @@ class SstableImport {
       }
       if (fragment.kind != Fragment::Kind::row && fragment.kind != Fragment::Kind::static_row) return {};
       TRY(const CqlValues values, counters_of(fragment, partition));
+      TRY(const size_t part, part_of(values, columns, parts));
       ++summary_.statements;
-      return writer.write(values);
+      return writer.write(values, part);
     });
   }
 

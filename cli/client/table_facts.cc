@@ -35,7 +35,7 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name) {
   const std::string of_keyspace = " WHERE keyspace_name = " + quoted(name.keyspace);
   const std::string of_table = of_keyspace + " AND table_name = " + quoted(name.table);
   const auto ask = [&client](const std::string& query) { return rows_of(client.query("SELECT " + query)); };
-  TRY(const CqlRows tables, ask("id FROM system_schema.tables" + of_table));
+  TRY(const CqlRows tables, ask("id, flags FROM system_schema.tables" + of_table));
   TRY(const CqlRows keyspaces, ask("durable_writes FROM system_schema.keyspaces" + of_keyspace));
   TRY(CqlRows columns,
       ask("column_name, kind, type, clustering_order, position FROM system_schema.columns" + of_table));
@@ -46,6 +46,7 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name) {
   if (columns.rows.empty()) return fail(Errc::not_found, "there is no table " + name.keyspace + "." + name.table);
   TableFacts facts;
   if (!tables.rows.empty()) facts.id = to_hex(tables.rows[0][0].value_or(""));
+  facts.is_dense = !tables.rows.empty() && tables.rows[0][1].value_or("").contains("dense");
   facts.durable_writes = !keyspaces.rows.empty() && keyspaces.rows[0][0] == Bytes(1, '\1');
   std::map<Bytes, Bytes> partition_key;  // by position
   TRY(const CqlPrepared shown, client.prepare("SELECT * FROM " + name.cql()));
@@ -54,6 +55,8 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name) {
     const Bytes column = row[0].value_or("");
     if (std::ranges::find(shown.columns, column, &CqlColumn::name) == shown.columns.end()) continue;
     facts.columns.push_back({column, role_named(row[1].value_or("")), row[2] == "counter", row[3] == "desc"});
+    if (row[4] && row[4]->size() == sizeof(uint32_t))
+      facts.columns.back().position = load_big<uint32_t>(row[4]->data());
     if (facts.columns.back().role == ColumnRole::partition_key) partition_key[row[4].value_or("")] = column;
   }
   for (const auto& [position, column] : partition_key)

@@ -20,6 +20,7 @@ struct TableName {
 struct TableFacts {
   std::string id;               // a table made again under the same name has another
   bool durable_writes = false;  // of its keyspace
+  bool is_dense = false;        // COMPACT STORAGE with clustering columns
   std::vector<TableColumn> columns;
   std::string partition_key;  // "a, b" in its order, as CQL names it
 };

@@ -95,12 +95,6 @@ Result<std::vector<Input>> files_in(const std::string& from) {
   return inputs;
 }
 
-// Only a file with static columns can say something of a partition alone.
-bool has_static(const FileColumns& file) {
-  return std::ranges::any_of(file.columns,
-                             [](const TableColumn& one) { return one.role == ColumnRole::static_column; });
-}
-
 class Build {
  public:
   Build(const BuildOptions& options, TableFile table, std::vector<Input> inputs, RowSorter& sorter, uint8_t bits)
@@ -116,7 +110,7 @@ class Build {
       all_.types.push_back(column->type);
       constexpr ColumnRole kRoles[] = {ColumnRole::partition_key, ColumnRole::clustering, ColumnRole::static_column,
                                        ColumnRole::regular};
-      all_.columns.push_back({column->name, kRoles[static_cast<size_t>(column->kind)]});
+      all_.columns.push_back({column->name, kRoles[static_cast<size_t>(column->kind)], false, false, column->position});
     }
     for (const Input& input : inputs_) bytes_ += input.bytes;
   }
@@ -157,13 +151,11 @@ class Build {
       file.types.push_back(all_.types[*field.column]);
     }
     TRY(RowMaker maker, RowMaker::of_columns(table_, file.columns, options_.written));
-    const bool may_be_static = has_static(file);
     const RowMaker::Take taker = [this](BytesView key, BytesView row) { return take(key, row); };
     const auto add = [&](const CsvRecord& record) -> Status {
       if (options_.parts > 1 && is_of_other_part(record, source.fields(), file)) return {};
       TRY(const CqlValues values, values_of(record, source.fields(), file, options));
-      TRY(const RecordPart part, part_of(values, file.columns, may_be_static));
-      return maker.make(values, part, taker);
+      return maker.make(values, taker);
     };
     while (true) {
       TRY(const CsvReader::Next next, source.next());
@@ -231,8 +223,7 @@ class Build {
         if (!value) return fail(value.error().code, "column " + file.columns[i].name + ": " + value.error().detail);
         values.push_back(*std::move(value));
       }
-      TRY(const RecordPart part, part_of(values, file.columns, has_static(file)));
-      return maker.make(values, part, taker);
+      return maker.make(values, taker);
     };
     const double row_bytes = static_cast<double>(input.bytes) / static_cast<double>(reader->rows() + 1);
     for (uint64_t row = 1;; ++row) {

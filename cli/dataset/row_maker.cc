@@ -46,24 +46,20 @@ std::string insert_of(const Table& table, std::span<const TableColumn> columns, 
 
 Result<RowMaker> RowMaker::of_columns(const TableFile& file, std::span<const TableColumn> columns, Timestamp written) {
   RowMaker maker(file, written);
-  std::vector<size_t> all;
-  bool has_static = false;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    all.push_back(i);
-    const ColumnRole role = columns[i].role;
-    has_static |= role == ColumnRole::static_column;
-    if (role == ColumnRole::partition_key || role == ColumnRole::static_column) maker.of_partition_.push_back(i);
+  maker.columns_ = columns;
+  maker.parts_ = parts_of(columns, file.table->is_dense());
+  for (const RecordPart& part : maker.parts_) {
+    TRY(cql::ModifyPlan insert, maker.plan(insert_of(*file.table, columns, part.values)));
+    maker.plans_.push_back(std::move(insert));
   }
-  TRY(maker.row_, maker.plan(insert_of(*file.table, columns, all)));
-  if (!has_static) return maker;
-  TRY(maker.partition_, maker.plan(insert_of(*file.table, columns, maker.of_partition_)));
   return maker;
 }
 
 Result<RowMaker> RowMaker::of_json(const TableFile& file, Timestamp written) {
   RowMaker maker(file, written);
   const std::string table = TableName{file.table->keyspace, file.table->name}.cql();
-  TRY(maker.row_, maker.plan("INSERT INTO " + table + " JSON ? DEFAULT UNSET"));
+  TRY(cql::ModifyPlan insert, maker.plan("INSERT INTO " + table + " JSON ? DEFAULT UNSET"));
+  maker.plans_.push_back(std::move(insert));
   return maker;
 }
 
@@ -74,21 +70,19 @@ Result<cql::ModifyPlan> RowMaker::plan(const std::string& statement) const {
                                   binds);
 }
 
-Status RowMaker::make(const CqlValues& values, RecordPart part, const Take& take) {
+Status RowMaker::make(const CqlValues& values, const Take& take) {
   const auto bound = [](const std::optional<Bytes>& value) {
     return value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{BoundValue::Kind::unset, {}};
   };
+  TRY(const size_t part, part_of(values, columns_, parts_));
   values_.clear();
-  if (part == RecordPart::static_row)
-    for (const size_t i : of_partition_) values_.push_back(bound(values[i]));
-  else
-    for (const auto& value : values) values_.push_back(bound(value));
-  return run(part == RecordPart::static_row ? *partition_ : *row_, take);
+  for (const size_t i : parts_[part].values) values_.push_back(bound(values[i]));
+  return run(plans_[part], take);
 }
 
 Status RowMaker::make(std::string_view json, const Take& take) {
   values_.assign(1, {BoundValue::Kind::bytes, json});
-  return run(*row_, take);
+  return run(plans_.front(), take);
 }
 
 Status RowMaker::run(const cql::ModifyPlan& plan, const Take& take) {

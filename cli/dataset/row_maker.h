@@ -16,12 +16,12 @@ class RowMaker {
  public:
   using Take = std::function<Status(BytesView key, BytesView row)>;  // key: core/data/keys.h
 
-  // Of rows with these columns, in this order. All cells get the one timestamp. `file` outlives it.
+  // Of rows with these columns, in this order. All cells get the one timestamp. `file` and `columns` outlive the maker.
   static Result<RowMaker> of_columns(const TableFile& file, std::span<const TableColumn> columns, Timestamp written);
   static Result<RowMaker> of_json(const TableFile& file, Timestamp written);  // a row is one object
 
   // A null leaves nothing, like a column that is not there.
-  Status make(const CqlValues& values, RecordPart part, const Take& take);
+  Status make(const CqlValues& values, const Take& take);
   Status make(std::string_view json, const Take& take);
 
  private:
@@ -32,8 +32,9 @@ class RowMaker {
 
   const TableFile& file_;
   cql::WriteDefaults defaults_;
-  std::optional<cql::ModifyPlan> row_, partition_;  // partition_: of static columns alone
-  std::vector<size_t> of_partition_;                // values that partition_ takes
+  std::span<const TableColumn> columns_;
+  std::vector<RecordPart> parts_;
+  std::vector<cql::ModifyPlan> plans_;  // one for each part, or the one of JSON
   std::vector<BoundValue> values_;
   cql::PlainWrite plain_;
   Bytes key_, stored_;

@@ -55,6 +55,38 @@ def counters_and_statics_come_back():
         refused(ringlet("import", "cli_odd.b1", folder / "x.csv", *CQL), "line 2", "column c", "empty")
 
 
+@test
+def compact_rows_come_back():
+    """Rows of COMPACT STORAGE that lack their last clustering columns are imported as they were exported, counters too."""
+    shapes = [", v text", ", v counter", ""]
+    writes = ["UPDATE cli_compact.a0 SET v = '{number}' WHERE {where}", "UPDATE cli_compact.a1 SET v = v + {number} WHERE {where}",
+              "INSERT INTO cli_compact.a2 ({names}) VALUES ({values})"]
+    keys = [dict(zip("pzyx", key)) for key in (["1", "1"], ["1", "1", "''"], ["1", "1", "'a'"], ["1", "1", "'a'", "1"], ["2", "1"])]
+    fresh_keyspace("cli_compact",
+                   *(f"CREATE TABLE cli_compact.{name}{i} (p int, z int, y text, x int{shape}, PRIMARY KEY (p, z, y, x)) "
+                     "WITH COMPACT STORAGE AND CLUSTERING ORDER BY (z ASC, y DESC, x ASC)" for i, shape in enumerate(shapes) for name in "ab"),
+                   *(write.format(number=number, where=" AND ".join(map(" = ".join, key.items())), names=", ".join(key), values=", ".join(key.values()))
+                     for write in writes for number, key in enumerate(keys, 1)),
+                   "UPDATE cli_compact.b1 SET v = v + 9 WHERE p = 1 AND z = 1 AND y = 'a' AND x = 1",  # is not the counter of a shorter key
+                   "CREATE TABLE cli_compact.plain (p int, z int, y text, x int, v text, PRIMARY KEY (p, z, y, x))")
+    with Folder() as folder:
+        for i in range(len(shapes)):
+            assert len(exported(f"cli_compact.a{i}").splitlines()) == 1 + len(keys)
+            for _ in range(2):
+                check_copy(f"cli_compact.a{i}", f"cli_compact.b{i}", folder)
+        file = folder / "x.csv"
+        for table, row, column in (("b0", "1,,1,1,a", "y"), ("b0", ",,,1,a", "x"), ("plain", ",a,1,1,a", "x")):
+            file.write_text(f"x,y,z,p,v\n{row}\n")
+            refused(ringlet("import", f"cli_compact.{table}", file, *CQL), "line 2", f"column {column}", "empty")
+        file.write_text("x,y,z,p,v\n,b,1,3,a\n")
+        done(ringlet("import", "cli_compact.b0", file, *CQL))
+        assert "3,1,b,,a" in exported("cli_compact.b0").splitlines()
+        (folder / "t.cql").write_text("CREATE TABLE cli_compact.a0 (p int, z int, y text, x int, v text, PRIMARY KEY (p, z, y, x)) WITH COMPACT STORAGE")
+        built = done(ringlet("dataset", "build", "cli_compact.a0", "--schema", folder / "t.cql", "--from", folder / "cli_compact.a0.csv",
+                             "--out", folder / "set", "--json"))
+        assert json.loads(built.out)["rows"] == len(keys), built
+
+
 VALUES = {
     "ascii": ["''", "'a'", "'-- , \"'"], "bigint": ["-9223372036854775808", "0"], "blob": ["0x", "0x00ff"], "boolean": ["true", "false"],
     "date": ["'1969-12-31'", "'2024-02-29'"], "decimal": ["0.10", "-1E+10"], "double": ["-0.0", "1e300", "NaN"], "duration": ["0s", "-1mo2d3ns"],
