@@ -79,7 +79,7 @@ constexpr Setting kSettings[] = {
      "a larger batch over several partitions answers with a warning; 0: none does"},
     {kBounds, "batch-size-fail-threshold", &C::batch_size_fail_threshold, "SIZE",
      "a larger batch over several partitions is refused; 0: none is"},
-    {kBounds, "unlogged-batch-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
+    {kBounds, "unlogged-batch-across-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
      "an unlogged batch over more partitions answers with a warning"},
     {kTold, "log-format", &C::log_format, "text|json|journal",
      "how the log is written to standard error; left out: journal where systemd's journal takes it, else text"},

@@ -17,7 +17,7 @@ constexpr Words kWords[kGuardrails] = {
     {"columns_per_table", "The table %w has %n columns, this exceeds the warning threshold of %b.",
      "Tables cannot have more than %b columns, but %n provided for table %w"},
     {"fields_per_udt", "The user type %w has %n columns, this exceeds the warning threshold of %b.",
-     "User types cannot have more than %b columns, but %n provided for user type %w"},
+     "User types cannot have more than %b columns, but %n provided for user type %w."},
     {"items_per_collection", "Detected collection %w with %n items, this exceeds the warning threshold of %b.",
      "Detected collection %w with %n items, this exceeds the failure threshold of %b."},
     {"collection_size", "Detected collection %w of size %n, this exceeds the warning threshold of %b.",
@@ -35,8 +35,11 @@ constexpr Words kWords[kGuardrails] = {
      "threshold of %b."},
     {"data_disk_usage_percentage", "Replica disk usage exceeds warning threshold",
      "Write request failed because disk usage exceeds failure threshold", "replica_disk_usage"},
-    {"partition_size", "Partition %w has size %n, this exceeds the warning threshold of %b.",
-     "Partition %w has size %n, this exceeds the failure threshold of %b."},
+    {"partition_size",
+     "Partition %w has size %n, this exceeds the warning threshold of %b. Too large partitions can cause performance "
+     "problems.",
+     "Partition %w has size %n, this exceeds the failure threshold of %b. Too large partitions can cause performance "
+     "problems."},
 };
 
 std::string sentence(const Words& words, const char* pattern, std::string_view what, uint64_t number, uint64_t bound) {
@@ -60,9 +63,9 @@ Status Guardrails::set(Guardrail which, Bounds bounds) {
   for (const uint64_t bound : {bounds.warn, bounds.fail})
     if (which == Guardrail::data_disk_usage_percentage && bound != kNoBound && bound > 100)
       return fail(Errc::config, std::string(name_of(which)) + " is at most 100, not " + std::to_string(bound));
-  if (bounds.warn != kNoBound && bounds.warn >= bounds.fail)
+  if (bounds.warn != kNoBound && bounds.warn > bounds.fail)
     return fail(Errc::config, std::string(name_of(which)) + "_warn_threshold is " + std::to_string(bounds.warn) +
-                                  ", and must be less than " + name_of(which) + "_fail_threshold, which is " +
+                                  ", and must not be more than " + name_of(which) + "_fail_threshold, which is " +
                                   std::to_string(bounds.fail));
   bounds_[static_cast<size_t>(which)] = bounds;
   any_ = any_ || bounds.warn != kNoBound || bounds.fail != kNoBound;

@@ -20,7 +20,7 @@ size_t weight_of(BytesView row) {
   if (reader.liveness().expiring()) bytes += kExpiringRowBytes;
   ColumnId collection{UINT32_MAX};
   for (CellView cell; reader.next(cell);) {
-    bytes += kCellBytes + cell.value.size() + (cell.has_path ? cell.path.size() - kOrderBytes : 0);
+    bytes += weight_of_cell(cell);
     if (cell.has_path && cell.column != collection) bytes += kCollectionBytes;
     if (cell.has_path) collection = cell.column;
   }
@@ -43,6 +43,10 @@ std::string joined(const std::set<std::string>& names) {
 }
 
 }  // namespace
+
+size_t weight_of_cell(const CellView& cell) {
+  return kCellBytes + cell.value.size() + (cell.has_path ? cell.path.size() - kOrderBytes : 0);
+}
 
 Status check_batch_size(const std::vector<cql::PartitionWork>& work, const std::vector<Mutation>& mutations,
                         bool logged, const BatchBounds& bounds, std::vector<std::string>& warnings) {

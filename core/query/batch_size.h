@@ -10,6 +10,8 @@
 
 namespace ringlet {
 
+size_t weight_of_cell(const CellView& cell);  // its bytes as Cassandra counts them, in a batch or a collection
+
 // `mutations` are those of `work`, one for each.
 Status check_batch_size(const std::vector<cql::PartitionWork>& work, const std::vector<Mutation>& mutations,
                         bool logged, const BatchBounds& bounds, std::vector<std::string>& warnings);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/query/batch_size.h"
 #include "core/query/system_tables.h"
 
 namespace ringlet {
@@ -79,11 +80,21 @@ struct CollectionCheck {
       // A frozen collection is one value, which begins with the number of its items.
       const bool is_whole = !cell.has_path && cell.value.size() >= sizeof(uint32_t);
       items += is_whole ? load_big<uint32_t>(cell.value.data()) : 1;
-      bytes += cell.value.size() + (of->type->kind == TypeKind::list ? 0 : cell.path.size());
+      bytes += weight_of_cell(cell);
     }
     return end();
   }
 };
+
+Status check_product(size_t keys, const char* of, const Guardrails& guardrails, std::vector<std::string>& warnings) {
+  return keys > 1 ? guardrails.check(Guardrail::in_select_cartesian_product, keys, of, warnings) : Status{};
+}
+
+// Whether the answer could have a second page.
+bool is_paged(const cql::BoundSelect& bound, uint64_t page_size) {
+  const cql::Selection& selection = bound.plan->selection();
+  return selection.aggregates() || selection.groups() || (bound.limit > page_size && !bound.nearest);
+}
 
 }  // namespace
 
@@ -97,15 +108,18 @@ Status check_schema_change(const CatalogCommand& command, const Schema& schema, 
 Status check_read(const cql::BoundSelect& bound, int32_t page_size, const Guardrails& guardrails,
                   std::vector<std::string>& warnings) {
   const std::string& table = bound.plan->table()->name;
-  const size_t keys = bound.where.partitions.size(), slices = bound.where.slices.size();
-  if (page_size > 0)
-    TRY_STATUS(guardrails.check(Guardrail::page_size, static_cast<uint64_t>(page_size), table, warnings));
-  if (keys > 1) {
-    TRY_STATUS(guardrails.check(Guardrail::in_select_cartesian_product, keys, "partition key", warnings));
-    TRY_STATUS(guardrails.check(Guardrail::partition_keys_in_select, keys, table, warnings));
-  }
-  if (slices <= 1) return {};
-  return guardrails.check(Guardrail::in_select_cartesian_product, slices, "clustering key", warnings);
+  const size_t keys = bound.where.partitions.size();
+  TRY_STATUS(check_product(keys, "partition key", guardrails, warnings));
+  if (keys > 1) TRY_STATUS(guardrails.check(Guardrail::partition_keys_in_select, keys, table, warnings));
+  TRY_STATUS(check_product(bound.where.positions.size(), "clustering key", guardrails, warnings));
+  if (page_size <= 0 || !is_paged(bound, static_cast<uint64_t>(page_size))) return {};
+  return guardrails.check(Guardrail::page_size, static_cast<uint64_t>(page_size), table, warnings);
+}
+
+Status check_written_keys(const cql::BoundRestrictions& where, const Guardrails& guardrails,
+                          std::vector<std::string>& warnings) {
+  TRY_STATUS(check_product(where.partitions.size(), "partition key", guardrails, warnings));
+  return check_product(where.positions.size(), "clustering key", guardrails, warnings);
 }
 
 Status check_collections(const Mutation& mutation, const Table& table, const Guardrails& guardrails,

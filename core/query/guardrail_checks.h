@@ -13,6 +13,9 @@ Status check_schema_change(const CatalogCommand& command, const Schema& schema, 
                            std::vector<std::string>& warnings);
 Status check_read(const cql::BoundSelect& bound, int32_t page_size, const Guardrails& guardrails,
                   std::vector<std::string>& warnings);
+// Of the keys that an UPDATE or a DELETE names.
+Status check_written_keys(const cql::BoundRestrictions& where, const Guardrails& guardrails,
+                          std::vector<std::string>& warnings);
 // Of what a statement adds to a collection: what is there already is not read for it.
 Status check_collections(const Mutation& mutation, const Table& table, const Guardrails& guardrails,
                          std::vector<std::string>& warnings);

@@ -5,6 +5,7 @@
 #include "core/cql/hide_passwords.h"
 #include "core/cql/modify_usings.h"
 #include "core/query/evaluation.h"
+#include "core/query/guardrail_checks.h"
 #include "core/query/modify.h"
 #include "core/query/processor_impl.h"
 #include "core/query/timestamp_bound.h"
@@ -82,6 +83,9 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
   CO_TRY_STATUS(co_await check_disk_usage(request, warnings));
+  if (request.guardrails != nullptr)
+    for (const cql::BoundModify& bound : modify.writes)
+      CO_TRY_STATUS(check_written_keys(bound.where, *request.guardrails, warnings));
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {

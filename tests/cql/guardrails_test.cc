@@ -56,7 +56,7 @@ TEST_SUITE("guardrails") {
                "threshold of 2.");
       CHECK_EQ(co_await told(scene, "CREATE TYPE large (a int, b int, c int, d int)"),
                "refused: Guardrail fields_per_udt violated: User types cannot have more than 3 columns, but 4 provided "
-               "for user type large");
+               "for user type large.");
     });
   }
 
@@ -70,6 +70,10 @@ TEST_SUITE("guardrails") {
       CHECK_EQ(co_await told(scene, "SELECT * FROM t", 4),
                "refused: Guardrail page_size violated: Aborting query for table t, page size 4 exceeds fail threshold "
                "of 3.");
+      CHECK_EQ(co_await told(scene, "SELECT * FROM t LIMIT 4", 4), "");  // has no second page
+      CHECK((co_await told(scene, "SELECT * FROM t LIMIT 5", 4)).starts_with("refused: "));
+      CHECK((co_await told(scene, "SELECT count(*) FROM t LIMIT 1", 4)).starts_with("refused: "));
+      CHECK_EQ(co_await told(scene, "DELETE FROM t WHERE k IN (1, 2, 3, 4)"), "");
       CHECK_EQ(co_await told(scene, "SELECT * FROM t WHERE k IN (1, 2)"), "");
       CHECK_EQ(co_await told(scene, "SELECT * FROM t WHERE k IN (1, 2, 3)"),
                "Guardrail partition_keys_in_select violated: Query with partition keys in IN clause on table t, with "
@@ -99,13 +103,15 @@ TEST_SUITE("guardrails") {
   }
 
   TEST_CASE("keyspaces, the bytes of a collection and the keys that several INs make have both bounds, too") {
-    const SceneOptions options =
-        bounded({Guardrail::keyspaces, Guardrail::collection_size, Guardrail::in_select_cartesian_product},
-                {"CREATE TABLE t (k int, c int, l list<text>, PRIMARY KEY (k, c))"});
+    SceneOptions options =
+        bounded({Guardrail::keyspaces, Guardrail::in_select_cartesian_product},
+                {"CREATE TABLE t (k int, c int, l list<text>, s set<int>, f frozen<set<int>>, PRIMARY KEY (k, c))"});
+    REQUIRE(options.guardrails.set(Guardrail::collection_size, {.warn = 47, .fail = 75}));
     with_node(options, [](NodeScene& scene) -> Task<void> {
       const std::string replication = " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}";
       const std::string insert = "INSERT INTO t (k, c, l) VALUES (1, 1, ",
                         select = "SELECT * FROM t WHERE k = 1 AND c IN ";
+      // A cell counts 20 bytes beside its value and its key, which in a list has 16.
       const std::pair<std::string, const char*> cases[] = {
           {"CREATE KEYSPACE two" + replication, ""},
           {"CREATE KEYSPACE three" + replication,
@@ -115,11 +121,17 @@ TEST_SUITE("guardrails") {
            "refused: Guardrail keyspaces violated: Cannot have more than 3 keyspaces, aborting the creation of "
            "keyspace four"},
           {insert + "['a', 'bc'])",
-           "Guardrail collection_size violated: Detected collection l of size 3, this exceeds the warning threshold of "
-           "2."},
+           "Guardrail collection_size violated: Detected collection l of size 75, this exceeds the warning threshold "
+           "of 47."},
+          {"UPDATE t SET s = {1, 2} WHERE k = 1 AND c = 1",
+           "Guardrail collection_size violated: Detected collection s of size 48, this exceeds the warning threshold "
+           "of 47."},
+          {"UPDATE t SET f = {1, 2, 3} WHERE k = 1 AND c = 1",
+           "Guardrail collection_size violated: Detected collection f of size 48, this exceeds the warning threshold "
+           "of 47."},
           {insert + "['ab', 'cd'])",
-           "refused: Guardrail collection_size violated: Detected collection l of size 4, this exceeds the failure "
-           "threshold of 3."},
+           "refused: Guardrail collection_size violated: Detected collection l of size 76, this exceeds the failure "
+           "threshold of 75."},
           {select + "(1, 2, 3)",
            "Guardrail in_select_cartesian_product violated: The cartesian product of the IN restrictions on clustering "
            "key produces 3 values, this exceeds warning threshold of 2."},
@@ -127,6 +139,34 @@ TEST_SUITE("guardrails") {
            "refused: Guardrail in_select_cartesian_product violated: Aborting query because the cartesian product of "
            "the IN restrictions on clustering key produces 4 values, this exceeds fail threshold of 3."}};
       for (const auto& [statement, words] : cases) CHECK_EQ(co_await told(scene, statement), std::string(words));
+    });
+  }
+
+  TEST_CASE("the keys that INs make are judged in UPDATE, DELETE and batches too, and slices of rows are free") {
+    const SceneOptions options = bounded({Guardrail::in_select_cartesian_product},
+                                         {"CREATE TABLE t (k int, c int, d int, v int, PRIMARY KEY (k, c, d))"});
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      const std::string violated = "Guardrail in_select_cartesian_product violated: ";
+      const auto warned = [&](std::string key) {
+        return violated + "The cartesian product of the IN restrictions on " + key +
+               " key produces 3 values, this exceeds warning threshold of 2.";
+      };
+      const auto refused = [&](std::string key) {
+        return "refused: " + violated + "Aborting query because the cartesian product of the IN restrictions on " +
+               key + " key produces 4 values, this exceeds fail threshold of 3.";
+      };
+      const std::pair<std::string, std::string> cases[] = {
+          {"UPDATE t SET v = 1 WHERE k IN (1, 2) AND c IN (1, 2) AND d = 1", ""},
+          {"UPDATE t SET v = 1 WHERE k IN (1, 2, 3) AND c = 1 AND d = 1", warned("partition")},
+          {"UPDATE t SET v = 2 WHERE k = 1 AND c IN (1, 2) AND d IN (1, 2)", refused("clustering")},
+          {"DELETE FROM t WHERE k = 9 AND c = 1 AND d IN (1, 2, 3)", warned("clustering")},
+          {"DELETE FROM t WHERE k IN (1, 2, 3, 4)", refused("partition")},
+          {"BEGIN BATCH DELETE FROM t WHERE k = 1; DELETE FROM t WHERE k IN (5, 6, 7, 8); APPLY BATCH",
+           refused("partition")},
+          {"DELETE FROM t WHERE k = 9 AND c IN (1, 2, 3, 4)", ""},
+          {"SELECT * FROM t WHERE k = 9 AND c IN (1, 2, 3, 4)", ""}};
+      for (const auto& [statement, words] : cases) CHECK_EQ(co_await told(scene, statement), words);
+      CHECK_EQ(co_await scene.rows("SELECT v FROM t WHERE k = 1"), std::vector<Row>{{"1"}, {"1"}});
     });
   }
 
@@ -168,9 +208,10 @@ TEST_SUITE("guardrails") {
       for (const LogLine& line : scene.world.env.log.lines_after(0))
         if (line.text.starts_with("Guardrail partition_size violated: Partition test.t with token "))
           lines += std::string(name_of(line.level)) + " " + line.text.substr(line.text.find("this exceeds")) + "\n";
-      CHECK_EQ(lines,
-               "warning this exceeds the warning threshold of 1000.\n"
-               "error this exceeds the failure threshold of 10000.\n");
+      CHECK_EQ(
+          lines,
+          "warning this exceeds the warning threshold of 1000. Too large partitions can cause performance problems.\n"
+          "error this exceeds the failure threshold of 10000. Too large partitions can cause performance problems.\n");
     });
   }
 
@@ -188,7 +229,7 @@ TEST_SUITE("guardrails") {
     });
   }
 
-  TEST_CASE("the bounds are among the settings that clients can read, and a warning comes before its refusal") {
+  TEST_CASE("the bounds are among the settings that clients can read, and no warning comes after its refusal") {
     with_node(bounded({Guardrail::tables}), [](NodeScene& scene) -> Task<void> {
       const auto value = [&scene](std::string name) {
         return scene.rows("SELECT value FROM system_views.settings WHERE name = '" + name + "'");
@@ -196,7 +237,8 @@ TEST_SUITE("guardrails") {
       CHECK_EQ(co_await value("tables_fail_threshold"), std::vector<Row>{{"'3'"}});
       CHECK_EQ(co_await value("keyspaces_warn_threshold"), std::vector<Row>{{"'-1'"}});
       Guardrails guardrails;
-      CHECK_FALSE(guardrails.set(Guardrail::tables, {.warn = 3, .fail = 3}));
+      CHECK(guardrails.set(Guardrail::tables, {.warn = 3, .fail = 3}));
+      CHECK_FALSE(guardrails.set(Guardrail::tables, {.warn = 4, .fail = 3}));
     });
   }
 }
