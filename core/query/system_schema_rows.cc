@@ -166,21 +166,9 @@ Adder adder_of(const Table& table) {
   return add_nothing;
 }
 
-// system."IndexInfo": an index is usable from its making on.
-void add_usable_indexes(SystemRows& rows, const Schema& schema) {
-  for (const auto& [keyspace_name, keyspace] : schema.keyspaces)
-    for (const auto& [table_name, table] : keyspace->tables)
-      for (const TableIndex& index : table->indexes)
-        rows.add({{"table_name", keyspace_name}, {"index_name", index.name}});
-}
-
 }  // namespace
 
 bool add_schema_rows(SystemRows& rows, const Schema& schema) {
-  if (rows.table().keyspace == "system" && rows.table().name == "IndexInfo") {
-    add_usable_indexes(rows, schema);
-    return true;
-  }
   const Adder add = adder_of(rows.table());
   if (add == nullptr) return false;
   const bool of_virtual = rows.table().keyspace == "system_virtual_schema";

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/data/value_index.h"
 #include "core/meta/ring.h"
 #include "core/query/system_auth_rows.h"
 #include "core/query/system_rows.h"
@@ -122,19 +123,22 @@ void add_task(SystemRows& rows, const Table& table, const StorageTask& task) {
 }
 
 // Queries are answered while an index is made, too: then from the table.
-void add_sai_indexes(SystemRows& rows, const Table& table, bool is_building) {
-  for (const TableIndex& index : table.indexes) {
-    if (index.kind != IndexKind::sai) continue;
-    const TypeKind type = table.find(index.column)->type->kind;
-    rows.add({{"keyspace_name", table.keyspace},
-              {"index_name", index.name},
-              {"analyzer", index.options.contains("case_sensitive") ? "NonTokenizingAnalyzer" : "NoOpAnalyzer"},
-              {"column_name", index.column},
-              {"is_building", boolean_bytes(is_building)},
-              {"is_queryable", boolean_bytes(true)},
-              {"is_string", boolean_bytes(type == TypeKind::text || type == TypeKind::ascii)},
-              {"table_name", table.name}});
-  }
+void add_sai_index(SystemRows& rows, const Table& table, const TableIndex& index, bool is_built) {
+  if (index.kind != IndexKind::sai) return;
+  const TypeKind type = table.find(index.column)->type->kind;
+  rows.add({{"keyspace_name", table.keyspace},
+            {"index_name", index.name},
+            {"analyzer", index.options.contains("case_sensitive") ? "NonTokenizingAnalyzer" : "NoOpAnalyzer"},
+            {"column_name", index.column},
+            {"is_building", boolean_bytes(!is_built)},
+            {"is_queryable", boolean_bytes(true)},
+            {"is_string", boolean_bytes(type == TypeKind::text || type == TypeKind::ascii)},
+            {"table_name", table.name}});
+}
+
+// Of system."IndexInfo", whose table_name is the keyspace's.
+void add_index_info(SystemRows& rows, const Table& table, const TableIndex& index, bool is_built) {
+  if (is_built) rows.add({{"table_name", table.keyspace}, {"index_name", index.name}});
 }
 
 void add_finished_task(SystemRows& rows, const Table& table, const FinishedTask& task) {
@@ -177,7 +181,9 @@ class SystemSource final : public ReadSource {
     else if (is("system_views", "sstable_tasks"))
       co_return co_await add_tasks(rows);
     else if (is("system_views", "sai_column_indexes"))
-      co_return co_await add_indexes(rows);
+      co_return co_await add_indexes(rows, add_sai_index);
+    else if (is("system", "IndexInfo"))
+      co_return co_await add_indexes(rows, add_index_info);
     else if (is("system", "compaction_history"))
       co_return co_await add_finished_tasks(rows);
     else if (is("system_views", "system_logs"))
@@ -216,18 +222,27 @@ class SystemSource final : public ReadSource {
     co_return Status{};
   }
 
-  Task<Status> add_indexes(SystemRows& rows) {
-    std::set<TableId> being_indexed;
+  Task<Status> add_indexes(SystemRows& rows, void (*add)(SystemRows&, const Table&, const TableIndex&, bool is_built)) {
+    for (const auto& [name, keyspace] : schema_->keyspaces)
+      for (const auto& [table_name, table] : keyspace->tables)
+        for (const TableIndex& index : table->indexes) {
+          CO_TRY(const bool built, co_await is_built(*table, index));
+          add(rows, *table, index, built);
+        }
+    co_return Status{};
+  }
+
+  Task<Result<bool>> is_built(Table table, const TableIndex& index) {
+    table.indexes = {index};
+    const auto alone = ValueIndex::of(table);
+    if (!alone) co_return true;  // an index without entries
+    bool built = true;
     auto ask = [&](Shard& shard) -> Task<Status> {
-      for (const StorageTask& task : shard.engine.tasks())
-        if (std::string_view(task.kind) == "index build") being_indexed.insert(task.table);
+      built = built && shard.engine.is_built(table.id, *alone);
       co_return Status{};
     };
     CO_TRY_STATUS(co_await state_.shards.run_on_all(ask));
-    for (const auto& [name, keyspace] : schema_->keyspaces)
-      for (const auto& [table_name, table] : keyspace->tables)
-        add_sai_indexes(rows, *table, being_indexed.contains(table->id));
-    co_return Status{};
+    co_return built;
   }
 
   Task<Status> add_finished_tasks(SystemRows& rows) {

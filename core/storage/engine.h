@@ -256,6 +256,8 @@ class Engine {
   std::map<TableId, std::set<FileId>> damaged_files() const;  // that somebody could not read, of tables with some
   size_t memtable_bytes() const;
   size_t sstables(const TableId& table) const;
+  // Whether each memtable and file of the table has the entries that `index` would make of its rows.
+  bool is_built(TableId table, const ValueIndex& index) const;
   uint64_t foreign_files() const;       // of all tables: written under another number of shards
   void on_log_pressure(TableId table);  // the log asks for this table's oldest records
 

@@ -146,6 +146,23 @@ std::unique_ptr<FragmentStream> Engine::find_by_values(EngineRead& read, const T
 
 // --- building ----------------------------------------------------------------------------------------------------------
 
+bool Engine::is_built(TableId table, const ValueIndex& index) const {
+  const StoreRef store = find(table);
+  if (!store) return true;
+  const Table& wanted = *index.entries();
+  const auto memtable_has = [&](const auto& memtable) {
+    return memtable->empty() ||
+           (memtable->values() != nullptr && knows_values_of(*memtable->values()->table(), wanted));
+  };
+  const auto file_has = [&](const auto& file) {
+    const auto found = store->value_files.find(file->id());
+    const auto knows = [&](const auto& one) { return knows_values_of(*one->entries, wanted); };
+    return found != store->value_files.end() && std::ranges::all_of(found->second, knows);
+  };
+  return memtable_has(store->active) && std::ranges::all_of(store->frozen, memtable_has) &&
+         std::ranges::all_of(*store->files, file_has);
+}
+
 // Waits on job_ended_, since every change of a table's files, and of its definition, ends a job.
 Task<void> Engine::value_loop() {
   for (bool failing = false; !stopping_;) {

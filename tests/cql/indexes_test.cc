@@ -59,6 +59,45 @@ Task<void> check_reads(NodeScene& scene) {
 
 TEST_SUITE("indexes") {
   TEST_CASE(
+      "an index is listed as built once queries read by it, and stays listed while others are built and files merged") {
+    for (const bool flushed : {false, true}) {
+      CAPTURE(flushed);
+      const SceneOptions options{
+          .shards = 2, .setup = {"CREATE TABLE t (k int PRIMARY KEY, v int, w int)", "CREATE INDEX early ON t (w)"}};
+      with_node(options, [flushed](NodeScene& scene) -> Task<void> {
+        const std::string listed = "SELECT index_name FROM system.\"IndexInfo\" WHERE table_name = 'test'",
+                          building =
+                              "SELECT is_building FROM system_views.sai_column_indexes WHERE keyspace_name = 'test'";
+        const std::vector<Row> early = {{"'early'"}}, both = {{"'early'"}, {"'late'"}};
+        for (int i = 0; i < kRows; ++i)
+          (void)co_await scene.rows("INSERT INTO t (k, v, w) VALUES (" + std::to_string(i) + ", " + std::to_string(i) +
+                                    ", 1)");
+        if (flushed) co_await scene.flush("t");
+        scene.world.disk.plan({.kind = sim::FaultKind::io_error,
+                               .op = sim::DiskOp::rename,
+                               .for_good = true,
+                               .path_contains = "sstables/"});
+        (void)co_await scene.rows("CREATE INDEX late ON t (v) USING 'sai'");
+        CHECK_EQ(co_await scene.rows(listed), early);
+        CHECK_EQ(co_await scene.rows(building), std::vector<Row>{{"true"}});
+        scene.world.disk.clear_faults();
+        for (int looks = 0; looks < 1000 && co_await scene.rows(listed) == early; ++looks)
+          co_await scene.pass(millis(100));
+        CHECK_EQ(co_await scene.rows(listed), both);
+        CHECK_EQ(co_await scene.rows(building), std::vector<Row>{{"false"}});
+        CHECK((co_await scene.activities(co_await scene.traced("SELECT k FROM t WHERE v = 42")))
+                  .contains("Read 1 live row"));
+        (void)co_await scene.rows("INSERT INTO t (k, v, w) VALUES (1, 2, 3)");
+        co_await scene.flush("t");
+        const TableId id = scene.node.catalog().schema()->table("test", "t")->id;
+        auto compact = [&id](Shard& shard) { return shard.engine.compact(id); };
+        REQUIRE(co_await scene.node.shards().run_on_all(compact));
+        CHECK_EQ(co_await scene.rows(listed), both);
+      });
+    }
+  }
+
+  TEST_CASE(
       "a query by an index reads the rows that it finds, in memory, in files, merged, and made before the index") {
     const SceneOptions options{.shards = 2,
                                .setup = {"CREATE TABLE t (k int, b int, c int, v int, s int static, tags set<text>, "
