@@ -13,7 +13,7 @@
 #include "core/query/system_tables.h"
 #include "core/storage/engine.h"
 #include "core/storage/log_segments.h"
-#include "core/storage/stray_files.h"
+#include "core/storage/sstable_folders.h"
 
 namespace ringlet {
 namespace {
@@ -64,16 +64,8 @@ class Rebuild {
   }
 
   Status find_files() {
-    TRY(const bool any, env_.disk.exists("sstables"));
-    if (!any) return {};
-    TRY(const auto folders, env_.disk.list("sstables"));
-    for (const std::string& folder : folders) {
-      const auto table = parse_uuid(std::string_view(folder).substr(0, folder.size() - 1));
-      if (!folder.ends_with('/') || !table) continue;
-      TRY(const auto names, env_.disk.list("sstables/" + folder));
-      for (const std::string& name : names)
-        if (const auto id = sstable_id_of(name)) TRY_STATUS(look_at(*table, *id));
-    }
+    TRY(const auto found, list_sstables(env_.disk));
+    for (const auto& [table, id] : found) TRY_STATUS(look_at(table, id));
     return {};
   }
 
@@ -196,7 +188,9 @@ class ForgottenFiles {
   }
 
   Status look_at_segments(uint64_t next) {
-    TRY(const auto names, names_in(std::string(kLogFolder)));
+    TRY(const bool any, env_.disk.exists(std::string(kLogFolder)));
+    if (!any) return {};
+    TRY(const auto names, env_.disk.list(std::string(kLogFolder)));
     for (const std::string& name : names)
       if (const auto id = log_segment_of(name); id && id->raw >= next) return forgotten(log_segment_path(*id));
     return {};
@@ -204,25 +198,13 @@ class ForgottenFiles {
 
   // Another node's may be there: only those of this manifest count.
   Status look_at_sstables(uint64_t next) {
-    TRY(const auto folders, names_in("sstables"));
-    for (const std::string& folder : folders) {
-      const auto table = parse_uuid(std::string_view(folder).substr(0, folder.size() - 1));
-      if (!folder.ends_with('/') || !table) continue;
-      TRY(const auto names, names_in("sstables/" + folder));
-      for (const std::string& name : names) {
-        const auto id = sstable_id_of(name);
-        if (!id || id->raw < next) continue;
-        const auto opened = SstableReader::open(env_.disk, *table, *id, SstableAccess::background, nullptr);
-        if (opened && (*opened)->manifest() == manifest_) return forgotten(sstable_path(*table, *id));
-      }
+    TRY(const auto found, list_sstables(env_.disk));
+    for (const auto& [table, id] : found) {
+      if (id.raw < next) continue;
+      const auto opened = SstableReader::open(env_.disk, table, id, SstableAccess::background, nullptr);
+      if (opened && (*opened)->manifest() == manifest_) return forgotten(sstable_path(table, id));
     }
     return {};
-  }
-
-  Result<std::vector<std::string>> names_in(const std::string& folder) const {
-    TRY(const bool there, env_.disk.exists(folder));
-    if (!there) return std::vector<std::string>{};
-    return env_.disk.list(folder);
   }
 
   Env& env_;

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/storage/sstable.h"
+#include "core/storage/sstable_folders.h"
 
 namespace ringlet {
 
@@ -76,20 +77,17 @@ Result<StrayReport> clear_strays(Disk& disk, const ManifestState& manifest) {
   StrayReport report;
   std::set<FileId> live;
   for (const ManifestFile& file : manifest.live) live.insert(file.id);
-  TRY(const auto folders, disk.list("sstables"));
-  for (const std::string& folder : folders) {
-    const auto table = parse_uuid(std::string_view(folder).substr(0, folder.size() - 1));
-    if (!folder.ends_with('/') || !table) {
-      TRY_STATUS(
-          quarantine(disk, "sstables/", folder.ends_with('/') ? folder.substr(0, folder.size() - 1) : folder, report));
+  TRY(const auto folders, list_sstable_folders(disk));
+  for (const SstableFolder& folder : folders) {
+    if (!folder.table) {
+      TRY_STATUS(quarantine(disk, "sstables/", folder.name, report));
       continue;
     }
-    TRY(const auto names, disk.list("sstables/" + folder));
     const size_t moved = report.unlinked.size() + report.quarantined.size();
-    for (const std::string& name : names)
-      TRY_STATUS(look_at(disk, "sstables/" + folder, *table, name, manifest, live, report));
+    for (const std::string& name : folder.names)
+      TRY_STATUS(look_at(disk, "sstables/" + folder.name + "/", *folder.table, name, manifest, live, report));
     if (report.unlinked.size() + report.quarantined.size() > moved)
-      TRY_STATUS(disk.sync_directory(sstable_folder(*table)));
+      TRY_STATUS(disk.sync_directory(sstable_folder(*folder.table)));
   }
   return report;
 }

@@ -25,7 +25,7 @@ set(RINGLET_SMALL
     core/storage/tombstone_gc.cc core/storage/compaction_run.cc core/storage/sstable_salvage.cc core/storage/sstable_verify.cc
     core/storage/block_search.cc core/storage/sstable_cuts.cc
     core/storage/engine_snapshot.cc core/storage/engine_emptying.cc core/storage/engine_lost_files.cc core/storage/sstable_adopt.cc core/storage/flash_day*.cc
-    core/storage/log_replay.cc core/storage/log_scan.cc core/storage/stray_files.cc core/os/log_file.cc ${RINGLET_OF_SEVERAL})
+    core/storage/log_replay.cc core/storage/log_scan.cc core/storage/stray_files.cc core/storage/sstable_folders.cc core/os/log_file.cc ${RINGLET_OF_SEVERAL})
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   list(TRANSFORM RINGLET_SMALL PREPEND ${CMAKE_SOURCE_DIR}/)
   file(GLOB small CONFIGURE_DEPENDS ${RINGLET_SMALL})
@@ -45,7 +45,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
       core/data/schema.cc core/data/change_log.cc core/storage/change_log_plan.cc
       core/storage/compaction_options.cc core/storage/compaction_plan.cc core/storage/compaction_levels.cc
       core/storage/compaction_budget.cc core/storage/engine_files.cc core/storage/sstable_salvage.cc
-      core/storage/engine_snapshot.cc core/storage/engine_emptying.cc core/storage/engine_lost_files.cc core/storage/sstable_adopt.cc core/storage/flash_day*.cc core/storage/stray_files.cc
+      core/storage/engine_snapshot.cc core/storage/engine_emptying.cc core/storage/engine_lost_files.cc core/storage/sstable_adopt.cc core/storage/flash_day*.cc core/storage/stray_files.cc core/storage/sstable_folders.cc
       core/os/log_file.cc ${RINGLET_OF_SEVERAL})
   list(TRANSFORM smallest PREPEND ${CMAKE_SOURCE_DIR}/)
   file(GLOB smallest CONFIGURE_DEPENDS ${smallest})
