@@ -28,7 +28,6 @@ class Cursor {
   bool is(Keyword keyword) const { return token_.keyword == keyword; }
   bool is_identifier() const { return is_identifier(token_); }
   static bool is_identifier(const Token& token);
-  bool at_statement_end() const { return is(TokenKind::end) || is(TokenKind::semicolon); }
 
   void advance();
   bool accept(TokenKind kind);

@@ -7,7 +7,7 @@ from tree import Rule
 
 TOP = {".ci", ".clang-format", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "README.md", "cli", "core",
        "firmware", "net", "tests", "toolchains", "web"}
-TESTS = {"bench", "compat", "cql", "crash", "fuzz", "golden", "groups", "prop", "raft", "sim", "tidy", "unit"}
+TESTS = {"bench", "compat", "cql", "crash", "fuzz", "golden", "groups", "raft", "sim", "tidy", "unit"}
 WITHOUT_README = {".ci", "tests/groups"}  # one script; one file for each line of tests/groups.txt
 
 
