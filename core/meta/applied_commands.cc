@@ -41,6 +41,7 @@ Result<AppliedCommands> apply_committed(CatalogState state, const raft::Output& 
       applied.outcomes.emplace_back(id, fail(std::move(next).error()));
       continue;
     }
+    MUST(next->schema->version > applied.state.schema->version);  // commands are stored by their versions
     applied.state = *std::move(next);
     applied.commands.push_back({applied.state.schema->version, Bytes(bytes)});
     applied.outcomes.emplace_back(id, applied.state.schema);

@@ -430,6 +430,7 @@ Task<Status> Engine::commit_compaction(StoreRef store, std::vector<FileId> remov
 }
 
 std::vector<StorageTask> Engine::tasks() const {
+  must_be_home();
   std::vector<StorageTask> tasks;
   for (const JobEntry* entry : jobs_) {
     if (*entry->task.kind == '\0') continue;  // expired files are dropped at once: nothing to show
