@@ -2,6 +2,7 @@
 // without asking.
 #include "cli/serve_ring.h"
 
+#include "core/env/run_on.h"
 #include "core/node/invitations.h"
 #include "core/node/ring_keeper.h"
 #include "net/peer/entrance.h"
@@ -23,10 +24,8 @@ Result<RingAuthority> show_certificate(Machine& machine, const NodeId& self) {
 }
 
 Task<Status> open_peer_port(Machine& machine, const ServeConfig& config, Node& node) {
-  Executor& home = *Executor::current();
-  co_await machine.handshakes().hop();
-  auto authority = show_certificate(machine, node.info().host_id);
-  co_await home.hop();
+  const auto show = [&] { return show_certificate(machine, node.info().host_id); };
+  auto authority = co_await run_on(machine.handshakes(), show);
   if (!authority) co_return fail(authority.error());
   machine.peers().welcome(node.invitations());
   node.ring_keeper().reach_strangers([&machine](std::string address, Bytes question, Instant deadline) {
@@ -54,11 +53,10 @@ Task<Status> enter_ring(Machine& machine, Node& node) {
   if (!admission)
     co_return fail(admission.error().code,
                    "cannot join the ring through " + node.ring_entry().through + ": " + admission.error().detail);
-  Executor& home = *Executor::current();
-  co_await machine.handshakes().hop();
-  const Status kept = CertificateFiles(machine.disk()).write_authority({admission->certificate, admission->key});
-  co_await home.hop();
-  CO_TRY_STATUS(kept);
+  const auto keep = [&] {
+    return CertificateFiles(machine.disk()).write_authority({admission->certificate, admission->key});
+  };
+  CO_TRY_STATUS(co_await run_on(machine.handshakes(), keep));
   co_return co_await node.enter(*std::move(admission));
 }
 

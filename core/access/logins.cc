@@ -7,6 +7,7 @@
 #include "core/access/password_hash.h"
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
+#include "core/env/run_on.h"
 
 namespace ringlet {
 namespace {
@@ -60,11 +61,8 @@ Logins::Logins(Env& env, Catalog& catalog, bool required)
       dice_(env.rng.stream("logins")) {}
 
 Task<Result<Identity>> Logins::log_in(LoginRequest request) {
-  Executor& home = *Executor::current();
-  co_await owner_.hop();
-  auto done = co_await log_in_here(request);
-  co_await home.hop();
-  co_return done;
+  const auto log_in_there = [&] { return log_in_here(request); };
+  co_return co_await run_on(owner_, log_in_there);
 }
 
 Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
@@ -111,24 +109,24 @@ Task<Status> Logins::make_administrator(std::string name, std::string password) 
   if (name.empty() || name.size() > kRoleNameBytesMax || password.empty())
     co_return fail(Errc::invalid, "an administrator needs a name and a password");
   CO_TRY(const std::string hashed, co_await hash(std::move(password)));
-  Executor& home = *Executor::current();
-  co_await owner_.hop();
-  Status done = fail(Errc::busy, "");
-  while (!done && done.error().code == Errc::busy) {
-    const SchemaRef schema = catalog_.schema();
-    if (schema->access) {
-      done = fail(Errc::exists, "this node has an administrator already");
-      break;
+  const auto propose = [&]() -> Task<Status> {
+    Status done = fail(Errc::busy, "");
+    while (!done && done.error().code == Errc::busy) {
+      const SchemaRef schema = catalog_.schema();
+      if (schema->access) {
+        done = fail(Errc::exists, "this node has an administrator already");
+        break;
+      }
+      Role administrator{.id = Access{}.next_role, .name = name, .login = true, .superuser = true, .password = hashed};
+      administrator.login_since = SchemaVersion{schema->version.raw + 1};
+      CatalogCommand command{schema->version, {PutRole{std::move(administrator)}}};
+      const auto proposed = co_await catalog_.propose(std::move(command));
+      done = proposed ? Status{} : fail(proposed.error());
     }
-    Role administrator{.id = Access{}.next_role, .name = name, .login = true, .superuser = true, .password = hashed};
-    administrator.login_since = SchemaVersion{schema->version.raw + 1};
-    CatalogCommand command{schema->version, {PutRole{std::move(administrator)}}};
-    const auto proposed = co_await catalog_.propose(std::move(command));
-    done = proposed ? Status{} : fail(proposed.error());
-  }
-  if (done) env_.log.info(kComponent, "'" + name + "' is the first administrator: passwords are on");
-  co_await home.hop();
-  co_return done;
+    if (done) env_.log.info(kComponent, "'" + name + "' is the first administrator: passwords are on");
+    co_return done;
+  };
+  co_return co_await run_on(owner_, propose);
 }
 
 Task<Status> Logins::claim(std::string code, LoginRequest administrator) {
@@ -269,9 +267,8 @@ Task<Result<bool>> Logins::check_by_hashing(const LoginRequest& request, std::st
   ++hashing_of_[request.address];
   const uint32_t rounds_of_others = co_await rounds();
   co_await turns_.take(request.address);
-  co_await env_.hashing.hop();
-  hashing->right = is_password(request.password, stored, rounds_of_others);
-  co_await owner_.hop();
+  const auto compare = [&] { return is_password(request.password, stored, rounds_of_others); };
+  hashing->right = co_await run_on(env_.hashing, compare);
   turns_.pass_on();
   --hashing_;
   if (--hashing_of_[request.address] == 0) hashing_of_.erase(request.address);
@@ -288,9 +285,8 @@ Task<Result<std::string>> Logins::hash(std::string password) {
   co_await owner_.hop();
   co_await one_change_.acquire();
   const uint32_t rounds_now = co_await rounds();
-  co_await env_.hashing.hop();
-  std::string hashed = hash_password(password, env_.rng.secret(kHashSaltBytes), rounds_now);
-  co_await owner_.hop();
+  const auto make_hash = [&] { return hash_password(password, env_.rng.secret(kHashSaltBytes), rounds_now); };
+  std::string hashed = co_await run_on(env_.hashing, make_hash);
   one_change_.release();
   co_await home.hop();
   co_return hashed;
@@ -311,9 +307,8 @@ Task<void> Logins::renew_hash(const Role& role, std::string password) {
 // Measured once, at the first password.
 Task<uint32_t> Logins::rounds() {
   if (rounds_ != 0) co_return rounds_;
-  co_await env_.hashing.hop();
-  const uint32_t measured = measured_hash_rounds(env_.clock);
-  co_await owner_.hop();
+  const auto measure = [&] { return measured_hash_rounds(env_.clock); };
+  const uint32_t measured = co_await run_on(env_.hashing, measure);
   if (rounds_ == 0) rounds_ = measured;
   co_return rounds_;
 }

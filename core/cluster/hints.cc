@@ -7,6 +7,7 @@
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/env/read_file.h"
+#include "core/env/run_on.h"
 
 namespace ringlet {
 namespace {
@@ -37,11 +38,8 @@ HintFile decode_hints(BytesView bytes) {
 }
 
 Task<Status> Hints::open() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  Status found = find_left();
-  co_await home.hop();
-  co_return found;
+  const auto find = [&] { return find_left(); };
+  co_return co_await run_on(env_.background, find);
 }
 
 Status Hints::find_left() {
@@ -67,11 +65,11 @@ Status Hints::find_left() {
 }
 
 Task<void> Hints::stop() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  due_.notify_all();
-  co_await writing_.join();
-  co_await home.hop();
+  const auto finish = [&]() -> Task<void> {
+    due_.notify_all();
+    co_await writing_.join();
+  };
+  co_await run_on(env_.background, finish);
 }
 
 // --- keeping ---------------------------------------------------------------------------------------------------------
@@ -81,11 +79,8 @@ Task<Status> Hints::keep(NodeId node, const Mutation& mutation, Until until) {
   ByteWriter out(encoded);
   if (unwritten_bytes_ < kHintBytesAtOnce) encode_mutation(mutation, out);
   unwritten_bytes_ += encoded.size() + kHintCosts;
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  Status kept = co_await keep_here(node, std::move(encoded), until);
-  co_await home.hop();
-  co_return kept;
+  const auto keep_there = [&] { return keep_here(node, std::move(encoded), until); };
+  co_return co_await run_on(env_.background, keep_there);
 }
 
 // `mutation` is empty where memory had no room for the hint.
@@ -157,49 +152,46 @@ void Hints::lose_here(const NodeId& node) {
 }
 
 Task<void> Hints::lose(NodeId node) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  ++forgotten_;
-  lose_here(node);
-  co_await home.hop();
+  const auto forget = [&] {
+    ++forgotten_;
+    lose_here(node);
+  };
+  co_await run_on(env_.background, forget);
 }
 
 Task<std::vector<NodeId>> Hints::lost_for() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  std::vector<NodeId> nodes;
-  for (const auto& [node, of] : nodes_)
-    if (of.lost) nodes.push_back(node);
-  co_await home.hop();
-  co_return nodes;
+  const auto list = [&] {
+    std::vector<NodeId> nodes;
+    for (const auto& [node, of] : nodes_)
+      if (of.lost) nodes.push_back(node);
+    return nodes;
+  };
+  co_return co_await run_on(env_.background, list);
 }
 
 Task<void> Hints::was_told(NodeId node) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  nodes_[node].lost = false;
-  (void)env_.disk.remove(folder_of(node) + "/" + std::string(kLost));
-  co_await home.hop();
+  const auto clear = [&] {
+    nodes_[node].lost = false;
+    (void)env_.disk.remove(folder_of(node) + "/" + std::string(kLost));
+  };
+  co_await run_on(env_.background, clear);
 }
 
 // --- giving out ------------------------------------------------------------------------------------------------------
 
 Task<std::vector<NodeId>> Hints::missed_by() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  std::vector<NodeId> nodes;
-  for (const auto& [node, of] : nodes_)
-    if (!of.files.empty()) nodes.push_back(node);
-  co_await home.hop();
-  co_return nodes;
+  const auto list = [&] {
+    std::vector<NodeId> nodes;
+    for (const auto& [node, of] : nodes_)
+      if (!of.files.empty()) nodes.push_back(node);
+    return nodes;
+  };
+  co_return co_await run_on(env_.background, list);
 }
 
 Task<std::vector<Hint>> Hints::oldest(NodeId node) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  std::vector<Hint> hints = read_oldest(node);
-  co_await home.hop();
-  co_return hints;
+  const auto read = [&] { return read_oldest(node); };
+  co_return co_await run_on(env_.background, read);
 }
 
 std::vector<Hint> Hints::read_oldest(const NodeId& node) {
@@ -221,10 +213,8 @@ std::vector<Hint> Hints::read_oldest(const NodeId& node) {
 }
 
 Task<void> Hints::forget_oldest(NodeId node) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  drop_oldest(node);
-  co_await home.hop();
+  const auto drop = [&] { drop_oldest(node); };
+  co_await run_on(env_.background, drop);
 }
 
 // A file that cannot be removed now is sent again after the next start.

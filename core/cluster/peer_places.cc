@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/env/run_on.h"
+
 namespace ringlet {
 
 void PeerPlaces::set_ring(const Ring& ring, const NodeId& self) {
@@ -19,14 +21,14 @@ void PeerPlaces::set_ring(const Ring& ring, const NodeId& self) {
 
 Task<void> PeerPlaces::heard(NodeId node, std::string address) {
   if (address.empty() && !some_moved_.load(std::memory_order_relaxed)) co_return;
-  Executor& caller = *Executor::current();
-  co_await home_.hop();
-  const auto found = places_.find(node);
-  if (found != places_.end() && found->second.said != address) {
-    found->second.said = std::move(address);
-    tell_net();
-  }
-  co_await caller.hop();
+  const auto note = [&] {
+    const auto found = places_.find(node);
+    if (found != places_.end() && found->second.said != address) {
+      found->second.said = std::move(address);
+      tell_net();
+    }
+  };
+  co_await run_on(home_, note);
 }
 
 void PeerPlaces::try_by_turns(const NodeId& node, const std::string& address) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/env/run_on.h"
 #include "core/local/local_schema.h"
 #include "core/local/local_tables.h"
 #include "core/local/schema_log.h"
@@ -141,23 +142,21 @@ Task<Status> SqliteLocalStore::decide(Status (*call)(SqliteDatabase&, const Chan
 
 // Who has read the catalog knows what became of an undecided change. schema.log may lack that change.
 Task<Result<LocalStore::Catalog>> SqliteLocalStore::catalog() {
-  Executor* home = Executor::current();
-  co_await env_.local.hop();
-  const Result<uint64_t> edits = co_await on_local(local_tables::catalog_edits);
-  Result<Catalog> found = edits ? co_await on_local(local_tables::catalog) : fail(edits.error());
-  if (found && std::exchange(catalog_undecided_, false)) {
-    catalog_edits_ = *edits;
-    schema_log_stale_ = true;
-  }
-  co_await home->hop();
-  co_return found;
+  const auto read = [&]() -> Task<Result<LocalStore::Catalog>> {
+    const Result<uint64_t> edits = co_await on_local(local_tables::catalog_edits);
+    Result<Catalog> found = edits ? co_await on_local(local_tables::catalog) : fail(edits.error());
+    if (found && std::exchange(catalog_undecided_, false)) {
+      catalog_edits_ = *edits;
+      schema_log_stale_ = true;
+    }
+    co_return found;
+  };
+  co_return co_await run_on(env_.local, read);
 }
 
 Task<void> SqliteLocalStore::remember(std::string name, Bytes value) {
-  Executor* home = Executor::current();
-  co_await env_.local.hop();
-  remembered_[std::move(name)] = std::move(value);
-  co_await home->hop();
+  const auto note = [&] { remembered_[std::move(name)] = std::move(value); };
+  co_await run_on(env_.local, note);
 }
 
 // Copies a committed change to schema.log. The change holds even if this fails: the next one then writes schema.log
@@ -303,15 +302,15 @@ Status SqliteLocalStore::set_up() {
 }
 
 Task<Status> SqliteLocalStore::close() {
-  Executor* home = Executor::current();
-  co_await env_.local.hop();
-  Status status;
-  if (database_ != nullptr) status = database_->execute("PRAGMA wal_checkpoint(RESTART)");
-  database_.reset();
-  closed_ = true;
-  reserve().look();  // on a full disk: the next start needs the room that SQLite's log has had
-  co_await home->hop();
-  co_return status;
+  const auto shut = [&] {
+    Status status;
+    if (database_ != nullptr) status = database_->execute("PRAGMA wal_checkpoint(RESTART)");
+    database_.reset();
+    closed_ = true;
+    reserve().look();  // on a full disk: the next start needs the room that SQLite's log has had
+    return status;
+  };
+  co_return co_await run_on(env_.local, shut);
 }
 
 }  // namespace
@@ -329,10 +328,8 @@ static Task<Result<std::unique_ptr<LocalStore>>> open_store(Env& env, std::strin
 }
 
 Task<void> LocalStore::look_for_space(Env& env) {
-  Executor* home = Executor::current();
-  co_await env.local.hop();
-  reserve_.look();
-  co_await home->hop();
+  const auto look = [&] { reserve_.look(); };
+  co_await run_on(env.local, look);
 }
 
 Task<Result<std::unique_ptr<LocalStore>>> LocalStore::open(Env& env) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
 
 namespace ringlet {
 namespace {
@@ -59,11 +60,8 @@ Task<Status> Catalog::wake_raft() {
 }
 
 Task<RingRef> Catalog::ring() {
-  Executor& home = *Executor::current();
-  co_await owner_.hop();
-  RingRef ring = state_.ring;
-  co_await home.hop();
-  co_return ring;
+  const auto look = [&] { return state_.ring; };
+  co_return co_await run_on(owner_, look);
 }
 
 Task<Result<SchemaRef>> Catalog::propose(CatalogCommand command) {

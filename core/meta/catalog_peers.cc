@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
 #include "core/meta/catalog.h"
 
 namespace ringlet {
@@ -58,15 +59,15 @@ Task<Status> Catalog::take(raft::Input input) {
 }
 
 Task<Bytes> Catalog::hear(PeerRequest request) {
-  Executor& home = *Executor::current();
-  co_await owner_.hop();
-  auto message = raft::decode_message(request.bytes);
-  if (message && !stopping_ && heard_ < kRaftHeardMax) {
-    ++heard_;
-    (void)co_await take(raft::Received{request.from, *std::move(message)});
-    --heard_;
-  }
-  co_await home.hop();
+  const auto receive = [&]() -> Task<void> {
+    auto message = raft::decode_message(request.bytes);
+    if (message && !stopping_ && heard_ < kRaftHeardMax) {
+      ++heard_;
+      (void)co_await take(raft::Received{request.from, *std::move(message)});
+      --heard_;
+    }
+  };
+  co_await run_on(owner_, receive);
   co_return Bytes(kReceipt);
 }
 

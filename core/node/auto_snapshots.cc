@@ -7,6 +7,7 @@
 #include "core/base/numbers.h"
 #include "core/data/data_set.h"
 #include "core/data/time_text.h"
+#include "core/env/run_on.h"
 #include "core/node/snapshot_folder.h"
 
 namespace ringlet {
@@ -66,11 +67,8 @@ size_t outlived(const std::vector<AutoSnapshot>& oldest_first, uint32_t hours) {
 bool is_short_of_space(const DiskSpace& space) { return space.free_bytes < space.total_bytes / 8; }
 
 Task<Result<DiskSpace>> AutoSnapshots::space() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  auto found = env_.disk.space();
-  co_await home.hop();
-  co_return found;
+  const auto measure = [&] { return env_.disk.space(); };
+  co_return co_await run_on(env_.background, measure);
 }
 
 Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope scope) {
@@ -133,10 +131,8 @@ std::vector<AutoSnapshot> AutoSnapshots::aged(const std::vector<std::string>& na
 }
 
 Task<void> AutoSnapshots::remove_outlived() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  const auto names = snapshot_names(env_.disk);
-  co_await home.hop();
+  const auto list = [&] { return snapshot_names(env_.disk); };
+  const auto names = co_await run_on(env_.background, list);
   if (!names) co_return;
   const std::vector<AutoSnapshot> all = aged(*names);
   if (!ages_.empty())

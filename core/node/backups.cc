@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/data/change_log.h"
+#include "core/env/run_on.h"
 #include "core/meta/schema_difference.h"
 #include "core/node/auto_snapshots.h"
 #include "core/node/snapshot_folder.h"
@@ -45,11 +46,8 @@ Task<Status> Backups::open(ManifestState manifest, SchemaRef schema, uint16_t sh
   manifest_ = manifest.id;
   shards_ = shards;
   schema_ = std::move(schema);
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  const Status opened = co_await open_here(manifest, wanted);
-  co_await home.hop();
-  co_return opened;
+  const auto open_there = [&] { return open_here(manifest, wanted); };
+  co_return co_await run_on(env_.background, open_there);
 }
 
 Task<Status> Backups::open_here(const ManifestState& manifest, std::optional<bool> wanted) {
@@ -251,28 +249,28 @@ Task<Status> Backups::make_known() {
 }
 
 Task<void> Backups::keep_on() {
-  Executor& home = *Executor::current();
-  while (!stopping_) {
-    co_await env_.background.hop();
+  const auto look = [&]() -> Task<void> {
     co_await one_at_a_time_.acquire();
     co_await begin_after_gap();
     one_at_a_time_.release();
-    co_await home.hop();
+  };
+  while (!stopping_) {
+    co_await run_on(env_.background, look);
     if (!stopping_) co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
   }
 }
 
 // A new run begins, with the gap that this is.
 Task<void> Backups::look_after_files() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  co_await one_at_a_time_.acquire();
-  if (writer_ && !writer_->is_there()) {
-    break_run("somebody has deleted the files of backups under the running node");
-    co_await begin_after_gap();
-  }
-  one_at_a_time_.release();
-  co_await home.hop();
+  const auto look = [&]() -> Task<void> {
+    co_await one_at_a_time_.acquire();
+    if (writer_ && !writer_->is_there()) {
+      break_run("somebody has deleted the files of backups under the running node");
+      co_await begin_after_gap();
+    }
+    one_at_a_time_.release();
+  };
+  co_await run_on(env_.background, look);
 }
 
 void Backups::stop() {
@@ -281,13 +279,13 @@ void Backups::stop() {
 }
 
 Task<Status> Backups::switch_to(bool on) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  co_await one_at_a_time_.acquire();
-  const Status switched = co_await switch_here(on);
-  one_at_a_time_.release();
-  co_await home.hop();
-  co_return switched;
+  const auto turn = [&]() -> Task<Status> {
+    co_await one_at_a_time_.acquire();
+    const Status switched = co_await switch_here(on);
+    one_at_a_time_.release();
+    co_return switched;
+  };
+  co_return co_await run_on(env_.background, turn);
 }
 
 Task<Status> Backups::switch_here(bool on) {
@@ -307,14 +305,14 @@ Task<Status> Backups::switch_here(bool on) {
 }
 
 Task<BackupPlace> Backups::begin_next_run() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  co_await one_at_a_time_.acquire();
-  BackupPlace begun;
-  if (writer_ && co_await begin_run({}) && writer_) begun = writer_->place();
-  one_at_a_time_.release();
-  co_await home.hop();
-  co_return begun;
+  const auto begin = [&]() -> Task<BackupPlace> {
+    co_await one_at_a_time_.acquire();
+    BackupPlace begun;
+    if (writer_ && co_await begin_run({}) && writer_) begun = writer_->place();
+    one_at_a_time_.release();
+    co_return begun;
+  };
+  co_return co_await run_on(env_.background, begin);
 }
 
 // --- what happens to tables -----------------------------------------------------------------------------------------------
@@ -372,62 +370,61 @@ Result<BackupPlace> Backups::link_restored(const BackupPlace& place, const std::
 // Links a restore's files into a run of their own, since nothing of it may count unless the restore is committed.
 Task<BackupPlace> Backups::keep_restored(std::vector<ManifestFile> files,
                                          std::vector<std::pair<std::string, Bytes>>& settings) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  BackupPlace linked;
-  if (writer_) {
-    const auto place = co_await next_place();
-    const auto done = place ? link_restored(*place, files) : fail(place.error());
-    if (done)
-      linked = *done;
-    else if (writer_)
-      break_run(done.error().detail);
-  }
-  if (linked.number != 0) settings.emplace_back(kRestored, std::to_string(linked.number));
-  if (linked.number == 0 && !broken_known_) settings.emplace_back(broken_key(last_), encode_broken(since_, why_));
-  co_await home.hop();
-  co_return linked;
+  const auto link = [&]() -> Task<BackupPlace> {
+    BackupPlace linked;
+    if (writer_) {
+      const auto place = co_await next_place();
+      const auto done = place ? link_restored(*place, files) : fail(place.error());
+      if (done)
+        linked = *done;
+      else if (writer_)
+        break_run(done.error().detail);
+    }
+    if (linked.number != 0) settings.emplace_back(kRestored, std::to_string(linked.number));
+    if (linked.number == 0 && !broken_known_) settings.emplace_back(broken_key(last_), encode_broken(since_, why_));
+    co_return linked;
+  };
+  co_return co_await run_on(env_.background, link);
 }
 
 Task<Status> Backups::restored(BackupPlace run, bool committed) {
   if (run.number == 0) co_return Status{};
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  Status noted;
-  if (!committed) {
-    (void)remove_backup_run(env_.disk, run.number);  // else the next start does
-  } else {
-    if (writer_)
-      if (const Status written = write_schema(); !written) break_run(written.error().detail);
-    if (!broken_known_ && !writer_) noted = co_await make_known();
-    if (noted) noted = co_await append_or_break(run);
-    if (noted) noted = co_await local_.set_setting(kRestored, {});
-  }
-  co_await home.hop();
-  co_return noted;
+  const auto note = [&]() -> Task<Status> {
+    Status noted;
+    if (!committed) {
+      (void)remove_backup_run(env_.disk, run.number);  // else the next start does
+    } else {
+      if (writer_)
+        if (const Status written = write_schema(); !written) break_run(written.error().detail);
+      if (!broken_known_ && !writer_) noted = co_await make_known();
+      if (noted) noted = co_await append_or_break(run);
+      if (noted) noted = co_await local_.set_setting(kRestored, {});
+    }
+    co_return noted;
+  };
+  co_return co_await run_on(env_.background, note);
 }
 
 Task<Status> Backups::truncated(FlushedThrough note) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  truncated_[{note.table, note.shard}] = note;
-  const Status noted = co_await append_or_break(note);
-  co_await home.hop();
-  co_return noted;
+  const auto append = [&]() -> Task<Status> {
+    truncated_[{note.table, note.shard}] = note;
+    co_return co_await append_or_break(note);
+  };
+  co_return co_await run_on(env_.background, append);
 }
 
 Task<Status> Backups::schema_changes(SchemaRef after) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  const bool drops = !schema_difference(*schema_, *after).dropped.empty();
-  schema_ = std::move(after);
-  Status noted;
-  if (drops && writer_) {
-    written_schema_ = schema_->version;
-    noted = co_await append_or_break(schema_);
-  }
-  co_await home.hop();
-  co_return noted;
+  const auto note = [&]() -> Task<Status> {
+    const bool drops = !schema_difference(*schema_, *after).dropped.empty();
+    schema_ = std::move(after);
+    Status noted;
+    if (drops && writer_) {
+      written_schema_ = schema_->version;
+      noted = co_await append_or_break(schema_);
+    }
+    co_return noted;
+  };
+  co_return co_await run_on(env_.background, note);
 }
 
 // --- what there is ----------------------------------------------------------------------------------------------------------
@@ -485,25 +482,25 @@ BackupRunReport report_of(Disk& disk, uint64_t number, const std::set<FileId>& l
 }  // namespace
 
 Task<BackupState> Backups::state() {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  BackupState now{on_, writer_ != nullptr, last_, since_, why_};
-  if (!waits_.empty()) now.why += "; they cannot begin again: " + waits_;
-  if (now.linking && gap_) {
-    now.gap_since = gap_->since;
-    now.gap_why = gap_->why;
-  }
-  co_await home.hop();
-  co_return now;
+  const auto look = [&] {
+    BackupState now{on_, writer_ != nullptr, last_, since_, why_};
+    if (!waits_.empty()) now.why += "; they cannot begin again: " + waits_;
+    if (now.linking && gap_) {
+      now.gap_since = gap_->since;
+      now.gap_why = gap_->why;
+    }
+    return now;
+  };
+  co_return co_await run_on(env_.background, look);
 }
 
 Task<void> Backups::base_taken(uint64_t run) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  co_await one_at_a_time_.acquire();
-  if (gap_ && run > gap_->ended_by && co_await local_.set_setting(kGap, {})) gap_.reset();
-  one_at_a_time_.release();
-  co_await home.hop();
+  const auto close_gap = [&]() -> Task<void> {
+    co_await one_at_a_time_.acquire();
+    if (gap_ && run > gap_->ended_by && co_await local_.set_setting(kGap, {})) gap_.reset();
+    one_at_a_time_.release();
+  };
+  co_await run_on(env_.background, close_gap);
 }
 
 Task<Result<BackupReport>> Backups::report() {
@@ -512,37 +509,34 @@ Task<Result<BackupReport>> Backups::report() {
   for (const ManifestFile& file : manifest.live) live.insert(file.id);
   BackupReport all;
   all.state = co_await state();
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  const auto numbers = backup_run_numbers(env_.disk, kBackupsFolder);
-  std::optional<RunBefore> before;
-  for (size_t i = 0; numbers && i < numbers->size(); ++i) {
-    all.runs.push_back(report_of(env_.disk, (*numbers)[i], live, before, all));
-    co_await env_.background.yield_if_due();
-  }
-  co_await home.hop();
-  if (!numbers) co_return fail(numbers.error());
+  const auto add_runs = [&]() -> Task<Status> {
+    CO_TRY(const auto numbers, backup_run_numbers(env_.disk, kBackupsFolder));
+    std::optional<RunBefore> before;
+    for (const uint64_t number : numbers) {
+      all.runs.push_back(report_of(env_.disk, number, live, before, all));
+      co_await env_.background.yield_if_due();
+    }
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await run_on(env_.background, add_runs));
   co_return all;
 }
 
 Task<Result<uint64_t>> Backups::clear(uint64_t before) {
   if (before == 0) before = (co_await begin_next_run()).number;
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  if (before == 0) before = last_.number + 1;  // no run is being written: all may go
-  uint64_t gone = 0;
-  Status cleared;
-  const auto numbers = backup_run_numbers(env_.disk, kBackupsFolder);
-  if (!numbers) cleared = fail(numbers.error());
-  for (size_t i = 0; cleared && i < numbers->size(); ++i) {
-    if ((*numbers)[i] >= before || (writer_ && (*numbers)[i] == last_.number)) continue;
-    cleared = remove_backup_run(env_.disk, (*numbers)[i]);
-    gone += cleared ? 1 : 0;
-    co_await env_.background.yield_if_due();
-  }
-  co_await home.hop();
-  if (!cleared) co_return fail(cleared.error());
-  co_return gone;
+  const auto remove_runs = [&]() -> Task<Result<uint64_t>> {
+    if (before == 0) before = last_.number + 1;  // no run is being written: all may go
+    CO_TRY(const auto numbers, backup_run_numbers(env_.disk, kBackupsFolder));
+    uint64_t gone = 0;
+    for (const uint64_t number : numbers) {
+      if (number >= before || (writer_ && number == last_.number)) continue;
+      CO_TRY_STATUS(remove_backup_run(env_.disk, number));
+      ++gone;
+      co_await env_.background.yield_if_due();
+    }
+    co_return gone;
+  };
+  co_return co_await run_on(env_.background, remove_runs);
 }
 
 }  // namespace ringlet

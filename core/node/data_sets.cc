@@ -6,6 +6,7 @@
 #include "core/access/sha256.h"
 #include "core/base/numbers.h"
 #include "core/data/data_set.h"
+#include "core/env/run_on.h"
 #include "core/node/node.h"
 #include "core/storage/sstable_adopt.h"
 #include "core/storage/stray_files.h"
@@ -175,7 +176,6 @@ Task<void> DataSets::keep() {
 }
 
 Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& fetch) {
-  Executor& home = *Executor::current();
   const TableId set = wanted.table->id;
   Bytes sha256 = wanted.note.sha256;
   CO_TRY(const Opened opened, co_await open(wanted.note.source, sha256));
@@ -192,10 +192,8 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
   for (const DataSetFile& file : files) fetch.bytes_done -= file.bytes;
   const auto own = co_await node_.local().manifest();
   CO_TRY_STATUS(own);
-  co_await node_.env().asked.hop();
-  const Status room = check_space(files);
-  co_await home.hop();
-  CO_TRY_STATUS(room);
+  const auto check = [&] { return check_space(files); };
+  CO_TRY_STATUS(co_await run_on(node_.env().asked, check));
   for (const DataSetFile& file : files) {
     if (!node_.catalog().schema()->table(set)) co_return Status{};  // removed: nobody wants the rest
     CO_TRY_STATUS(co_await add_file(wanted, *opened.source, file, own->id, fetch));
@@ -213,23 +211,19 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
 
 Task<Status> DataSets::add_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, Uuid manifest,
                                 Fetch& fetch, std::optional<FileId> replaced) {
-  Executor& home = *Executor::current();
   CO_TRY(const uint64_t id, co_await node_.local().take_ids("sstable", 1));
-  co_await node_.env().asked.hop();
-  const Status fetched = co_await fetch_file(wanted, source, file, FileId{id}, manifest, fetch);
-  co_await home.hop();
-  CO_TRY_STATUS(fetched);
+  const auto download = [&] { return fetch_file(wanted, source, file, FileId{id}, manifest, fetch); };
+  CO_TRY_STATUS(co_await run_on(node_.env().asked, download));
   co_return co_await commit(wanted.table->id, FileId{id}, replaced);
 }
 
 Task<Result<DataSets::Opened>> DataSets::open(std::string address, Bytes& sha256) {
-  Executor& home = *Executor::current();
-  co_await node_.env().asked.hop();
-  auto source = open_(address);
-  Result<DataSetManifest> manifest = source ? read_manifest(**source, sha256) : fail(source.error());
-  co_await home.hop();
-  CO_TRY_STATUS(manifest);
-  co_return Opened{*std::move(source), *std::move(manifest)};
+  const auto read = [&]() -> Result<Opened> {
+    TRY(auto source, open_(address));
+    TRY(DataSetManifest manifest, read_manifest(*source, sha256));
+    return Opened{std::move(source), std::move(manifest)};
+  };
+  co_return co_await run_on(node_.env().asked, read);
 }
 
 // `sha256`: what the manifest must have; empty: it gets what it has.

@@ -4,6 +4,7 @@
 #include "core/node/foreign_files.h"
 
 #include "core/data/data_set.h"
+#include "core/env/run_on.h"
 #include "core/storage/split_run.h"
 #include "core/storage/table_settings.h"
 
@@ -39,13 +40,11 @@ Task<Status> ForeignFiles::split(ManifestFile foreign) {
 
 // Hops without Shards::run_on(): a full mailbox must not keep a hold from being released.
 Task<Status> ForeignFiles::hold(TableId table, FileId file) {
-  Executor& home = *Executor::current();
   Status status;
   for (uint16_t s = 0; s < shards_.count() && status; ++s) {
     Shard& shard = shards_[ShardId{s}];
-    co_await shard.executor.hop();
-    auto held = shard.engine.begin_split(table, file);
-    co_await home.hop();
+    const auto begin = [&] { return shard.engine.begin_split(table, file); };
+    auto held = co_await run_on(shard.executor, begin);
     if (held)
       held_.push_back(*std::move(held));
     else
@@ -88,9 +87,8 @@ Task<Status> ForeignFiles::split_held(ManifestFile foreign) {
   // Readers that still have it open keep it until they end; a start unlinks what is left.
   const std::vector<FileId> dead = {foreign.id};
   Shard& here = shards_[ShardId{0}];
-  co_await here.executor.hop();
-  here.engine.forget_files(foreign.table, dead);
-  co_await home.hop();
+  const auto forget = [&] { here.engine.forget_files(foreign.table, dead); };
+  co_await run_on(here.executor, forget);
   co_return Status{};
 }
 

@@ -3,6 +3,7 @@
 
 #include <tuple>
 
+#include "core/env/run_on.h"
 #include "core/query/live_rows.h"
 #include "core/storage/compaction_input.h"
 #include "core/storage/merge_stream.h"
@@ -78,11 +79,8 @@ Task<Result<uint64_t>> count_here(Env& env, const HiddenRowsWork& work) {
 
 Task<Result<uint64_t>> count_hidden_rows(Env& env, HiddenRowsWork work) {
   if (work.brought.empty() || work.held.empty()) co_return 0;
-  Executor& home = *Executor::current();
-  co_await env.asked.hop();
-  auto counted = co_await count_here(env, work);
-  co_await home.hop();
-  co_return counted;
+  const auto count = [&] { return count_here(env, work); };
+  co_return co_await run_on(env.asked, count);
 }
 
 }  // namespace ringlet

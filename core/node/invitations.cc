@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/access/password_hash.h"
+#include "core/env/run_on.h"
 #include "core/node/missed_node.h"
 #include "core/node/ring_keeper.h"
 
@@ -97,10 +98,8 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const Bytes& secret, const 
 Task<Bytes> Invitations::answer(PeerRequest question) {
   auto asked = decode_question(question.bytes);
   if (!asked) co_return encode_answer(asked.error());
-  Executor& caller = *Executor::current();
-  co_await home_.hop();
-  const AdmissionAnswer answer = co_await answer_here(*std::move(asked));
-  co_await caller.hop();
+  const auto decide = [&] { return answer_here(*std::move(asked)); };
+  const AdmissionAnswer answer = co_await run_on(home_, decide);
   co_return encode_answer(answer);
 }
 

@@ -7,6 +7,7 @@
 #include "core/base/planted.h"
 #include "core/data/logged_mutation.h"
 #include "core/data/value_index.h"
+#include "core/env/run_on.h"
 #include "core/node/host_id.h"
 #include "core/node/invitations.h"
 #include "core/node/missed_node.h"
@@ -400,10 +401,8 @@ void Node::make_ring_snapshots() {
 }
 
 Task<Result<std::vector<SnapshotOfTable>>> Node::snapshots_by_table() {
-  Executor& home = *Executor::current();
-  co_await env_.shards.front()->hop();
-  const auto found = co_await snapshots_->list();
-  co_await home.hop();
+  const auto list = [&] { return snapshots_->list(); };
+  const auto found = co_await run_on(*env_.shards.front(), list);
   CO_TRY(const auto snapshots, found);
   std::vector<SnapshotOfTable> all;
   for (const SnapshotSummary& snapshot : snapshots)
@@ -423,10 +422,8 @@ Task<Status> Node::measure_flash() {
 }
 
 Task<void> Node::remember_damage() {
-  Executor& home = *Executor::current();
-  co_await env_.shards.front()->hop();
-  known_damage_->look_soon();
-  co_await home.hop();
+  const auto wake = [&] { known_damage_->look_soon(); };
+  co_await run_on(*env_.shards.front(), wake);
 }
 
 void Node::spawn_here(Task<void> task) {

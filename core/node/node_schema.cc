@@ -4,6 +4,7 @@
 
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/env/run_on.h"
 #include "core/meta/schema_difference.h"
 #include "core/node/node.h"
 #include "core/node/peers.h"
@@ -26,32 +27,31 @@ Timestamp newest_return(const Table& before, const Table& after) {
 }  // namespace
 
 Task<Result<std::string>> Node::before_loss(bool drop, TableScope scope) {
-  Executor& home = *Executor::current();
-  co_await env_.shards.front()->hop();
-  if (const auto tables = snapshots_->tables_in(scope); tables && peers_)
-    for (const TableRef& table : *tables) kept_[table->id] = env_.clock.now();
-  auto kept = drop ? co_await auto_snapshots_->before_drop(std::move(scope))
-                   : co_await auto_snapshots_->before_truncate(std::move(scope));
-  co_await home.hop();
-  co_return kept;
+  const auto keep = [&]() -> Task<Result<std::string>> {
+    if (const auto tables = snapshots_->tables_in(scope); tables && peers_)
+      for (const TableRef& table : *tables) kept_[table->id] = env_.clock.now();
+    if (drop) co_return co_await auto_snapshots_->before_drop(std::move(scope));
+    co_return co_await auto_snapshots_->before_truncate(std::move(scope));
+  };
+  co_return co_await run_on(*env_.shards.front(), keep);
 }
 
 // Each node of a ring keeps what it held of a table, whoever was told to drop or truncate it. Any node keeps an ordinary table that a
 // data set had replaced, when that table goes for good.
 Task<void> Node::keep_lost(SchemaRef before, SchemaRef after, std::vector<TableId> lost) {
-  Executor& home = *Executor::current();
-  co_await env_.shards.front()->hop();
-  constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
-  for (const TableId& id : lost) {
-    const TableRef table = before->table(id);
-    if (is_change_log(id)) continue;
-    if (!peers_ && !is_set_aside(table->name)) continue;  // before_loss() has kept the table
-    const auto kept = kept_.extract(id);
-    if (!kept.empty() && env_.clock.now() < kept.mapped() + kSoon) continue;
-    const char* const what = after->table(table->keyspace, table->name) ? "truncated" : "dropped";
-    co_await auto_snapshots_->after_loss(what, table, before);
-  }
-  co_await home.hop();
+  const auto keep = [&]() -> Task<void> {
+    constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
+    for (const TableId& id : lost) {
+      const TableRef table = before->table(id);
+      if (is_change_log(id)) continue;
+      if (!peers_ && !is_set_aside(table->name)) continue;  // before_loss() has kept the table
+      const auto kept = kept_.extract(id);
+      if (!kept.empty() && env_.clock.now() < kept.mapped() + kSoon) continue;
+      const char* const what = after->table(table->keyspace, table->name) ? "truncated" : "dropped";
+      co_await auto_snapshots_->after_loss(what, table, before);
+    }
+  };
+  co_await run_on(*env_.shards.front(), keep);
 }
 
 void Node::note_left_over(const Status& done) {

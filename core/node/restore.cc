@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/base/numbers.h"
+#include "core/env/run_on.h"
 #include "core/node/auto_snapshots.h"
 #include "core/node/backup_plan.h"
 #include "core/node/hidden_rows.h"
@@ -24,28 +25,28 @@ constexpr int kSchemaTriesMax = 16;             // other changes of the schema t
 }  // namespace
 
 Task<Result<RestoreReport>> Restore::run() {
-  Executor& home = *Executor::current();
   Env& env = parts_.env;
   CO_TRY_STATUS(co_await plan());
   all_.work_->told.step = "check";
-  co_await env.asked.hop();
-  Status status = co_await check_all();
-  if (status) status = make_room();
-  co_await home.hop();
-  if (!status) co_return fail(std::move(status).error());
+  const auto check = [&]() -> Task<Status> {
+    CO_TRY_STATUS(co_await check_all());
+    co_return make_room();
+  };
+  CO_TRY_STATUS(co_await run_on(env.asked, check));
 
   if (!copies_.empty()) {
     CO_TRY(const uint64_t first, co_await parts_.local.take_ids("sstable", copies_.size()));
     for (size_t i = 0; i < copies_.size(); ++i) copies_[i].id = FileId{first + i};
   }
   all_.work_->told.step = "copy";
-  co_await env.asked.hop();
-  status = co_await copy_all();
-  if (!status) remove_copies();
-  co_await home.hop();
-  if (!status) co_return fail(std::move(status).error());
+  const auto copy = [&]() -> Task<Status> {
+    Status copied = co_await copy_all();
+    if (!copied) remove_copies();
+    co_return copied;
+  };
+  CO_TRY_STATUS(co_await run_on(env.asked, copy));
 
-  status = co_await refuse_to_empty();
+  Status status = co_await refuse_to_empty();
   if (status) status = co_await keep_what_goes();
   if (status && before_commit_) {
     all_.work_->told.step = "wait";
@@ -62,11 +63,8 @@ Task<Result<RestoreReport>> Restore::run() {
 }
 
 Task<Status> Restore::plan() {
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  const Status read_all = read();
-  co_await home.hop();
-  CO_TRY_STATUS(read_all);
+  const auto read_there = [&] { return read(); };
+  CO_TRY_STATUS(co_await run_on(parts_.env.background, read_there));
   const auto dice = parts_.env.rng.stream("restore");
   const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
   const SchemaRef schema = parts_.catalog.schema();
@@ -293,10 +291,8 @@ void Restore::remove_copies() {
 }
 
 Task<void> Restore::give_up_copies() {
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  remove_copies();
-  co_await home.hop();
+  const auto remove = [&] { remove_copies(); };
+  co_await run_on(parts_.env.background, remove);
 }
 
 // Every shard opens what it will read of: its own files, and all that were written under another number of shards.
@@ -402,14 +398,14 @@ Task<void> Restore::count_hidden() {
 // --- committing -------------------------------------------------------------------------------------------------------
 
 Task<Status> Restore::commit() {
-  Executor& home = *Executor::current();
   Status status = co_await make_schema();
   if (status) status = co_await hold_tables();
   std::vector<ManifestFile> added;
-  co_await parts_.env.background.hop();
-  if (status) status = open_copies(added);
-  if (!status) remove_copies();
-  co_await home.hop();
+  const auto open = [&] {
+    if (status) status = open_copies(added);
+    if (!status) remove_copies();
+  };
+  co_await run_on(parts_.env.background, open);
   if (status && (!added.empty() || request_.replace)) {
     ManifestEdit edit = edit_of(added);
     const BackupPlace kept = co_await parts_.backups.keep_restored(added, edit.settings);

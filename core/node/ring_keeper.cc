@@ -6,6 +6,7 @@
 
 #include "core/base/ring_limits.h"
 #include "core/cluster/ring_plan.h"
+#include "core/env/run_on.h"
 #include "core/meta/admission.h"
 
 namespace ringlet {
@@ -348,10 +349,8 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   const bool is_newest = co_await catalog_.ring() == ring;
   const auto is_settled = [](const RingNode& node) { return node.state == State::normal; };
   if (!is_newest || std::ranges::all_of(ring->nodes(), is_settled)) co_return pause;
-  Executor& home = *Executor::current();
-  co_await env_.asked.hop();  // tokens take some thought
-  auto next = next_place(*ring, answering, dice_->next());
-  co_await home.hop();
+  const auto choose = [&] { return next_place(*ring, answering, dice_->next()); };
+  auto next = co_await run_on(env_.asked, choose);  // tokens take some thought
   if (!next) co_return pause;
   const auto* placed = std::get_if<PutNode>(&*next);
   const bool comes_to_rest = placed == nullptr || placed->node.state == State::normal;

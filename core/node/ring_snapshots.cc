@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/numbers.h"
+#include "core/env/run_on.h"
 #include "core/node/snapshot_folder.h"
 
 namespace ringlet {
@@ -370,10 +371,8 @@ std::vector<RingSnapshots::Progress> RingSnapshots::progress() const {
 Task<Bytes> RingSnapshots::answer(PeerRequest request) {
   auto question = decode_ring_question(request.bytes);
   if (!question) co_return encode_ring_answer(std::move(question).error());
-  Executor& caller = *Executor::current();
-  co_await home_.hop();
-  const RingAnswer answer = co_await carry_out(*std::move(question));
-  co_await caller.hop();
+  const auto work = [&] { return carry_out(*std::move(question)); };
+  const RingAnswer answer = co_await run_on(home_, work);
   co_return encode_ring_answer(answer);
 }
 

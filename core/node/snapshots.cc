@@ -8,6 +8,7 @@
 #include "core/base/numbers.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
+#include "core/env/run_on.h"
 #include "core/node/restore.h"
 #include "core/node/snapshot_folder.h"
 #include "core/node/snapshot_turn.h"
@@ -148,11 +149,9 @@ Task<Result<SnapshotSummary>> Snapshots::take_own(const char* what, const std::s
 
 Task<Result<SnapshotSummary>> Snapshots::take_tables(const std::string& name, const std::vector<TableRef>& tables,
                                                      bool whole, SchemaRef as_of) {
-  Executor& home = *Executor::current();
   Disk& disk = parts_.env.disk;
-  co_await parts_.env.background.hop();
-  Status status = begin_snapshot(disk, name);
-  co_await home.hop();
+  const auto begin = [&] { return begin_snapshot(disk, name); };
+  Status status = co_await run_on(parts_.env.background, begin);
   if (!status) co_return fail(std::move(status).error());
   SnapshotManifest manifest;
   manifest.whole = whole;
@@ -160,9 +159,8 @@ Task<Result<SnapshotSummary>> Snapshots::take_tables(const std::string& name, co
   status = co_await take_begun(name, tables, std::move(as_of), manifest);
   co_await keep_names(false);
   if (status) co_return summary_of(name, manifest);
-  co_await parts_.env.background.hop();
-  (void)remove_snapshot(disk, name);  // else the next start does
-  co_await home.hop();
+  const auto remove_begun = [&] { return remove_snapshot(disk, name); };
+  (void)co_await run_on(parts_.env.background, remove_begun);  // else the next start does
   co_return fail(std::move(status).error());
 }
 
@@ -206,11 +204,8 @@ Task<Status> Snapshots::take_begun(const std::string& name, const std::vector<Ta
   record_schema(tables, as_of ? *as_of : *parts_.catalog.schema(), manifest);
   work_->told.step = "link";
   work_->files = manifest.files.size();
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  const Status linked = co_await link_all(name, manifest);
-  co_await home.hop();
-  co_return linked;
+  const auto link = [&] { return link_all(name, manifest); };
+  co_return co_await run_on(parts_.env.background, link);
 }
 
 // A table that is dropped meanwhile is left out.
@@ -296,21 +291,15 @@ Task<void> Snapshots::keep_names(bool keep) {
 
 Task<Result<std::vector<SnapshotSummary>>> Snapshots::list() {
   CO_TRY(const ManifestState manifest, co_await parts_.local.manifest());
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  auto found = list_now(parts_.env.disk, manifest.live);
-  co_await home.hop();
-  co_return found;
+  const auto find = [&] { return list_now(parts_.env.disk, manifest.live); };
+  co_return co_await run_on(parts_.env.background, find);
 }
 
 Task<Status> Snapshots::remove(std::string name) {
   CO_TRY_STATUS(check_snapshot_name(name));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "delete", name));
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  const Status removed = remove_snapshot(parts_.env.disk, name);
-  co_await home.hop();
-  co_return removed;
+  const auto remove_folder = [&] { return remove_snapshot(parts_.env.disk, name); };
+  co_return co_await run_on(parts_.env.background, remove_folder);
 }
 
 Task<Result<BackupReport>> Snapshots::backups() { return parts_.backups.report(); }
@@ -320,10 +309,8 @@ Task<Result<uint64_t>> Snapshots::clear_backups(std::string before) {
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "clear", "backups"));
   uint64_t number = 0;
   if (!before.empty()) {
-    Executor& home = *Executor::current();
-    co_await parts_.env.background.hop();
-    const auto manifest = read_snapshot(parts_.env.disk, before);
-    co_await home.hop();
+    const auto read = [&] { return read_snapshot(parts_.env.disk, before); };
+    const auto manifest = co_await run_on(parts_.env.background, read);
     if (!manifest) co_return fail(manifest.error());
     number = manifest->backups.number;
     if (number == 0)

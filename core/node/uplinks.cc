@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/env/remove_tree.h"
+#include "core/env/run_on.h"
 
 namespace ringlet {
 
@@ -100,11 +101,9 @@ Task<Result<std::vector<std::unique_ptr<UplinkSender>>>> Uplinks::make_senders(S
     senders.push_back(std::make_unique<UplinkSender>(
         UplinkSender::Parts{env_, local_, shards_[ShardId{s}].engine, ShardId{s}, shards_.count(), near_bytes_},
         settings, progress[s]));
-  Executor& home = *Executor::current();
   std::vector<std::string> damaged;
-  co_await env_.background.hop();
-  const auto files = find_left_files(env_.disk, settings->name, damaged);
-  co_await home.hop();
+  const auto find_left = [&] { return find_left_files(env_.disk, settings->name, damaged); };
+  const auto files = co_await run_on(env_.background, find_left);
   for (const std::string& why : damaged)
     env_.log.error("uplink", "a file that waited for " + settings->name + " is of no use any more: " + why);
   CO_TRY_STATUS(files ? Status{} : fail(files.error()));
@@ -273,11 +272,8 @@ Task<Status> Uplinks::remove_here(std::string name) {
   co_await shards_.visit_all(end);
   for (uint16_t s = 0; s < shards_.count(); ++s)
     CO_TRY_STATUS(co_await local_.set_setting(progress_setting(name, ShardId{s}), {}));
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  Status removed = remove_uplink_folder(env_.disk, name);
-  co_await home.hop();
-  co_return removed;
+  const auto remove_folder = [&] { return remove_uplink_folder(env_.disk, name); };
+  co_return co_await run_on(env_.background, remove_folder);
 }
 
 Task<Status> Uplinks::copy(std::string name) {
@@ -333,20 +329,14 @@ Task<Status> Uplinks::forget_losses(std::string name) {
   co_await shards_.visit_all(forget);
   one_at_a_time_.release();
   CO_TRY_STATUS(stored);
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  Status removed = remove_refused(env_.disk, name);
-  co_await home.hop();
-  co_return removed;
+  const auto remove_rows = [&] { return remove_refused(env_.disk, name); };
+  co_return co_await run_on(env_.background, remove_rows);
 }
 
 Task<Result<Bytes>> Uplinks::refused(std::string name) {
   if (!find(name)) co_return fail(Errc::not_found, "there is no uplink " + name);
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  auto rows = read_refused(env_.disk, name);
-  co_await home.hop();
-  co_return rows;
+  const auto read = [&] { return read_refused(env_.disk, name); };
+  co_return co_await run_on(env_.background, read);
 }
 
 Task<Result<std::vector<Uplinks::Line>>> Uplinks::report() {
@@ -363,10 +353,8 @@ Task<Result<std::vector<Uplinks::Line>>> Uplinks::report() {
 }
 
 Task<Result<std::vector<UplinkOfNode>>> Uplinks::for_views() {
-  Executor& home = *Executor::current();
-  co_await env_.shards.front()->hop();
-  const auto lines = co_await report();
-  co_await home.hop();
+  const auto ask = [&] { return report(); };
+  const auto lines = co_await run_on(*env_.shards.front(), ask);
   if (!lines) co_return fail(lines.error());
   std::vector<UplinkOfNode> all;
   for (const Line& line : *lines) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/numbers.h"
+#include "core/env/run_on.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"
@@ -74,10 +75,10 @@ Task<void> Engine::look_after_files(const std::atomic<bool>& stopping) {
     for (const auto& file : *store->files)
       if (file->file() != nullptr) all.emplace_back(store, file);
   std::vector<bool> in_place(all.size(), true);
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  for (size_t i = 0; i < all.size(); ++i) in_place[i] = all[i].second->file()->in_place_now().value_or(true);
-  co_await home.hop();
+  const auto look = [&] {
+    for (size_t i = 0; i < all.size(); ++i) in_place[i] = all[i].second->file()->in_place_now().value_or(true);
+  };
+  co_await run_on(env_.background, look);
   std::map<TableId, std::set<FileId>> by_table;
   for (size_t i = 0; i < all.size(); ++i) {
     const auto& [store, file] = all[i];

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/numbers.h"
+#include "core/env/run_on.h"
 
 namespace ringlet {
 namespace {
@@ -186,16 +187,16 @@ Status UplinkSender::tell(OfTable& of, const UplinkLane::Change& change, Seconds
 }
 
 Task<bool> UplinkSender::open_next_file() {
-  Executor& home = *Executor::current();
   for (size_t turn = 0; turn < tables_.size(); ++turn) {
     file_lane_ = (first_ + turn) % tables_.size();
     OfTable& of = *tables_[file_lane_];
     while (can_send(of) && of.lane.next_file() != nullptr) {
       reading_ = *of.lane.next_file();
-      co_await parts_.env.background.hop();
-      auto opened =
-          UplinkFile::open(parts_.env.disk, uplink_file_path(settings_->name, reading_), reading_.id, of.wanted.route);
-      co_await home.hop();
+      const auto open = [&] {
+        return UplinkFile::open(parts_.env.disk, uplink_file_path(settings_->name, reading_), reading_.id,
+                                of.wanted.route);
+      };
+      auto opened = co_await run_on(parts_.env.background, open);
       if (opened) {
         file_ = *std::move(opened);
         co_return true;
@@ -214,18 +215,18 @@ Task<bool> UplinkSender::open_next_file() {
 }
 
 Task<void> UplinkSender::add_from_file(Round& round, BatchBuilder& builder, size_t bytes) {
-  Executor& home = *Executor::current();
   const Seconds now = to_seconds(parts_.env.clock.wall());
   Status read;
-  co_await parts_.env.background.hop();
-  for (size_t pieces = 0; !round.ends_file && builder.bytes() < bytes && pieces < kFilePiecesMax; ++pieces) {
-    std::vector<cassandra::Statement> statements;
-    const Result<bool> more = file_->next(now, statements);
-    if (!more) read = fail(more.error());
-    round.ends_file = !more || !*more;
-    builder.add(file_lane_, file_->teller(), std::move(statements));
-  }
-  co_await home.hop();
+  const auto read_pieces = [&] {
+    for (size_t pieces = 0; !round.ends_file && builder.bytes() < bytes && pieces < kFilePiecesMax; ++pieces) {
+      std::vector<cassandra::Statement> statements;
+      const Result<bool> more = file_->next(now, statements);
+      if (!more) read = fail(more.error());
+      round.ends_file = !more || !*more;
+      builder.add(file_lane_, file_->teller(), std::move(statements));
+    }
+  };
+  co_await run_on(parts_.env.background, read_pieces);
   if (!read) lose(reading_, read.error().detail);
 }
 
@@ -316,10 +317,8 @@ Task<void> UplinkSender::refuse(UplinkBatch batch) {
   if (progress_.refused_rows++ == 0)
     parts_.env.log.warning(kComponent, settings_->name + " refuses a row, and perhaps others: " + why +
                                            ". `ringlet uplink refused " + settings_->name + "` shows them");
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  (void)keep_refused(parts_.env.disk, settings_->name, parts_.shard, line);
-  co_await home.hop();
+  const auto keep = [&] { (void)keep_refused(parts_.env.disk, settings_->name, parts_.shard, line); };
+  co_await run_on(parts_.env.background, keep);
 }
 
 Task<void> UplinkSender::wait_for_better(std::string trouble) {
@@ -429,11 +428,11 @@ void UplinkSender::lose(const UplinkLane::WaitingFile& file, const std::string& 
 }
 
 Task<void> UplinkSender::remove_files(std::vector<UplinkLane::WaitingFile> files) {
-  Executor& home = *Executor::current();
-  co_await parts_.env.background.hop();
-  for (const UplinkLane::WaitingFile& file : files)  // what comes back after a power cut is sent again
-    (void)parts_.env.disk.remove(uplink_file_path(settings_->name, file));
-  co_await home.hop();
+  const auto unlink = [&] {
+    for (const UplinkLane::WaitingFile& file : files)  // what comes back after a power cut is sent again
+      (void)parts_.env.disk.remove(uplink_file_path(settings_->name, file));
+  };
+  co_await run_on(parts_.env.background, unlink);
 }
 
 // --- how far it is ----------------------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/env/run_on.h"
 #include "net/http/answers.h"
 #include "net/http/network_settings.h"
 
@@ -74,10 +75,8 @@ Result<std::string> leave_order(Disk& disk, const std::string& body) {
 
 // The disk may make these wait.
 Task<Response> on_disk(Env& env, std::function<Result<std::string>(Disk&)> work) {
-  Executor& home = *Executor::current();
-  co_await env.asked.hop();
-  Result<std::string> done = work(env.disk);
-  co_await home.hop();
+  const auto with_disk = [&] { return work(env.disk); };
+  Result<std::string> done = co_await run_on(env.asked, with_disk);
   co_return answer(std::move(done));
 }
 

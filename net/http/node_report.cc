@@ -1,6 +1,8 @@
 // Asks every shard for its counts, then the node's parts, then the host.
 #include "net/http/node_report.h"
 
+#include "core/env/run_on.h"
+
 namespace ringlet::http {
 namespace {
 
@@ -57,11 +59,12 @@ Task<Result<NodeReport>> Reporter::report() {
   report.rollups = rollups_.status();
   report.disk_full = node_.local().reserve().full();
   report.uptime = node_.env().clock.now() - started_;
-  Executor& home = *Executor::current();  // files are read where waiting harms no request
-  co_await node_.env().local.hop();
-  report.host = probe_.read_now();
-  report.disk = node_.env().disk.space();
-  co_await home.hop();
+  // Files are read where waiting harms no request.
+  const auto read_host = [&] {
+    report.host = probe_.read_now();
+    report.disk = node_.env().disk.space();
+  };
+  co_await run_on(node_.env().local, read_host);
   co_return report;
 }
 

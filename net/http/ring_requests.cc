@@ -5,6 +5,7 @@
 
 #include "core/base/json.h"
 #include "core/cluster/token_allocator.h"
+#include "core/env/run_on.h"
 #include "core/node/invitations.h"
 #include "core/node/ring_keeper.h"
 #include "core/query/system_tables.h"
@@ -18,10 +19,9 @@ constexpr uint32_t kHoursMax = 24 * 30, kUsesMax = 256;
 
 Task<Json> own_facts(Node& node) {
   const NodeInfo& info = node.info();
-  Executor& home = *Executor::current();  // the disk is asked where waiting harms no request
-  co_await node.env().local.hop();
-  const Result<DiskSpace> disk = node.env().disk.space();
-  co_await home.hop();
+  // The disk is asked where waiting harms no request.
+  const auto measure = [&] { return node.env().disk.space(); };
+  const Result<DiskSpace> disk = co_await run_on(node.env().local, measure);
   Json json = {{"name", info.name},
                {"rack", info.rack},
                {"data_center", info.data_center},

@@ -1,6 +1,8 @@
 // Flights go back and forth until the library is satisfied. What it has to say goes out also where it fails: the peer learns why.
 #include "net/transport/tls_handshake.h"
 
+#include "core/env/run_on.h"
+
 namespace ringlet {
 namespace {
 
@@ -19,13 +21,11 @@ Task<Status> read_more(Stream& stream, Bytes& received) {
 }  // namespace
 
 Task<Status> shake_hands_over(Stream& stream, TlsChannel& channel, Bytes& received, Executor& worker) {
-  Executor& home = *Executor::current();
   while (true) {
     Bytes reply;
     BytesView in = received;
-    co_await worker.hop();
-    const Result<bool> over = channel.shake_hands(in, reply);
-    co_await home.hop();
+    const auto shake = [&] { return channel.shake_hands(in, reply); };
+    const Result<bool> over = co_await run_on(worker, shake);
     received.erase(0, received.size() - in.size());
     const Status sent = co_await stream.write_all(reply);
     if (!over) co_return fail(over.error());
