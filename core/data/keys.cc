@@ -34,7 +34,7 @@ void append_partition_prefix(Token token, BytesView partition_key, Bytes& out) {
 
 Token token_of_prefix(BytesView prefix) {
   MUST(prefix.size() >= 8);
-  return Token{static_cast<int64_t>(load_big<uint64_t>(prefix.data()) ^ (uint64_t{1} << 63))};
+  return Token{static_cast<int64_t>(load_big<uint64_t>(prefix.data()) ^ kSignBit)};
 }
 
 size_t partition_prefix_bytes(BytesView key) {
@@ -48,7 +48,7 @@ size_t partition_prefix_bytes(BytesView key) {
 Result<PartitionPrefix> read_partition_prefix(BytesView key) {
   PartitionPrefix prefix{.bytes = partition_prefix_bytes(key)};
   if (prefix.bytes == 0) return fail(Errc::corrupt, "key: no end of the partition key in " + to_hex(key.substr(0, 32)));
-  prefix.token = Token{static_cast<int64_t>(load_big<uint64_t>(key.data()) ^ kSignBit)};
+  prefix.token = token_of_prefix(key);
   for (size_t at = kTokenBytes; at < prefix.bytes - 2; ++at) {
     prefix.partition_key.push_back(key[at]);
     if (key[at] == '\0') ++at;  // its 0xFF

@@ -10,6 +10,7 @@
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/data/shard_of.h"
+#include "core/env/run_on.h"
 #include "core/storage/engine_state.h"
 #include "core/storage/flushed_positions.h"
 #include "core/storage/merge_stream.h"
@@ -144,10 +145,11 @@ Task<void> Engine::unlink_files(TableId table, std::vector<FileId> dead) {
   Executor& home = *Executor::current();
   for (const FileId id : dead)
     for (size_t at = 0; cache_.forget(id, at);) co_await home.yield();
-  co_await env_.background.hop();
-  std::erase_if(dead, [&](FileId id) { return !env_.disk.remove(sstable_path(table, id)); });
-  if (!dead.empty() && !env_.disk.sync_directory(sstable_folder(table))) dead.clear();
-  co_await home.hop();
+  const auto unlink = [&] {
+    std::erase_if(dead, [&](FileId id) { return !env_.disk.remove(sstable_path(table, id)); });
+    if (!dead.empty() && !env_.disk.sync_directory(sstable_folder(table))) dead.clear();
+  };
+  co_await run_on(env_.background, unlink);
   if (!dead.empty()) (void)co_await local_.forget_dead(std::move(dead));  // a failure costs one look at the next start
 }
 
@@ -170,9 +172,7 @@ class OnlyMine final : public FragmentStream {
     for (;;) {
       TRY(const Step step, inner_->next(out));
       if (step != Step::fragment || out.kind != Fragment::Kind::partition) return step;
-      const auto biased = load_big<uint64_t>(out.prefix.data());
-      const Token token{static_cast<int64_t>(biased ^ (uint64_t{1} << 63))};
-      if (shard_of(token, count_) == shard_) return step;
+      if (shard_of(token_of_prefix(out.prefix), count_) == shard_) return step;
       inner_->skip_partition();
     }
   }
@@ -359,6 +359,7 @@ EngineCounts Engine::counts() const {
 }
 
 std::map<TableId, std::set<FileId>> Engine::damaged_files() const {
+  must_be_home();
   std::map<TableId, std::set<FileId>> all;
   for (const auto& [id, store] : tables_)
     if (std::set<FileId> files = store->damaged_files(); !files.empty()) all[id] = std::move(files);

@@ -2,6 +2,7 @@
 // own, so that what is done stays done when the work is cut short.
 #include <algorithm>
 
+#include "core/env/run_on.h"
 #include "core/storage/compaction_plan.h"
 #include "core/storage/compaction_run.h"
 #include "core/storage/engine.h"
@@ -65,6 +66,7 @@ std::string outcome_of(const SalvageReport& salvage) {
 
 Task<Result<FileWorkReport>> Engine::work_on_files(TableId table, FileWork what,
                                                    std::optional<std::vector<TokenSpan>> owned) {
+  must_be_home();
   if (what == FileWork::timestamps) CO_TRY_STATUS(co_await flush(table));
   // While this waits for its turn, the ring may give the node more than `owned`: files that come meanwhile are left alone.
   const StoreRef asked = find(table);
@@ -152,18 +154,18 @@ Task<Result<FileWorkReport>> Engine::bring_timestamps_down(StoreRef store) {
 Task<Status> Engine::open_again(StoreRef store, std::set<FileId> ids) {
   if (ids.empty()) co_return Status{};
   const TableId table = store->table->id;
-  Executor& home = *Executor::current();
   std::map<FileId, std::shared_ptr<SstableReader>> opened;
   Status status;
-  co_await env_.background.hop();
-  for (const FileId id : ids) {
-    auto file = open_file(table, id);
-    if (file)
-      opened[id] = *std::move(file);
-    else if (status)
-      status = fail(file.error());
-  }
-  co_await home.hop();
+  const auto open_all = [&] {
+    for (const FileId id : ids) {
+      auto file = open_file(table, id);
+      if (file)
+        opened[id] = *std::move(file);
+      else if (status)
+        status = fail(file.error());
+    }
+  };
+  co_await run_on(env_.background, open_all);
   auto files = std::make_shared<TableStore::Files>(*store->files);
   for (auto& file : *files)
     if (const auto found = opened.find(file->id()); found != opened.end()) file = found->second;
@@ -213,10 +215,8 @@ Task<Result<FileWorkReport>> Engine::rewrite_files(StoreRef store, FileWork what
 
 // Links the damaged file into quarantine/. Its first name is unlinked once what was saved of it is committed.
 Task<Status> Engine::set_aside(TableId table, FileId damaged) {
-  Executor& home = *Executor::current();
-  co_await env_.background.hop();
-  const Status kept = quarantine_copy(env_.disk, sstable_path(table, damaged));
-  co_await home.hop();
+  const auto link = [&] { return quarantine_copy(env_.disk, sstable_path(table, damaged)); };
+  const Status kept = co_await run_on(env_.background, link);
   if (!kept && kept.error().code == Errc::not_found) co_return Status{};  // a missing one: nothing is left to keep
   co_return kept;
 }
