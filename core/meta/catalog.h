@@ -50,7 +50,7 @@ class Catalog {
   // --- the ring's other members, on the executor that owns the catalog --------------------------------------------------
   void begin();       // speaks with them over Env::net; a node that is alone sleeps. REQUIRES: on_change()
   Task<void> stop();  // nothing runs behind it any more, and proposals that wait for others end
-  Task<Bytes> hear(PeerRequest message);               // from any executor; the answer says nothing
+  Task<Bytes> hear(PeerRequest message);               // from any executor; the answer is a receipt
   Task<Status> change_members(raft::Members members);  // as raft.h says; Errc::unavailable: another node leads
   bool leads() const { return raft_ && raft_->leads(); }
   const raft::Members& members() const { return members_; }
