@@ -165,7 +165,9 @@ Result<NodeRef> SelectionBuilder::prepare_cast(const CastSelector& selector) {
   if (!of.type) return cannot_infer(*selector.of);
   const TypeRef from = of.type;
   if (from->kind == to->kind) {
-    idle_casts.push_back(&selector);
+    // To Cassandra a descending column is of another type: the cast stays in the result's name.
+    const auto* named = std::get_if<ColumnSelector>(&selector.of->node);
+    if (named == nullptr || !(*find_column(table_, named->column))->descending) idle_casts.push_back(&selector);
     return settle(std::move(of), from);
   }
   auto function = cast_function(from, to);

@@ -7,6 +7,7 @@ Cassandra's answer; a comment tells ours. RINGLET_ORACLE_SECONDS bounds the run 
 seed (the time of day). RINGLET_INDEXES=1 gives every table indexes from its start, which half of them have otherwise. RINGLET_WORDS=1
 compares the words of errors, too. What matches the pattern RINGLET_SKIP, as in "order: SELECT.* IN", is counted only."""
 
+import dataclasses
 import os
 import random
 import re
@@ -18,7 +19,7 @@ from nodes import COMPACT, EXPIRE, FLUSH, Closed, Node, Pair, Statement, differe
 from reads import Reader
 from schema import random_alter, random_index, random_table
 from report import Report
-from shrink import shape, shrink, skeleton
+from shrink import play, shape, shrink, skeleton
 from writes import Writer
 
 SHRINK_SECONDS = 20
@@ -31,6 +32,7 @@ ALL_ROWS = Statement("SELECT * FROM t")
 LARGE = re.compile(r"\d{5,}")  # as all TTLs are that have not run out
 SECONDS_APART_MAX = 100
 SUMS_UP = re.compile(r"LIMIT|GROUP|(count|min|max|sum|avg)\(")  # rows that are missing then show in others
+OF_AN_INDEX = re.compile("(CREATE|DROP) (CUSTOM )?INDEX")
 CHANGES_SCHEMA = re.compile("ALTER|CREATE|DROP")
 
 
@@ -64,6 +66,9 @@ class History:
             self.report.meant[why] += 1
             applied_on_one = kind in ("names", "rows") and not statement.text.startswith("SELECT")
             return bool(outcomes[0].error) == bool(outcomes[1].error) and not applied_on_one
+        if self.is_as_without_indexes(statement, outcomes, self.done if before is None else before):
+            self.report.meant["Cassandra's index contradicts Cassandra's own answer without indexes, which is ours"] += 1
+            return True
         self.report.kinds[kind] += 1
         if SKIP and SKIP.search(f"{kind}: {statement.text}"):
             return False
@@ -75,6 +80,19 @@ class History:
         if (statement == ALL_ROWS or self.report.is_new(shape(statement, outcomes))) and time.monotonic() < self.end:
             self.explain(kind, statement, outcomes, self.done if before is None else before)
         return False
+
+    def is_as_without_indexes(self, statement, outcomes, history):
+        """An index may not change an answer. True if Cassandra, after the same history on a table without any, answers as we did."""
+        if not self.table.indexes or not statement.text.startswith("SELECT") or not all(o.has_rows() for o in outcomes):
+            return False
+        if any("OPTIONS" in index.using and re.search(rf"WHERE.*\b{index.column.name}\b", statement.text) for index in self.table.indexes):
+            return False  # such an index compares texts in its own way
+        filtering = dataclasses.replace(statement, text=statement.text.removesuffix(" ALLOW FILTERING") + " ALLOW FILTERING")
+        number, self.pair.schema = self.pair.number, None
+        played = play(self.pair, [text for text in self.made if not OF_AN_INDEX.match(text)],
+                      [earlier for earlier in history if not OF_AN_INDEX.match(earlier.text)], filtering)
+        self.pair.number, self.pair.schema = number, None
+        return played is not None and played[-1][0].has_rows() and played[-1][0].shown() == outcomes[1].shown()
 
     def count(self, statement, outcome):
         """How much of the run was about indexes."""
