@@ -100,6 +100,7 @@ Quorum::Verdict Quorum::answered(NodeIndex replica) {
 Quorum::Verdict Quorum::failed(NodeIndex replica, Errc why) {
   failed_.set(replica.raw);
   if (why != Errc::timeout && why != Errc::unavailable) refused_.set(replica.raw);
+  if (why == Errc::no_space || why == Errc::io || why == Errc::corrupt) broken_.set(replica.raw);
   return verdict();
 }
 
@@ -140,6 +141,10 @@ std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, con
   const std::string why = late.empty() ? problem : "no answer in time from " + late;
   auto error = ringlet::timed_out(received(), required(), what + (why.empty() ? "" : ": " + why));
   blame(error.error(), std::move(late));
+  const auto is_lost = [this](const Part& part) { return count(part.replicas & (answered_ | ~broken_)) < part.needed; };
+  if (std::ranges::any_of(parts_, is_lost))
+    for (size_t i = 0; i < ring.nodes().size(); ++i)
+      if ((broken_ & ~answered_).test(i)) error.error().arguments.push_back(ring.nodes()[i].address);
   return error;
 }
 

@@ -45,7 +45,8 @@ class Quorum {
   uint32_t received() const;  // at most what is required
 
   // Errc::timeout, where a request has waited for more replicas than have answered. `what` is known of those that have; `problem`: what another
-  // said, if anything.
+  // said, if anything. Where broken replicas alone are why the level cannot be met, their addresses are the error's last arguments: clients
+  // are then told of a failure, not of a timeout.
   std::unexpected<Error> timed_out(const Ring& ring, std::string what, const std::string& problem) const;
 
  private:
@@ -60,6 +61,7 @@ class Quorum {
   const Consistency level_;
   std::vector<Part> parts_;
   NodeSet asked_, answered_, failed_, refused_;  // who refuses has failed, and is neither slow nor dead
+  NodeSet broken_;                               // of those, who has refused for its disk or its files
 };
 
 void blame(Error& timeout, std::string nodes);  // by late_nodes()

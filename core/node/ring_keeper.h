@@ -59,6 +59,7 @@ class RingKeeper {
     double progress = 0;         // of its transfer, 0 to 1
   };
   Sight sight_of(const NodeId& node) const;
+  const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone
   bool is_alone() const { return replicas_ == nullptr; }
   bool was_let_go() const { return replicas_ != nullptr && replicas_->was_let_go(); }
 

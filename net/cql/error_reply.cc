@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "core/base/utf8.h"
+#include "net/cql/inet.h"
 #include "net/cql/notation.h"
 
 namespace ringlet::wire {
@@ -74,6 +75,11 @@ ErrorReply error_reply(const Error& error, const ErrorContext& context) {
     reply.received = number(error, 1, 0);
     reply.required = number(error, 2, context.required);
     reply.data_present = reply.received > 0;
+    constexpr size_t kBrokenReplicas = 6;  // core/cluster/quorum.h
+    for (size_t i = kBrokenReplicas; i < error.arguments.size(); ++i)
+      reply.failures.push_back({address_bytes(error.arguments[i]), FailureReason::unknown});
+    if (!reply.failures.empty())
+      reply.code = reply.code == ErrorCode::write_timeout ? ErrorCode::write_failure : ErrorCode::read_failure;
     // Of conditional writes and serial reads (core/cluster/paxos_turns.cc).
     if (write_timed_out && argument(error, 3) == "unknown") reply.code = ErrorCode::cas_write_unknown;
     reply.consistency = static_cast<Consistency>(number(error, 4, static_cast<int32_t>(context.consistency)));

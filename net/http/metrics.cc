@@ -179,6 +179,17 @@ void per_shard(Metrics& m, const NodeReport& report, std::string_view name, std:
     m.value(static_cast<uint64_t>(get(report.shards[s])), {{"shard", std::to_string(s)}});
 }
 
+void ring_metrics(Metrics& m, const RingReport& ring) {
+  m.gauge("hint_bytes", "Writes that other nodes have missed, kept on this node's disk.", ring.hint_bytes);
+  m.counter("hints_lost_total", "Hints that were too many, too old or damaged: a repair brings their writes.",
+            ring.hints_lost);
+  m.family("peer_up", "gauge", "1 while that node answers this one.");
+  for (const RingReport::Peer& peer : ring.peers) m.value(uint64_t{peer.answers}, {{"peer", peer.address}});
+  m.family("peer_clock_ahead_seconds", "gauge", "How far that node's clock is ahead of this one's.");
+  for (const RingReport::Peer& peer : ring.peers)
+    m.value(static_cast<double>(peer.clock_ahead_s), {{"peer", peer.address}});
+}
+
 void backup_metrics(Metrics& m, const BackupState& backups) {
   m.gauge("backups_on", "Are incremental backups switched on?", backups.on ? 1 : 0);
   m.gauge("backups_gap", "They are on and cannot be made: 1 until they begin again.",
@@ -305,6 +316,7 @@ std::string metrics_text(const NodeReport& report, const Node& node) {
   log_metrics(m, report, node);
   flash_metrics(m, report, node);
   backup_metrics(m, report.backups);
+  if (report.ring) ring_metrics(m, *report.ring);
   uplink_metrics(m, report);
   rollup_metrics(m, report);
   shard_metrics(m, report);

@@ -2,6 +2,7 @@
 #include "net/http/node_report.h"
 
 #include "core/env/run_on.h"
+#include "core/node/ring_keeper.h"
 
 namespace ringlet::http {
 namespace {
@@ -18,6 +19,15 @@ std::vector<TableReport> table_reports(const Schema& schema, const std::vector<S
       reports.push_back(std::move(report));
     }
   return reports;
+}
+
+RingReport ring_report(const Ring& ring, const RingKeeper& keeper, const NodeId& own) {
+  RingReport report{{}, keeper.hints()->bytes(), keeper.hints()->forgotten()};
+  for (const RingNode& other : ring.nodes()) {
+    const RingKeeper::Sight sight = keeper.sight_of(other.id);
+    if (other.id != own) report.peers.push_back({other.address, sight.answers, sight.clock_ahead_s});
+  }
+  return report;
 }
 
 }  // namespace
@@ -56,6 +66,8 @@ Task<Result<NodeReport>> Reporter::report() {
   report.last_day = node_.flash().last_day(report.written);
   report.backups = co_await node_.backups().state();
   CO_TRY(report.uplinks, co_await node_.uplinks().report());
+  if (const RingRef ring = co_await node_.catalog().ring(); ring && !node_.ring_keeper().is_alone())
+    report.ring = ring_report(*ring, node_.ring_keeper(), node_.info().host_id);
   report.rollups = rollups_.status();
   report.disk_full = node_.local().reserve().full();
   report.uptime = node_.env().clock.now() - started_;

@@ -30,12 +30,23 @@ struct TableReport {
   TableCounts counts;  // summed over shards
 };
 
+struct RingReport {
+  struct Peer {
+    std::string address;
+    bool answers = true;
+    int64_t clock_ahead_s = 0;  // of this node's
+  };
+  std::vector<Peer> peers;
+  uint64_t hint_bytes = 0, hints_lost = 0;
+};
+
 struct NodeReport {
   std::vector<ShardReport> shards;
   std::vector<TableReport> tables;  // by keyspace and name
   CommitLog::Counts log;
   WrittenBytes written, last_day;  // to flash: since the start; in the last day of running
   BackupState backups;
+  std::optional<RingReport> ring;  // none: the node is alone
   std::vector<Uplinks::Line> uplinks;
   std::vector<RollupStatus> rollups;
   Result<DiskSpace> disk;

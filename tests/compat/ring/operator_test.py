@@ -2,9 +2,11 @@
 
 import shutil
 import socket
+import urllib.request
 
-from cassandra import ConsistencyLevel
-from members import FLAGS, NETWORK, Ring, all_up, own_copy, replicated, states, until
+from cassandra import ConsistencyLevel, WriteFailure
+from cassandra.query import SimpleStatement
+from members import CAN_FILL, FLAGS, NETWORK, Ring, all_up, own_copy, replicated, states, until
 from suite import done, ringlet, test
 
 ROWS = 300
@@ -25,6 +27,11 @@ def refuses(member):
     except ConnectionRefusedError:
         return True
     return False
+
+
+def metric(member, name):
+    with urllib.request.urlopen(f"http://{member.address}:8080/metrics") as answer:
+        return next(float(line.split()[-1]) for line in answer.read().decode().splitlines() if line.startswith(f"ringlet_{name} "))
 
 
 def held_whole(ring, *members):
@@ -145,8 +152,31 @@ def moved():
 
 
 @test
+def full_replica():
+    """a write that a replica's full disk keeps from its level is a failure, as in Cassandra, and QUORUM goes on"""
+    if not CAN_FILL:
+        return print("left out: no disk can be full here (that takes root and a tmpfs)", flush=True)
+    with Ring() as ring:
+        one, _, three = ring.members
+        ring.small_disk(three)
+        ring.heal()
+        fill(ring)
+        session = ring.connect(one)
+        host = next(host for host in session.cluster.metadata.all_hosts() if host.address == one.address)
+        insert = f"INSERT INTO shop.orders (id, v) VALUES (0, '{'v' * 100_000}')"
+        three.fill_disk()
+        try:
+            for _ in range(1000):  # the log has room for some yet
+                session.execute(SimpleStatement(insert, consistency_level=ConsistencyLevel.ALL), host=host)
+            raise AssertionError("the full replica takes all writes")
+        except WriteFailure as failure:
+            assert (failure.required_responses, list(failure.error_code_map)) == (3, [three.address]), failure
+        session.execute(insert, host=host)
+
+
+@test
 def told():
-    """a dead node is named by the others' status and log, and so is its return; a node that has left the ring says so to whoever asks it"""
+    """a dead node is named by the others' status, metrics and log, and so is its return; a node that has left the ring says so to whoever asks it"""
     with Ring() as ring:
         one, two, three = ring.members
         fill(ring)
@@ -154,10 +184,14 @@ def told():
         for other in (one, two):
             until("its status names the dead node", lambda: f"does not answer: {three.address}" in other.ask("status").out)
             assert f"node {three.address} does not answer any more" in other.words()
+        assert (metric(one, f'peer_up{{peer="{three.address}"}}'), metric(one, f'peer_up{{peer="{two.address}"}}')) == (0, 1)
+        done(one.ask("cql", "-e", "INSERT INTO shop.orders (id, v) VALUES (0, 'missed')"))
+        until("the write waits as a hint", lambda: metric(one, "hint_bytes") > 0)
         three.start()
         for other in (one, two):
             until("its status is well again", lambda: three.address not in other.ask("status").out)
             assert f"node {three.address} answers again" in other.words()
+        until("the hint has arrived", lambda: metric(one, "hint_bytes") == 0)
 
         done(three.ask("decommission"))
         until("the third has left", lambda: all_up(one, two))

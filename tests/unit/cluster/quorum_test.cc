@@ -77,6 +77,23 @@ TEST_SUITE("quorum") {
     CHECK_EQ(late_nodes({Errc::timeout, "the deadline passed", {}}), "");
   }
 
+  TEST_CASE("replicas whose disks fail are named where they alone are why the level cannot be met") {
+    const Placement placement(two_centers(), by_center({{"dc1", "3"}}));
+    const auto broken = [&](Consistency level, Errc second, Errc third) {
+      Quorum quorum = write_at(level, placement);
+      quorum.answered(node(0));
+      quorum.failed(node(1), second);
+      quorum.failed(node(2), third);
+      const auto arguments = quorum.timed_out(placement.ring(), "too few", "full").error().arguments;
+      return std::vector<std::string>(arguments.begin() + 6, arguments.end());
+    };
+    const auto address = [&](int number) { return placement.ring().node(node(number)).address; };
+    CHECK_EQ(broken(Consistency::quorum, Errc::no_space, Errc::corrupt), std::vector{address(1), address(2)});
+    CHECK(broken(Consistency::quorum, Errc::no_space, Errc::timeout).empty());
+    CHECK(broken(Consistency::quorum, Errc::overloaded, Errc::busy).empty());
+    CHECK_EQ(broken(Consistency::all, Errc::no_space, Errc::timeout), std::vector{address(1)});
+  }
+
   TEST_CASE("local levels count answers of the own data centre alone") {
     const Placement both(two_centers(), by_center({{"dc1", "3"}, {"dc2", "3"}}));
     Quorum quorum = write_at(Consistency::local_quorum, both, "dc2");
