@@ -89,7 +89,8 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
 
 uint16_t shard_count(const ServeConfig& config) {
   if (config.shards != 0) return config.shards;
-  return static_cast<uint16_t>(std::clamp(static_cast<int>(std::thread::hardware_concurrency()) - 1, 1, 64));
+  const int spare_cores = std::clamp(static_cast<int>(std::thread::hardware_concurrency()) - 1, 1, 64);
+  return shards_within(parse_size(config.memory).value_or(0), static_cast<uint16_t>(spare_cores));
 }
 
 constexpr uint16_t kPeerPort = 7000;

@@ -48,7 +48,7 @@ constexpr Setting kSettings[] = {
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,
      "listen where others can connect without asking them for TLS and passwords"},
     {kUsed, "memory", &C::memory, "SIZE", "memory that the node may use, as 64M or 1G"},
-    {kUsed, "shards", &C::shards, "N", "threads that own data; 0 is one for each core but one"},
+    {kUsed, "shards", &C::shards, "N", "threads that own data; 0 is one for each core but one, as memory allows"},
     {kUsed, "compaction-rate", &C::compaction_rate, "SIZE",
      "bytes a second that compactions read and write; 0: no bound"},
     {kUsed, "flash-write-budget", &C::flash_write_budget, "SIZE",

@@ -7,8 +7,8 @@
 namespace ringlet {
 
 // --- one request -----------------------------------------------------------------------------------------------------
-inline constexpr size_t kFrameBytesMax = 16u << 20;      // a larger envelope (or over half of a shard's memory for
-                                                         // requests): Invalid, and passed over
+inline constexpr size_t kFrameBytesMax = 16u << 20;      // a larger envelope (or over half of the memory that
+                                                         // one request may have): Invalid, and passed over
 inline constexpr size_t kMutationBytesMax = 16u << 20;   // larger, or over memory / 16: Invalid
 inline constexpr size_t kPartitionKeyBytesMax = 65535;   // Invalid
 inline constexpr size_t kClusteringBytesMax = 65535;     // Invalid

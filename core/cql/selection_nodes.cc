@@ -1,6 +1,7 @@
 // One class for each kind of node: how its value follows from the row.
 #include "core/cql/selection_nodes.h"
 
+#include "core/base/answer_too_large.h"
 #include "core/cql/multi_cell.h"
 #include "core/data/value.h"
 
@@ -372,8 +373,8 @@ Status AggregateNode::add(const RowInput& row, SelectionState& state) const {
 }
 
 std::unexpected<Error> row_too_large(size_t bytes_max) {
-  return fail(Errc::invalid, "a row of the answer is larger than " + std::to_string(bytes_max >> 10) +
-                                 " KiB: select fewer columns, or each of them once");
+  return answer_too_large("a row of the answer is larger than " + std::to_string(bytes_max >> 10) +
+                          " KiB: select fewer columns, or each of them once");
 }
 
 Result<TermValue> AggregateNode::value(const RowInput&, const SelectionState& state) const {

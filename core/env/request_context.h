@@ -42,7 +42,9 @@ class MemoryBudget {
   bool short_of(size_t bytes) const { return left_.load(std::memory_order_relaxed) < static_cast<int64_t>(bytes); }
 
  private:
+  friend class MemoryShare;
   const size_t bytes_;
+  size_t answer_bytes_ = 0;  // of what is taken
   Event freed_;
   std::atomic<int64_t> left_;
 };
@@ -50,13 +52,23 @@ class MemoryBudget {
 // What one holder has taken of a budget, given back with it. No budget: everything is granted.
 class MemoryShare {
  public:
-  explicit MemoryShare(MemoryBudget* budget) : budget_(budget) {}
+  enum class For : uint8_t { request, answer };
+  explicit MemoryShare(MemoryBudget* budget, For use = For::request) : budget_(budget), use_(use) {}
   MemoryShare(const MemoryShare&) = delete;
   ~MemoryShare() { set(0); }
   bool grow_to(size_t bytes) {
     if (budget_ == nullptr || bytes <= held_) return true;
     if (!budget_->take(bytes - held_)) return false;
-    held_ = bytes;
+    hold(bytes);
+    return true;
+  }
+  // Requests that wait for an answer to be built may have taken all there is. Answers may then overdraw the budget: one alone, or several
+  // up to a quarter of the budget. REQUIRES: For::answer.
+  bool grow_past_requests(size_t bytes) {
+    if (grow_to(bytes)) return true;
+    const size_t of_others = budget_->answer_bytes_ - held_;
+    if (of_others != 0 && of_others + bytes > budget_->bytes() / 4) return false;
+    set(bytes);
     return true;
   }
   void set(size_t bytes) {
@@ -65,12 +77,18 @@ class MemoryShare {
       budget_->take_anyway(bytes - held_);
     else
       budget_->give_back(held_ - bytes);
-    held_ = bytes;
+    hold(bytes);
   }
   size_t held() const { return held_; }
 
  private:
+  void hold(size_t bytes) {
+    if (use_ == For::answer) budget_->answer_bytes_ += bytes - held_;
+    held_ = bytes;
+  }
+
   MemoryBudget* budget_;
+  const For use_;
   size_t held_ = 0;
 };
 
@@ -81,6 +99,12 @@ struct RequestContext {
   TraceSink* trace = nullptr;
   MemoryBudget* memory = nullptr;  // of the shard that the client is connected to; used on that shard
   Priority priority = Priority::interactive;
+  const std::atomic<bool>* has_large_answer =
+      nullptr;  // of a SELECT: set once its answer holds memory that others may wait for
+
+  bool holds_answer_memory() const {
+    return has_large_answer != nullptr && has_large_answer->load(std::memory_order_relaxed);
+  }
 
   // For the client that asked for a trace; others pay this one look.
   void note(const char* activity) const {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/limits.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
 
@@ -11,13 +12,22 @@ namespace ringlet {
 static constexpr size_t kFixedBytes = 14u << 20, kBackgroundBytes = 8u << 20, kShardFixedBytes = 1u << 20;
 static constexpr size_t kShardMemtableBytesMin = 4u << 20;
 
+// One shard does with smaller memtables than are good for it; several are for machines that have more.
+static size_t bytes_needed(uint16_t shards) {
+  if (shards == 1) return kMemoryBytesMin;
+  return kFixedBytes + kBackgroundBytes + shards * (kShardFixedBytes + 4 * kShardMemtableBytesMin);
+}
+
+uint16_t shards_within(size_t memory_bytes, uint16_t wanted) {
+  while (wanted > 1 && memory_bytes < bytes_needed(wanted)) --wanted;
+  return wanted;
+}
+
 Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   MemoryPlan plan;
   plan.fixed_bytes = kFixedBytes + shards * kShardFixedBytes;
   plan.background_bytes = std::min(kBackgroundBytes, memory_bytes / 6);
-  // One shard does with smaller memtables than are good for it; several are for machines that have more.
-  const size_t needed =
-      shards == 1 ? kMemoryBytesMin : plan.fixed_bytes + kBackgroundBytes + shards * 4 * kShardMemtableBytesMin;
+  const size_t needed = bytes_needed(shards);
   if (memory_bytes < needed)
     return fail(Errc::config, "--memory is too little for " + counted(shards, "shard") + ": give at least " +
                                   std::to_string((needed + (1u << 20) - 1) >> 20) + "M instead of " +
@@ -30,6 +40,9 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   plan.prepared_text_bytes = quarter / 16;
   plan.cache_bytes = (quarter - quarter / 8 - quarter / 16) / shards;
   plan.request_bytes = quarter / shards;
+  // A value is in memory twice on its way in or out. Such a request fills its shard's part, and has the rest from the slack.
+  const size_t large_bytes = std::min(quarter, std::min(kMutationBytesMax, memory_bytes / 16) / 2 * 5);
+  plan.large_request_bytes = large_bytes > plan.request_bytes ? large_bytes : 0;
   plan.read_bytes = quarter / 2 / shards;
   plan.log_bytes = std::clamp<size_t>(quarter, 16u << 20, 256u << 20);
   const size_t of_each_shard =

@@ -18,12 +18,16 @@ struct MemoryPlan {
   size_t plan_bytes = 0;      // of each shard: plans of prepared statements; the least recently used one is forgotten
   size_t prepared_text_bytes = 0;  // of the node: their texts; likewise, and its client then hears UNPREPARED
   size_t request_bytes = 0;        // of each shard: requests and answers in flight
-  size_t read_bytes = 0;           // of each shard: what reads under way hold of files, beside the cache
-  size_t background_bytes = 0;     // of the node: flush, compaction, SQLite
-  size_t fixed_bytes = 0;          // program, threads, schema, connections
+  size_t large_request_bytes =
+      0;                  // of the node: for one request at a time that is too large for request_bytes; 0: none is
+  size_t read_bytes = 0;  // of each shard: what reads under way hold of files, beside the cache
+  size_t background_bytes = 0;  // of the node: flush, compaction, SQLite
+  size_t fixed_bytes = 0;       // program, threads, schema, connections
 };
 
 // Errc::config when `memory_bytes` is too little for so many shards; says how much is needed.
 Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards);
+// `wanted` shards, or as many of them as `memory_bytes` is enough for; at least one.
+uint16_t shards_within(size_t memory_bytes, uint16_t wanted);
 
 }  // namespace ringlet

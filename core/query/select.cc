@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/answer_too_large.h"
 #include "core/base/numbers.h"
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
@@ -24,8 +25,9 @@ class SelectRun {
         run_(plan_.selection(), request.evaluation, answer_bytes_max(context)),
         input_(plan_.shape()),
         limit_(request.bound.limit),
-        memory_(context.memory),
+        memory_(context.memory, MemoryShare::For::answer),
         reading_(context.memory) {
+    context_.has_large_answer = &has_large_answer_;
     if (context.memory != nullptr) page_bytes_max_ = std::min(page_bytes_max_, context.memory->bytes() / 8);
     answer_bytes_max_ = answer_bytes_max(context);
     // Aggregates without GROUP BY answer one row, whatever the page size. Sorted partitions, and the nearest rows, are never paged.
@@ -158,6 +160,7 @@ class SelectRun {
       if (is_large(item)) [[unlikely]] {
         CO_TRY_STATUS(co_await make_room(item));
         if (done()) break;
+        has_large_answer_ = memory_.held() != 0;
       }
       CO_TRY_STATUS(take(item, rows));
       if (is_time_to_look(item)) {
@@ -313,9 +316,9 @@ class SelectRun {
   // Takes memory for the answer so far and `more_bytes`. False: there is none free.
   bool has_memory(size_t more_bytes = 0) {
     const size_t bytes = wanted_memory(more_bytes);
-    return bytes <= kAnswerBytesFree ||
-           memory_.grow_to((bytes + kAnswerBytesFree - 1) / kAnswerBytesFree * kAnswerBytesFree);
+    return bytes <= kAnswerBytesFree || memory_.grow_to(rounded(bytes));
   }
+  static size_t rounded(size_t bytes) { return (bytes + kAnswerBytesFree - 1) / kAnswerBytesFree * kAnswerBytesFree; }
 
   size_t row_bytes(const LiveItem& item) const {
     return plan_.selection().row_bytes(item.row.size() + static_row_.size() + prefix_.size() + item.position.size());
@@ -335,7 +338,7 @@ class SelectRun {
     }
     if (never_fits(bytes)) co_return too_large(cells_.size() + merged_bytes_ + bytes);
     const Instant patience = std::min(context_.deadline, context_.clock.now() + seconds(kAnswerWaitSecondsMax));
-    while (!has_memory(bytes))
+    while (!memory_.grow_past_requests(rounded(wanted_memory(bytes))))
       if (!co_await context_.memory->freed().wait_until(patience)) co_return no_memory();
     co_return Status{};
   }
@@ -356,7 +359,7 @@ class SelectRun {
   std::unexpected<Error> too_large(size_t bytes) const {
     const char* advice = request_.bound.nearest ? "the nearest rows come in one page: ask for fewer rows or columns"
                                                 : "use paging, or a LIMIT";
-    return fail(Errc::invalid, "the answer is larger than " + std::to_string(bytes >> 10) + " KiB: " + advice);
+    return answer_too_large("the answer is larger than " + std::to_string(bytes >> 10) + " KiB: " + advice);
   }
 
   // --- the nearest rows: a heap of LIMIT of them, the farthest on top ---
@@ -419,6 +422,7 @@ class SelectRun {
         else {
           const size_t before = cells_.size();
           if (is_large(item)) status = co_await make_room(item);
+          if (memory_.held() != 0) has_large_answer_ = true;
           if (status) status = take(item, rows);
           if (cells_.size() != before) {
             all.push_back({sorted_by_, cells_.substr(before), all.size()});
@@ -449,7 +453,7 @@ class SelectRun {
   const SelectRequest& request_;
   const cql::SelectPlan& plan_;
   ReadSource& source_;
-  const RequestContext& context_;
+  RequestContext context_;
   cql::SelectionRun run_;
   cql::RowInput input_;
   uint64_t limit_;
@@ -461,6 +465,7 @@ class SelectRun {
   PagingState state_;
   Bytes cells_;
   MemoryShare memory_, reading_;
+  std::atomic<bool> has_large_answer_{false};
   size_t page_bytes_max_ = kPageBytesMax, answer_bytes_max_ = kUnpagedResultBytesMax;
   size_t merged_bytes_ = 0;
   std::vector<Near> nearest_;

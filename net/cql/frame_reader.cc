@@ -134,14 +134,17 @@ FrameReader::Next FrameReader::next_bare() {
     return refuse_large(fits.error(), header, 0);
   }
   incomplete_stream_ = header.stream;
-  if (bytes.size() - kEnvelopeHeaderBytes < header.body_bytes)
-    return announce(kEnvelopeHeaderBytes + header.body_bytes);
+  const size_t whole_bytes = kEnvelopeHeaderBytes + header.body_bytes;
   if ((header.flags & flag::kCompression) != 0 && compression_ != Compression::none && header.body_bytes >= 4) {
+    // A request is announced once, before its body is read: here with the larger of its sizes.
+    if (bytes.size() < kEnvelopeHeaderBytes + 4) return Next::more_bytes;
     const size_t unpacked_bytes = load_big<uint32_t>(bytes.data() + kEnvelopeHeaderBytes);
-    if (unpacked_bytes <= body_bytes_max() && announce(unpacked_bytes) == Next::large) return Next::large;
+    if (unpacked_bytes <= body_bytes_max() && announce(std::max(unpacked_bytes, whole_bytes)) == Next::large)
+      return Next::large;
     incomplete_bytes_ = 0;
   }
-  begin_ += kEnvelopeHeaderBytes + header.body_bytes;
+  if (bytes.size() < whole_bytes) return announce(whole_bytes);
+  begin_ += whole_bytes;
   return deliver(header, bytes.substr(kEnvelopeHeaderBytes, header.body_bytes));
 }
 

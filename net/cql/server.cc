@@ -40,10 +40,12 @@ struct CqlServer::ShardPart {
   }
 };
 
-CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops) : node_(node), loops_(std::move(loops)) {
+CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
+    : node_(node), loops_(std::move(loops)), large_memory_(*loops_.front(), node.memory_plan().large_request_bytes) {
   for (uint16_t s = 0; s < loops_.size(); ++s) {
     parts_.push_back(std::make_unique<ShardPart>(node_, *loops_[s], ShardId{s}));
     ShardPart* part = parts_.back().get();
+    if (large_memory_.bytes() != 0) part->host.large_memory = &large_memory_;
     node_.on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
       for (wire::Session* session : part->sessions) session->announce(change);
     });
@@ -160,6 +162,11 @@ Task<void> CqlServer::stop(Instant patience) {
     co_await part->loop.hop();
     while (!part->sessions.empty() && co_await part->left.wait_until(patience)) continue;
     for (wire::Session* session : part->sessions) session->abandon();
+    co_await home.hop();
+  }
+  // Only now: a session may wait for the memory for large requests that one of another shard holds.
+  for (const auto& part : parts_) {
+    co_await part->loop.hop();
     co_await part->serving.join();
     co_await home.hop();
   }

@@ -11,10 +11,10 @@ Session::Session(SessionHost& host, std::unique_ptr<Stream> stream)
     : host_(host),
       stream_(std::move(stream)),
       reading_(&host.memory),
-      answers_(&host.memory),
+      answers_(&host.memory, MemoryShare::For::answer),
       arrival_(host.env.clock, *stream_, PeerDeadline::Ends::reading),
       taking_(host.env.clock, *stream_, PeerDeadline::Ends::all) {
-  reader_.limit_requests(host_.memory.bytes() / 2);
+  reader_.limit_requests((host_.large_memory != nullptr ? host_.large_memory->bytes() : host_.memory.bytes()) / 2);
   const std::string& peer = stream_->peer();
   client_.address = host_of(peer);
   const size_t colon = peer.rfind(':');
@@ -33,6 +33,7 @@ Task<void> Session::run() {
   reader_ = FrameReader();
   reading_.set(0);
   note_room();
+  if (std::exchange(reads_large_request_, false)) co_await give_large_memory_back();
   co_await in_flight_.join();
   if (stopping_) co_await send_the_last();
   co_await taking_.join();
@@ -112,6 +113,16 @@ Task<void> Session::wait_for_room() {
 }
 
 Task<void> Session::wait_for_memory() {
+  if (host_.large_memory != nullptr && !reads_large_request_ && reader_.incomplete_bytes() > host_.memory.bytes() / 2) {
+    send_now();
+    // An earlier request of this session may need the turn, too, and would wait for this one.
+    while (in_flight_.running() != 0 && !closing_) co_await wait_for_room();
+    if (closing_) co_return;
+    reading_.set(0);
+    note_room();
+    arrival_.clear();
+    reads_large_request_ = co_await take_large_memory(kNever);  // each holder has a deadline
+  }
   const size_t bytes = std::min(request_memory(reader_.incomplete_bytes()), host_.memory.bytes() / 4 * 3);
   waits_for_memory_ = true;
   ++host_.waiting_for_memory;
@@ -121,6 +132,18 @@ Task<void> Session::wait_for_memory() {
   }
   --host_.waiting_for_memory;
   waits_for_memory_ = false;
+}
+
+Task<bool> Session::take_large_memory(Instant deadline) {
+  const bool taken = co_await host_.large_memory->take(deadline);
+  if (taken) holds_large_memory_ = true;
+  co_return taken;
+}
+
+Task<void> Session::give_large_memory_back() {
+  MUST(holds_large_memory_);
+  holds_large_memory_ = false;
+  co_await host_.large_memory->give_back();
 }
 
 // Sets the time by which the rest of a request must have come, once for each request of which a part is here.
@@ -156,6 +179,7 @@ Task<void> Session::watch_for_stall() {
 
 // Reads that wait for memory do not say whose they are: they count as soon as another session has a request under way.
 bool Session::others_wait_for_memory() const {
+  if (holds_large_memory_ && host_.large_memory->has_waiters()) return true;
   const size_t own_requests = in_flight_.running() - (sending_ && in_flight_.running() != 0 ? 1 : 0);
   return host_.waiting_for_memory > (waits_for_memory_ ? 1 : 0) ||
          (host_.memory.freed().has_waiters() && host_.requests_in_flight > own_requests);
@@ -196,7 +220,7 @@ Task<Status> Session::take_frames() {
         co_return Status{};
       case FrameReader::Next::large:
         co_await wait_for_memory();
-        break;
+        continue;
       case FrameReader::Next::frame:
         in_readers_turn_ = true;
         take(reader_.frame());
@@ -210,6 +234,10 @@ Task<Status> Session::take_frames() {
           send_now();
         }
         break;
+    }
+    if (reads_large_request_) [[unlikely]] {  // the frame was refused, or was no statement
+      reads_large_request_ = false;
+      co_await give_large_memory_back();
     }
     if ((++frames_ & 15) == 0 && executor.yield_due()) {
       send_now();

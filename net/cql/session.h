@@ -8,6 +8,8 @@
 //     bound the socket is not read, so that the client feels it and memory does not
 //   - the shard's memory for requests is shared: where it is short, a session with answers or requests of its own under way
 //     is not read, and a large request waits, unread, until there is room for it; a quiet client is always served
+//   - a request or an answer that is too large for the shard's memory takes its turn at the node's LargeRequestMemory, from the
+//     request's header until the answer has left
 //   - every wait for the client has its time, but for the one between requests: until STARTUP and login, until a request that was begun
 //     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again. Who holds memory
 //     that others wait for has kStalledSecondsMax from one byte to the next
@@ -28,6 +30,7 @@
 #include "net/cql/error_reply.h"
 #include "net/cql/frame_reader.h"
 #include "net/cql/frame_writer.h"
+#include "net/cql/large_request_memory.h"
 #include "net/cql/metadata_cache.h"
 #include "net/cql/request.h"
 #include "net/transport/peer_deadline.h"
@@ -56,8 +59,9 @@ struct RequestInFlight {  // one request, with the bytes that its fields view
   PrepareRequest prepare;
   BatchRequest batch;
   ringlet::BatchRequest batch_request;
-  size_t charged = 0;            // of the host's memory
-  std::unique_ptr<Trace> trace;  // where the client asked for one
+  size_t charged = 0;             // of the host's memory
+  bool has_large_memory = false;  // gives the turn back when its answer has left
+  std::unique_ptr<Trace> trace;   // where the client asked for one
 };
 struct DirectRequest final
     : DirectWaiter {  // a write that waits for nothing but the log, or a read that waits for another shard
@@ -86,8 +90,9 @@ struct SessionHost {
   size_t strangers = 0;                                      // sessions that are not ready
   std::vector<std::unique_ptr<RequestInFlight>> spare = {};  // to be used again
   std::vector<std::unique_ptr<DirectRequest>> spare_direct = {};
-  const TlsServer* tls = nullptr;  // who has to come over TLS; null: nobody
-  size_t waiting_for_memory = 0;   // sessions with a large request that is not read yet
+  const TlsServer* tls = nullptr;              // who has to come over TLS; null: nobody
+  size_t waiting_for_memory = 0;               // sessions with a large request that is not read yet
+  LargeRequestMemory* large_memory = nullptr;  // null: `memory` is enough for the largest request
 };
 
 class Session {
@@ -146,6 +151,9 @@ class Session {
   bool must_not_read() const;
   Task<void> wait_for_room();
   Task<void> wait_for_memory();
+  Task<bool> take_large_memory(Instant deadline);
+  Task<void> give_large_memory_back();
+  Task<void> end_large_request();
   void expect_arrival();
   void note_progress();
   Task<void> watch_for_stall();
@@ -179,6 +187,8 @@ class Session {
   uint32_t fetching_ = 0;  // reads that wait for another shard: answers that are ready leave with the next of them
   uint32_t logins_refused_ = 0;
   bool logging_in_ = false, waits_for_memory_ = false;
+  bool holds_large_memory_ = false;   // for the request that is being read, or for one in flight
+  bool reads_large_request_ = false;  // the former
   TaskGroup in_flight_;
 };
 

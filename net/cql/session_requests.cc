@@ -1,6 +1,7 @@
 // What a session does with a frame: the short way, a task of its own, or a refusal.
 #include <algorithm>
 
+#include "core/base/answer_too_large.h"
 #include "net/cql/response.h"
 #include "net/cql/session.h"
 
@@ -46,6 +47,7 @@ void Session::take(const Frame& frame) {
     case Opcode::batch: {
       auto request = new_request();
       request->header = frame.header;
+      request->has_large_memory = std::exchange(reads_large_request_, false);
       request->message = reader_.hand_over(*message, request->held);
       if (message_bytes > kLargeRequestBytes) reading_.set(0);  // charged anew below
       return take_long_way(std::move(request));
@@ -212,6 +214,13 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
   } else {
     reader_.note_good_message();
     auto result = co_await run_request(*request);
+    if (!result && is_answer_too_large(result.error()) && host_.large_memory != nullptr && !request->has_large_memory) {
+      request->has_large_memory = co_await take_large_memory(host_.env.clock.now() + kRequestTimeout);
+      if (request->has_large_memory)
+        result = co_await run_request(*request);
+      else
+        result = fail(Errc::overloaded, "other large requests came before this one: try again later");
+    }
     if (result)
       answer(*request, *std::move(result));
     else
@@ -220,12 +229,25 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
   if (request->trace) [[unlikely]]
     host_.processor.end_trace(std::move(request->trace));
   const size_t charged = request->charged;
+  const bool has_large_memory = std::exchange(request->has_large_memory, false);
   if (host_.spare.size() < kSpareRequestsMax && charged <= kSpareBytesMax) host_.spare.push_back(std::move(request));
   request.reset();
   --host_.requests_in_flight;
   host_.memory.give_back(charged);
   note_room();
   send_soon();
+  if (has_large_memory) [[unlikely]]
+    co_await end_large_request();
+}
+
+// Keeps the node's turn until the answer has left. A client that takes its answer too slowly is closed.
+Task<void> Session::end_large_request() {
+  const auto size_seconds = static_cast<int64_t>(out_.size() / kRequestBytesPerSecond);
+  const Instant deadline = host_.env.clock.now() + seconds(kRequestSecondsMax + size_seconds);
+  while (out_.size() - sent_ > answer_bytes_max() && !gone_)
+    if (!co_await host_.room.wait_until(deadline)) abandon();
+  co_await give_large_memory_back();
+  note_room();
 }
 
 void Session::begin_trace(RequestInFlight& request) {
@@ -265,7 +287,7 @@ Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
   RequestContext context{host_.env.clock};
   context.deadline = host_.env.clock.now() + kRequestTimeout;
   context.cancelled = &gone_;
-  context.memory = &host_.memory;
+  context.memory = request.has_large_memory ? &host_.large_memory->budget() : &host_.memory;
   context.trace = request.trace.get();
   switch (request.header.opcode()) {
     case Opcode::query:
@@ -276,7 +298,7 @@ Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
       co_return co_await host_.processor.prepare(request.prepare.query, request.prepare.keyspace, client_, context);
     default: {
       // A value is listed in several places on its way, which takes much more memory than a null takes on the wire.
-      MemoryShare values_held(&host_.memory);
+      MemoryShare values_held(context.memory);
       const size_t value_count = request.batch.values.size();
       if (value_count > kBatchValuesFree && !values_held.grow_to(value_count * kBatchValueBytes))
         co_return fail(Errc::overloaded,

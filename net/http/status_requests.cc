@@ -43,6 +43,7 @@ Json memory_json(const NodeReport& report, const Node& node) {
   json["plan"] = {{"memtable_bytes_per_shard", plan.memtable_bytes},
                   {"cache_bytes_per_shard", plan.cache_bytes},
                   {"request_bytes_per_shard", plan.request_bytes},
+                  {"large_request_bytes", plan.large_request_bytes},
                   {"background_bytes", plan.background_bytes},
                   {"fixed_bytes", plan.fixed_bytes},
                   {"log_bytes_on_disk", plan.log_bytes}};

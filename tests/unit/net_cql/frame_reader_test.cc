@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "net/cql/compression.h"
 #include "net/cql/segment.h"
 #include "tests/unit/net_cql/wire_test_help.h"
 
@@ -145,6 +146,30 @@ TEST_SUITE("net_cql frame_reader") {
       CHECK_FALSE(reader.holds_part());
       CHECK_LT(reader.bytes_held(), 400'000);
     }
+  }
+
+  TEST_CASE("a compressed request is announced once, with its unpacked size, however long it is on the wire") {
+    Bytes body(1u << 20, 'x'), scratch;
+    std::mt19937_64 dice(1);
+    std::generate_n(body.begin(), 20'000, [&dice] { return static_cast<char>(dice()); });
+    REQUIRE(compress_body(body, 0, scratch));
+    REQUIRE_GT(body.size(), kRequestBytesCharged);
+    const Bytes whole = request(Version::v4, Opcode::query, body, 1, flag::kCompression);
+    FrameReader reader = started_reader(Version::v4, Compression::lz4);
+    size_t announced_bytes = 0;
+    BytesView rest = whole;
+    for (FrameReader::Next next; (next = reader.next()) != FrameReader::Next::frame;) {
+      REQUIRE(next != FrameReader::Next::bad);
+      if (next == FrameReader::Next::large) {
+        announced_bytes += reader.incomplete_bytes();
+        continue;
+      }
+      const auto space = reader.prepare();
+      const size_t piece = rest.copy(space.data(), std::min<size_t>(space.size(), 1000));
+      rest.remove_prefix(piece);
+      reader.commit(piece);
+    }
+    CHECK_EQ(announced_bytes, 1u << 20);
   }
 
   TEST_CASE("before authentication no length makes a connection hold more than its bound") {

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/answer_too_large.h"
 #include "core/query/trace.h"
 #include "net/cql/refused_connection.h"
 #include "net/transport/tls_channel.h"
@@ -93,7 +94,14 @@ class NoQueries final : public QueryProcessor {
   std::vector<std::string> warnings;
   std::optional<Error> refuses;  // each query, in a later turn
 
-  Task<Result<QueryResult>> query(std::string_view, const QueryOptions&, ClientState&, const RequestContext&) override {
+  size_t answer_needs_bytes = 0;  // of the memory that a query is given
+
+  Task<Result<QueryResult>> query(std::string_view, const QueryOptions&, ClientState&,
+                                  const RequestContext& context) override {
+    if (context.memory->bytes() < answer_needs_bytes) {
+      co_await Executor::current()->sleep_until(context.clock.now() + millis(1));  // as for the disk
+      co_return answer_too_large("too large");
+    }
     if (refuses) {
       co_await Executor::current()->yield();
       co_return fail(*refuses);
@@ -271,6 +279,85 @@ TEST_SUITE("session") {
         stream.end();
         co_await running.join();
       });
+  }
+
+  TEST_CASE("requests too large for their shard take turns, and a holder that stalls or leaves passes the turn on") {
+    for (const bool leaves : {false, true})
+      with_session([leaves](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
+        LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+        host.large_memory = &large;
+        Bytes body;
+        ByteWriter(body).big(uint32_t{kBudget});
+        const Bytes query = request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00"));
+        auto streams = std::array{std::make_unique<TestStream>(), std::make_unique<TestStream>()};
+        TestStream &stalled = *streams[0], &waiting = *streams[1];
+        Session first(host, std::move(streams[0])), second(host, std::move(streams[1]));
+        TaskGroup running;
+        running.spawn(first.run());
+        running.spawn(second.run());
+        stalled.send(startup_v4() + query.substr(0, 100'000));
+        co_await pass(world, millis(1));
+        waiting.send(startup_v4() + query + query);
+        co_await pass(world, seconds(1));
+        CHECK(large.has_waiters());
+        CHECK_EQ(read_answers(waiting.answers, Version::v4, Compression::none, false).size(), 1);
+        if (leaves) stalled.end();
+        co_await pass(world, seconds(leaves ? 1 : kStalledSecondsMax + 1));
+        const auto answers = read_answers(waiting.answers, Version::v4, Compression::none, false);
+        REQUIRE_EQ(answers.size(), 3);
+        CHECK_EQ(answers[1].header.opcode(), Opcode::result);
+        CHECK_EQ(answers[2].header.opcode(), Opcode::result);
+        waiting.end();
+        co_await running.join();
+        CHECK(co_await large.take(world.clock.now()));  // nobody kept the turn
+        host.large_memory = nullptr;
+      });
+  }
+
+  TEST_CASE("a large answer and a large request of one client do not wait for each other") {
+    with_session([](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
+      LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+      host.large_memory = &large;
+      static_cast<NoQueries&>(host.processor).answer_needs_bytes = 2 * kBudget;
+      auto owned = std::make_unique<TestStream>();
+      TestStream& stream = *owned;
+      Session session(host, std::move(owned));
+      TaskGroup running;
+      running.spawn(session.run());
+      Bytes body;
+      ByteWriter(body).big(uint32_t{kBudget});
+      stream.send(startup_v4() + request(Version::v4, Opcode::query, hex("00000001 78 0001 00")) +
+                  request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00")));
+      co_await pass(world, seconds(1));
+      const auto answers = read_answers(stream.answers, Version::v4, Compression::none, false);
+      REQUIRE_EQ(answers.size(), 3);
+      CHECK_EQ(answers[1].header.opcode(), Opcode::result);
+      CHECK_EQ(answers[2].header.opcode(), Opcode::result);
+      stream.end();
+      co_await running.join();
+      host.large_memory = nullptr;
+    });
+  }
+
+  TEST_CASE("an answer too large for its shard is made with the node's memory for large requests, or refused") {
+    with_session([](sim::SimWorld& world, SessionHost& host, TestStream& stream) -> Task<void> {
+      LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+      host.large_memory = &large;
+      const auto ask =
+          [&](size_t needs_bytes) -> Task<Bytes> {  // the first four bytes: a result's kind, an error's code
+        static_cast<NoQueries&>(host.processor).answer_needs_bytes = needs_bytes;
+        stream.send(request(Version::v4, Opcode::query, hex("00000001 78 0001 00")));
+        co_await pass(world, seconds(11));
+        co_return read_answers(stream.answers, Version::v4, Compression::none, false).back().body.substr(0, 4);
+      };
+      CHECK_EQ(co_await ask(2 * kBudget), hex("00000001"));
+      CHECK_EQ(co_await ask(5 * kBudget), hex("00002200"));
+      REQUIRE(co_await large.take(kNever));
+      CHECK_EQ(co_await ask(2 * kBudget), hex("00001001"));
+      CHECK_EQ(co_await ask(kBudget), hex("00000001"));
+      CHECK_FALSE(large.has_waiters());
+      host.large_memory = nullptr;
+    });
   }
 
   TEST_CASE("a client that always has answers to come holds no more than those") {
