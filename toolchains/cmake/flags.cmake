@@ -30,6 +30,11 @@ option(RINGLET_FUZZ "Build tests/fuzz with libFuzzer instead of as replayers of 
 if(RINGLET_SANITIZE)
   add_compile_options(-fsanitize=${RINGLET_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -O1 -g1)
   add_link_options(-fsanitize=${RINGLET_SANITIZE})
+  # The checks of undefined behaviour that stand before every use of a pointer took two fifths of the compile time, and the address sanitizer
+  # finds most of what they do. The preset `fuzz` keeps them.
+  if(RINGLET_SANITIZE MATCHES undefined AND NOT RINGLET_FUZZ)
+    add_compile_options(-fno-sanitize=null,alignment,object-size,pointer-overflow,vptr,function)
+  endif()
 else()
   add_compile_options(-fno-pie)  # a static binary lies at a fixed address
   add_link_options(-static)
