@@ -40,6 +40,11 @@ constexpr Words kWords[kGuardrails] = {
      "problems.",
      "Partition %w has size %n, this exceeds the failure threshold of %b. Too large partitions can cause performance "
      "problems."},
+    {"partition_tombstones",
+     "Partition %w has %n tombstones, this exceeds the warning threshold of %b. Partitions with too many tombstones "
+     "can cause performance problems.",
+     "Partition %w has %n tombstones, this exceeds the failure threshold of %b. Partitions with too many tombstones "
+     "can cause performance problems."},
 };
 
 std::string sentence(const Words& words, const char* pattern, std::string_view what, uint64_t number, uint64_t bound) {

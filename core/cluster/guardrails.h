@@ -26,9 +26,10 @@ enum class Guardrail : uint8_t {
   partition_keys_in_select,
   in_select_cartesian_product,
   data_disk_usage_percentage,
-  partition_size,  // bytes in one file; nothing is refused: what is too large is told in the node's log
+  partition_size,        // bytes in one file; nothing is refused: what is too large is told in the node's log
+  partition_tombstones,  // in one file; likewise
 };
-inline constexpr size_t kGuardrails = 11;
+inline constexpr size_t kGuardrails = 12;
 const char* name_of(Guardrail which);  // its settings are this with _warn_threshold and _fail_threshold
 
 class Guardrails {

@@ -64,7 +64,6 @@ class RowInput {
 
   std::span<const BytesView> partition_key() const { return partition_; }
   std::span<const BytesView> clustering() const { return clustering_; }  // empty: no row here
-  bool has_row() const { return has_row_; }
   // The same row, owning its bytes: for what outlives the views (a group's first row).
   void copy_to(RowCopy& copy) const;
   const ColumnInput& column(size_t slot) const { return columns_[slot]; }

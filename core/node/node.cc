@@ -8,6 +8,7 @@
 #include "core/data/logged_mutation.h"
 #include "core/data/value_index.h"
 #include "core/env/run_on.h"
+#include "core/node/file_guardrails.h"
 #include "core/node/host_id.h"
 #include "core/node/invitations.h"
 #include "core/node/missed_node.h"
@@ -17,24 +18,11 @@
 #include "core/node/snapshot_folder.h"
 #include "core/node/uplinks.h"
 #include "core/storage/flushed_positions.h"
+#include "core/storage/large_blocks.h"
 #include "core/storage/stray_files.h"
 
 namespace ringlet {
 namespace {
-
-// Too late to refuse anything, as in Cassandra: files are written behind. The token finds the partition: WHERE token(...) = ...
-void watch_partitions(EngineOptions& engine, const Guardrails& guardrails, Log& log) {
-  const Guardrails::Bounds& bounds = guardrails.of(Guardrail::partition_size);
-  engine.large_partition_bytes = std::min(bounds.warn, bounds.fail);
-  engine.tell_of_partition = [&guardrails, &log](const Table& table, BytesView prefix, uint64_t bytes) {
-    const std::string what =
-        table.keyspace + "." + table.name + " with token " + std::to_string(token_of_prefix(prefix).raw);
-    std::vector<std::string> warnings;
-    const Status fine = guardrails.check(Guardrail::partition_size, bytes, what, warnings);
-    if (!fine) log.error("storage", fine.error().detail);
-    for (const std::string& warning : warnings) log.warning("storage", warning);
-  };
-}
 
 // Evenly spaced ring positions. None is the ring's minimum, which cqlsh's COPY passes over.
 std::vector<Token> even_tokens(size_t count) {
@@ -129,6 +117,8 @@ Task<Status> Node::open() {
   engine.memtable_bytes = memory_.memtable_bytes;
   engine.cache_bytes = memory_.cache_bytes;
   engine.read_bytes = memory_.read_bytes;
+  large_blocks_ = std::make_unique<LargeBlocks>(*Executor::current(), memory_.read_bytes * shard_count / 2);
+  engine.large_blocks = large_blocks_.get();
   engine.compaction = options_.compaction;
   engine.budget = compaction_budget_;
   backups_ = std::make_unique<Backups>(env_, *local_);
@@ -136,7 +126,7 @@ Task<Status> Node::open() {
   clock_mark_ = std::make_unique<ClockMark>(env_, *local_, info_.built);
   engine.purge_clock = &clock_mark_->purge_clock();
   engine.with_flush = [this] { return clock_mark_->with_flush(); };
-  watch_partitions(engine, info_.guardrails, env_.log);
+  engine.watch = [this](const TableRef& table) { return watch_guardrails(table, info_.guardrails, env_.log); };
   for (uint16_t s = 0; s < shard_count; ++s)
     shards.push_back(std::make_unique<Shard>(env_, ShardId{s}, shard_count, *local_, engine));
   shards_ = std::make_unique<Shards>(std::move(shards));
@@ -512,6 +502,7 @@ Task<Status> Node::stop(Instant deadline) {
     note(co_await shards_->run_on_all(settle));  // the log may have asked for flushes until now
     if (status && served) note(co_await local_->set_setting("clean-end", "yes"));
   }
+  if (large_blocks_) co_await large_blocks_->join();
   if (local_) note(co_await local_->close());
   co_return status;
 }

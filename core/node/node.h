@@ -173,6 +173,7 @@ class Node {
   std::unique_ptr<CommitLog> log_;
   std::unique_ptr<ClockMark> clock_mark_;
   std::shared_ptr<CompactionBudget> compaction_budget_;
+  std::unique_ptr<LargeBlocks> large_blocks_;
   std::unique_ptr<Backups> backups_;
   std::unique_ptr<Shards> shards_;
   std::unique_ptr<KnownDamage> known_damage_;

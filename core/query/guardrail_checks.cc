@@ -53,38 +53,13 @@ struct SchemaCheck {
   }
 };
 
-// The items of one collection at a time, as they come out of a row.
-struct CollectionCheck {
-  const Table& table;
-  const Guardrails& guardrails;
-  std::vector<std::string>& warnings;
-  const Column* column = nullptr;
-  size_t items = 0, bytes = 0;
-
-  Status end() {
-    if (const Column* ended = std::exchange(column, nullptr); ended != nullptr) {
-      TRY_STATUS(guardrails.check(Guardrail::items_per_collection, items, ended->name, warnings));
-      TRY_STATUS(guardrails.check(Guardrail::collection_size, bytes, ended->name, warnings));
-    }
-    items = bytes = 0;
-    return {};
+Status check_row(BytesView row, const Table& table, const Guardrails& guardrails, std::vector<std::string>& warnings) {
+  for (const CollectionSize& size : collection_sizes(row, table)) {
+    TRY_STATUS(guardrails.check(Guardrail::items_per_collection, size.items, size.column->name, warnings));
+    TRY_STATUS(guardrails.check(Guardrail::collection_size, size.bytes, size.column->name, warnings));
   }
-  Status row(BytesView encoded) {
-    if (encoded.empty()) return {};
-    RowReader reader(encoded);
-    for (CellView cell; reader.next(cell);) {
-      const Column* of = table.find(cell.column);
-      if (of != column) TRY_STATUS(end());
-      if (of == nullptr || !of->type->is_collection() || cell.kind == CellKind::tombstone) continue;
-      column = of;
-      // A frozen collection is one value, which begins with the number of its items.
-      const bool is_whole = !cell.has_path && cell.value.size() >= sizeof(uint32_t);
-      items += is_whole ? load_big<uint32_t>(cell.value.data()) : 1;
-      bytes += weight_of_cell(cell);
-    }
-    return end();
-  }
-};
+  return {};
+}
 
 Status check_product(size_t keys, const char* of, const Guardrails& guardrails, std::vector<std::string>& warnings) {
   return keys > 1 ? guardrails.check(Guardrail::in_select_cartesian_product, keys, of, warnings) : Status{};
@@ -124,10 +99,25 @@ Status check_written_keys(const cql::BoundRestrictions& where, const Guardrails&
 
 Status check_collections(const Mutation& mutation, const Table& table, const Guardrails& guardrails,
                          std::vector<std::string>& warnings) {
-  CollectionCheck check{table, guardrails, warnings};
-  TRY_STATUS(check.row(mutation.static_row));
-  for (const RowWrite& row : mutation.rows) TRY_STATUS(check.row(row.row));
+  TRY_STATUS(check_row(mutation.static_row, table, guardrails, warnings));
+  for (const RowWrite& row : mutation.rows) TRY_STATUS(check_row(row.row, table, guardrails, warnings));
   return {};
+}
+
+std::vector<CollectionSize> collection_sizes(BytesView row, const Table& table) {
+  std::vector<CollectionSize> sizes;
+  if (row.empty()) return sizes;
+  RowReader reader(row);
+  for (CellView cell; reader.next(cell);) {
+    const Column* column = table.find(cell.column);
+    if (column == nullptr || !column->type->is_collection() || cell.kind == CellKind::tombstone) continue;
+    if (sizes.empty() || sizes.back().column != column) sizes.push_back({column});
+    // A frozen collection is one value, which begins with the number of its items.
+    const bool is_whole = !cell.has_path && cell.value.size() >= sizeof(uint32_t);
+    sizes.back().items += is_whole ? load_big<uint32_t>(cell.value.data()) : 1;
+    sizes.back().bytes += weight_of_cell(cell);
+  }
+  return sizes;
 }
 
 bool has_collections(const Table& table) {

@@ -21,4 +21,11 @@ Status check_collections(const Mutation& mutation, const Table& table, const Gua
                          std::vector<std::string>& warnings);
 bool has_collections(const Table& table);
 
+struct CollectionSize {
+  const Column* column = nullptr;
+  size_t items = 0, bytes = 0;
+};
+std::vector<CollectionSize> collection_sizes(BytesView row,
+                                             const Table& table);  // of those with items in the encoded row
+
 }  // namespace ringlet

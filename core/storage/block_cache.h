@@ -18,6 +18,8 @@
 
 namespace ringlet {
 
+class LargeBlocks;
+
 struct CacheKey {
   FileId file;
   uint64_t offset;
@@ -53,7 +55,7 @@ class BlockCache {
     uint64_t pinned_bytes = 0, pins_refused = 0;  // of files that stay; blocks of them that their share had no room for
   };
 
-  explicit BlockCache(size_t capacity_bytes);
+  explicit BlockCache(size_t capacity_bytes, LargeBlocks* large_blocks = nullptr);
   ~BlockCache();
   BlockCache(const BlockCache&) = delete;
 
@@ -91,10 +93,14 @@ class BlockCache {
     BlockLayout layout;
   };
   Scratch& scratch();
+  LargeBlocks* large_blocks() const {
+    return large_blocks_;
+  }  // the bound on what readers pin of such blocks; null: none
 
  private:
   struct State;
   std::unique_ptr<State> state_;
+  LargeBlocks* const large_blocks_;
 };
 
 }  // namespace ringlet

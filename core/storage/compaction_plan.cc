@@ -256,4 +256,16 @@ CompactionJob plan_rewrite(const PlanFile& file, const CompactionOptions& option
   return job;
 }
 
+size_t merge_files_within(size_t memory_bytes, std::vector<uint64_t> block_bytes) {
+  constexpr size_t kFilesLeast = 2;  // however large their rows are
+  std::ranges::sort(block_bytes, std::greater{});
+  uint64_t held_bytes = 0;
+  // No merge avoids the largest block: one large row does not make all merges of its table narrow.
+  for (size_t files = 1; files < std::min(block_bytes.size(), kMergeFilesMax); ++files) {
+    held_bytes += block_bytes[files];
+    if (held_bytes > memory_bytes) return std::max(files, kFilesLeast);
+  }
+  return kMergeFilesMax;
+}
+
 }  // namespace ringlet

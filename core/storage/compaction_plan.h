@@ -76,5 +76,7 @@ std::vector<CompactionJob> plan_major_compaction(const std::vector<PlanFile>& fi
                                                  const PlanContext& context);
 // On demand: each of these files alone (scrub, cleanup, upgrade), as finely cut as files of its density are.
 CompactionJob plan_rewrite(const PlanFile& file, const CompactionOptions& options, const PlanContext& context);
+// For PlanContext::merge_files_max. A merge holds a block of each file, at worst the largest: `block_bytes`, one for each file of the table.
+size_t merge_files_within(size_t memory_bytes, std::vector<uint64_t> block_bytes);
 
 }  // namespace ringlet

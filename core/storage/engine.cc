@@ -23,7 +23,7 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       shard_count_(shard_count),
       local_(local),
       options_(options),
-      cache_(options.cache_bytes),
+      cache_(options.cache_bytes, options.large_blocks),
       scan_turns_(options.read_bytes / 2),
       partition_turns_(options.read_bytes / 2),
       replay_bound_(options.memtable_bytes / 2),
@@ -284,7 +284,10 @@ Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, co
                                      : files * (kScanFileBytes + ahead_bytes_of(files));
   // A large row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that
   // is alone always goes.
-  const size_t rows_bytes = range.one_partition ? 3 * row_bytes : 2 * files * row_bytes;
+  // A scan counts with the largest block of each file; a read of one partition waits only if it meets one (large_blocks.h).
+  size_t rows_bytes = range.one_partition ? 3 * row_bytes : 0;
+  for (size_t i = 0; i < files && !range.one_partition; ++i)
+    rows_bytes += 2 * std::max(row_bytes, static_cast<size_t>((*store->files)[i]->statistics().largest_block_bytes));
   bytes = std::max(bytes, std::min(bytes + rows_bytes, options_.read_bytes / 2));
   ReadTurns& turns = range.one_partition ? partition_turns_ : scan_turns_;
   if (!turns.try_begin(bytes)) CO_TRY_STATUS(co_await turns.begin(bytes, files, context));

@@ -62,12 +62,11 @@ struct EngineOptions {
   size_t read_bytes = 16u << 20;  // memory for reads under way, beside the cache
   bool compaction = true;
   std::shared_ptr<CompactionBudget> budget;  // the node's; null: one of its own, without a bound
+  LargeBlocks* large_blocks = nullptr;       // the node's, which outlives the engine; null: no bound
   FlushedFileKeeper* keeper = nullptr;       // outlives the engine; null: there is none
   const PurgeClock* purge_clock = nullptr;   // outlives the engine; null: the wall clock, whatever it does
   std::function<std::pair<std::string, Bytes>()> with_flush;  // a setting, committed with each flush; null: none
-  // Told of partitions that take more than so many bytes in a file that is written, on the thread that writes it.
-  uint64_t large_partition_bytes = UINT64_MAX;
-  std::function<void(const Table& table, BytesView prefix, uint64_t bytes)> tell_of_partition;
+  std::function<PartitionWatch(const TableRef&)> watch;  // for each file of a user's table, on any thread; null: none
 };
 
 struct TableCounts {
@@ -246,8 +245,14 @@ class Engine {
   // --- tables that other nodes hold, too (core/node/repairs.h) -------------------------------------------------------------
   // How far each of them is repaired: younger deletions stay. A table that is not in it is this node's alone.
   using RepairedThrough = std::map<TableId, Seconds>;
-  void set_repaired(std::shared_ptr<const RepairedThrough> repaired) { repaired_ = std::move(repaired); }
-  void show_repair(std::optional<StorageTask> task) { repair_ = std::move(task); }  // among tasks()
+  void set_repaired(std::shared_ptr<const RepairedThrough> repaired) {
+    must_be_home();
+    repaired_ = std::move(repaired);
+  }
+  void show_repair(std::optional<StorageTask> task) {  // among tasks()
+    must_be_home();
+    repair_ = std::move(task);
+  }
 
   EngineCounts counts() const;
   std::vector<StorageTask> tasks() const;                                       // long work on files that runs now

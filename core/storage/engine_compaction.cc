@@ -42,7 +42,6 @@ std::vector<CompactionJob> jobs_of_change_log(const TableStore& log, const std::
 }
 
 constexpr uint64_t kFlushBytesLeast = 64u << 10;  // smaller files cost as much as this
-constexpr size_t kMergeFilesLeast = 4;            // however large their rows are
 constexpr Duration kLookEvery = seconds(60);      // time alone makes work: windows end, data expires
 
 }  // namespace
@@ -272,9 +271,11 @@ PlanContext Engine::plan_context(const TableStore& store, const CompactionContex
   plan.memtable_min_timestamp = context.memtable_min;
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(store);
-  // Of each file a merge holds a block as it was read, and unpacked.
-  const size_t held_of_each = std::max<size_t>(2 * store.row_bytes(), 1);
-  plan.merge_files_max = std::clamp(options_.read_bytes / held_of_each, kMergeFilesLeast, kMergeFilesMax);
+  std::vector<uint64_t> block_bytes;
+  const uint64_t row_bytes = store.row_bytes();
+  for (const auto& file : *store.files)
+    block_bytes.push_back(std::max(file->statistics().largest_block_bytes, row_bytes));
+  plan.merge_files_max = merge_files_within(options_.read_bytes, std::move(block_bytes));
   return plan;
 }
 

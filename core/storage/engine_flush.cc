@@ -374,8 +374,9 @@ ManifestFile manifest_file(const TableId& table, const SstableReader& file) {
 }
 
 PartitionWatch Engine::watch_partitions(const TableRef& table) const {
-  return {options_.large_partition_bytes,
-          [this, table](BytesView prefix, uint64_t bytes) { options_.tell_of_partition(*table, prefix, bytes); }};
+  // An index's entries and a change log's streams are nobody's partitions.
+  const bool is_watched = options_.watch && !table->keyspace.empty() && !is_change_log(table->id);
+  return is_watched ? options_.watch(table) : PartitionWatch{};
 }
 
 Result<std::shared_ptr<SstableReader>> Engine::write_sstable(const Memtable& memtable, TableRef table, FileId id,
@@ -388,8 +389,7 @@ Result<std::shared_ptr<SstableReader>> Engine::write_sstable(const Memtable& mem
   options.shard_count = shard_count_;
   options.compress = table_compresses(*table);
   options.filter_fp_chance = table->options.bloom_filter_fp_chance;
-  // An index's entries and a change log's streams are nobody's partitions.
-  if (!table->keyspace.empty() && !is_change_log(table->id)) options.watch = watch_partitions(table);
+  options.watch = watch_partitions(table);
   TRY(auto writer, SstableWriter::create(env_.disk, table, options));
   const ReadRange everything;
   auto stream = memtable.stream(everything, Sequence{UINT64_MAX});

@@ -42,6 +42,7 @@ class JobHold {
   JobHold(const JobHold&) = delete;
   ~JobHold() {
     for (const FileId id : files_) store_.busy.erase(id);
+    MUST(store_.compacting > 0);
     --store_.compacting;
     std::erase(jobs_, &entry);
     ended_.notify_all();

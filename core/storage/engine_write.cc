@@ -56,6 +56,9 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
   CO_TRY_STATUS(join_group(mutation, write));
   Status written = co_await write;
   context.note(written ? "In the commit log and the memtable" : "The write failed");
+  // Large requests take turns in the node. The turn lasts until the flush, or each shard could keep such a mutation beyond its bound.
+  if (written && !has_room() && mutation.bytes() > options_.memtable_bytes / 2) [[unlikely]]
+    (void)co_await wait_for_room(context);
   co_return written;
 }
 
@@ -115,6 +118,7 @@ Task<void> Engine::write_loop() {
 }
 
 void Engine::finish(WriteGroup& group, const Status& status) {
+  must_be_home();  // the log has answered from its own thread
   constexpr size_t kAhead = 4;
   const auto expect = [&group](size_t i, bool near) {
     if (i < group.writes().size()) (*group.writes()[i].store)->active->expect(group.writes()[i].token, near);

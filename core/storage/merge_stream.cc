@@ -12,7 +12,7 @@
 namespace ringlet {
 namespace {
 
-// Sources that one load() loads. Each block is held until the next step, which may not need it.
+// Sources that one load() loads: then the reader looks at its deadline, and lets others run.
 constexpr size_t kLoadedAtOnce = 16;
 
 // Hidden rows that one next() passes over before others get their turn: a deletion may hide a partition of millions of
@@ -64,7 +64,7 @@ class MergeStream final : public FragmentStream {
       if (!source.blocked) continue;
       if (++loaded > kLoadedAtOnce) break;
       CO_TRY_STATUS(co_await source.stream->load(context));
-      source.blocked = false;
+      CO_TRY_STATUS(advance(source));  // at once: the source may not need what it has loaded any longer than this
     }
     co_return Status{};
   }
@@ -87,14 +87,7 @@ class MergeStream final : public FragmentStream {
     bool ready = true;
     for (Source& source : sources_) {
       if (source.state != Source::State::wanting) continue;
-      if (source.blocked) {
-        ready = false;
-        continue;
-      }
-      TRY(const Step step, source.stream->next(source.head));
-      if (step == Step::fragment) source.state = Source::State::ready;
-      if (step == Step::end) end(source);
-      source.blocked = step == Step::blocked;
+      if (!source.blocked) TRY_STATUS(advance(source));
       ready &= !source.blocked;
     }
     if (!ready) return false;
@@ -103,6 +96,14 @@ class MergeStream final : public FragmentStream {
       return source->state == Source::State::ended || source->head.kind == Fragment::Kind::partition;
     });
     return true;
+  }
+
+  static Status advance(Source& source) {
+    TRY(const Step step, source.stream->next(source.head));
+    if (step == Step::fragment) source.state = Source::State::ready;
+    if (step == Step::end) end(source);
+    source.blocked = step == Step::blocked;
+    return {};
   }
 
   // Frees a source at its end: most files hold nothing of a partition, and need no memory while the others are read.

@@ -25,6 +25,7 @@ class BlockCache;
 
 struct SstableStatistics {
   uint64_t file_bytes = 0, data_bytes = 0;  // data_bytes: before compression
+  uint64_t largest_block_bytes = 0;         // of data, before compression; 0: none has kLargeBlockBytes
   uint64_t partitions = 0, static_rows = 0, rows = 0, cells = 0;
   uint64_t tombstones = 0;  // of every kind: partitions', markers, rows', collections', cells
   uint64_t partition_deletions = 0, markers = 0, expiring_cells = 0;
@@ -38,10 +39,10 @@ struct SstableStatistics {
   uint32_t level = 0;
 };
 
-// Who writes a file is told of each partition that takes more than `bytes` in it, before compression.
+// Told what goes into a file, on the thread that writes the file. Either may be null.
 struct PartitionWatch {
-  uint64_t bytes = UINT64_MAX;
-  std::function<void(BytesView prefix, uint64_t bytes)> tell;  // on the thread that writes
+  std::function<void(BytesView prefix, uint64_t bytes, uint64_t tombstones)> partition;  // bytes: before compression
+  std::function<void(BytesView prefix, BytesView row)> row;                              // static ones too
 };
 
 struct SstableOptions {

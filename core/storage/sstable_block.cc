@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/storage/large_blocks.h"
 
 namespace ringlet {
 namespace {
@@ -98,10 +99,14 @@ void BlockLayout::write_head(char* to) const {
   }
 }
 
+static constexpr size_t kEntryHeadBytesMost = 3 * 9;  // three vints
+
 void BlockBuilder::add(BytesView key, BytesView value) {
   MUST(entries_ == 0 || key > BytesView(last_key_));
   size_t shared = common_bytes(last_key_, key);
   if (shared < kSharedBytesLeast || ++in_group_ == restart_interval_) shared = in_group_ = 0;
+  if (value.size() > bytes_.capacity()) [[unlikely]]  // with room for finish(), which would copy the value once more
+    bytes_.reserve(bytes_.size() + key.size() + value.size() + kEntryHeadBytesMost + 1);
   ByteWriter out(bytes_);
   out.unsigned_vint(shared);
   out.unsigned_vint(key.size() - shared);
@@ -120,6 +125,7 @@ BytesView BlockBuilder::finish() {
 
 void BlockBuilder::clear() {
   bytes_.clear();
+  if (bytes_.capacity() > kLargeBlockBytes) Bytes().swap(bytes_);
   last_key_.clear();
   entries_ = in_group_ = 0;
   has_markers_ = false;

@@ -127,6 +127,7 @@ void encode_properties(const Properties& p, ByteWriter& out) {
   out.unsigned_vint(p.compacted_from.size());
   for (const FileId id : p.compacted_from) out.unsigned_vint(id.raw);
   out.u8(static_cast<uint8_t>(p.filter_probes));
+  if (s.largest_block_bytes != 0) out.unsigned_vint(s.largest_block_bytes);
 }
 
 Result<Properties> decode_properties(BytesView bytes, const std::string& path) {
@@ -150,6 +151,7 @@ Result<Properties> decode_properties(BytesView bytes, const std::string& path) {
   if (sources > in.left()) return fail(Errc::corrupt, path + ": its properties make no sense");
   for (uint64_t i = 0; i < sources; ++i) p.compacted_from.push_back(FileId{in.unsigned_vint()});
   p.filter_probes = in.u8();
+  if (in.left() != 0) s.largest_block_bytes = in.unsigned_vint();
   if (in.bad() || !in.done() || p.shard_count == 0 || p.filter_probes > kBloomProbesMax)
     return fail(Errc::corrupt, path + ": its properties make no sense");
   return p;

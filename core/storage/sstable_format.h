@@ -18,7 +18,7 @@
 //   bit 2         that partition's deletion follows: signed vint at, signed vint local
 //   bit 3         the range deletion open at the block's start follows: the same form
 // Filter          a tree of the same kind over filter blocks (bloom.h), key = a separator of partition prefixes
-// Properties      statistics and origin, in the order of encode_properties()
+// Properties      statistics and origin, in the order of encode_properties(); last, only in a file with large blocks, the size of the largest
 // Dictionary      encode_table() of the table as it was at writing
 // Footer          the last 128 bytes
 //   offset  size  field

@@ -12,6 +12,8 @@ namespace {
 constexpr size_t kAheadBytesFirst = 32u << 10;
 constexpr size_t kHeadBytesSpare = 64;  // unused bytes before a block's head that are tolerated
 
+bool is_large(BlockKind kind, size_t bytes) { return bytes >= kLargeBlockBytes && kind == BlockKind::data; }
+
 }  // namespace
 
 void SstableSource::scanning(bool backwards) {
@@ -26,14 +28,17 @@ BytesView SstableSource::in_window(const BlockPlace& place) const {
   return rest.size() < place.bytes ? BytesView{} : rest.substr(0, place.bytes);
 }
 
-// Verifies a stored block and unpacks it to where it will lie in memory. Room is left before it for the head
+Result<SealedBlock> SstableSource::verify(BlockKind kind, const BlockPlace& place, BytesView stored) const {
+  auto sealed = open_seal(kind, stored, file_.footer.seed, place.offset, file_.path);
+  if (!sealed) file_.damage_met = true;
+  return sealed;
+}
+
+// Unpacks a block to where it will lie in memory. Room is left before it for the head
 // (sstable_block.h), whose size shows only then: about what the file's last blocks needed. Where that is too little,
 // the block is copied once more.
-Result<BlockCache::Handle> SstableSource::unseal(BlockKind kind, const BlockPlace& place, BytesView stored,
+Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                                  BlockLayout& layout) const {
-  const auto opened = open_seal(kind, stored, file_.footer.seed, place.offset, file_.path);
-  if (!opened) file_.damage_met = true;
-  TRY(const SealedBlock sealed, opened);
   const bool has_entries = kind == BlockKind::data || kind == BlockKind::index;
   size_t none = 0;
   size_t& room = has_entries ? file_.heads_bytes[kind == BlockKind::data ? 0 : 1] : none;
@@ -72,6 +77,8 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
   if (file_.access == SstableAccess::background) return get_background(kind, place, block);
   const CacheKey key{file_.footer.id, place.offset};
   block = file_.cache->find(key);
+  if (large_.held() && kind == BlockKind::data && place.offset != large_offset_) [[unlikely]]
+    large_.release();
   if (block) return true;
   for (const auto& [offset, loaded] : loaded_) {
     if (offset == place.offset) {
@@ -79,6 +86,7 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
       return true;
     }
   }
+  if (is_large(kind, place.bytes)) return blocked_on(kind, place);
   BlockCache::Scratch& scratch = file_.cache->scratch();
   BytesView stored = in_window(place);
   const bool read_before = !stored.empty();
@@ -86,19 +94,28 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
     if (scratch.stored.size() < place.bytes) scratch.stored.resize(place.bytes);
     const std::span<char> into(scratch.stored.data(), place.bytes);
     TRY(const auto read, file_.file->read_cached(place.offset, into));
-    if (read != place.bytes) {
-      wanted_ = {kind, place};
-      return false;
-    }
+    if (read != place.bytes) return blocked_on(kind, place);
     stored = {into.data(), into.size()};
   }
-  TRY(BlockCache::Handle fresh, unseal(kind, place, stored, scratch.layout));
+  TRY(const SealedBlock sealed, verify(kind, place, stored));
+  if (is_large(kind, sealed.bytes)) return blocked_on(kind, place);
+  TRY(BlockCache::Handle fresh, unpack(kind, place, sealed, scratch.layout));
   using From = BlockCache::From;
   block = file_.cache->insert(key, std::move(fresh), read_before ? From::medium : From::page_cache);
   return true;
 }
 
+bool SstableSource::needs_share(BlockKind kind, size_t bytes) const {
+  return is_large(kind, bytes) && of_one_partition_ && file_.cache->large_blocks() != nullptr;
+}
+
+bool SstableSource::blocked_on(BlockKind kind, const BlockPlace& place) {
+  wanted_ = {kind, place};
+  return false;
+}
+
 Result<bool> SstableSource::get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) {
+  block = {};  // before the next one takes its memory
   if (in_window(place).empty()) {
     ahead_bytes_ = file_.window_bytes;
     plan_window(place);
@@ -108,8 +125,15 @@ Result<bool> SstableSource::get_background(BlockKind kind, const BlockPlace& pla
     TRY_STATUS(accept_window(place, read));
   }
   BlockLayout layout;  // not kept: a merge has hundreds of sources
-  TRY(block, unseal(kind, place, in_window(place), layout));
+  TRY(const SealedBlock sealed, verify(kind, place, in_window(place)));
+  TRY(block, unpack(kind, place, sealed, layout));
+  drop_large_window();
   return true;
+}
+
+// A window that is larger than any read-ahead held one large block, which is unpacked now.
+void SstableSource::drop_large_window() {
+  if (window_.capacity() > 2 * std::max(file_.window_bytes, ahead_bytes_most_)) Bytes().swap(window_);
 }
 
 // The block, and what is read ahead of it in the direction of the scan.
@@ -133,12 +157,19 @@ Task<Status> SstableSource::load(const RequestContext& context) {
   CO_TRY_STATUS(context.check());
   const Wanted wanted = wanted_;
   MUST(wanted.place.bytes > 0);
+  LargeBlocks* const large_blocks = file_.cache->large_blocks();
+  if (wanted.kind == BlockKind::data) large_offset_ = wanted.place.offset;
+  if (needs_share(wanted.kind, wanted.place.bytes))  // as stored, and unpacked
+    CO_TRY_STATUS(co_await large_.take(*large_blocks, 2 * size_t{wanted.place.bytes}, context));
   plan_window(wanted.place);
   const std::span<char> into(window_);
   const auto read = co_await file_.file->read(window_at_, into);
   CO_TRY_STATUS(accept_window(wanted.place, read));
-  CO_TRY(BlockCache::Handle fresh,
-         unseal(wanted.kind, wanted.place, in_window(wanted.place), file_.cache->scratch().layout));
+  CO_TRY(const SealedBlock sealed, verify(wanted.kind, wanted.place, in_window(wanted.place)));
+  if (needs_share(wanted.kind, sealed.bytes) && (!large_.held() || sealed.packed))
+    CO_TRY_STATUS(co_await large_.take(*large_blocks, wanted.place.bytes + sealed.bytes, context));
+  CO_TRY(BlockCache::Handle fresh, unpack(wanted.kind, wanted.place, sealed, file_.cache->scratch().layout));
+  drop_large_window();
   const CacheKey key{file_.footer.id, wanted.place.offset};
   loaded_.emplace_back(wanted.place.offset, file_.cache->insert(key, std::move(fresh)));
   co_return Status{};

@@ -1,5 +1,6 @@
 // Where one stream's blocks come from. On a shard: the cache, then what the page cache holds, else blocked until load() has
-// read the medium. In the background: plain reads with read-ahead, past the cache.
+// read the medium. In the background: plain reads with read-ahead, past the cache. A large block comes by load() alone; a read of one
+// partition waits there until the node has room for the block (large_blocks.h).
 #pragma once
 
 #include <array>
@@ -7,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/storage/large_blocks.h"
 #include "core/storage/sstable_index.h"
 
 namespace ringlet {
@@ -31,8 +33,8 @@ Result<Footer> read_footer(File& file, const std::string& path, FileId id);
 
 class SstableSource final : public BlockSource {
  public:
-  explicit SstableSource(SstableFile& file, size_t ahead_bytes_most = kAheadBytesMost)
-      : file_(file), ahead_bytes_most_(ahead_bytes_most) {}
+  explicit SstableSource(SstableFile& file, size_t ahead_bytes_most = kAheadBytesMost, bool of_one_partition = false)
+      : file_(file), ahead_bytes_most_(ahead_bytes_most), of_one_partition_(of_one_partition) {}
   Result<bool> get(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) override;
   std::unexpected<Error> corrupt(const BlockPlace& place, std::string_view what) const override {
     file_.damage_met = true;
@@ -46,8 +48,12 @@ class SstableSource final : public BlockSource {
 
  private:
   BytesView in_window(const BlockPlace& place) const;
-  Result<BlockCache::Handle> unseal(BlockKind kind, const BlockPlace& place, BytesView stored,
+  Result<SealedBlock> verify(BlockKind kind, const BlockPlace& place, BytesView stored) const;
+  Result<BlockCache::Handle> unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                     BlockLayout& layout) const;
+  bool needs_share(BlockKind kind, size_t bytes) const;
+  bool blocked_on(BlockKind kind, const BlockPlace& place);  // false, for get() to return
+  void drop_large_window();
   BlockCache::Handle memory_for(size_t bytes) const;
   Result<bool> get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block);
   void plan_window(const BlockPlace& place);
@@ -55,11 +61,14 @@ class SstableSource final : public BlockSource {
 
   SstableFile& file_;
   const size_t ahead_bytes_most_;
+  const bool of_one_partition_;
   struct Wanted {
     BlockKind kind = BlockKind::data;
     BlockPlace place;
   };
   Wanted wanted_;
+  LargeBlocks::Share large_;  // for the data block at large_offset_
+  uint64_t large_offset_ = 0;
   // Loaded since the last fragment: kept, so that a cache that is too small cannot make a read go round for ever.
   std::vector<std::pair<uint64_t, BlockCache::Handle>> loaded_;
   Bytes window_;  // bytes of the file from window_at_

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/storage/large_blocks.h"
 
 namespace ringlet {
 
@@ -85,6 +86,11 @@ void StatisticsBuilder::cell(const CellView& c) {
     if (c.boot == 0) return expires(c.local, Seconds{c.local.raw - c.ttl});
   }
   lives();
+}
+
+void StatisticsBuilder::data_block(size_t bytes) {
+  statistics_.data_bytes += bytes;
+  if (bytes >= kLargeBlockBytes && bytes > statistics_.largest_block_bytes) statistics_.largest_block_bytes = bytes;
 }
 
 SstableStatistics StatisticsBuilder::result() const {

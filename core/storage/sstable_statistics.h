@@ -12,7 +12,8 @@ class StatisticsBuilder {
   void marker(BytesView position, const Deletion& before, const Deletion& after);
   void static_row(BytesView row);
   void row(BytesView position, BytesView row);
-  void data_block(size_t bytes) { statistics_.data_bytes += bytes; }
+  void data_block(size_t bytes);
+  uint64_t tombstones() const { return statistics_.tombstones; }
   SstableStatistics result() const;
 
  private:

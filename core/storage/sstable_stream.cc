@@ -29,6 +29,10 @@
 namespace ringlet {
 namespace {
 
+// A scan or a merge stands at the next partition of every file, until that partition's turn comes. Where it begins with so large a row, the
+// row is rather read twice than held so long.
+constexpr size_t kReadTwiceBytes = 4 * kLargeBlockBytes;
+
 constexpr char kMarkerKind = '\x00';
 constexpr BytesView kRowsTag{"\x02", 1};
 constexpr BytesView kPastPartition{"\x03", 1};
@@ -73,6 +77,14 @@ Status KeyCursor::step() {
   if (block_.bad()) return corrupt("a data block makes no sense");
   source_.scanning(backwards_);
   return begin_index_step();
+}
+
+void KeyCursor::let_go_of_block() {
+  MUST(state_ == State::standing && !backwards_);
+  target_.assign(block_.key(), {});
+  state_ = State::seek_block;
+  bytes_ = {};
+  source_.moved_on();
 }
 
 Status KeyCursor::begin_index_step() {
@@ -173,7 +185,7 @@ class SstableStream final : public FragmentStream {
         file_(file),
         statistics_(statistics),
         range_(range),
-        source_(file, ahead_bytes),
+        source_(file, ahead_bytes, range.one_partition),
         cursor_(source_, file, statistics.markers > 0),
         filter_(source_),
         phase_(known == FilterAnswer::perhaps ? Phase::enter : Phase::start) {}
@@ -347,6 +359,8 @@ class SstableStream final : public FragmentStream {
       out.deletion = decode_deletion(in);
       if (in.bad() || !in.done()) return cursor_.corrupt("a partition deletion makes no sense");
       step_due_ = true;
+    } else if (!range_.one_partition && cursor_.value().size() >= kReadTwiceBytes) {
+      cursor_.let_go_of_block();
     }
     phase_ = Phase::static_row;
     return Turn::yield;

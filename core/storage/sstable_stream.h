@@ -16,6 +16,7 @@ class KeyCursor {
   KeyBuffer& target() { return target_; }  // fill it, then
   Status seek(bool backwards);             // the first key at or above it, or the last one below it
   Status step();                           // one further in the direction of the last seek
+  void let_go_of_block();                  // forwards: settle() reads the block again, and stands at the same key
   Result<Step> settle();
   bool settled() const { return state_ == State::standing; }
 

@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/storage/bloom.h"
+#include "core/storage/large_blocks.h"
 #include "core/storage/sstable_index.h"
 #include "core/storage/sstable_statistics.h"
 #include "core/storage/stray_files.h"
@@ -42,6 +43,7 @@ class Writer final : public SstableWriter, BlockSink {
   Status add(const Fragment& fragment) override {
     if (fragment.kind == Fragment::Kind::partition) return begin_partition(fragment);
     MUST(!prefix_.empty() && fragment.prefix == BytesView(prefix_));
+    if (options_.watch.row && fragment.kind != Fragment::Kind::marker) options_.watch.row(prefix_, fragment.row);
     switch (fragment.kind) {
       case Fragment::Kind::static_row:
         counts_.static_row(fragment.row);
@@ -100,8 +102,10 @@ class Writer final : public SstableWriter, BlockSink {
   }
 
   void end_partition() {
-    if (partition_bytes_ > options_.watch.bytes) options_.watch.tell(prefix_, partition_bytes_);
+    if (options_.watch.partition && partition_bytes_ != 0)
+      options_.watch.partition(prefix_, partition_bytes_, counts_.tombstones() - tombstones_before_);
     partition_bytes_ = 0;
+    tombstones_before_ = counts_.tombstones();
   }
 
   Status add_marker(const Fragment& fragment) {
@@ -127,6 +131,8 @@ class Writer final : public SstableWriter, BlockSink {
   }
 
   Status put(BytesView value, bool is_marker) {
+    if (value.size() >= kLargeBlockBytes)
+      TRY_STATUS(flush_data());  // readers of the rows before need not load this one
     if (data_.empty()) begin_block();
     if (!begun_) TRY_STATUS(begin_stored_partition());
     data_.add(key_, value);
@@ -213,6 +219,7 @@ class Writer final : public SstableWriter, BlockSink {
     TRY_STATUS(file_->write_now(written_, BytesView(buffer_).substr(0, bytes)));
     written_ += bytes;
     buffer_.erase(0, bytes);
+    if (buffer_.capacity() > 4 * kWriteBytes) buffer_.shrink_to_fit();  // after a large block
     return {};
   }
 
@@ -234,7 +241,7 @@ class Writer final : public SstableWriter, BlockSink {
   IndexBuilder index_{*this};
 
   Bytes prefix_;  // of the current partition
-  uint64_t partition_bytes_ = 0;
+  uint64_t partition_bytes_ = 0, tombstones_before_ = 0;
   Deletion deletion_, open_;
   bool begun_ = false;  // something of the partition was stored
   bool has_static_ = false;

@@ -215,6 +215,31 @@ TEST_SUITE("guardrails") {
     });
   }
 
+  TEST_CASE("the log names collections that appends have made large, and partitions with many tombstones") {
+    SceneOptions options{.setup = {"CREATE TABLE t (k int, c int, l list<int>, PRIMARY KEY (k, c))"}};
+    REQUIRE(options.guardrails.set(Guardrail::items_per_collection, {.warn = 2, .fail = 4}));
+    REQUIRE(options.guardrails.set(Guardrail::partition_tombstones, {.warn = 3}));
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      for (const int key : {2, 3, 5})
+        for (int i = 0; i < key; ++i) {
+          const std::string where = " WHERE k = " + std::to_string(key) + " AND c = ";
+          CHECK_EQ(co_await told(scene, "UPDATE test.t SET l = l + [1]" + where + "-1"), "");
+          CHECK_EQ(co_await told(scene, "DELETE FROM test.t" + where + std::to_string(i)), "");
+        }
+      co_await scene.flush("t");
+      std::multiset<std::string> lines;
+      for (const LogLine& line : scene.world.env.log.lines_after(0))
+        if (line.text.starts_with("Guardrail"))
+          lines.insert(std::string(name_of(line.level)) + " " + line.text.substr(0, line.text.find(" with token")) +
+                       line.text.substr(line.text.find(", this") - (line.text.contains("items,") ? 8 : 13), 2));
+      const std::multiset<std::string> expected = {
+          "warning Guardrail items_per_collection violated: Detected collection l in a row of test.t 3",
+          "error Guardrail items_per_collection violated: Detected collection l in a row of test.t 5",
+          "warning Guardrail partition_tombstones violated: Partition test.t 5"};
+      CHECK_EQ(lines, expected);
+    });
+  }
+
   TEST_CASE("a superuser is free of guardrails, everybody else is not") {
     const SceneOptions options =
         bounded({Guardrail::page_size}, {"CREATE TABLE t (k int PRIMARY KEY)",

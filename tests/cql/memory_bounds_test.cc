@@ -61,6 +61,37 @@ TEST_SUITE("memory bounds") {
     });
   }
 
+  TEST_CASE("scans and merges that let go of large rows until their turn find all of them, in order and up to date") {
+    const std::vector<std::string> setup = {"CREATE TABLE w (k int, c int, s blob STATIC, v blob, PRIMARY KEY (k, c))"};
+    for (const size_t shards : {1, 3})
+      with_node({.shards = shards, .setup = setup}, [](NodeScene& scene) -> Task<void> {
+        const auto large = [](char digit) { return "0x" + std::string(1'200'000, digit); };
+        for (int k = 0; k < 6;
+             ++k) {  // a partition begins with a large static row, a large row, a small row or a deletion
+          const std::string key = " WHERE k = " + std::to_string(k);
+          if (k == 3) (void)co_await scene.rows("DELETE FROM w" + key);
+          if (k % 4 == 0) (void)co_await scene.rows("UPDATE w SET s = " + large('1') + key);
+          if (k == 2) (void)co_await scene.rows("UPDATE w SET v = 0x00" + key + " AND c = 0");
+          for (const char* c : {"1", "2"})
+            (void)co_await scene.rows("UPDATE w SET v = " + large('2') + key + " AND c = " + c);
+          if (k % 2 == 1) co_await scene.flush("w");
+        }
+        (void)co_await scene.rows("UPDATE w SET v = " + large('3') + " WHERE k = 1 AND c = 1");
+        (void)co_await scene.rows("DELETE FROM w WHERE k = 5 AND c >= 1 AND c < 2");
+        co_await scene.flush("w");
+        for (int round = 0; round < 2; ++round) {  // before and after the files are merged
+          CHECK_EQ((co_await scene.rows("SELECT k, c FROM w")).size(), 12);
+          CHECK_EQ((co_await scene.rows("SELECT DISTINCT k FROM w")).size(), 6);
+          CHECK_EQ((co_await scene.rows("SELECT k FROM w PER PARTITION LIMIT 1")).size(), 6);
+          CHECK_EQ((co_await scene.rows("SELECT k FROM w WHERE c >= 2 ALLOW FILTERING")).size(), 6);
+          CHECK_EQ((co_await scene.rows("SELECT k FROM w WHERE s = " + large('1') + " ALLOW FILTERING")).size(), 4);
+          CHECK_EQ((co_await scene.rows("SELECT k FROM w WHERE v = " + large('2') + " ALLOW FILTERING")).size(), 10);
+          CHECK_EQ((co_await scene.rows("SELECT k FROM w WHERE v = " + large('3') + " ALLOW FILTERING")).size(), 1);
+          co_await scene.pass(seconds(60));
+        }
+      });
+  }
+
   TEST_CASE("writes that build or read many times their own size count for that, and not all run at once") {
     const std::vector<std::string> setup = {"CREATE TABLE w (k int, c int, v blob, l list<int>, PRIMARY KEY (k, c))"};
     with_node({.setup = setup}, [](NodeScene& scene) -> Task<void> {

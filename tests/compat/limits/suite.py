@@ -15,6 +15,7 @@ import traceback
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "kill9"))
 import crowds
 import faults
+import largest
 from checks import closed_or_refused, equal, refused, serves, test, tests
 from node import Node
 from wire import (AUTH_RESPONSE, BATCH, ERROR, EXECUTE, INVALID, ONE, OPTIONS, OVERLOADED, PREPARE, PROTOCOL_ERROR, QUERY, READ_FAILURE,
@@ -447,9 +448,11 @@ def run_one(node, function, rng):
         raise AssertionError(f"the node's memory peaked at {peak} KiB, over its cap of {MEMORY_MIB} MiB")
 
 
-FAULTS = (("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
-          ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
-          ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs))
+ON_OWN_NODES = (("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
+                ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
+                ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs),
+                ("with many shards too, values of nearly 16 MiB are written and read by many at once, and scanned, within 256M", largest.with_many_shards),
+                ("a few large rows among many small ones are merged, and read by many at once, within 64M", largest.among_small_rows))
 
 
 def keep_busy(node):
@@ -507,7 +510,7 @@ def main():
     else:
         failed += 1
         print(f"FAIL  SIGTERM: exit code {code}: {node.last_words()}")
-    for sentence, function in FAULTS:
+    for sentence, function in ON_OWN_NODES:
         if wanted and function.__name__ not in wanted:
             continue
         began = time.monotonic()

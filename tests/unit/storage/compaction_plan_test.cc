@@ -42,6 +42,17 @@ PlanContext at(int64_t now) { return {.now = Seconds{now}, .gc_before = Seconds{
 }  // namespace
 
 TEST_SUITE("compaction_plan") {
+  TEST_CASE("a merge takes as many files as their largest blocks leave memory for, and one large row narrows none") {
+    std::vector<uint64_t> block_bytes(100, 4096);
+    CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), kMergeFilesMax);
+    block_bytes[50] = 16 * kMiB;
+    CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), kMergeFilesMax);
+    std::fill_n(block_bytes.begin(), 30, kMiB);
+    CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), 21);
+    std::fill_n(block_bytes.begin(), 30, 16 * kMiB);
+    CHECK_EQ(merge_files_within(20 * kMiB, block_bytes), 2);
+  }
+
   TEST_CASE("size tiered: four files of a level are merged, three are not") {
     std::vector<PlanFile> files{file(1, 10 * kMiB), file(2, 11 * kMiB), file(3, 12 * kMiB)};
     CHECK(plan_compaction(files, tiered(), at(0)).empty());
