@@ -108,7 +108,11 @@ size_t json_memory(std::string_view text) {
 std::string json_quoted(std::string_view text) {
   static constexpr char kDigits[] = "0123456789ABCDEF";
   static constexpr std::string_view kEscaped = "\"\\\b\t\n\f\r", kLetters = "\"\\btnfr";
-  std::string quoted = "\"";
+  size_t escapes = 0;  // a text may have megabytes: growing would hold it three times
+  for (const char c : text) escapes += static_cast<uint8_t>(c) < 0x20 ? 5 : c == '"' || c == '\\' ? 1 : 0;
+  std::string quoted;
+  quoted.reserve(text.size() + escapes + 2);
+  quoted += '"';
   for (const char c : text) {
     if (const size_t at = kEscaped.find(c); at != kEscaped.npos) {
       quoted += '\\';
@@ -121,7 +125,8 @@ std::string json_quoted(std::string_view text) {
       quoted += c;
     }
   }
-  return quoted + '"';
+  quoted += '"';
+  return quoted;
 }
 
 std::string to_text(const JsonValue& value) {

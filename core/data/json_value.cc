@@ -37,6 +37,8 @@ std::string native_json(const Type& type, BytesView bytes) {
       return is_finite(type, bytes) ? show_text(type.kind, bytes) : "null";
     case TypeKind::timestamp:
       return bytes.empty() ? "\"\"" : json_quoted(timestamp_text(load_big<int64_t>(bytes.data())));
+    case TypeKind::text:
+      return json_quoted(bytes);
     default:
       return json_quoted(show_text(type.kind, bytes));
   }

@@ -116,7 +116,7 @@ def repeated_values(node, rng):
         client.must("CREATE TABLE IF NOT EXISTS limits.lists (p int PRIMARY KEY, v blob, l list<blob>)")
         many = ", ".join(["v"] * 500)
         nested = "v"
-        for _ in range(20):
+        for _ in range(22):  # each doubles the escapes
             nested = f"to_json({nested})"
         for what in (f"[{many}]", f"to_json([{many}])", nested.replace("(v)", "(blob_as_text(v))")):
             refused(client.run(f"SELECT {what} FROM limits.keys WHERE p = 0x6e657374"), INVALID)

@@ -271,8 +271,8 @@ def large_writes(node, rng):
     insert = "INSERT INTO limits.keys (p, c, v) VALUES (?, ?, ?)"
     with Client(node.port) as client:
         too_large(node, QUERY, query(insert, [b"p", b"c", b"v" * (8 << 20)]))
-        too_large(node, QUERY, query(insert, [b"p", b"c", b"v" * (3 << 20)]))
-        client.must(insert, [b"p", b"c", b"v" * (1 << 20)])
+        too_large(node, QUERY, query(insert, [b"p", b"c", b"v" * (MEMORY_MIB << 20 >> 4)]))
+        client.must(insert, [b"p", b"c", b"v" * ((MEMORY_MIB << 20 >> 4) - 1000)])
         refused(client.run(insert, [b"p" * 65536, b"c", b"v"]), INVALID)
         refused(client.run(insert, [b"p", b"c" * 65536, b"v"]), INVALID)
         client.must(insert, [b"p" * 65535, b"c", b"v"])
