@@ -19,7 +19,7 @@ KNOWN = [
     ("^rows$", r"AS varint\)", "", "", "Cassandra casts to a varint by way of a bigint, which 1E+30 is too large for"),
     ("^rows$", r"round\(", "", "", "Cassandra rounds by way of a bigint"),
     ("^invalid and ok", "ALTER TABLE t DROP", "Cannot drop non-frozen column", "", "Cassandra cannot drop columns of such types"),
-    ("^(order|rows)$", r"^SELECT (?!\*).* -- expired", "", "", "Cassandra overlooks a value that is not selected and older than the row's expired marker"),
+    ("^order$|" + FINDS_LESS, r"^SELECT (?!\*).* -- expired", "", "", "Cassandra overlooks a value that is not selected and older than the row's expired marker"),
     ("^invalid and", r"CAST\([ck]\d", "cast_as_", "", "Cassandra takes a descending column for one of another type"),
     ("^rows and invalid", r"IN \(\)", "", "Invalid null value in condition", "Cassandra looks at no other condition where one can match nothing"),
     ("^rows and invalid", " IF .* (AND|IF) ", "", "Invalid comparison with|Invalid negative", "Cassandra judges conditions in an order of its own"),
