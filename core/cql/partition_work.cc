@@ -96,6 +96,8 @@ Status check_together(const ModifyPlan& first, const ModifyPlan& next) {
   return first.if_exists() == next.if_exists() ? Status{} : mixed("IF EXISTS and IF NOT EXISTS conditions");
 }
 
+bool is_static(const Column* column) { return column->kind == ColumnKind::static_; }
+
 void put_below(Mutation& mutation, Timestamp rows_at) {
   const Timestamp below{rows_at.raw - 1};
   if (!mutation.partition_deletion.none()) mutation.partition_deletion.at = below;
@@ -105,7 +107,6 @@ void put_below(Mutation& mutation, Timestamp rows_at) {
 }  // namespace
 
 bool judges_statics(const ModifyPlan& plan) {
-  const auto is_static = [](const Column* column) { return column->kind == ColumnKind::static_; };
   return plan.only_statics() ||
          (!plan.if_exists() && !plan.if_not_exists() && std::ranges::all_of(plan.condition_columns(), is_static));
 }
@@ -172,16 +173,21 @@ void PartitionWork::stamp(Timestamp timestamp) {
 
 Status PartitionWork::check_conditions() const {
   std::map<std::pair<BytesView, bool>, const ModifyPlan*> seen;
+  const auto meet = [&seen](BytesView at, bool of_statics, const ModifyPlan& plan) {
+    const auto [first, fresh] = seen.try_emplace({at, of_statics}, &plan);
+    return fresh ? Status{} : check_together(*first->second, plan);
+  };
   for (const Part& part : parts) {
     const ModifyPlan& plan = *part.write->plan;
     if (plan.names_rows_by_in())
       return fail(Errc::invalid, std::string("IN on the clustering key columns is not supported with conditional ") +
                                      (plan.kind() == ModifyPlan::Kind::delete_ ? "deletions" : "updates"));
     if (!plan.conditional()) continue;
-    const bool of_statics = judges_statics(plan);
-    const BytesView at = of_statics ? BytesView{} : condition_position(*part.write);
-    const auto [first, fresh] = seen.try_emplace({at, of_statics}, &plan);
-    if (!fresh) TRY_STATUS(check_together(*first->second, plan));
+    // Conditions on columns of both kinds are of the row, and of the static row too.
+    const bool of_statics_alone = judges_statics(plan), of_existence = plan.if_exists() || plan.if_not_exists();
+    if (!of_statics_alone) TRY_STATUS(meet(condition_position(*part.write), false, plan));
+    if (of_statics_alone || (!of_existence && std::ranges::any_of(plan.condition_columns(), is_static)))
+      TRY_STATUS(meet({}, true, plan));
   }
   return {};
 }

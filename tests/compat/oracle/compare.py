@@ -11,6 +11,7 @@ import dataclasses
 import os
 import random
 import re
+import struct
 import sys
 import time
 
@@ -30,6 +31,7 @@ READS_AT_ONCE = 100
 TIMES = 3
 ALL_ROWS = Statement("SELECT * FROM t")
 LARGE = re.compile(r"\d{5,}")  # as all TTLs are that have not run out
+FLOAT = re.compile(r"\b\d\.\d{1,8}E-?\d+\b")
 SECONDS_APART_MAX = 100
 SUMS_UP = re.compile(r"LIMIT|GROUP|(count|min|max|sum|avg)\(")  # rows that are missing then show in others
 OF_AN_INDEX = re.compile("(CREATE|DROP) (CUSTOM )?INDEX")
@@ -42,6 +44,13 @@ def same_but_for_seconds(*outcomes):
     if LARGE.sub("", texts[0]) != LARGE.sub("", texts[1]):
         return False
     return all(abs(int(a) - int(b)) <= SECONDS_APART_MAX for a, b in zip(*map(LARGE.findall, texts)))
+
+
+def with_floats_read(outcome):
+    """The answer's lines, where each number that is written as Java writes a float stands for the float that it means."""
+    def bits(number):
+        return struct.pack(">f", float(number[0])).hex() if 1e-38 < float(number[0]) < 3e38 else number[0]
+    return [FLOAT.sub(bits, line) for line in outcome.shown()]
 
 
 class History:
@@ -116,6 +125,8 @@ class History:
                 remarks += " -- a vector beside SAI"
         if any(s.text.startswith("ALTER TYPE") for s in self.done) and outcomes[0].shown() == outcomes[1].shown():
             remarks += " -- the same values of a type that has grown"
+        if outcomes[0].shown() != outcomes[1].shown() and with_floats_read(outcomes[0]) == with_floats_read(outcomes[1]) and re.search("JSON|to_json", statement.text):
+            remarks += " -- the same floats"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
         fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or known.fails_on_a_row(outcomes[1]))
         remarks += " -- on a table with indexes" if self.table.indexes else ""

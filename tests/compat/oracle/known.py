@@ -41,7 +41,7 @@ KNOWN = [
     ("^rows$", " -- the same values of a type that has grown", "", "", "in a key Cassandra sends no null for a field that was added later"),
     ("^rows$", " -- a decimal and a bigint", "", "", "Cassandra computes with a decimal and a bigint by way of a double"),
     (FINDS_LESS, r" IN (\?|\(.*(null|\?))", "", "", "Cassandra's filter takes no choice that comes after null"),
-    ("^rows$", r"JSON.*AS float", "", "", "Java 17 writes some floats with a digit more than they need"),
+    ("^rows$", " -- the same floats", "", "", "Java 17 writes some floats with a digit more than they need"),
     ("^invalid and ok", "ALTER TABLE t ADD", "incompatible with previously dropped column", "", "Cassandra keeps the type of a dropped column with its user types as tuples, and does not know it again"),
     ("ok and syntax", r"v\d = v\d \d", "", "", "Cassandra adds to a counter without a +"),
     ("^invalid and rows", "", "Multi-column slice restrictions cannot be used for filtering", "", "Cassandra compares several columns together in slices alone"),
