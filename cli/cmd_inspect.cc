@@ -108,7 +108,7 @@ Finding inspect_sstable(OneFileDisk& disk, const std::string& path, BytesView fo
     finding.damage.push_back(footer.error().detail);
     return finding;
   }
-  finding.facts["format_version"] = kSstableVersion;
+  finding.facts["format_version"] = footer->version;
   disk.answer_to(sstable_path(TableId{}, footer->id));  // the reader asks for it by its place in a data directory
   const auto reader = SstableReader::open(disk, TableId{}, footer->id, SstableAccess::background, nullptr);
   if (!reader) {

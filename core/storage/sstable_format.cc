@@ -75,7 +75,7 @@ void encode_footer(const Footer& footer, ByteWriter& out) {
   out.little(footer.file_bytes);
   out.little(uint64_t{0});
   MUST(out.size() - start == kVersionAt);
-  out.little(kSstableVersion);
+  out.little(footer.version);
   out.little(checksum32(BytesView(out.out()).substr(start), kFooterSeed));
   out.bytes(kMagic);
 }
@@ -87,13 +87,15 @@ Result<Footer> decode_footer(BytesView bytes, const std::string& path) {
   if (load_little<uint32_t>(bytes.data() + kChecksumAt) != checksum32(bytes.substr(0, kChecksumAt), kFooterSeed)) {
     return fail(Errc::corrupt, path + ": the footer's checksum does not hold");
   }
-  if (const auto version = load_little<uint32_t>(bytes.data() + kVersionAt); version != kSstableVersion) {
+  const auto version = load_little<uint32_t>(bytes.data() + kVersionAt);
+  if (version != kSstableVersion && version != kSstableVersionOfLargeBlocks) {
     return fail(Errc::invalid, path + ": sstable format version " + std::to_string(version) +
-                                   ", this ringlet reads version " + std::to_string(kSstableVersion) +
+                                   ", this ringlet reads versions " + std::to_string(kSstableVersion) + " and " +
+                                   std::to_string(kSstableVersionOfLargeBlocks) +
                                    "; start the ringlet that wrote it, or a newer one");
   }
   ByteReader in(bytes);
-  Footer f;
+  Footer f{.version = version};
   f.index = decode_root(in);
   f.filter = decode_root(in);
   f.properties = decode_root(in).place;

@@ -1,4 +1,4 @@
-// The bytes of an sstable. Version 3. Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
+// The bytes of an sstable. Version 3; 4 where the file has large blocks. Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //
 // File            blocks | footer
 //   blocks        data, index and filter blocks as they fill, then properties, then dictionary. Every byte of the file is
@@ -18,7 +18,7 @@
 //   bit 2         that partition's deletion follows: signed vint at, signed vint local
 //   bit 3         the range deletion open at the block's start follows: the same form
 // Filter          a tree of the same kind over filter blocks (bloom.h), key = a separator of partition prefixes
-// Properties      statistics and origin, in the order of encode_properties(); last, only in a file with large blocks, the size of the largest
+// Properties      statistics and origin, in the order of encode_properties(); last, in version 4 alone, the size of the largest block
 // Dictionary      encode_table() of the table as it was at writing
 // Footer          the last 128 bytes
 //   offset  size  field
@@ -47,7 +47,7 @@
 
 namespace ringlet {
 
-inline constexpr uint32_t kSstableVersion = 3;
+inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4;
 inline constexpr size_t kFooterBytes = 128;
 inline constexpr uint64_t kFooterSeed = 0x52494E474C535354;  // of every version's footer
 inline constexpr size_t kTrailerBytes = 5;
@@ -74,6 +74,7 @@ struct Footer {
   Uuid manifest;
   uint64_t seed = 0;
   uint64_t file_bytes = 0;
+  uint32_t version = kSstableVersion;
 };
 void encode_footer(const Footer& footer, ByteWriter& out);
 Result<Footer> decode_footer(BytesView bytes, const std::string& path);

@@ -67,6 +67,7 @@ class Writer final : public SstableWriter, BlockSink {
     TRY_STATUS(flush_data());
     TRY_STATUS(flush_filter());
     Footer footer{.id = options_.id, .manifest = options_.manifest, .seed = seed_};
+    if (counts_.result().largest_block_bytes != 0) footer.version = kSstableVersionOfLargeBlocks;
     TRY(footer.index, index_.finish());
     TRY(footer.filter, filter_index_.finish());
     TRY(footer.properties, write_properties());

@@ -424,9 +424,33 @@ TEST_SUITE("sstable") {
     store_little(raw.data() + 116, checksum32(BytesView(raw).substr(0, 116), kFooterSeed));
     const Error refused = decode_footer(raw, "f.sst").error();
     CHECK_EQ(refused.code, Errc::invalid);
-    CHECK_EQ(refused.detail,
-             "f.sst: sstable format version 9, this ringlet reads version 3; start the ringlet that wrote it, or a "
-             "newer one");
+    CHECK_EQ(
+        refused.detail,
+        "f.sst: sstable format version 9, this ringlet reads versions 3 and 4; start the ringlet that wrote it, or a "
+        "newer one");
+  }
+
+  TEST_CASE("a file with a large block tells the block's size, and is of version 4: readers of 3 alone see no damage") {
+    for (const size_t value_bytes : {100'000, 200'000}) {
+      Bytes prefix, row;
+      append_partition_prefix(token_of("k"), "k", prefix);
+      const Bytes value(value_bytes, 'v');
+      RowBuilder builder(row);
+      builder.cell({.column = ColumnId{1}, .at = Timestamp{5}, .value = value});
+      builder.finish();
+      PartitionModel partition;
+      partition.rows.emplace_back(Bytes{}, row);
+      std::vector<OwnedFragment> fragments;
+      partition.fragments(prefix, false, fragments);
+      MemoryDisk disk;
+      write_file(disk, fragments, plain_options());
+      const BytesView bytes = file_bytes(disk);
+      const bool is_large = value_bytes == 200'000;
+      CHECK_EQ(load_little<uint32_t>(bytes.data() + bytes.size() - kFooterBytes + 112), is_large ? 4 : 3);
+      const auto reader = open_file(disk, nullptr);
+      CHECK(reader->verify());
+      CHECK_EQ(reader->statistics().largest_block_bytes / 1000, is_large ? 200 : 0);
+    }
   }
 
   TEST_CASE("a file without a single partition is a file") {
