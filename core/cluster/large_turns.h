@@ -3,12 +3,10 @@
 // requests. In the order of coming; one alone always may. Who holds a turn must not wait for another. One shard's executor only.
 #pragma once
 
-#include <list>
-
 #include "core/base/limits.h"
 #include "core/cluster/quorum.h"
 #include "core/env/request_context.h"
-#include "core/env/task.h"
+#include "core/env/waiting_line.h"
 
 namespace ringlet {
 
@@ -26,13 +24,8 @@ class LargeTurns {
 
     // REQUIRES: is_large(). Errc::timeout at the request's deadline.
     Task<Status> begin(size_t bytes, const RequestContext& context) {
-      const auto place = all_.line_.emplace(all_.line_.end());
-      bool in_time = true;
-      while (in_time &&
-             (place != all_.line_.begin() || (all_.bytes_ > 0 && all_.bytes_ + bytes > context.memory->bytes() / 8)))
-        in_time = co_await place->wait_until(context.deadline);
-      all_.line_.erase(place);
-      all_.call_next();
+      const auto has_room = [&] { return all_.bytes_ == 0 || all_.bytes_ + bytes <= context.memory->bytes() / 8; };
+      const bool in_time = co_await all_.line_.wait(has_room, context.deadline);
       if (!in_time) co_return timed_out(0, 1, "other large requests came before this one");
       all_.bytes_ += bytes_ = bytes;
       co_return Status{};
@@ -40,7 +33,7 @@ class LargeTurns {
     void end() {
       if (bytes_ == 0) return;
       all_.bytes_ -= std::exchange(bytes_, 0);
-      all_.call_next();
+      all_.line_.call_next();
     }
 
    private:
@@ -49,11 +42,8 @@ class LargeTurns {
   };
 
  private:
-  void call_next() {
-    if (!line_.empty()) line_.front().notify_all();
-  }
   size_t bytes_ = 0;
-  std::list<Event> line_;
+  WaitingLine line_;
 };
 
 }  // namespace ringlet

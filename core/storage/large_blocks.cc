@@ -39,22 +39,13 @@ Task<void> LargeBlocks::keep(size_t bytes, const RequestContext* request, std::c
   MUST(home_.is_current() && held_bytes_ >= bytes);
   held_bytes_ -= bytes;
   shares_.erase(std::ranges::find(shares_, request));
-  call_next();
+  line_.call_next();
 }
 
 Task<bool> LargeBlocks::wait_for_room(size_t bytes, const RequestContext& context) {
   const Instant patience = std::min(context.deadline, context.clock.now() + seconds(kReadTurnSecondsMax));
-  const auto place = queue_.emplace(queue_.end());
-  bool in_time = true;
-  while (in_time && (place != queue_.begin() || (!shares_.empty() && held_bytes_ + bytes > bytes_)))
-    in_time = co_await place->wait_until(patience);
-  queue_.erase(place);
-  call_next();
-  co_return in_time;
-}
-
-void LargeBlocks::call_next() {
-  if (!queue_.empty()) queue_.front().notify_all();
+  const auto has_room = [&] { return shares_.empty() || held_bytes_ + bytes <= bytes_; };
+  co_return co_await line_.wait(has_room, patience);
 }
 
 }  // namespace ringlet

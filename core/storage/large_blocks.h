@@ -9,11 +9,11 @@
 // A request that has waited until its deadline, or for kReadTurnSecondsMax, is Errc::overloaded.
 #pragma once
 
-#include <list>
 #include <vector>
 
 #include "core/env/request_context.h"
 #include "core/env/task_group.h"
+#include "core/env/waiting_line.h"
 
 namespace ringlet {
 
@@ -43,13 +43,12 @@ class LargeBlocks {
  private:
   Task<bool> wait_for_room(size_t bytes, const RequestContext& context);
   Task<void> keep(size_t bytes, const RequestContext* request, std::coroutine_handle<>& keeper);
-  void call_next();
 
   Executor& home_;
   const size_t bytes_;
   size_t held_bytes_ = 0;
   std::vector<const RequestContext*> shares_;  // tells requests apart, one for each share; never followed
-  std::list<Event> queue_;
+  WaitingLine line_;
   TaskGroup keepers_;
 };
 

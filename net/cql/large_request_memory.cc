@@ -8,16 +8,11 @@ namespace ringlet::wire {
 Task<bool> LargeRequestMemory::take(Instant deadline) {
   Executor& caller = *Executor::current();
   co_await home_.hop();
-  const auto place = queue_.emplace(queue_.end());
+  const auto is_free = [this] { return !taken_; };
   ++waiting_;
-  bool in_time = true;
-  while (in_time && (taken_ || place != queue_.begin())) in_time = co_await place->wait_until(deadline);
+  const bool in_time = co_await line_.wait(is_free, deadline);
   --waiting_;
-  queue_.erase(place);
-  if (in_time)
-    taken_ = true;
-  else
-    call_next();
+  if (in_time) taken_ = true;
   co_await caller.hop();
   co_return in_time;
 }
@@ -28,12 +23,8 @@ Task<void> LargeRequestMemory::give_back() {
   co_await home_.hop();
   MUST(taken_);
   taken_ = false;
-  call_next();
+  line_.call_next();
   co_await caller.hop();
-}
-
-void LargeRequestMemory::call_next() {
-  if (!queue_.empty()) queue_.front().notify_all();
 }
 
 }  // namespace ringlet::wire

@@ -8,10 +8,9 @@
 #pragma once
 
 #include <atomic>
-#include <list>
 
 #include "core/env/request_context.h"
-#include "core/env/task.h"
+#include "core/env/waiting_line.h"
 
 namespace ringlet::wire {
 
@@ -26,11 +25,9 @@ class LargeRequestMemory {
   bool has_waiters() const { return waiting_.load(std::memory_order_relaxed) != 0; }  // from any thread
 
  private:
-  void call_next();
-
   Executor& home_;
   MemoryBudget budget_;
-  std::list<Event> queue_;
+  WaitingLine line_;
   std::atomic<size_t> waiting_{0};
   bool taken_ = false;
 };

@@ -130,6 +130,13 @@ TEST_SUITE("net_cql error_reply") {
     CHECK_EQ(read.code, ErrorCode::read_timeout);
     CHECK_EQ(read.received, 1);
     CHECK(read.data_present);
+    for (const auto& [type, code] :
+         {std::pair("SIMPLE", ErrorCode::write_failure), std::pair("", ErrorCode::read_failure)}) {
+      const auto broken = error_reply({Errc::timeout, "x", {type, "1", "2", "", "", "", "10.0.0.7"}}, {});
+      CHECK_EQ(broken.code, code);
+      REQUIRE_EQ(broken.failures.size(), 1);
+      CHECK_EQ(broken.failures[0].address, Bytes("\x0A\0\0\7", 4));
+    }
     const auto unavailable = error_reply({Errc::unavailable, "x", {"4", "2", "1"}}, context);
     CHECK_EQ(unavailable.consistency, Consistency::quorum);
     CHECK_EQ(unavailable.required, 2);
