@@ -43,6 +43,11 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
   return check_write(level, replication_factor, alive());
 }
 
+Task<Status> Coordinator::check_growth(const Mutation& mutation, const RequestContext& context) {
+  courier_.send_writes();
+  co_return co_await replica_.check_growth(mutation, context);
+}
+
 Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, Consistency level,
                                 const RequestContext& context, PartitionLock* lock) {
   MUST(home().executor.is_current());
@@ -68,6 +73,8 @@ Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, 
 bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter) {
   if (replicas_ || !check_write(level, replication_factor, alive())) return false;
   const ShardId owner = shards_.owner_of(mutation.token);
+  if (shards_[owner].engine.may_have_large_rows(mutation.table)) [[unlikely]]
+    return false;
   if (owner == home_) return home().order.in_place(mutation) && home().engine.enter(mutation, waiter);
   courier_.write(owner, mutation, waiter);
   return true;

@@ -35,12 +35,15 @@ class Coordinator {
   Replicas* replicas() { return replicas_.get(); }  // null: this node is alone
 
   Status can_write(uint32_t replication_factor, Consistency level) const;  // are enough replicas alive?
+  // Before a client's write (replica.h). In a ring this node judges by its own copy: by none, of a partition that others hold.
+  bool may_outgrow(const Mutation& mutation) { return replica_.may_outgrow(mutation); }
+  Task<Status> check_growth(const Mutation& mutation, const RequestContext& context);
   // Durable by the table's rules on as many replicas as the level asks for.
   Task<Status> write(Mutation mutation, uint32_t replication_factor, Consistency level, const RequestContext& context,
                      PartitionLock* lock = nullptr);
 
   // Like write(), but never suspends: `waiter` is told the outcome, perhaps before this returns. False: this node is
-  // in a ring, the write would have to wait, or the level cannot be met. Nothing was done then, and `waiter`
+  // in a ring, the write would have to wait or to be measured, or the level cannot be met. Nothing was done then, and `waiter`
   // is not told: call write().
   bool write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter);
 

@@ -109,6 +109,11 @@ Task<Status> Replica::place_all(std::vector<Mutation>& mutations) {
   co_return Status{};
 }
 
+Task<Status> Replica::check_growth(const Mutation& mutation, const RequestContext& context) {
+  auto check = [&](Shard& shard) { return shard.engine.check_growth(mutation, context); };
+  co_return co_await shards_.run_on(shards_.owner_of(mutation.token), check);
+}
+
 Task<Result<ReadAnswer>> Replica::lock_and_read(const ReadCommand& command, PartitionLock& lock,
                                                 const RequestContext& context) {
   MUST(!lock.held() && command.range.one_partition);

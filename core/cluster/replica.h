@@ -69,6 +69,13 @@ class Replica {
   Task<Status> place(Mutation& mutation);
   Task<Status> place_all(std::vector<Mutation>& mutations);
 
+  // Errc::invalid: by what this copy holds, the mutation would make a row too large (core/storage/row_growth.h). Ask where
+  // may_outgrow(), which needs no hop.
+  Task<Status> check_growth(const Mutation& mutation, const RequestContext& context);
+  bool may_outgrow(const Mutation& mutation) {
+    return shards_[shards_.owner_of(mutation.token)].engine.may_have_large_rows(mutation.table);
+  }
+
   // Takes the partition's lock first, and keeps it unless this fails. Who wants several locks takes them in the order of
   // lock_order(), or two such requests could wait for each other for ever.
   Task<Result<ReadAnswer>> lock_and_read(const ReadCommand& command, PartitionLock& lock,

@@ -166,12 +166,19 @@ const Liveness& winner(const Liveness& a, const Liveness& b) {
   return a.boot >= b.boot ? a : b;
 }
 
+// A large row that grows cell by cell is in memory twice at each doubling of its buffer.
+static constexpr size_t kReservedFromBytes = 64u << 10;
+
 void merge_rows(std::span<const BytesView> rows, Bytes& out) {
   if (rows.empty()) return;
   if (rows.size() == 1) {
     out.append(rows[0]);
     return;
   }
+  size_t bytes = out.size();
+  for (const BytesView row : rows) bytes += row.size();
+  if (bytes > kReservedFromBytes) [[unlikely]]
+    out.reserve(bytes);
   Head head;
   RowBuilder builder{out};
   Sink sink{builder, head.deletion, head.complex};
@@ -250,6 +257,16 @@ void purge_row(BytesView row, const Table& table, const PurgeRule& rule, Bytes& 
     if (!is_dropped(table, cell.column, cell.at) && !may_go(cell, table, rule)) builder.cell(cell);
   }
   builder.finish();
+}
+
+bool may_be_purged(BytesView row, const Table& table) {
+  RowReader reader(row);
+  if (!table.dropped.empty() || reader.liveness().expiring() || !reader.deletion().none() ||
+      !reader.complex_deletions().empty())
+    return true;
+  for (CellView cell; reader.next(cell);)
+    if (cell.kind != CellKind::live) return true;
+  return false;
 }
 
 std::vector<HiddenColumn> hidden_columns(const Table& table) {

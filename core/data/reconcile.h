@@ -41,6 +41,7 @@ struct PurgeRule {
 // stay stays as it is: as a tombstone it would win over one that was written at the same time and lives longer, which it lost to
 // before. Appends nothing when none is left.
 void purge_row(BytesView row, const Table& table, const PurgeRule& rule, Bytes& out);
+bool may_be_purged(BytesView row, const Table& table);  // false: purge_row() would copy the row, by any rule
 bool purgeable(const Deletion& deletion, const PurgeRule& rule);
 
 // What readers do not see of a column that was dropped: everything while it is gone; once it was added again, what had been written up

@@ -117,6 +117,7 @@ Task<Status> Node::open() {
   engine.memtable_bytes = memory_.memtable_bytes;
   engine.cache_bytes = memory_.cache_bytes;
   engine.read_bytes = memory_.read_bytes;
+  engine.row_bytes_max = memory_.row_bytes;
   large_blocks_ = std::make_unique<LargeBlocks>(*Executor::current(), memory_.read_bytes * shard_count / 2);
   engine.large_blocks = large_blocks_.get();
   engine.compaction = options_.compaction;

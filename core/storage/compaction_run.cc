@@ -14,6 +14,7 @@
 #include "core/storage/compaction_input.h"
 #include "core/storage/compaction_levels.h"
 #include "core/storage/compaction_pause.h"
+#include "core/storage/large_blocks.h"
 #include "core/storage/merge_stream.h"
 #include "core/storage/sstable_salvage.h"
 
@@ -126,6 +127,11 @@ class Merge {
         forget(fragment.after);
         return fragment.before == fragment.after ? Status{} : write(fragment);
       default:
+        if (kept_row_.capacity() >= kLargeBlockBytes) Bytes().swap(kept_row_);
+        if (fragment.row.size() >= kLargeBlockBytes) {
+          if (!work_.timestamps_most && !may_be_purged(fragment.row, *work_.table)) return write(fragment);
+          kept_row_.reserve(fragment.row.size());
+        }
         kept_row_.clear();
         purge_row(fragment.row, *work_.table, rule_, kept_row_);
         if (work_.timestamps_most && !kept_row_.empty()) {

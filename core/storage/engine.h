@@ -59,7 +59,8 @@ class FlushedFileKeeper {
 struct EngineOptions {
   size_t memtable_bytes = 16u << 20;  // all of this shard's memtables, frozen ones included
   size_t cache_bytes = 16u << 20;
-  size_t read_bytes = 16u << 20;  // memory for reads under way, beside the cache
+  size_t read_bytes = 16u << 20;    // memory for reads under way, beside the cache
+  size_t row_bytes_max = SIZE_MAX;  // what clients' writes may make of one row; twice the largest write at least
   bool compaction = true;
   std::shared_ptr<CompactionBudget> budget;  // the node's; null: one of its own, without a bound
   LargeBlocks* large_blocks = nullptr;       // the node's, which outlives the engine; null: no bound
@@ -222,6 +223,12 @@ class Engine {
   // Like apply(), but never suspends: `waiter` is told what came of it, possibly before this returns. An error returned means that
   // nothing was done and `waiter` is not told: Errc::busy where apply() would wait for room, merges or space.
   Status enter(const Mutation& mutation, WriteWaiter& waiter);
+  // Errc::invalid: the mutation would make a row larger than row_bytes_max. To be asked before a client's write, where
+  // may_have_large_rows(), which any thread may call. Writes that are under way together do not see each other.
+  Task<Status> check_growth(const Mutation& mutation, const RequestContext& context);
+  bool may_have_large_rows(const TableId& table) const {
+    return (large_rows_bits_.load(std::memory_order_relaxed) & large_rows_bit(table)) != 0;
+  }
   // A logged batch (batch_record.h): its record is durable when this returns; finish it once every mutation is applied.
   Task<Result<LoggedBatch>> log_batch(const std::vector<Mutation>& mutations, const Uuid& id,
                                       const RequestContext& context);
@@ -284,6 +291,8 @@ class Engine {
   Task<void> write_loop();
   void finish(WriteGroup& group, const Status& status);
   void make_visible(TableStore& store, BytesView encoded, Token token);
+  void note_large_rows(const TableStore& store);
+  static uint64_t large_rows_bit(const TableId& table) { return uint64_t{1} << ((table.raw[3] ^ table.raw[15]) & 63); }
   Task<void> flush_loop();
   Task<void> pin_loop();
   std::shared_ptr<SstableReader> next_to_pin();
@@ -382,8 +391,10 @@ class Engine {
   size_t left_batch_bytes_ = 0;
   uint64_t next_file_id_ = 0, file_ids_end_ = 0;
   uint64_t failed_flushes_ = 0;
-  int tables_behind_ = 0;    // with merges
-  Instant space_look_at_{};  // while the disk is full
+  int tables_behind_ = 0;  // with merges
+  std::set<TableId> with_large_rows_;
+  std::atomic<uint64_t> large_rows_bits_{0};  // of with_large_rows_, for other threads; tables may share a bit
+  Instant space_look_at_{};                   // while the disk is full
   TableId flushed_last_{}, compacted_last_{}, compacted_small_{};
   std::vector<std::pair<TableId, FileId>>
       uncommitted_;  // outputs that were not committed: unlinked once a commit succeeds

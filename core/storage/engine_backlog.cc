@@ -21,9 +21,10 @@ Error merges_behind(const Table& table, size_t files) {
 
 }  // namespace
 
-// Counts the table's backlog anew. Call it after each change of the table's files.
+// Counts the table's backlog and its large rows anew. Call it after each change of the table's files.
 void Engine::note_backlog(TableStore& store, BacklogChange change) {
   if (store.dropped) return;
+  note_large_rows(store);
   size_t files = 0;
   if (const auto options = parse_compaction_options(store.table->options.compaction); options && options_.compaction) {
     std::vector<PlanFile> idle = plan_files(store);

@@ -154,10 +154,12 @@ void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   prefix_.clear();
   append_partition_prefix(token, mutation.partition_key, prefix_);
   Memtable& memtable = *store.active;
-  const size_t before = memtable.bytes();
+  const size_t before = memtable.bytes(), largest_before = memtable.largest_row_bytes();
   last_ = Sequence{last_.raw + 1};
   memtable.apply(mutation, prefix_, last_, newest_pin());
   active_bytes_ += memtable.bytes() - before;
+  if (memtable.largest_row_bytes() != largest_before) [[unlikely]]
+    note_large_rows(store);
   const bool is_missed = PLANTED(deletion_missed_by_row_cache) && !mutation.partition_deletion.none();
   if (store.rows->on() && !is_missed) store.rows->written(prefix_);
   ++counts_.writes;

@@ -8,6 +8,7 @@
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
 #include "core/storage/entry_bounds.h"
+#include "core/storage/large_blocks.h"
 #include "core/storage/range_list.h"
 
 namespace ringlet {
@@ -53,6 +54,11 @@ Memtable::Version* Memtable::make_version(BytesView row, Sequence at, Version* o
   const size_t capacity = (row.size() + 7) & ~size_t{7};
   auto* version = new (memory) Version{at, older, static_cast<uint32_t>(row.size()), static_cast<uint32_t>(capacity)};
   std::memcpy(memory + sizeof(Version), row.data(), row.size());
+  if (row.size() >= kLargeBlockBytes) [[unlikely]] {
+    size_t bytes = 0;
+    for (const Version* each = version; each != nullptr; each = each->older) bytes += each->bytes;
+    largest_row_bytes_ = std::max(largest_row_bytes_, bytes);
+  }
   return version;
 }
 
@@ -72,6 +78,8 @@ void Memtable::write_version(Version*& newest, BytesView row, Sequence at, Seque
   } else {
     newest = make_version(merged_, at, newest->older);
   }
+  if (merged_.capacity() >= kLargeBlockBytes) [[unlikely]]
+    Bytes().swap(merged_);  // bytes() does not count the scratch
 }
 
 void Memtable::note_timestamp(Timestamp at) {

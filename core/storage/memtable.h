@@ -63,6 +63,9 @@ class Memtable {
            filters_.capacity() * sizeof(WrittenFilter) + (values_ ? values_->bytes() : 0);
   }
   const Memtable* values() const { return values_.get(); }  // null: the table had no index when this was made
+  size_t largest_row_bytes() const {
+    return largest_row_bytes_;
+  }  // with all its versions; 0: none has kLargeBlockBytes
   uint64_t mutations() const { return mutations_; }
   Timestamp min_timestamp() const { return min_timestamp_; }  // of everything in it: purging elsewhere must respect it
   Timestamp max_timestamp() const { return max_timestamp_; }
@@ -119,7 +122,7 @@ class Memtable {
   TokenDirectory<Partitions::Node> directory_;
   std::vector<std::unique_ptr<std::vector<NumberedDeletion>>> deletions_;
   std::vector<std::unique_ptr<std::vector<NumberedRange>>> ranges_;
-  size_t range_bytes_ = 0;
+  size_t range_bytes_ = 0, largest_row_bytes_ = 0;
   uint64_t mutations_ = 0;
   Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
   std::vector<LogUse> uses_;

@@ -90,6 +90,7 @@ Task<Status> Session::read_loop() {
     }
     if (*got == 0) break;
     reader_.commit(*got);
+    moved_bytes_ += *got;
   }
   if (arrival_.passed() && reader_.incomplete_bytes() != 0) refuse_late_request();
   if (!stopping_) co_await send_the_last();  // a refusal or a last answer should still reach the client
@@ -136,8 +137,10 @@ Task<void> Session::wait_for_memory() {
 
 Task<bool> Session::take_large_memory(Instant deadline) {
   const bool taken = co_await host_.large_memory->take(deadline);
-  if (taken) holds_large_memory_ = true;
-  co_return taken;
+  if (!taken) co_return false;
+  holds_large_memory_ = true;
+  progress_at_ = host_.env.clock.now();
+  co_return true;
 }
 
 Task<void> Session::give_large_memory_back() {
@@ -159,6 +162,9 @@ void Session::expect_arrival() {
 
 // Called before each wait for a client for whom memory is held.
 void Session::note_progress() {
+  const bool trickles = holds_large_memory_ && watching_.running() != 0 && moved_bytes_ < kRequestBytesPerSecond;
+  if (trickles) return;
+  moved_bytes_ = 0;
   progress_at_ = host_.env.clock.now();
   if (watching_.running() == 0) watching_.spawn(watch_for_stall());
 }

@@ -12,7 +12,7 @@
 //     request's header until the answer has left
 //   - every wait for the client has its time, but for the one between requests: until STARTUP and login, until a request that was begun
 //     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again. Who holds memory
-//     that others wait for has kStalledSecondsMax from one byte to the next
+//     that others wait for has kStalledSecondsMax from one byte to the next; who holds the node's turn, for each kRequestBytesPerSecond bytes
 //   - answers of one turn leave in one write
 //   - after stop() nothing more is read; what is in flight is answered, then the connection ends. After abandon() it ends as soon
 //     as what is in flight has seen that nobody waits for it
@@ -167,10 +167,11 @@ class Session {
   std::unique_ptr<Stream> stream_;
   FrameReader reader_;
   MemoryShare reading_, answers_;
-  PeerDeadline arrival_;   // of STARTUP, then of a request that was begun
-  PeerDeadline taking_;    // of the next byte of its answers
-  uint64_t arriving_ = 0;  // frames_ when it began
-  Instant progress_at_;    // of the last byte that moved while memory was held for the client
+  PeerDeadline arrival_;    // of STARTUP, then of a request that was begun
+  PeerDeadline taking_;     // of the next byte of its answers
+  uint64_t arriving_ = 0;   // frames_ when it began
+  size_t moved_bytes_ = 0;  // in either direction, since progress_at_
+  Instant progress_at_;     // of the last byte that moved while memory was held for the client
   Event ended_;
   TaskGroup watching_;
   Bytes out_;

@@ -168,6 +168,7 @@ Task<void> Session::send_rest() {
       break;
     }
     sent_ += *taken;
+    moved_bytes_ += *taken;
     if (sent_ == out_.size()) {
       all_sent();
       break;

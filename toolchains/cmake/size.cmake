@@ -19,7 +19,7 @@ set(RINGLET_SMALL
     core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/table_options.cc
     core/query/statement_properties.cc core/query/processor_plan.cc core/query/prepared.cc core/query/trouble_log.cc
     core/data/json*.cc core/data/text_value.cc core/data/time_text.cc core/data/schema.cc core/data/literal*.cc core/data/change_log.cc
-    core/storage/change_log_plan.cc
+    core/storage/change_log_plan.cc core/storage/engine_large_rows.cc core/storage/row_growth.cc
     core/storage/compaction_options.cc core/storage/compaction_plan.cc core/storage/compaction_levels.cc
     core/storage/compaction_input.cc core/storage/compaction_budget.cc core/storage/engine_compaction.cc core/storage/engine_files.cc
     core/storage/tombstone_gc.cc core/storage/compaction_run.cc core/storage/sstable_salvage.cc core/storage/sstable_verify.cc

@@ -4,10 +4,12 @@ import contextlib
 import glob
 import os
 import struct
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from checks import refused
 from faults import CREATE, Node
+from node import BINARY
 from wire import INVALID, OVERLOADED, QUERY, RESULT, Client, envelope, query
 
 MEMORY_MIB, SHARDS, CLIENTS = 256, 13, 16
@@ -79,6 +81,42 @@ def among_small_rows(directory, rng):
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         with ThreadPoolExecutor(large_rows) as pool:
             list(pool.map(read, keys))
+        peak_kib = node.memory_kib("VmHWM")
+        assert peak_kib <= memory_mib << 10, f"the node's memory peaked at {peak_kib} KiB"
+    finally:
+        node.kill()
+
+
+def grown_row(directory, rng):
+    memory_mib, writers, writes_each = 64, 4, 30
+    node = Node(os.path.join(directory, "data"), memory=f"{memory_mib}M")
+    node.start(2)
+    noise = rng.randbytes(500_000)
+
+    def add(writer):
+        """Returns the keys of the elements that were taken."""
+        taken = []
+        with Client(node.port, timeout=120) as client:
+            for key in range(writer * writes_each, (writer + 1) * writes_each):
+                answer = client.run("UPDATE faults.maps SET m[?] = ? WHERE id = 0", [struct.pack(">i", key), noise])
+                if answer.opcode == RESULT:
+                    taken.append(key)
+                elif answer.code != OVERLOADED:
+                    refused(answer, INVALID)
+                    assert "a row may have" in answer.text, answer.text
+        return taken
+
+    try:
+        with Client(node.port, timeout=120) as client:
+            for text in (*CREATE, "CREATE TABLE faults.maps (id int PRIMARY KEY, m map<int, blob>)"):
+                client.must(text)
+        with ThreadPoolExecutor(writers) as pool:
+            taken = [key for keys in pool.map(add, range(writers)) for key in keys]
+        assert 16 <= len(taken) <= 16 + writers, f"{len(taken)} elements were taken"
+        subprocess.run([BINARY, "compact", "--http-port", str(node.http_port)], check=True, capture_output=True)
+        with Client(node.port, timeout=120) as client:
+            for key in taken:
+                assert served(client, "SELECT m[?] FROM faults.maps WHERE id = 0", [struct.pack(">i", key)]).body.endswith(noise)
         peak_kib = node.memory_kib("VmHWM")
         assert peak_kib <= memory_mib << 10, f"the node's memory peaked at {peak_kib} KiB"
     finally:

@@ -281,6 +281,38 @@ TEST_SUITE("session") {
       });
   }
 
+  TEST_CASE(
+      "who holds the turn of large requests and sends a trickle loses the turn to the next, but not at a slow line's "
+      "pace") {
+    for (const size_t bytes_per_second : {size_t{100}, kRequestBytesPerSecond})
+      with_session([bytes_per_second](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
+        LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+        host.large_memory = &large;
+        Bytes body;
+        ByteWriter(body).big(uint32_t{kBudget});
+        const Bytes query = request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00"));
+        auto streams = std::array{std::make_unique<TestStream>(), std::make_unique<TestStream>()};
+        TestStream &slow = *streams[0], &waiting = *streams[1];
+        Session first(host, std::move(streams[0])), second(host, std::move(streams[1]));
+        TaskGroup running;
+        running.spawn(first.run());
+        running.spawn(second.run());
+        slow.send(startup_v4());
+        for (size_t second_number = 0; second_number < 2 * kStalledSecondsMax; ++second_number) {
+          slow.send(BytesView(query).substr(second_number * bytes_per_second, bytes_per_second));
+          co_await pass(world, seconds(1));
+          if (second_number == 0) waiting.send(startup_v4() + query);
+        }
+        const bool trickles = bytes_per_second == 100;
+        CHECK_EQ(slow.ended(), trickles);
+        CHECK_EQ(read_answers(waiting.answers, Version::v4, Compression::none, false).size(), trickles ? 2 : 1);
+        slow.end();
+        waiting.end();
+        co_await running.join();
+        host.large_memory = nullptr;
+      });
+  }
+
   TEST_CASE("requests too large for their shard take turns, and a holder that stalls or leaves passes the turn on") {
     for (const bool leaves : {false, true})
       with_session([leaves](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {

@@ -8,6 +8,7 @@
 #include <iterator>
 
 #include "core/base/must.h"
+#include "core/data/keys.h"
 #include "core/storage/log_group_format.h"
 #include "core/storage/log_replay.h"
 #include "core/storage/sstable.h"
@@ -62,6 +63,25 @@ Bytes sstable_of(uint64_t seed, bool one_plain_block) {
   for (const OwnedFragment& fragment : fragments_of(random_model(dice, shape), true))
     REQUIRE((*writer)->add(fragment.view()));
   REQUIRE((*writer)->finish());
+  return disk.files.at(sstable_path(kTable->id, kFile))->bytes;
+}
+
+// Version 4: one row that is a large block, and packs into a kilobyte.
+Bytes sstable_with_large_block() {
+  Bytes prefix, row;
+  append_partition_prefix(token_of("k"), "k", prefix);
+  const Bytes value(140'000, 'v');
+  RowBuilder builder(row);
+  builder.cell({.column = ColumnId{1}, .at = Timestamp{5}, .value = value});
+  builder.finish();
+  SstableOptions options;
+  options.id = kFile;
+  options.manifest = uuid_from_bytes("manifest-manifes");
+  MemoryDisk disk;
+  const auto writer = SstableWriter::create(disk, kTable, options).value();
+  REQUIRE(writer->add({.kind = Fragment::Kind::partition, .prefix = prefix}));
+  REQUIRE(writer->add({.kind = Fragment::Kind::row, .prefix = prefix, .row = row}));
+  REQUIRE(writer->finish());
   return disk.files.at(sstable_path(kTable->id, kFile))->bytes;
 }
 
@@ -156,6 +176,12 @@ TEST_SUITE("fuzz_seeds") {
       CHECK_MESSAGE(whole, whole.error().detail);
       CHECK_GT((*reader)->statistics().rows, 0);
     }
+  }
+
+  TEST_CASE("the bytes of a file with a large block stay as they are, and are a seed: format version 4") {
+    const Bytes seed = Bytes(1, '\0') + sstable_with_large_block();
+    if (writing()) write_seed("sstable_fuzz", "file_large_block", seed);
+    CHECK_EQ(to_hex(read_seed("sstable_fuzz", "file_large_block")), to_hex(seed));
   }
 
   TEST_CASE("the seeds of the log fuzzer are segments that today's scan reads to their end") {

@@ -1,0 +1,87 @@
+// The engine's bound on the size of a row (row_growth.h). Writes are blind, and stay so for a table until the largest rows of its memtables
+// and files together could come near the bound: only then is a row read before it is written.
+#include <algorithm>
+
+#include "core/data/keys.h"
+#include "core/storage/engine.h"
+#include "core/storage/engine_state.h"
+#include "core/storage/row_growth.h"
+
+namespace ringlet {
+namespace {
+
+// No row of the table is larger, but for its pieces below kLargeBlockBytes: those count once a merge has joined them.
+size_t row_bytes_at_most(const TableStore& store) {
+  size_t bytes = store.active->largest_row_bytes();
+  for (const auto& memtable : store.frozen) bytes += memtable->largest_row_bytes();
+  for (const auto& file : *store.files) bytes += file->statistics().largest_block_bytes;
+  return bytes;
+}
+
+ReadRange rows_that_may_grow(const Mutation& mutation, const Table& table) {
+  ReadRange range;
+  append_partition_prefix(mutation.token, mutation.partition_key, range.first_prefix);
+  range.one_partition = true;
+  range.static_row = !mutation.static_row.empty() && may_add_to_row(mutation.static_row, table.statics);
+  range.slices.clear();
+  for (const RowWrite& write : mutation.rows)
+    if (may_add_to_row(write.row, table.regulars))
+      range.slices.push_back({write.position, write.position + kPositionEnd});
+  return range;
+}
+
+Status check_stored(const Fragment& stored, const Mutation& mutation, const Table& table, size_t bytes_max) {
+  if (stored.kind == Fragment::Kind::static_row && !mutation.static_row.empty())
+    return check_row_growth(table, mutation, std::nullopt, stored.row, mutation.static_row, bytes_max);
+  if (stored.kind != Fragment::Kind::row) return {};
+  const auto write = std::ranges::lower_bound(mutation.rows, stored.position, {},
+                                              [](const RowWrite& each) { return BytesView(each.position); });
+  MUST(write != mutation.rows.end() && write->position == stored.position);
+  return check_row_growth(table, mutation, stored.position, stored.row, write->row, bytes_max);
+}
+
+Task<Status> check_all_stored(FragmentStream& stream, const Mutation& mutation, const Table& table, size_t bytes_max,
+                              const RequestContext& context) {
+  for (Fragment stored;;) {
+    CO_TRY(const Step step, stream.next(stored));
+    if (step == Step::end) co_return Status{};
+    if (step == Step::blocked)
+      CO_TRY_STATUS(co_await stream.load(context));
+    else
+      CO_TRY_STATUS(check_stored(stored, mutation, table, bytes_max));
+  }
+}
+
+}  // namespace
+
+// Call it when a memtable of the table has got a larger row, and after each change of the table's files. A write has half of the bound at most.
+void Engine::note_large_rows(const TableStore& store) {
+  if (row_bytes_at_most(store) > options_.row_bytes_max / 2)
+    with_large_rows_.insert(store.table->id);
+  else
+    with_large_rows_.erase(store.table->id);
+  std::erase_if(with_large_rows_, [this](const TableId& table) { return !tables_.contains(table); });
+  uint64_t bits = 0;
+  for (const TableId& table : with_large_rows_) bits |= large_rows_bit(table);
+  large_rows_bits_.store(bits, std::memory_order_relaxed);
+}
+
+Task<Status> Engine::check_growth(const Mutation& mutation, const RequestContext& context) {
+  must_be_home();
+  const StoreRef store = find(mutation.table);
+  if (!store || row_bytes_at_most(*store) + mutation.bytes() <= options_.row_bytes_max) co_return Status{};
+  const TableRef table = store->table;
+  const ReadRange range = rows_that_may_grow(mutation, *table);
+  if (!range.static_row && range.slices.empty()) co_return Status{};
+  // A large write holds memory that a reader with large blocks may be waiting for, so the write does not wait for such readers.
+  const std::atomic<bool> holds_memory = mutation.bytes() > kLargeRequestBytes;
+  RequestContext reading = context;
+  reading.has_large_answer = &holds_memory;
+  CO_TRY(const auto read, co_await read_in_turn(table->id, range, reading));
+  Status fine = co_await check_all_stored(read->stream(), mutation, *table, options_.row_bytes_max, reading);
+  // A file that cannot be read keeps no write out.
+  if (!fine && (fine.error().code == Errc::corrupt || fine.error().code == Errc::io)) co_return Status{};
+  co_return fine;
+}
+
+}  // namespace ringlet
