@@ -12,7 +12,7 @@ static Result<uint64_t> parse_bytes(const std::string& text) {
   std::string suffix(end, text.data() + text.size());
   if (suffix.size() == 3 && suffix.ends_with("iB")) suffix.resize(1);
   int shift = -1;
-  if (suffix.empty())
+  if (suffix.empty() || suffix == "B")
     shift = 0;
   else if (suffix == "K" || suffix == "k")
     shift = 10;

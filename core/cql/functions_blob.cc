@@ -5,6 +5,8 @@
 namespace ringlet::cql {
 namespace {
 
+constexpr size_t kShownBytesMax = 256;  // of a value in a message
+
 void add_pair(std::vector<FunctionRef>& out, const std::string& type_name, TypeKind kind, bool legacy) {
   auto to_blob = std::make_shared<Function>();
   to_blob->name = legacy ? type_name + "asblob" : type_name + "_as_blob";
@@ -20,7 +22,9 @@ void add_pair(std::vector<FunctionRef>& out, const std::string& type_name, TypeK
   from_blob->body = [name = from_blob->name, type = native_type(kind)](FunctionArguments a,
                                                                        EvaluationContext&) -> Result<FunctionValue> {
     if (!validate(*type, *a[0]))
-      return fail(Errc::invalid, "In call to function system." + name + ", value 0x" + to_hex(*a[0]) +
+      return fail(Errc::invalid, "In call to function system." + name + ", value 0x" +
+                                     to_hex(a[0]->substr(0, kShownBytesMax)) +
+                                     (a[0]->size() > kShownBytesMax ? "..." : "") +
                                      " is not a valid binary representation for type " + to_cql(*type));
     return Bytes(*a[0]);
   };

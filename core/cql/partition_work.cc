@@ -179,9 +179,6 @@ Status PartitionWork::check_conditions() const {
   };
   for (const Part& part : parts) {
     const ModifyPlan& plan = *part.write->plan;
-    if (plan.names_rows_by_in())
-      return fail(Errc::invalid, std::string("IN on the clustering key columns is not supported with conditional ") +
-                                     (plan.kind() == ModifyPlan::Kind::delete_ ? "deletions" : "updates"));
     if (!plan.conditional()) continue;
     // Conditions on columns of both kinds are of the row, and of the static row too.
     const bool of_statics_alone = judges_statics(plan), of_existence = plan.if_exists() || plan.if_not_exists();

@@ -37,7 +37,7 @@ struct PartitionWork {
   // Of all that is written here: above what was read.
   void stamp(Timestamp timestamp);
 
-  // Of a conditional request: what may not stand beside conditions, and conditions on one row that contradict each other.
+  // Of a conditional request: conditions on one row that contradict each other.
   Status check_conditions() const;
   Result<bool> conditions_hold(const ExistingPartition& existing) const;
   // `existing` may be null where nothing reads first. In a conditional batch deletions of ranges and of the partition lie just below

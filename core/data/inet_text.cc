@@ -61,15 +61,17 @@ static std::optional<Bytes> parse_v6(std::string_view text) {
   return head + tail;
 }
 
+static constexpr BytesView kMapped("\0\0\0\0\0\0\0\0\0\0\xFF\xFF", 12);  // ::ffff:10.0.0.1 is 10.0.0.1
+
 std::optional<Bytes> parse_inet(std::string_view text) {
   if (text.find(':') == text.npos) return parse_v4(text);
   auto bytes = parse_v6(text);
-  constexpr BytesView kMapped("\0\0\0\0\0\0\0\0\0\0\xFF\xFF", 12);  // ::ffff:10.0.0.1 is 10.0.0.1
   if (bytes && bytes->starts_with(kMapped)) bytes->erase(0, kMapped.size());
   return bytes;
 }
 
 std::string inet_text(BytesView bytes) {
+  if (bytes.starts_with(kMapped)) bytes.remove_prefix(kMapped.size());
   std::string text;
   char piece[8];
   for (size_t i = 0; i < bytes.size(); i += bytes.size() == 4 ? 1 : 2) {

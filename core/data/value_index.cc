@@ -113,8 +113,10 @@ ValueRange values_between(ColumnId column, IndexedPart part, const ValueBounds& 
   const BytesView lower = BytesView(bounds.lower).substr(0, kValueBytesKept);
   const BytesView upper = BytesView(bounds.upper).substr(0, kValueBytesKept);
   const bool lower_is_whole = lower.size() == bounds.lower.size(), upper_is_whole = upper.size() == bounds.upper.size();
-  return {value_edge(column, part, lower, !bounds.with_lower && lower_is_whole),
-          value_edge(column, part, upper, bounds.with_upper || !upper_is_whole)};
+  ValueRange range{value_edge(column, part, lower, !bounds.with_lower && lower_is_whole),
+                   value_edge(column, part, upper, bounds.with_upper || !upper_is_whole)};
+  if (range.last < range.first) range.last = range.first;  // bounds that have crossed hold no value
+  return range;
 }
 
 Bytes column_and_part(ColumnId column, IndexedPart part) {

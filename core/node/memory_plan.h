@@ -21,7 +21,7 @@ struct MemoryPlan {
   size_t large_request_bytes =
       0;                  // of the node: for one request at a time that is too large for request_bytes; 0: none is
   size_t read_bytes = 0;  // of each shard: what reads under way hold of files, beside the cache
-  size_t row_bytes = 0;   // of the largest row that writes may make: its merge holds it three or four times
+  size_t row_bytes = 0;   // of the largest row that writes may make: a read or a merge holds the row two to four times
   size_t background_bytes = 0;  // of the node: flush, compaction, SQLite
   size_t fixed_bytes = 0;       // program, threads, schema, connections
 };

@@ -189,7 +189,9 @@ Result<DiskSpace> OsDisk::space() {
   if (until_not_interrupted([&] { return fstatvfs(root_fd_, &about); }) != 0)
     return system_failure(errno, "ask for the free space of", root_);
   const auto unit = static_cast<uint64_t>(about.f_frsize);
-  return DiskSpace{.total_bytes = about.f_blocks * unit, .free_bytes = about.f_bavail * unit};
+  // As df counts its percentage: blocks that are free but reserved for others are neither used nor free.
+  const uint64_t reserved = about.f_bfree - std::min(about.f_bfree, about.f_bavail);
+  return DiskSpace{.total_bytes = (about.f_blocks - reserved) * unit, .free_bytes = about.f_bavail * unit};
 }
 
 Result<std::unique_ptr<DirectoryLock>> OsDisk::lock(const std::string& path) {

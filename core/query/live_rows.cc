@@ -20,7 +20,7 @@ void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_
   reversed_ = reversed;
   partition_ = range_ = Deletion{};
   in_partition_ = pending_ = false;
-  tombstones_ = 0;
+  tombstones_ = deleted_partitions_ = 0;
   tombstones_max_ = tombstones_max;
 }
 
@@ -75,7 +75,7 @@ Result<Step> LiveRows::next(LiveItem& out) {
         partition_ = fragment.deletion;
         range_ = Deletion{};
         prefix_ = fragment.prefix;
-        if (!partition_.none()) TRY_STATUS(count_tombstones(1));
+        if (!partition_.none()) ++deleted_partitions_;
         out.kind = LiveItem::Kind::partition;
         out.prefix = prefix_;
         return Step::fragment;

@@ -2,7 +2,8 @@
 // every deletion applied. What a client must not see ends here.
 //
 // Counts tombstones as Cassandra does, in what is left when every deletion is applied: deleted and expired cells, a row of which
-// nothing is live and that has no such cell, each end of a range; and a partition's deletion too. What a deletion hides is not counted.
+// nothing is live and that has no such cell, each end of a range; and a partition's deletion, which is told but fails no read, as in
+// Cassandra: a table from which most keys were deleted can be scanned. What a deletion hides is not counted.
 // Cells of rows that are live are counted by who reads them (cql::RowInput::dead_cells), and told here.
 #pragma once
 
@@ -40,7 +41,7 @@ class LiveRows {
     return tombstones_ <= tombstones_max_ ? Status{} : too_many();
   }
   void skip_partition();
-  uint32_t tombstones() const { return tombstones_; }
+  uint32_t tombstones() const { return tombstones_ + deleted_partitions_; }
 
  private:
   Result<bool> show(const Fragment& fragment, const Deletion& covering, LiveItem& out);  // false: nothing live
@@ -53,7 +54,7 @@ class LiveRows {
   bool in_partition_ = false, pending_ = false;
   Fragment ahead_;  // the next partition's beginning, while the end of the last one is told
   Bytes prefix_, kept_;
-  uint32_t tombstones_ = 0, tombstones_max_ = kTombstoneFail;
+  uint32_t tombstones_ = 0, deleted_partitions_ = 0, tombstones_max_ = kTombstoneFail;
 };
 
 }  // namespace ringlet

@@ -28,11 +28,17 @@ Status check_bytes(size_t bytes, size_t bytes_max) {
 Status check_conditional(const ModifyRequest& request, const std::vector<PartitionWork>& work) {
   if (request.serial_consistency != Consistency::serial && request.serial_consistency != Consistency::local_serial)
     return fail(Errc::invalid, "Invalid consistency for conditional update. Must be one of SERIAL or LOCAL_SERIAL");
-  for (const PartitionWork& w : work) {
-    if (w.table->id != work.front().table->id)
+  for (const cql::BoundModify& write : request.writes) {  // also those whose WHERE names no row, which are in no work
+    if (write.plan->table()->id != work.front().table->id)
       return fail(Errc::invalid, "Batch with conditions cannot span multiple tables");
-    if (w.key != work.front().key) return fail(Errc::invalid, "Batch with conditions cannot span multiple partitions");
+    for (const cql::PartitionTarget& partition : write.where.partitions)
+      if (partition.key != work.front().key)
+        return fail(Errc::invalid, "Batch with conditions cannot span multiple partitions");
   }
+  for (const cql::BoundModify& write : request.writes)
+    if (write.plan->names_rows_by_in())
+      return fail(Errc::invalid, std::string("IN on the clustering key columns is not supported with conditional ") +
+                                     (write.plan->kind() == cql::ModifyPlan::Kind::delete_ ? "deletions" : "updates"));
   return work.front().check_conditions();
 }
 

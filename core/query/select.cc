@@ -141,8 +141,13 @@ class SelectRun {
     co_return Status{};
   }
 
+  // Which dead rows a query by an index meets is the engine's choice, not the client's: only the deadline bounds them.
+  uint32_t tombstones_max() const {
+    return request_.bound.where.values.empty() ? request_.tombstones.fail : UINT32_MAX;
+  }
+
   Task<Status> run_read(FragmentStream& stream, bool reversed) {
-    LiveRows rows(stream, request_.now, reversed, request_.tombstones.fail);
+    LiveRows rows(stream, request_.now, reversed, tombstones_max());
     const struct Counted {  // also those of a read that fails
       LiveRows& rows;
       uint32_t& into;
@@ -408,7 +413,7 @@ class SelectRun {
       limit_ = limit;
       reading_.set(kPartitionReadBytesCharged);
       CO_TRY(const auto read, co_await source_.read(range, rows_hint(), context_));
-      LiveRows rows(read->stream(), request_.now, range.reversed, request_.tombstones.fail);
+      LiveRows rows(read->stream(), request_.now, range.reversed, tombstones_max());
       Status status;
       LiveItem item;
       for (bool more = true; more && status && !done();) {

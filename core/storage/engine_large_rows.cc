@@ -54,9 +54,10 @@ Task<Status> check_all_stored(FragmentStream& stream, const Mutation& mutation, 
 
 }  // namespace
 
-// Call it when a memtable of the table has got a larger row, and after each change of the table's files. A write has half of the bound at most.
+// Call it when a memtable of the table has got a larger row, and after each change of the table's files. A write has three
+// quarters of the bound at most.
 void Engine::note_large_rows(const TableStore& store) {
-  if (row_bytes_at_most(store) > options_.row_bytes_max / 2)
+  if (row_bytes_at_most(store) > options_.row_bytes_max / 4)
     with_large_rows_.insert(store.table->id);
   else
     with_large_rows_.erase(store.table->id);
@@ -73,12 +74,8 @@ Task<Status> Engine::check_growth(const Mutation& mutation, const RequestContext
   const TableRef table = store->table;
   const ReadRange range = rows_that_may_grow(mutation, *table);
   if (!range.static_row && range.slices.empty()) co_return Status{};
-  // A large write holds memory that a reader with large blocks may be waiting for, so the write does not wait for such readers.
-  const std::atomic<bool> holds_memory = mutation.bytes() > kLargeRequestBytes;
-  RequestContext reading = context;
-  reading.has_large_answer = &holds_memory;
-  CO_TRY(const auto read, co_await read_in_turn(table->id, range, reading));
-  Status fine = co_await check_all_stored(read->stream(), mutation, *table, options_.row_bytes_max, reading);
+  CO_TRY(const auto read, co_await read_in_turn(table->id, range, context));
+  Status fine = co_await check_all_stored(read->stream(), mutation, *table, options_.row_bytes_max, context);
   // A file that cannot be read keeps no write out.
   if (!fine && (fine.error().code == Errc::corrupt || fine.error().code == Errc::io)) co_return Status{};
   co_return fine;

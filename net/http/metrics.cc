@@ -96,7 +96,8 @@ void node_metrics(Metrics& m, const NodeReport& report, const Node& node) {
   m.gauge("future_sstables", "Files with timestamps that the clock has not reached: newer writes do not win over them.",
           report.engine().future_sstables);
   if (report.disk) {
-    m.gauge("disk_total_bytes", "Size of the data directory's file system.", report.disk->total_bytes);
+    m.gauge("disk_total_bytes", "Size of the data directory's file system, without reserved blocks.",
+            report.disk->total_bytes);
     m.gauge("disk_free_bytes", "Free to this process.", report.disk->free_bytes);
   }
 }

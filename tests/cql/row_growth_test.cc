@@ -1,4 +1,4 @@
-// What many writes may make of one row: an eighth of the memory.
+// What many writes may make of one row: a twelfth of the memory.
 #include <doctest/doctest.h>
 
 #include "tests/cql/with_node.h"
@@ -15,7 +15,7 @@ const std::string kRow = " WHERE k = 1 AND c = 1";
 std::string text_of(size_t bytes) { return "'" + std::string(bytes, 'x') + "'"; }
 std::string put(int key) { return "UPDATE t SET m[" + std::to_string(key) + "] = " + text_of(1'000'000); }
 
-// Eight such elements fit into a row at 64 MiB. They lie in files and in the memtable.
+// Eight such elements fit into a row at 96 MiB. They lie in files and in the memtable.
 Task<void> fill_row(NodeScene& scene) {
   for (int key = 0; key < 8; ++key) {
     (void)co_await scene.rows(put(key) + kRow);
@@ -35,7 +35,7 @@ Task<void> is_too_large(NodeScene& scene, std::string write) {
 TEST_SUITE("the size of a row") {
   TEST_CASE("a write that would make a row too large is refused, with all else that its request writes") {
     for (const size_t shards : {1, 2})
-      with_node({.shards = shards, .memory_bytes = 64u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      with_node({.shards = shards, .memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
         co_await fill_row(scene);
         co_await is_too_large(scene, put(8) + kRow);
         co_await is_too_large(scene, put(8) + kRow + " IF EXISTS");
@@ -50,7 +50,7 @@ TEST_SUITE("the size of a row") {
   }
 
   TEST_CASE("a full row may be overwritten and made smaller, and its neighbours are written as ever") {
-    with_node({.memory_bytes = 64u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+    with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
       co_await fill_row(scene);
       (void)co_await scene.rows(put(3) + kRow);
       (void)co_await scene.rows(put(8) + " WHERE k = 1 AND c = 2");
@@ -67,7 +67,7 @@ TEST_SUITE("the size of a row") {
   }
 
   TEST_CASE("a static row, and a row of plain columns, have the same bound") {
-    with_node({.memory_bytes = 64u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+    with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
       const std::string value = text_of(3'000'000), append = "UPDATE t SET s = s + [" + value + "] WHERE k = 1";
       for (const char* column : {"a", "b"}) {
         (void)co_await scene.rows(append);

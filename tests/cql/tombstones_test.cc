@@ -94,6 +94,22 @@ TEST_SUITE("tombstones") {
     });
   }
 
+  TEST_CASE("deleted partitions fail no scan, and deleted rows no query by an index") {
+    SceneOptions options{
+        .setup = {"CREATE TABLE t (k int, c int, v int, PRIMARY KEY (k, c))", "CREATE INDEX ON t (v)",
+                  "DELETE FROM t WHERE k IN (1, 2, 3, 4, 5)", "UPDATE t SET v = 3 WHERE k = 0 AND c = 9"},
+        .tombstones = {.warn = 2, .fail = 2}};
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      CHECK_EQ((co_await scene.rows("SELECT * FROM t")).size(), 1);
+      (void)co_await scene.rows("UPDATE t SET v = 1 WHERE k = 0 AND c IN (1, 2, 3, 4, 5)");
+      co_await flush(scene);
+      (void)co_await scene.rows("DELETE FROM t WHERE k = 0 AND c IN (1, 2, 3, 4, 5)");
+      CHECK_EQ((co_await scene.rows("SELECT * FROM t WHERE v = 1")).size(), 0);
+      CHECK_EQ((co_await scene.rows("SELECT * FROM t WHERE k = 0 AND v = 3")).size(), 1);
+      CHECK_EQ(co_await error_of(scene, "SELECT * FROM t WHERE k = 0"), Errc::tombstones);
+    });
+  }
+
   TEST_CASE("a write that reads first meets the same dead cells, each once; an increment counts none") {
     for (const uint32_t most : {3, 4, 5}) {
       SceneOptions options = scene_with_dead_cells();

@@ -88,7 +88,7 @@ TEST_SUITE("tracing") {
       const Uuid session = co_await scene.traced("SELECT * FROM t");
       const std::string told = co_await scene.activities(session);
       CAPTURE(told);
-      CHECK(told.contains(" and 3 tombstones of 2 partitions"));
+      CHECK(told.contains(" and 4 tombstones of 3 partitions"));
     });
   }
 

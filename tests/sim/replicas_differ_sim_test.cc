@@ -194,6 +194,15 @@ TEST_CASE("sim: a row is found by two indexes though each of its values is on an
   });
 }
 
+TEST_CASE("sim: a range of an indexed column whose bounds have crossed is empty on every replica") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE INDEX ON k.t (v) USING 'sai'");
+    co_await scene.run(0, update_of(1), Consistency::all);
+    for (const char* range : {"v > 2 AND v < 0", "v > 1 AND v < 1", "v >= 1 AND v < 1"})
+      co_await scene.expect(1, std::string("SELECT k FROM k.t WHERE ") + range, {}, Consistency::all);
+  });
+}
+
 TEST_CASE("sim: an index on a static column finds the rows that other replicas hold than the one with the value") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     co_await scene.run(0,

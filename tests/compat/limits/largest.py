@@ -112,7 +112,7 @@ def grown_row(directory, rng):
                 client.must(text)
         with ThreadPoolExecutor(writers) as pool:
             taken = [key for keys in pool.map(add, range(writers)) for key in keys]
-        assert 16 <= len(taken) <= 16 + writers, f"{len(taken)} elements were taken"
+        assert 11 <= len(taken) <= 11 + writers, f"{len(taken)} elements were taken"
         subprocess.run([BINARY, "compact", "--http-port", str(node.http_port)], check=True, capture_output=True)
         with Client(node.port, timeout=120) as client:
             for key in taken:

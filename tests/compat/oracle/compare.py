@@ -5,7 +5,8 @@ usage: compare.py CASSANDRA_HOST:PORT OUR_HOST:PORT OUR_HTTP_PORT FILE
 Each new difference is printed and added to FILE as records of a .cqltest file: what leads to it, then the statement with
 Cassandra's answer; a comment tells ours. RINGLET_ORACLE_SECONDS bounds the run (3600). RINGLET_SEED is the first history's
 seed (the time of day). RINGLET_INDEXES=1 gives every table indexes from its start, which half of them have otherwise. RINGLET_WORDS=1
-compares the words of errors, too. What matches the pattern RINGLET_SKIP, as in "order: SELECT.* IN", is counted only."""
+compares the words of errors, too. What matches the pattern RINGLET_SKIP, as in "order: SELECT.* IN", is counted only.
+RINGLET_WRITES=1 asks few queries and many batches: rare forms of writes come many times sooner."""
 
 import dataclasses
 import os
@@ -27,7 +28,8 @@ SHRINK_SECONDS = 20
 DIFFERENCES_MAX = 4  # of one history, before the next one
 SKIP = re.compile(os.environ["RINGLET_SKIP"]) if os.environ.get("RINGLET_SKIP") else None
 INDEXES_AT_START = [1, 1, 2, 2, 3, 4] if os.environ.get("RINGLET_INDEXES") else [0, 0, 0, 1, 2, 4]
-READS_AT_ONCE = 100
+MOSTLY_WRITES = bool(os.environ.get("RINGLET_WRITES"))
+READS_AT_ONCE = 3 if MOSTLY_WRITES else 100
 TIMES = 3
 ALL_ROWS = Statement("SELECT * FROM t")
 LARGE = re.compile(r"\d{5,}")  # as all TTLs are that have not run out
@@ -190,7 +192,7 @@ class History:
         return self.differences >= DIFFERENCES_MAX or time.monotonic() > self.end
 
     def rounds(self, expiring):
-        writer, reader = Writer(self.rng, self.table, expiring), Reader(self.rng, self.table)
+        writer, reader = Writer(self.rng, self.table, expiring, 8 * MOSTLY_WRITES), Reader(self.rng, self.table)
         for _ in range(self.rng.choice([1, 2, 4])):
             count = self.rng.randrange(5, 30) * (15 if self.table.large else 1)
             if not self.write([writer.random() for _ in range(count)]):
@@ -202,7 +204,7 @@ class History:
             if self.rng.random() < 0.2 and not self.change(random_alter):
                 self.differences = DIFFERENCES_MAX
                 return
-            reads = [reader.random() for _ in range(READS_AT_ONCE)]
+            reads = [reader.random() for _ in range(READS_AT_ONCE)] + [ALL_ROWS] * MOSTLY_WRITES
             for statement, outcomes in zip(reads, self.pair.run(reads)):
                 self.judge(statement, outcomes)
             if self.over():

@@ -47,8 +47,8 @@ class Builder:
 
 
 class Writer:
-    def __init__(self, rng, table, expiring=False):
-        self.rng, self.table, self.clock = rng, table, 1000
+    def __init__(self, rng, table, expiring=False, more_batches=0):
+        self.rng, self.table, self.clock, self.more_batches = rng, table, 1000, more_batches
         self.ttls = [0, SHORT_TTL_SECONDS, SHORT_TTL_SECONDS] if expiring else [0, 100000, 5000000]
         self.expiring = set()  # (timestamp, time to live) of the writes so far
 
@@ -127,7 +127,7 @@ class Writer:
             if kind.kind == "map":
                 forms += [lambda: f"{name}[{b.element(kind.parts[0])}] = {b.put(kind.parts[1].random(b.rng) if b.chance(0.8) else NULL)}"] * 2
                 forms += [lambda: f"{name} = {name} - {{{b.element(kind.parts[0])}}}"]
-            else:
+            elif not (b.fixed and kind.kind == "list"):  # beside conditions Cassandra removes nothing from a list that is under none
                 forms += [lambda: f"{name} = {name} - {b.of(column)}", lambda: f"{name} -= {b.of(column)}"]
             if kind.kind == "list":
                 forms += [lambda: f"{name} = {b.of(column)} + {name}", lambda: f"{name}[{self.rng.randrange(3)}] = {b.element(kind.parts[0])}"]
@@ -236,6 +236,6 @@ class Writer:
         b = Builder(self.rng, self.table, self.rng.random() < 0.4)
         # What a counter is after its deletion is open in Cassandra, so counters are only counted.
         forms = [self.update, self.update, self.batch] if self.table.counter else [self.insert] * 4 + [self.update] * 4 + [self.delete] * 2 + [self.batch]
-        text = self.rng.choice(forms)(b)
+        text = self.rng.choice(forms + [self.batch] * self.more_batches)(b)
         b.ordered |= self.table.counter
         return b.statement(text)
