@@ -115,8 +115,8 @@ std::unique_ptr<HealthMonitor> make_health(Serving& serving) {
   return std::make_unique<HealthMonitor>(*serving.node, serving.probe, certificate);
 }
 
+// Connections wait from now on until their port runs. The port for CQL comes last: scripts wait for that one, and then use the other.
 Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving) {
-  TRY(serving.cql, CqlServer::open(*serving.node, machine.loops(), config.listen, config.cql_port, serving.tls.get()));
   serving.admin = std::make_unique<http::AdminApi>(
       *serving.node, serving.probe, *serving.health, [&serving] { return count_clients(*serving.cql); },
       *serving.certificates, *serving.data_sets, *serving.rollups);
@@ -127,6 +127,7 @@ Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving)
       http::HttpServer::open(
           *machine.loops().front(), http_address(config), config.http_port,
           [&serving](const http::Request& request) { return serving.admin->handle(request); }, serving.tls.get()));
+  TRY(serving.cql, CqlServer::open(*serving.node, machine.loops(), config.listen, config.cql_port, serving.tls.get()));
   return {};
 }
 
@@ -178,12 +179,14 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
     co_await serving.certificates->stop();
     co_await machine.peers().stop();
     (void)co_await serving.node->stop(machine.env().clock.now() + kStopWithin);
-    serving.cql.reset();
+    serving.http.reset();
+    serving.admin.reset();
     serving.data_sets.reset();
     serving.rollups.reset();
     serving.node.reset();
     co_return opened;
   }
+  co_await open_to_others(machine, config, *serving.node);  // before any request, which may be for an invitation
   if (config.telemetry) serving.telemetry = std::make_unique<Telemetry>(*serving.node, serving.probe);
   const bool is_alone = serving.node->is_alone();
   if (serving.telemetry && is_alone) co_await serving.telemetry->start();  // the first query finds something there
@@ -193,7 +196,6 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   serving.data_sets->start();
   serving.rollups->start();
   if (serving.telemetry && !is_alone) co_await serving.telemetry->start();
-  co_await open_to_others(machine, config, *serving.node);
   co_await serving.node->uplinks().begin(uplink_dialer(machine, serving.node->info().host_id));
   co_return Status{};
 }

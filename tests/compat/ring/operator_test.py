@@ -1,5 +1,6 @@
 """What an operator does and is told when nodes die or leave."""
 
+import http.client
 import shutil
 import socket
 import urllib.request
@@ -38,6 +39,24 @@ def held_whole(ring, *members):
     session = ring.connect(*members, level=ConsistencyLevel.ONE)
     for member in members:
         assert len(own_copy(session, member, "shop.orders")) == ROWS, f"{member.address} lacks rows"
+
+
+@test
+def invited_at_once():
+    """a node invites from the moment in which its port for CQL takes a connection, at its first start and at later ones"""
+    with Ring(1) as ring:
+        one, = ring.members
+        for start in range(6):
+            one.kill()
+            if start % 2 == 0:
+                shutil.rmtree(one.data)
+            one.launch()
+            while refuses(one):                  # without a pause, which would hide what comes too late
+                assert one.runs(), one.words()
+            console = http.client.HTTPConnection(one.address, 8080, timeout=60)
+            console.request("POST", "/api/v1/invitations", "{}", {"Content-Type": "application/json"})
+            answer = console.getresponse()
+            assert answer.status == 200, answer.read()
 
 
 @test
