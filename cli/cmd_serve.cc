@@ -25,6 +25,7 @@
 #include "cli/watchdog.h"
 #include "core/base/numbers.h"
 #include "core/node/missed_node.h"
+#include "core/node/ring_keeper.h"
 #include "core/node/telemetry.h"
 #include "core/node/uplinks.h"
 #include "core/os/os_host_probe.h"
@@ -153,6 +154,7 @@ Task<void> close_cql(Serving& serving) { co_await serving.cql->stop(serving.node
 
 void run_cql(Serving& serving) {
   serving.cql->run();
+  serving.node->ring_keeper().set_serves_clients(true);
   MissedNode& missed = serving.node->missed_node();
   const auto close = [&serving] { serving.closing.spawn(close_cql(serving)); };
   missed.on_close(close);
@@ -203,6 +205,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
 // The admin port's long work ends with the node's, so its handlers are waited for after that.
 Task<Status> stop(Machine& machine, Serving& serving) {
   const Instant deadline = machine.env().clock.now() + kStopWithin;
+  serving.node->ring_keeper().set_serves_clients(false);
   serving.admin->stop();
   serving.http->stop();
   co_await serving.data_sets->stop();

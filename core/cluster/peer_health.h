@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -24,6 +25,7 @@ class PeerHealth {
   void told_of_space(const NodeId& node, bool is_full) {  // for writes
     is_full ? void(full_.insert(node)) : void(full_.erase(node));
   }
+  void told_of_clients(const NodeId& node, std::optional<bool> serves) { serves_clients_[node] = serves; }
   void told_time(const NodeId& node, int64_t ahead_s) { clock_ahead_s_[node] = ahead_s; }
   void told_progress(const NodeId& node, uint16_t thousandths) { thousandths_[node] = thousandths; }
 
@@ -32,6 +34,10 @@ class PeerHealth {
     return clock_ahead_s_.contains(node) ? clock_ahead_s_.at(node) : 0;
   }
   uint16_t thousandths(const NodeId& node) const { return thousandths_.contains(node) ? thousandths_.at(node) : 0; }
+  // By the last greeting; nullopt: that got no welcome.
+  std::optional<bool> serves_clients(const NodeId& node) const {
+    return serves_clients_.contains(node) ? serves_clients_.at(node) : std::nullopt;
+  }
   bool is_silent(const NodeId& node) const { return silent_.contains(node); }
   bool is_down(const NodeId& node) const {
     const auto found = silent_.find(node);
@@ -62,6 +68,7 @@ class PeerHealth {
   };
   std::map<NodeId, Silence> silent_;
   std::set<NodeId> full_;
+  std::map<NodeId, std::optional<bool>> serves_clients_;
   std::map<NodeId, int64_t> clock_ahead_s_;
   std::map<NodeId, uint16_t> thousandths_;  // of their transfers
 };

@@ -293,17 +293,18 @@ void Replicas::hear_of_lack(Timestamp known) {
 Task<std::optional<KnownVersions>> Replicas::greet(NodeId node) {
   const auto answer = co_await env_.net.call(node, Traffic::data, encode_greeting(known(), own_greeting()),
                                              now() + millis(kPeerGreetingMillis));
+  health_.told_of_clients(node, std::nullopt);
   if (!answer) {
     health_.left_greeting_unanswered(node, answer.error().code == Errc::unauthorized);
     co_return std::nullopt;
   }
   health_.answered(node);
   const auto heard = decode_message(*answer);
-  const auto* refused = heard ? std::get_if<Error>(&heard->body) : nullptr;
-  if (refused != nullptr) hear_refusal(*refused, heard->known);
-  health_.told_of_space(node, refused != nullptr && refused->code == Errc::no_space);
   if (!heard) co_return std::nullopt;
+  if (const auto* refused = std::get_if<Error>(&heard->body)) hear_refusal(*refused, heard->known);
   if (const auto* welcome = std::get_if<Welcome>(&heard->body)) {
+    health_.told_of_space(node, welcome->is_full);
+    health_.told_of_clients(node, welcome->serves_clients);
     hear_time(node, *welcome);
     hear_of_lack(welcome->lacking);
     health_.told_progress(node, welcome->thousandths);
@@ -395,9 +396,8 @@ Task<Bytes> Replicas::welcome(NodeId node, Greeting greeting, KnownVersions thei
   };
   Result<Timestamp> lacking = Timestamp{0};  // a full mailbox: the next greeting will tell
   if (!greeting.generations.empty()) lacking = co_await shards_.run_on(ShardId{0}, compare);
-  if (member_.space.full()) co_return encode_refusal(known(), member_.space.refusal());
-  co_return encode_welcome(
-      known(), {env_.clock.wall(), newest_own_stamp(), lacking.value_or(Timestamp{0}), member_.thousandths});
+  co_return encode_welcome(known(), {env_.clock.wall(), newest_own_stamp(), lacking.value_or(Timestamp{0}),
+                                     member_.thousandths, member_.serves_clients, member_.space.full()});
 }
 
 // The peer forgets the debt once it has its answer.

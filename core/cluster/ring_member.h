@@ -32,12 +32,13 @@ struct RingMember {
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
-  std::atomic<int64_t> newest_stamp{0};  // that a clock has made, as peers have told
-  std::atomic<bool> owes_repair{false};  // a peer has said so, and waits until that is on the medium
-  std::atomic<uint16_t> thousandths{0};  // of what this node has to bring
-  std::atomic<bool> is_too_old{false};   // its data directory, a copy: the node counts as let go
-  std::atomic<bool> was_let_go{false};   // while it did not answer: a peer with a newer ring has said so
-  std::vector<PeerWork> work;            // by shard, each on its shard's executor
+  std::atomic<int64_t> newest_stamp{0};     // that a clock has made, as peers have told
+  std::atomic<bool> owes_repair{false};     // a peer has said so, and waits until that is on the medium
+  std::atomic<uint16_t> thousandths{0};     // of what this node has to bring
+  std::atomic<bool> serves_clients{false};  // its port for CQL takes connections
+  std::atomic<bool> is_too_old{false};      // its data directory, a copy: the node counts as let go
+  std::atomic<bool> was_let_go{false};      // while it did not answer: a peer with a newer ring has said so
+  std::vector<PeerWork> work;               // by shard, each on its shard's executor
 };
 
 }  // namespace ringlet

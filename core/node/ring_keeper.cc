@@ -168,9 +168,21 @@ void RingKeeper::tell_of_changes(const RingRef& before) {
     if (!has_place(ring_, node.id) || !is_new(node, before)) continue;
     if (has_place(before, node.id))
       env_.log.info("ring", "node " + to_string(node.id) + " is at " + node.address + " now");
-    tell(RingEvent::What::came, node);
-    if (sight_of(node.id).answers) tell(RingEvent::What::up, node);
+    told_[node.id] = Told::nothing;
   }
+}
+
+void RingKeeper::tell_of_service(const RingNode& node, bool serves) {
+  Told& told = told_[node.id];
+  if (serves == (told == Told::up)) return;
+  if (told == Told::nothing) tell(RingEvent::What::came, node);
+  told = serves ? Told::up : Told::down;
+  tell(serves ? RingEvent::What::up : RingEvent::What::down, node);
+}
+
+void RingKeeper::set_serves_clients(bool serves) {
+  serves_clients_ = serves;
+  if (replicas_ != nullptr) replicas_->member().serves_clients = serves;
 }
 
 void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
@@ -186,6 +198,7 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
   }
   if (replicas_ == nullptr) {
     replicas_ = &replicas;
+    replicas.member().serves_clients = serves_clients_;
     running_.spawn(keep());
   }
   news_.notify_all();
@@ -303,6 +316,9 @@ Task<void> RingKeeper::greet(NodeId node) {
   (void)co_await replicas_->greet(node);
   const PeerHealth& health = replicas_->health();
   const bool answers = !health.is_down(node);
+  if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
+      serves.has_value() && has_place(ring_, node))
+    tell_of_service(ring_->node(*ring_->find(node)), *serves);
   if (const auto at = ring_->find(node); at && health.is_stranger(node)) {
     const RingNode missed = ring_->node(*at);
     if (!answers) note_lost(missed);
@@ -319,7 +335,6 @@ Task<void> RingKeeper::greet(NodeId node) {
   const RingNode& entry = ring_->node(*ring_->find(node));
   const std::string what = "node " + entry.address + (answers ? " answers again" : " does not answer any more");
   env_.log.write(answers ? LogLevel::info : LogLevel::warning, "ring", what);
-  tell(answers ? RingEvent::What::up : RingEvent::What::down, entry);
 }
 
 RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {

@@ -5,6 +5,7 @@
 // Always holds
 //   - all that a change needs to go on is in the catalog: whoever leads after a crash goes on with it
 //   - each second every other node is greeted, so that all know who answers
+//   - drivers hear that a node has come or is up only when that node has just said that it serves clients
 //   - the ring has each node where that says it is: who was started at another address changes its own entry
 //   - who was started from an older copy of its data directory (core/cluster/generations.h) replaces itself: nobody reads there until the
 //     node has fetched what the others hold
@@ -40,6 +41,8 @@ class RingKeeper {
   // How a node is asked that is not of this ring; set before the node takes part.
   using AskStranger = std::function<Task<Result<Bytes>>(std::string address, Bytes question, Instant deadline)>;
   void reach_strangers(AskStranger ask) { ask_stranger_ = std::move(ask); }
+
+  void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
 
   // This node begins to leave; or another one, by its address or id, which does not answer any more.
   Task<Status> let_go(std::string which);
@@ -82,6 +85,7 @@ class RingKeeper {
   Status replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const;
   Status make_way(const Ring& ring, const NodeId& changing, CatalogCommand& command) const;
   void tell(RingEvent::What what, const RingNode& node);
+  void tell_of_service(const RingNode& node, bool serves);
   RingNode own_entry() const;
 
   Env& env_;
@@ -94,6 +98,9 @@ class RingKeeper {
   Replicas* replicas_ = nullptr;  // null: this node is alone
   RingRef ring_;                  // the newest that is in force here
   std::map<NodeId, Sight> sights_;
+  enum class Told : uint8_t { up, down, nothing };
+  std::map<NodeId, Told> told_;  // what drivers know of nodes that have their place; at a start: up
+  bool serves_clients_ = false;
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
   bool bringing_ = false, stopping_ = false;

@@ -69,6 +69,35 @@ TEST_SUITE("moved_node_sim") {
     }
   }
 
+  TEST_CASE("sim: drivers hear of a node that is back only once it serves clients, wherever it is") {
+    for (const bool moves : {false, true}) {
+      run_cluster(1, {}, [moves](SimCluster& cluster) -> Task<void> {
+        using What = RingEvent::What;
+        const auto pass = [&] { return Executor::current()->sleep_until(cluster.scheduler.now() + seconds(10)); };
+        co_await found_ring(cluster);
+        co_await pass();
+        std::vector<What> told, wanted{What::down};
+        cluster.node(0).node().on_ring_change(ShardId{0},
+                                              [&told](const RingEvent& event) { told.push_back(event.what); });
+        co_await cluster.crash(2);
+        co_await pass();
+        if (moves) cluster.world(2).net.move_to("the attic");
+        co_await cluster.wake(2, 1);
+        cluster.node(2).node().ring_keeper().set_serves_clients(false);
+        co_await until_found(cluster);
+        co_await pass();
+        if (moves) wanted.push_back(What::left);
+        CHECK(told == wanted);
+        cluster.node(2).node().ring_keeper().set_serves_clients(true);
+        co_await pass();
+        if (moves) wanted.push_back(What::came);
+        wanted.push_back(What::up);
+        CHECK(told == wanted);
+        cluster.node(0).node().on_ring_change(ShardId{0}, {});
+      });
+    }
+  }
+
   TEST_CASE("sim: two nodes that come back at each other's addresses are told apart") {
     for (const uint64_t seed : seeds(3)) {
       run_cluster(seed, {}, [seed](SimCluster& cluster) -> Task<void> {

@@ -51,6 +51,7 @@ Task<void> SimCluster::run_node(Machine& machine) {
   const Status started = co_await machine.node.start(machine.shards);
   if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().take_part(ring_));
+  if (started) machine.node.node().ring_keeper().set_serves_clients(true);
   co_await caller.hop();
   machine.up = started.has_value();
 }

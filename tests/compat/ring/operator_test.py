@@ -3,6 +3,7 @@
 import http.client
 import shutil
 import socket
+import struct
 import urllib.request
 
 from cassandra import ConsistencyLevel, WriteFailure
@@ -28,6 +29,26 @@ def refuses(member):
     except ConnectionRefusedError:
         return True
     return False
+
+
+class Events:
+    """What a node tells drivers of the others, read from the wire: a driver would wait before it acts on an event."""
+
+    def __init__(self, member):
+        self.wire = socket.create_connection((member.address, 9042), 60).makefile("rwb")
+        for opcode, count, words in ((0x01, 1, (b"CQL_VERSION", b"3.0.0")), (0x0B, 2, (b"TOPOLOGY_CHANGE", b"STATUS_CHANGE"))):  # STARTUP, REGISTER
+            body = struct.pack(">H", count) + b"".join(struct.pack(">H", len(word)) + word for word in words)
+            self.wire.write(struct.pack(">BBhBI", 4, 0, 0, opcode, len(body)) + body)
+            self.wire.flush()
+            self.next()
+
+    def next(self):
+        return self.wire.read(struct.unpack(">5xI", self.wire.read(9))[0])
+
+    def wait_for(self, change, member):
+        wanted = change.encode() + b"\4" + socket.inet_aton(member.address)
+        while wanted not in self.next():
+            pass
 
 
 def metric(member, name):
@@ -57,6 +78,29 @@ def invited_at_once():
             console.request("POST", "/api/v1/invitations", "{}", {"Content-Type": "application/json"})
             answer = console.getresponse()
             assert answer.status == 200, answer.read()
+
+
+@test
+def announced():
+    """drivers hear that a node has come or is up only when its port for CQL takes connections: after a join, a replacement and a restart"""
+    with Ring(2) as ring:
+        one, two = ring.members
+        events, three = Events(one), ring.member()
+
+        def comes(*changes, flags=()):
+            three.launch(*flags)
+            for change in changes:
+                events.wait_for(change, three)
+                assert not refuses(three), f"{change} came too early"
+            until("all are there", lambda: all_up(one, two, three) or not two.runs())
+            three.kill()
+            events.wait_for("DOWN", three)
+
+        comes("NEW_NODE", "UP", flags=("--join", one.address, "--token", done(one.ask("invite")).out.strip()))
+        shutil.rmtree(three.data)
+        comes("NEW_NODE", "UP", flags=("--join", one.address, "--token", done(one.ask("invite", "--replace", three.address)).out.strip()))
+        two.kill()                               # the third waits for its answer at the start
+        comes("UP")
 
 
 @test

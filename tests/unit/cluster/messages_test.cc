@@ -96,6 +96,17 @@ TEST_SUITE("messages") {
     CHECK_EQ(welcome.thousandths, 100);
   }
 
+  TEST_CASE("who is greeted says that it is closed to clients, or that its disk is full, in the same bytes for ever") {
+    for (const bool is_full : {false, true}) {
+      const Bytes answer = encode_welcome(
+          kKnown, {.wall = Timestamp{5}, .newest = Timestamp{9}, .serves_clients = is_full, .is_full = is_full});
+      CHECK_EQ(to_hex(answer.substr(answer.size() - 5)), is_full ? "0a12000002" : "0a12000001");
+      const auto welcome = std::get<Welcome>(decode_message(answer)->body);
+      CHECK_EQ(welcome.serves_clients, is_full);
+      CHECK_EQ(welcome.is_full, is_full);
+    }
+  }
+
   TEST_CASE("what a node says is what its peer hears") {
     const std::vector<Bytes> messages = one_of_each();
     const auto written = decode_message(messages[0]), read = decode_message(messages[1]),
