@@ -41,7 +41,8 @@ Task<Result<Admission>> ask_until_let_in(Machine& machine, Node& node) {
   const Clock& clock = machine.env().clock;
   const Instant deadline = clock.now() + kAskFor;
   while (true) {
-    auto admission = co_await ask_for_admission(machine.peers(), entry.through, token, node.ring_node(), deadline);
+    auto admission =
+        co_await ask_for_admission(machine.peers(), clock, entry.through, token, node.ring_node(), deadline);
     if (admission || admission.error().code == Errc::unauthorized || clock.now() + kAskEvery > deadline)
       co_return admission;
     co_await Executor::current()->sleep_until(clock.now() + kAskEvery);

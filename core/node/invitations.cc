@@ -5,15 +5,29 @@
 #include <algorithm>
 
 #include "core/access/password_hash.h"
+#include "core/data/time_text.h"
 #include "core/env/run_on.h"
 #include "core/node/missed_node.h"
 #include "core/node/ring_keeper.h"
+#include "core/shard/client_clock.h"
 
 namespace ringlet {
 namespace {
 
 constexpr const char* kSetting = "invitations";
 constexpr size_t kInvitationsMax = 64;  // open at a time
+
+// Over more than kClocksApartMicros the later write does not win any more. A clock from before this release was made has never been set:
+// two of those differ by how long their machines have run, and neither is better.
+Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
+  const bool is_near = guest.raw >= own.raw - kClocksApartMicros && guest.raw <= own.raw + kClocksApartMicros;
+  if (is_near || std::max(guest, own) < info.built) return {};
+  const auto text = [](Timestamp at) { return timestamp_text(at.raw / 1000).substr(0, 16) + " UTC"; };
+  return fail(Errc::unauthorized, "this machine's clock says " + text(guest) + ", that of node " + info.address + " " +
+                                      text(own) +
+                                      ", and they may differ by an hour at most: set the wrong one, best by an NTP "
+                                      "client, and start again with the same token");
+}
 
 }  // namespace
 
@@ -79,9 +93,11 @@ Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std
   co_return token;
 }
 
-Task<Result<std::optional<NodeId>>> Invitations::use(const Bytes& secret, const NodeId& node) {
+Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
+  const NodeId& node = entry.node.id;
   CO_TRY(std::vector<Invitation> all, co_await load());
-  const auto found = std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, secret); });
+  const auto found =
+      std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, entry.secret); });
   if (found == all.end())
     co_return fail(Errc::unauthorized,
                    "this node knows no such token: name the one that `ringlet invite` printed there with --token; it "
@@ -90,6 +106,7 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const Bytes& secret, const 
   if (found->used_by.contains(node)) co_return replaced;
   if (found->used_by.size() >= found->uses)
     co_return fail(Errc::unauthorized, "this token has been used by another node");
+  if (entry.wall) CO_TRY_STATUS(check_clock(*entry.wall, env_.clock.wall(), info_));
   found->used_by.insert(node);
   CO_TRY_STATUS(co_await store(all));
   co_return replaced;
@@ -109,7 +126,7 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   const auto* entry = std::get_if<AskEntry>(&question);
   if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
   co_await turn_.acquire();
-  const auto replaced = co_await use(entry->secret, entry->node.id);
+  const auto replaced = co_await use(*entry);
   turn_.release();
   Result<RingRef> ring = replaced ? co_await keeper_.let_in(entry->node, *replaced) : fail(replaced.error());
   if (!ring) {

@@ -3,6 +3,7 @@
 // Always holds
 //   - a secret lets in as many nodes as it was made for, until its time is over. Who comes again with it is let in again: an answer that
 //     got lost costs nothing
+//   - nobody is let in whose clock is over an hour from this node's, unless neither clock was ever set. The secret is not used up then
 //   - they are kept in metadata.db, and known to this node alone
 // On shard 0's executor, but for answer().
 #pragma once
@@ -48,7 +49,7 @@ class Invitations final : public PeerService {
   Task<Result<std::vector<Invitation>>> load();  // those that still count
   Task<Status> store(const std::vector<Invitation>& invitations);
   Task<AdmissionAnswer> answer_here(AdmissionQuestion question);
-  Task<Result<std::optional<NodeId>>> use(const Bytes& secret, const NodeId& node);  // whom it replaces
+  Task<Result<std::optional<NodeId>>> use(const AskEntry& entry);  // whom it replaces
 
   Env& env_;
   LocalStore& local_;

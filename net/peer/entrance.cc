@@ -12,8 +12,8 @@ static Task<Result<AdmissionAnswer>> ask(PeerNet& net, std::string address, std:
   co_return decoded;
 }
 
-Task<Result<Admission>> ask_for_admission(PeerNet& net, std::string address, JoinToken token, RingNode self,
-                                          Instant deadline) {
+Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
+                                          RingNode self, Instant deadline) {
   AdmissionQuestion question = AskAuthority{};
   CO_TRY(const AdmissionAnswer who, co_await ask(net, address, {}, std::move(question), deadline));
   const auto* authority = std::get_if<AuthorityCertificate>(&who);
@@ -21,7 +21,7 @@ Task<Result<Admission>> ask_for_admission(PeerNet& net, std::string address, Joi
   CO_TRY(const CertificateFacts facts, read_certificate(authority->certificate));
   if (!facts.fingerprint.starts_with(token.fingerprint))
     co_return fail(Errc::unauthorized, "the node at " + address + " is not of the ring that this token is for");
-  question = AskEntry{std::move(token.secret), std::move(self)};
+  question = AskEntry{std::move(token.secret), std::move(self), clock.wall()};
   CO_TRY(AdmissionAnswer answer, co_await ask(net, address, authority->certificate, std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
   co_return fail(Errc::corrupt, "a node answers another question than it was asked");

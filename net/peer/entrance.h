@@ -9,7 +9,7 @@ namespace ringlet {
 
 // Through the node at `address`, HOST:PORT. Errc::unauthorized: it refuses, or it is another ring's; anything else may succeed later. On one
 // of the net's loops.
-Task<Result<Admission>> ask_for_admission(PeerNet& net, std::string address, JoinToken token, RingNode self,
-                                          Instant deadline);
+Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
+                                          RingNode self, Instant deadline);
 
 }  // namespace ringlet

@@ -2,6 +2,7 @@
 // to the next is missed.
 #include <doctest/doctest.h>
 
+#include "core/node/invitations.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"
@@ -28,6 +29,61 @@ Task<void> grow(RingScene& scene, bool in_peace) {
 }  // namespace
 
 TEST_SUITE("join_sim") {
+  TEST_CASE("sim: a node whose clock is over an hour from the ring's is let in once the clock is set") {
+    constexpr int64_t kSince1970 = 1'700'000'000;
+    for (const int64_t ahead_s : {int64_t{3700}, int64_t{-3700}, -kSince1970}) {
+      run_cluster(1, {.machines = 2, .factor = 1}, [ahead_s](SimCluster& cluster) -> Task<void> {
+        cluster.node(0).options().info.built = cluster.world(0).clock.wall();
+        co_await cluster.found({table_of(3, "t", native_type(TypeKind::int_))});
+        cluster.world(1).clock.jump_wall(seconds(ahead_s));
+        TaskGroup joining;
+        joining.spawn(cluster.join(1));
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(3));
+        CHECK(cluster.node(0).node().is_alone());
+        cluster.world(1).clock.jump_wall(seconds(3500 - ahead_s));
+        co_await joining.join();
+        co_await settle(cluster, 2);
+      });
+    }
+  }
+
+  TEST_CASE("sim: who is refused for its clock hears both times, and has not used up the token") {
+    run_cluster(1, {.machines = 1, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
+      co_await cluster.found({table_of(3, "t", native_type(TypeKind::int_))});
+      Node& host = cluster.node(0).node();
+      host.invitations().speak_for({"certificate", "key", std::string(64, 'a')});
+      const Bytes secret = parse_join_token((co_await host.invitations().invite(1, 1)).value())->secret;
+      const auto refusal = [&](uint64_t number, Timestamp wall) -> Task<std::string> {
+        RingNode guest = host.ring_node();
+        guest.id = random_uuid(number, number);
+        guest.address = "guest";
+        PeerRequest request{.bytes = encode_question(AskEntry{secret, guest, wall})};
+        const AdmissionAnswer answer = decode_answer(co_await host.invitations().answer(std::move(request))).value();
+        co_return std::holds_alternative<Error>(answer) ? std::get<Error>(answer).detail : "";
+      };
+      const std::string why = co_await refusal(1, Timestamp{0});
+      CHECK_MESSAGE((why.contains("1970-01-01") && why.contains("2026-01-01")), why);
+      CHECK_EQ(co_await refusal(2, cluster.world(0).clock.wall()), "");
+      CHECK_EQ(co_await refusal(2, Timestamp{0}), "");  // the answer got lost, and the power with it
+    });
+  }
+
+  TEST_CASE("sim: machines that have never been told the time become a ring, however long each has run") {
+    run_cluster(1, {.machines = 2, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
+      for (const size_t machine : {0, 1}) {
+        cluster.node(machine).options().info.built = cluster.world(machine).clock.wall();
+        cluster.world(machine).clock.set_wall(Timestamp{machine == 0 ? int64_t{86400} * 1'000'000 : 0});
+      }
+      co_await cluster.found({table_of(3, "t", native_type(TypeKind::int_))});
+      TaskGroup joining;
+      joining.spawn(cluster.join(1));
+      co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(3));
+      REQUIRE_FALSE(cluster.node(0).node().is_alone());
+      co_await joining.join();
+      co_await settle(cluster, 2);
+    });
+  }
+
   TEST_CASE(
       "sim: nodes join a ring in use, and whoever loses power meanwhile, nothing that was acknowledged is missing") {
     size_t acknowledged = 0;

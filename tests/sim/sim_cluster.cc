@@ -138,7 +138,8 @@ Task<void> SimCluster::let_in(Machine& machine) {
     const auto token = co_await invitations.invite(1, 1, machine.replaced);
     Bytes answer;
     if (token) {
-      const AdmissionQuestion question = AskEntry{parse_join_token(*token)->secret, machine.node.node().ring_node()};
+      const AdmissionQuestion question =
+          AskEntry{parse_join_token(*token)->secret, machine.node.node().ring_node(), machine.world.clock.wall()};
       PeerRequest request{.bytes = encode_question(question)};
       answer = co_await invitations.answer(std::move(request));
     }

@@ -40,6 +40,15 @@ TEST_SUITE("admission") {
     for (size_t n = 0; n < answer.size(); ++n) CHECK_FALSE(decode_answer(BytesView(answer).substr(0, n)));
   }
 
+  TEST_CASE("who asks to be let in tells its time, in these bytes") {
+    AskEntry asked = std::get<AskEntry>(entry());
+    asked.wall = Timestamp{5};
+    const Bytes question = encode_question(asked);
+    CHECK_EQ(to_hex(question), "0104" + to_hex(encode_question(entry()).substr(2)) + "0a");
+    CHECK(std::get<AskEntry>(decode_question(question).value()).wall == Timestamp{5});
+    CHECK_FALSE(decode_question(BytesView(question).substr(0, question.size() - 1)));
+  }
+
   TEST_CASE("a token holds the beginning of a fingerprint, and the secret") {
     const std::string fingerprint(64, 'a');
     const Bytes secret(kInvitationSecretBytes, '\7');

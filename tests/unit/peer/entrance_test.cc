@@ -32,14 +32,15 @@ class Host final : public PeerService {
   Task<Bytes> answer(PeerRequest request) override {
     const AdmissionQuestion question = decode_question(request.bytes).value();
     if (const auto* entry = std::get_if<AskEntry>(&question)) {
+      CHECK(entry->wall.has_value());
       secrets.push_back(entry->secret);
       co_return encode_answer(Admission{named_.certificate, named_.key, "shop", "a ring"});
     }
     co_return encode_answer(AuthorityCertificate{named_.certificate});
   }
   Result<Admission> ask(const Host& other, const JoinToken& token) {
-    return run_and_wait(loop, ask_for_admission(net, "127.0.0.1:" + std::to_string(other.net.port()), token, RingNode(),
-                                                clock.now() + seconds(20)));
+    return run_and_wait(loop, ask_for_admission(net, clock, "127.0.0.1:" + std::to_string(other.net.port()), token,
+                                                RingNode(), clock.now() + seconds(20)));
   }
 
   OsClock clock;
