@@ -41,12 +41,18 @@ Task<Result<std::string>> Node::before_loss(bool drop, TableScope scope) {
 Task<void> Node::keep_lost(SchemaRef before, SchemaRef after, std::vector<TableId> lost) {
   const auto keep = [&]() -> Task<void> {
     constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
+    std::vector<TableRef> tables;
     for (const TableId& id : lost) {
       const TableRef table = before->table(id);
-      if (is_change_log(id)) continue;
+      if (is_change_log(id) || is_data_set(id)) continue;
       if (!peers_ && !is_set_aside(table->name)) continue;  // before_loss() has kept the table
       const auto kept = kept_.extract(id);
       if (!kept.empty() && env_.clock.now() < kept.mapped() + kSoon) continue;
+      tables.push_back(table);
+    }
+    if (peers_ && auto_snapshots_->hours() > 0)
+      tables = co_await ring_snapshots_->keep_as_others(std::move(tables), before);
+    for (const TableRef& table : tables) {
       const char* const what = after->table(table->keyspace, table->name) ? "truncated" : "dropped";
       co_await auto_snapshots_->after_loss(what, table, before);
     }

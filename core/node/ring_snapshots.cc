@@ -7,7 +7,9 @@
 
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
+#include "core/node/auto_snapshots.h"
 #include "core/node/snapshot_folder.h"
+#include "core/node/snapshot_turn.h"
 
 namespace ringlet {
 namespace {
@@ -188,6 +190,39 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
 
 Task<void> RingSnapshots::keep_everywhere(std::string name, TableScope scope) {
   if (parts_.replicas() != nullptr) (void)co_await ask_all(TakeSnapshot{name, scope, true}, kKeepWithin);
+}
+
+// A table's id is lost once. Of several snapshots that have it the newest counts: the statements of the others have failed.
+Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> lost, SchemaRef before) {
+  if (!co_await parts_.snapshots.hold_anything(lost)) co_return lost;
+  const std::vector<Heard> heard = co_await ask_all(ListSnapshots{}, kKeepWithin);
+  std::map<TableId, const SnapshotSummary*> newest;
+  for (const Heard& one : heard) {
+    const auto* snapshots = one.answer ? std::get_if<std::vector<SnapshotSummary>>(&*one.answer) : nullptr;
+    if (snapshots == nullptr) continue;
+    for (const SnapshotSummary& snapshot : *snapshots) {
+      if (!snapshot.name.starts_with("dropped-") && !snapshot.name.starts_with("truncated-")) continue;
+      for (const SnapshotTable& table : snapshot.tables)
+        if (auto& known = newest[table.id]; known == nullptr || known->taken_at < snapshot.taken_at) known = &snapshot;
+    }
+  }
+  std::map<std::string, std::vector<TableRef>> by_snapshot;
+  for (const TableRef& table : lost)
+    if (const SnapshotSummary* snapshot = newest[table->id]) by_snapshot[snapshot->name].push_back(table);
+  for (const auto& [name, tables] : by_snapshot)
+    if (co_await add_part(name, tables, before))
+      for (const TableRef& table : tables) std::erase(lost, table);
+  co_return lost;
+}
+
+Task<Status> RingSnapshots::add_part(const std::string& name, const std::vector<TableRef>& lost, SchemaRef before) {
+  CO_TRY_STATUS(check_snapshot_name(name));
+  const auto measure = [this] { return parts_.env.disk.space(); };
+  const auto space = co_await run_on(parts_.env.background, measure);
+  if (space && is_short_of_space(*space)) co_return fail(Errc::no_space, kShortOfSpace);
+  CO_TRY(const auto turn, SnapshotTurn::begin(parts_.snapshots, "snapshot", name));
+  CO_TRY_STATUS(co_await turn->take_lost(name, lost, std::move(before)));
+  co_return Status{};
 }
 
 Task<Result<std::vector<std::string>>> RingSnapshots::remove(std::string name) {

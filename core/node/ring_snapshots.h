@@ -58,6 +58,9 @@ class RingSnapshots final : public PeerService {
   Task<Result<SnapshotOfRing>> take(std::string name, TableScope scope);
   // What the node has just kept before a statement takes it away, the others keep under the same name.
   Task<void> keep_everywhere(std::string name, TableScope scope);
+  // This node was away then, and has just heard of the loss: it adds its part to the snapshots that others have of these tables, which
+  // `before` had. Returns the tables that are not kept so.
+  Task<std::vector<TableRef>> keep_as_others(std::vector<TableRef> lost, SchemaRef before);
   Task<Result<std::vector<SnapshotOfRing>>> list();
   // Which nodes did not answer, and still have it.
   Task<Result<std::vector<std::string>>> remove(std::string name);
@@ -108,6 +111,7 @@ class RingSnapshots final : public PeerService {
   Task<void> ask_one(const RingQuestion& question, Instant deadline, Heard& heard);
   Task<Result<RingAnswer>> ask(const RingNode& node, const RingQuestion& question, Instant deadline);
   Task<RingAnswer> carry_out(RingQuestion question);
+  Task<Status> add_part(const std::string& name, const std::vector<TableRef>& lost, SchemaRef before);
   Task<RingAnswer> take_here(TakeSnapshot take);
 
   Task<Status> plan(Led& led);

@@ -16,6 +16,11 @@ class SnapshotTurn {
                                   ") is at work; try again when it is done");
     return std::unique_ptr<SnapshotTurn>(new SnapshotTurn(snapshots, kind, name));
   }
+  // Of tables that the schema has lost since `before`, and the engines still have.
+  Task<Result<SnapshotSummary>> take_lost(const std::string& name, const std::vector<TableRef>& tables,
+                                          SchemaRef before) {
+    return snapshots_.take_tables(name, tables, false, std::move(before));
+  }
   ~SnapshotTurn() {
     snapshots_.work_.reset();
     snapshots_.ended_.notify_all();

@@ -103,6 +103,34 @@ TEST_SUITE("ring_snapshot_sim") {
     });
   }
 
+  TEST_CASE("sim: a node that was away at a DROP or TRUNCATE adds its part to the snapshot that the others took") {
+    for (const std::string loss : {"DROP TABLE k.t", "DROP KEYSPACE k", "TRUNCATE k.t"}) {
+      INFO(loss);
+      run_cluster(1, {}, [&loss](SimCluster& cluster) -> Task<void> {
+        co_await found_ring(cluster, 3);
+        co_await write_rows(cluster, 0, kRows);
+        co_await run(cluster, 0, "CREATE TABLE k.other (k int PRIMARY KEY)");
+        co_await run(cluster, 2, "INSERT INTO k.other (k) VALUES (1)");
+        co_await cluster.crash(2);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(10));
+        co_await run(cluster, 0, loss);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(120));  // names have the minute
+        co_await cluster.wake(2, 1);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(20));
+        const auto bring_back = [](Node& node) -> Task<Status> {
+          CO_TRY(const auto all, co_await node.ring_snapshots().list());
+          CHECK_EQ(all.size(), 1);
+          if (all.empty()) co_return Status{};
+          for (const SnapshotOnNode& one : all.front().nodes) CHECK(one.state == SnapshotOnNode::State::whole);
+          RestoreRequest request{.snapshot = all.front().all.name};
+          co_return co_await restore(node, std::move(request));
+        };
+        require_ok(co_await cluster.ask(0, bring_back));
+        CHECK_EQ(co_await rows_at(cluster, 2, Consistency::one), kRows);
+      });
+    }
+  }
+
   TEST_CASE("sim: no restore begins while a node is away, unless that is accepted; then it follows when it is back") {
     run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
       co_await found_ring(cluster, 3);
