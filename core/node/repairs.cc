@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration kLookEvery = seconds(60), kLookSoon = seconds(5);  // soon: writes under way have arrived
 constexpr uint64_t kPartBytes = 4u << 20;
-constexpr uint64_t kPartsBetweenNotes = 32;  // a power cut repeats at most so many
-constexpr int64_t kClockStepSeconds = 3600;  // backwards; less than what hints may bring late is taken off every mark
+constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a repair, and a part
+constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints may bring late is taken off every mark
 static_assert(kClockStepSeconds < kHintSecondsMax);
 
 bool is_shared_here(const Placement& placement, Token token, const Replicas& replicas) {
@@ -32,6 +32,7 @@ Task<Status> Repairs::open() {
   if (replications) replications_ = decode_replications(*replications);
   if (std::ranges::any_of(replications_, [](const auto& known) { return known.second.size() > 1; })) look_soon();
   co_await tell_engines();
+  if (std::ranges::any_of(marks_, [](const auto& known) { return known.second.began.raw != 0; })) look_soon();
   co_return Status{};
 }
 
@@ -64,8 +65,7 @@ Task<Status> Repairs::want_all() {
 
 // The marks first: after a power cut in between, a change of a replication is noticed once more.
 Task<Status> Repairs::store() {
-  co_await remember();  // or older marks would be written later
-  CO_TRY_STATUS(co_await local_.set_setting("repair-marks", encode_repair_marks(marks_)));
+  CO_TRY_STATUS(co_await store_marks());
   co_return co_await local_.set_setting("repair-replications", encode_replications(replications_));
 }
 
@@ -188,10 +188,11 @@ Task<Status> Repairs::repair_in_turn(TableRef table, RepairReport& report) {
                       .kind = "repair",
                       .began = env_.clock.now()};
   cancelled_ = wanted_again_ = false;
+  store_at_ = env_.clock.now() + kStoreEvery;
   Status done = co_await run(table, report);
   task_.reset();
   shards_[ShardId{0}].engine.show_repair({});
-  co_await remember();
+  if (done || report.parts > 0) (void)co_await store_marks();  // where that fails, a start repeats some of the work
   co_await tell_engines();
   co_return done;
 }
@@ -240,8 +241,12 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
     if (end.raw != INT64_MAX) mark.next = Token{end.raw + 1};
     if (!wanted_again_) marks_[task_->table] = mark;
     show(mark.next);
-    if (++report.parts % kPartsBetweenNotes == 0) co_await remember();
+    ++report.parts;
     const Instant ended = env_.clock.now();
+    if (ended >= store_at_) {
+      store_at_ = ended + kStoreEvery;
+      (void)co_await store_marks();
+    }
     if (may_go_on()) (void)co_await stopped_.wait_until(ended + (ended - began));
   }
   co_return Status{};

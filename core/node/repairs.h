@@ -7,7 +7,7 @@
 //   - rows that this node owned under a former replication, and owns no more, go to their owners first
 //   - a table that cannot be repaired keeps no other one waiting
 //   - one part of a range at a time, and a pause after each as long as it took
-//   - a repair goes on where it was: after a stop, and when a replica was away
+//   - a repair goes on where it was: by itself after a stop or a power cut, and when a replica was away
 //   - a table counts as repaired when all of its ranges here are, as of the repair's beginning; only what was deleted before, and before
 //     what hints may still bring, may be forgotten (Engine::set_repaired)
 // On shard 0's executor.
@@ -60,7 +60,7 @@ class Repairs {
   Task<Status> repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report);
   Task<uint64_t> bytes_of(TableId table);
   void show(Token next);
-  Task<void> remember() { return local_.remember("repair-marks", encode_repair_marks(marks_)); }
+  Task<Status> store_marks() { return local_.set_setting("repair-marks", encode_repair_marks(marks_)); }
 
   Env& env_;
   LocalStore& local_;
@@ -72,6 +72,7 @@ class Repairs {
   std::map<TableId, Instant> failed_;  // when their last repair did
   RangeTransfer transfer_;
   Instant next_look_ = kNever;
+  Instant store_at_;                 // how far task_ is
   std::optional<StorageTask> task_;  // what runs
   uint64_t width_ = 0;               // of its parts, in tokens
   bool stopping_ = false, cancelled_ = false;

@@ -346,6 +346,31 @@ TEST_CASE("sim: a repair over a slow link comes to its end, though one partition
   });
 }
 
+TEST_CASE("sim: a repair that a power cut has ended goes on by itself after the start, about where it was") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    for (int k = 0; k < 20; ++k) co_await scene.run(0, update_of(k), Consistency::all);
+    require_ok(co_await cluster.ask(0, repair_everything));  // none is due by the schedule
+    cluster.network.weather.usual_max = millis(300);
+    const auto share_above = [&](double least) -> Task<double> {  // the first that is shown; 0: none in half a minute
+      for (int look = 0; look < 300; ++look, co_await scene.pass(millis(100)))
+        for (const StorageTask& task : cluster.node(0).node().shards()[ShardId{0}].engine.tasks()) {
+          const double share = static_cast<double>(task.bytes_done) / static_cast<double>(task.bytes_total);
+          if (std::string_view(task.kind) == "repair" && share > least) co_return share;
+        }
+      co_return 0;
+    };
+    const auto repair = [&]() -> Task<void> { CHECK_FALSE(co_await cluster.ask(0, repair_everything)); };
+    TaskGroup asked;
+    asked.spawn(repair());
+    for (const double share : {0.25, 0.5, 0.75}) CHECK_GT(co_await share_above(share), share);
+    co_await cluster.crash(0);
+    co_await asked.join();
+    co_await cluster.wake(0, 1);
+    CHECK_GT(co_await share_above(0), 0.5);
+  });
+}
+
 TEST_CASE("sim: a node that hears nothing of the others begins no logged batch that it alone would know of") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     scene.cut_off(0);
