@@ -1,6 +1,8 @@
 // The words: %w is what has too much, %n how much that is, %b the bound. Clients and their tests know these sentences.
 #include "core/cluster/guardrails.h"
 
+#include "core/cluster/disk_level.h"
+
 namespace ringlet {
 namespace {
 
@@ -83,6 +85,18 @@ Status Guardrails::check(Guardrail which, uint64_t number, std::string_view what
   const Words& words = kWords[static_cast<size_t>(which)];
   if (number > bounds.fail) return fail(Errc::invalid, sentence(words, words.refusal, what, number, bounds.fail));
   if (number > bounds.warn) warnings.push_back(sentence(words, words.warning, what, number, bounds.warn));
+  return {};
+}
+
+DiskLevel disk_level(const Guardrails& guardrails, uint64_t percent_used) {
+  const Guardrails::Bounds& bounds = guardrails.of(Guardrail::data_disk_usage_percentage);
+  return percent_used > bounds.fail ? DiskLevel::fail : percent_used > bounds.warn ? DiskLevel::warn : DiskLevel::fine;
+}
+
+Status check_disk_level(DiskLevel level, std::vector<std::string>& warnings) {
+  const Words& words = kWords[static_cast<size_t>(Guardrail::data_disk_usage_percentage)];
+  if (level == DiskLevel::fail) return fail(Errc::invalid, sentence(words, words.refusal, "", 0, 0));
+  if (level == DiskLevel::warn) warnings.push_back(sentence(words, words.warning, "", 0, 0));
   return {};
 }
 

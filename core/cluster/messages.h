@@ -19,7 +19,7 @@
 //   13 owing    nothing: whoever hears it has missed writes that nobody keeps for it, and owes itself a repair
 //   14 moved    sized HOST:PORT, [generations]: a greeting from another address than the ring has for its sender
 //   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made, [signed vint generation that the
-//               greeting lacks, vint thousandths of a transfer, [u8 flags, not 0: bit 0 closed to clients, 1 its disk is full];
+//               greeting lacks, vint thousandths of a transfer, [u8 flags, not 0: bit 0 closed to clients, 1 its disk is full, 2-3 DiskLevel];
 //               not all 0]: the answer to a greeting
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
@@ -28,6 +28,7 @@
 #include <variant>
 
 #include "core/cluster/consistency.h"
+#include "core/cluster/disk_level.h"
 #include "core/cluster/paxos.h"
 #include "core/cluster/replica_page.h"
 #include "core/data/mutation.h"
@@ -62,6 +63,7 @@ struct Welcome {
   uint16_t thousandths = 0;    // of what the node has to bring, while it joins or leaves
   bool serves_clients = true;  // its port for CQL takes connections
   bool is_full = false;        // its disk
+  DiskLevel disk = DiskLevel::fine;
 };
 struct Owing {};
 struct Late {

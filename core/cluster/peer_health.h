@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "core/cluster/disk_level.h"
 #include "core/meta/ring.h"
 
 namespace ringlet {
@@ -26,6 +27,7 @@ class PeerHealth {
     is_full ? void(full_.insert(node)) : void(full_.erase(node));
   }
   void told_of_clients(const NodeId& node, std::optional<bool> serves) { serves_clients_[node] = serves; }
+  void told_of_disk(const NodeId& node, DiskLevel level) { disks_[node] = level; }
   void told_time(const NodeId& node, int64_t ahead_s) { clock_ahead_s_[node] = ahead_s; }
   void told_progress(const NodeId& node, uint16_t thousandths) { thousandths_[node] = thousandths; }
 
@@ -37,6 +39,10 @@ class PeerHealth {
   // By the last greeting; nullopt: that got no welcome.
   std::optional<bool> serves_clients(const NodeId& node) const {
     return serves_clients_.contains(node) ? serves_clients_.at(node) : std::nullopt;
+  }
+  // A node that is down keeps no write from the others.
+  DiskLevel disk(const NodeId& node) const {
+    return disks_.contains(node) && !is_down(node) ? disks_.at(node) : DiskLevel::fine;
   }
   bool is_silent(const NodeId& node) const { return silent_.contains(node); }
   bool is_down(const NodeId& node) const {
@@ -68,6 +74,7 @@ class PeerHealth {
   };
   std::map<NodeId, Silence> silent_;
   std::set<NodeId> full_;
+  std::map<NodeId, DiskLevel> disks_;
   std::map<NodeId, std::optional<bool>> serves_clients_;
   std::map<NodeId, int64_t> clock_ahead_s_;
   std::map<NodeId, uint16_t> thousandths_;  // of their transfers

@@ -305,6 +305,7 @@ Task<std::optional<KnownVersions>> Replicas::greet(NodeId node) {
   if (const auto* welcome = std::get_if<Welcome>(&heard->body)) {
     health_.told_of_space(node, welcome->is_full);
     health_.told_of_clients(node, welcome->serves_clients);
+    health_.told_of_disk(node, welcome->disk);
     hear_time(node, *welcome);
     hear_of_lack(welcome->lacking);
     health_.told_progress(node, welcome->thousandths);
@@ -396,8 +397,9 @@ Task<Bytes> Replicas::welcome(NodeId node, Greeting greeting, KnownVersions thei
   };
   Result<Timestamp> lacking = Timestamp{0};  // a full mailbox: the next greeting will tell
   if (!greeting.generations.empty()) lacking = co_await shards_.run_on(ShardId{0}, compare);
-  co_return encode_welcome(known(), {env_.clock.wall(), newest_own_stamp(), lacking.value_or(Timestamp{0}),
-                                     member_.thousandths, member_.serves_clients, member_.space.full()});
+  co_return encode_welcome(known(),
+                           {env_.clock.wall(), newest_own_stamp(), lacking.value_or(Timestamp{0}), member_.thousandths,
+                            member_.serves_clients, member_.space.full(), member_.own_disk});
 }
 
 // The peer forgets the debt once it has its answer.

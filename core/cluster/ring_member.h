@@ -1,9 +1,12 @@
 // RingMember: this node in a ring of several, as all of its shards know it.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <vector>
 
+#include "core/base/ring_limits.h"
+#include "core/cluster/disk_level.h"
 #include "core/cluster/generations.h"
 #include "core/cluster/hints.h"
 #include "core/cluster/node_info.h"
@@ -38,7 +41,10 @@ struct RingMember {
   std::atomic<bool> serves_clients{false};  // its port for CQL takes connections
   std::atomic<bool> is_too_old{false};      // its data directory, a copy: the node counts as let go
   std::atomic<bool> was_let_go{false};      // while it did not answer: a peer with a newer ring has said so
-  std::vector<PeerWork> work;               // by shard, each on its shard's executor
+  std::atomic<DiskLevel> own_disk{};
+  std::array<std::atomic<DiskLevel>, kRingNodesMax>
+      disks{};                 // by NodeIndex of the newest ring, as of the last greetings
+  std::vector<PeerWork> work;  // by shard, each on its shard's executor
 };
 
 }  // namespace ringlet

@@ -201,6 +201,7 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
     replicas.member().serves_clients = serves_clients_;
     running_.spawn(keep());
   }
+  show_disks();
   news_.notify_all();
 }
 
@@ -232,7 +233,20 @@ Task<void> RingKeeper::greet_all(const Ring& ring) {
   for (const RingNode& node : ring.nodes())
     if (node.id != info_.host_id) greeted.spawn(greet(node.id));
   co_await greeted.join();
+  if (info_.guardrails.bounds(Guardrail::data_disk_usage_percentage) && disk_usage_.is_old(env_.clock.now())) {
+    co_await disk_usage_.look(env_);
+    replicas_->member().own_disk = disk_level(info_.guardrails, disk_usage_.percent());
+  }
+  show_disks();
   look_elsewhere(ring);
+}
+
+// To all shards. Call it after greetings, and whenever the ring has changed.
+void RingKeeper::show_disks() {
+  RingMember& member = replicas_->member();
+  size_t index = 0;
+  for (const RingNode& node : ring_->nodes())
+    member.disks[index++] = node.id == info_.host_id ? member.own_disk.load() : replicas_->health().disk(node.id);
 }
 
 // Where nobody answers for a while, all may have moved, this node too: one that is found brings the others. By turns, and the dice say whose,

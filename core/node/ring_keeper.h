@@ -16,6 +16,7 @@
 #include "core/meta/catalog.h"
 #include "core/node/range_transfer.h"
 #include "core/node/ring_event.h"
+#include "core/query/disk_usage.h"
 
 namespace ringlet {
 
@@ -69,6 +70,7 @@ class RingKeeper {
  private:
   Task<void> keep();
   Task<void> greet_all(const Ring& ring);
+  void show_disks();
   void look_elsewhere(const Ring& ring);
   bool is_in_place(const RingNode& own) const;
   Result<CatalogCommand> place_here(const Ring& ring);
@@ -101,6 +103,7 @@ class RingKeeper {
   enum class Told : uint8_t { up, down, nothing };
   std::map<NodeId, Told> told_;  // what drivers know of nodes that have their place; at a start: up
   bool serves_clients_ = false;
+  DiskUsage disk_usage_;
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
   bool bringing_ = false, stopping_ = false;

@@ -13,6 +13,8 @@
 
 namespace ringlet {
 
+struct ModifyRequest;
+
 // What a request writes, whether it came as one statement, as a batch's text or as a BATCH message.
 struct WriteRequest {
   struct Part {
@@ -59,7 +61,7 @@ class Processor final : public QueryProcessor {
   }
   const Guardrails* guardrails_for(const Identity& who);  // null: none are set, or they are a superuser
   bool may_be_guarded(const Table& table, Instant now) const;
-  Task<Status> check_disk_usage(const WriteRequest& request, std::vector<std::string>& warnings);
+  Task<Status> check_disk_usage(const ModifyRequest& request, std::vector<std::string>& warnings);
   Status authorize(const PreparedStatement& statement, const ClientState& client);
   Result<std::shared_ptr<PreparedStatement>> plan(std::string_view text, const std::string& keyspace);
   Task<Result<PreparedRef>> recall(BytesView id);  // Errc::unprepared

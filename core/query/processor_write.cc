@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/cluster/replicas.h"
 #include "core/cql/hide_passwords.h"
 #include "core/cql/modify_usings.h"
 #include "core/query/evaluation.h"
@@ -28,19 +29,30 @@ std::string write_type_of(const WriteRequest& request) {
   return !request.is_batch ? "SIMPLE" : request.logged ? "BATCH" : "UNLOGGED_BATCH";
 }
 
+DiskLevel fullest_replica(const cql::BoundModify& write, const Placement& placement, const RingMember& member) {
+  DiskLevel fullest = DiskLevel::fine;
+  for (const cql::PartitionTarget& partition : write.where.partitions)
+    for (const NodeIndex node : placement.replicas_of(partition.token).owners)
+      fullest = std::max(fullest, member.disks[node.raw].load(std::memory_order_relaxed));
+  return fullest;
+}
+
 }  // namespace
 
 // Deletions are welcome on a full disk.
-Task<Status> Processor::check_disk_usage(const WriteRequest& request, std::vector<std::string>& warnings) {
-  constexpr Guardrail kWhich = Guardrail::data_disk_usage_percentage;
-  const auto deletes = [](const WriteRequest::Part& part) {
-    return part.plan->kind() == cql::ModifyPlan::Kind::delete_;
-  };
-  if (request.guardrails == nullptr || !request.guardrails->bounds(kWhich) ||
-      std::ranges::all_of(request.parts, deletes))
+Task<Status> Processor::check_disk_usage(const ModifyRequest& request, std::vector<std::string>& warnings) {
+  if (request.guardrails == nullptr || !request.guardrails->bounds(Guardrail::data_disk_usage_percentage))
     co_return Status{};
   if (disk_usage_.is_old(services_.env.clock.now())) co_await disk_usage_.look(services_.env);
-  co_return request.guardrails->check(kWhich, disk_usage_.percent(), "", warnings);
+  Replicas* const replicas = services_.coordinator.replicas();
+  DiskLevel fullest = DiskLevel::fine;
+  for (const cql::BoundModify& write : request.writes) {
+    if (write.plan->kind() == cql::ModifyPlan::Kind::delete_) continue;
+    const PlacementRef placement = replicas != nullptr ? replicas->placement_of(write.plan->table()->id) : nullptr;
+    fullest = std::max(fullest, placement ? fullest_replica(write, *placement, replicas->member())
+                                          : disk_level(*request.guardrails, disk_usage_.percent()));
+  }
+  co_return check_disk_level(fullest, warnings);
 }
 
 Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const QueryOptions& options,
@@ -82,7 +94,7 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   const TableId table = request.parts.front().plan->table()->id;
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
-  CO_TRY_STATUS(co_await check_disk_usage(request, warnings));
+  CO_TRY_STATUS(co_await check_disk_usage(modify, warnings));
   if (request.guardrails != nullptr)
     for (const cql::BoundModify& bound : modify.writes)
       CO_TRY_STATUS(check_written_keys(bound.where, *request.guardrails, warnings));

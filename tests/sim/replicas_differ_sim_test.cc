@@ -229,6 +229,36 @@ TEST_CASE("sim: an index on a static column finds the rows that other replicas h
   });
 }
 
+TEST_CASE("sim: the guardrail of the disk refuses the writes that the full node would hold, through any node") {
+  run_cluster(1, {.factor = 1}, [](SimCluster& cluster) -> Task<void> {
+    Scene scene{cluster};
+    for (size_t machine = 0; machine < cluster.size(); ++machine)
+      REQUIRE(cluster.node(machine).options().info.guardrails.set(Guardrail::data_disk_usage_percentage, {.fail = 40}));
+    co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
+    for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+    co_await settle(cluster, cluster.size());
+    const auto refused_keys = [&scene](size_t through) -> Task<Numbers> {
+      Numbers keys;
+      for (int k = 0; k < 30; ++k) {
+        Status told;
+        co_await scene.attempt(through, update_of(k), Consistency::one, told);
+        if (!told && told.error().detail.contains("replica_disk_usage")) keys.push_back(k);
+      }
+      co_return keys;
+    };
+    auto& disk = cluster.world(2).disk;
+    disk.set_capacity(disk.used_bytes() * 2);
+    co_await scene.pass(seconds(35));
+    const Numbers of_the_full = co_await refused_keys(0);
+    CHECK_GT(of_the_full.size(), 0);
+    CHECK_LT(of_the_full.size(), 30);
+    CHECK((co_await refused_keys(2) == of_the_full));
+    disk.set_capacity(disk.used_bytes() * 100);
+    co_await scene.pass(seconds(35));
+    CHECK((co_await refused_keys(1)).empty());
+  });
+}
+
 TEST_CASE("sim: reads at QUORUM go on while one replica's disk takes no writes") {
   static constexpr FaultKind kFaults[] = {FaultKind::no_space, FaultKind::io_error};
   for (const FaultKind kind : kFaults)

@@ -140,6 +140,9 @@ class History:
         asked = [i for i in self.table.indexes if re.search(rf"WHERE.*\b{i.column.name}\b", statement.text)]
         if fewer and any(not a.using and "OPTIONS" in b.using and (a.column, a.part) != (b.column, b.part) for a in asked for b in asked):
             remarks += " -- options for text beside a legacy index"
+        mixed = [c.name for c in self.table.columns if c.type.kind == "map" and c.type.parts[0] != c.type.parts[1]]
+        if re.search(rf" IF .*\b({'|'.join(mixed) or '-'})\[", statement.text):
+            remarks += " -- a condition on an element of a map"
         kinds = {c.name: c.type.kind for c in self.table.columns}
         for sides in re.findall(r"\b(\w+) [-+*/%] (\w+)\b", statement.text):
             if {"decimal", "bigint"} <= {kinds.get(side) for side in sides}:

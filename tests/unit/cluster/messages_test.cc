@@ -107,6 +107,13 @@ TEST_SUITE("messages") {
     }
   }
 
+  TEST_CASE("who is greeted says which bound its disk is beyond, in the same bytes for ever") {
+    const Bytes answer =
+        encode_welcome(kKnown, {.wall = Timestamp{5}, .newest = Timestamp{9}, .disk = DiskLevel::fail});
+    CHECK_EQ(to_hex(answer.substr(answer.size() - 5)), "0a12000008");
+    CHECK((std::get<Welcome>(decode_message(answer)->body).disk == DiskLevel::fail));
+  }
+
   TEST_CASE("what a node says is what its peer hears") {
     const std::vector<Bytes> messages = one_of_each();
     const auto written = decode_message(messages[0]), read = decode_message(messages[1]),

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "core/base/murmur3.h"
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/storage/log_group_format.h"
