@@ -43,9 +43,13 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
   return check_write(level, replication_factor, alive());
 }
 
-Task<Status> Coordinator::check_growth(const Mutation& mutation, const RequestContext& context) {
+// Alone, the writes get their timestamps first: what arrives while rows are read has to win over them.
+Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const RequestContext& context) {
   courier_.send_writes();
-  co_return co_await replica_.check_growth(mutation, context);
+  if (!replicas_) CO_TRY_STATUS(co_await replica_.place_all(mutations));
+  for (const Mutation& mutation : mutations)
+    if (replica_.may_outgrow(mutation)) CO_TRY_STATUS(co_await replica_.check_growth(mutation, context));
+  co_return Status{};
 }
 
 Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, Consistency level,

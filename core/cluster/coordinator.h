@@ -37,7 +37,7 @@ class Coordinator {
   Status can_write(uint32_t replication_factor, Consistency level) const;  // are enough replicas alive?
   // Before a client's write (replica.h). In a ring this node judges by its own copy: by none, of a partition that others hold.
   bool may_outgrow(const Mutation& mutation) { return replica_.may_outgrow(mutation); }
-  Task<Status> check_growth(const Mutation& mutation, const RequestContext& context);
+  Task<Status> check_growth(std::vector<Mutation>& mutations, const RequestContext& context);
   // Durable by the table's rules on as many replicas as the level asks for.
   Task<Status> write(Mutation mutation, uint32_t replication_factor, Consistency level, const RequestContext& context,
                      PartitionLock* lock = nullptr);

@@ -178,9 +178,9 @@ class ModifyRun {
     if (request_.is_batch)  // one statement may write many partitions, too
       CO_TRY_STATUS(check_batch_size(work_, judged.mutations, request_.logged, request_.batches, warnings));
     std::erase_if(judged.mutations, [](const Mutation& mutation) { return mutation.empty(); });
-    for (const Mutation& mutation : judged.mutations)
-      if (coordinator_.may_outgrow(mutation)) [[unlikely]]
-        CO_TRY_STATUS(co_await coordinator_.check_growth(mutation, context_));
+    const auto may_outgrow = [this](const Mutation& mutation) { return coordinator_.may_outgrow(mutation); };
+    if (std::ranges::any_of(judged.mutations, may_outgrow)) [[unlikely]]
+      CO_TRY_STATUS(co_await coordinator_.check_growth(judged.mutations, context_));
     co_return judged;
   }
 

@@ -1,5 +1,6 @@
 // The engine's bound on the size of a row (row_growth.h). Writes are blind, and stay so for a table until the largest rows of its memtables
-// and files together could come near the bound: only then is a row read before it is written.
+// and files together could come near the bound. From then on one write is measured for each sixteenth of the bound that is written, so
+// that reading costs a bounded multiple of writing; and every write to a partition that has lately refused one.
 #include <algorithm>
 
 #include "core/data/keys.h"
@@ -9,6 +10,8 @@
 
 namespace ringlet {
 namespace {
+
+constexpr size_t kMeasurementsPerBound = 16, kFullPartitionsKept = 64;
 
 // No row of the table is larger, but for its pieces below kLargeBlockBytes: those count once a merge has joined them.
 size_t row_bytes_at_most(const TableStore& store) {
@@ -74,10 +77,21 @@ Task<Status> Engine::check_growth(const Mutation& mutation, const RequestContext
   const TableRef table = store->table;
   const ReadRange range = rows_that_may_grow(mutation, *table);
   if (!range.static_row && range.slices.empty()) co_return Status{};
+  const auto was_full = [&] { return std::ranges::count(store->full_partitions, mutation.token) != 0; };
+  if (!was_full()) {
+    store->unmeasured_bytes += mutation.bytes();
+    if (store->unmeasured_bytes < options_.row_bytes_max / kMeasurementsPerBound) co_return Status{};
+    store->unmeasured_bytes = 0;
+  }
   CO_TRY(const auto read, co_await read_in_turn(table->id, range, context));
   Status fine = co_await check_all_stored(read->stream(), mutation, *table, options_.row_bytes_max, context);
   // A file that cannot be read keeps no write out.
   if (!fine && (fine.error().code == Errc::corrupt || fine.error().code == Errc::io)) co_return Status{};
+  if (!fine && fine.error().code == Errc::invalid && !was_full()) {
+    if (store->full_partitions.size() == kFullPartitionsKept)
+      store->full_partitions.erase(store->full_partitions.begin());
+    store->full_partitions.push_back(mutation.token);
+  }
   co_return fine;
 }
 

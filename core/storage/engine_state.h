@@ -92,6 +92,8 @@ struct TableStore {
   std::optional<Error> flush_error, compaction_error;
   TableCounts counts;
   ReadCredits read_credits;
+  size_t unmeasured_bytes = 0;             // written since a row was last measured (engine_large_rows.cc)
+  std::vector<Token> full_partitions;      // with a row that has refused a write, oldest first
   ChangeFeed* feed = nullptr;              // null: nobody reads behind the writers
   std::shared_ptr<TableStore> change_log;  // null: the table has none
   ChangeStream stream;                     // of a change log: the partition that this shard writes

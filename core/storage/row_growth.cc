@@ -14,6 +14,13 @@ Deletion deletion_over(const Mutation& mutation, std::optional<BytesView> positi
   return covering;
 }
 
+bool only_deletes(BytesView row) {
+  RowReader reader(row);
+  for (CellView cell; reader.next(cell);)
+    if (cell.kind != CellKind::tombstone) return false;
+  return true;
+}
+
 }  // namespace
 
 bool may_add_to_row(BytesView written, const std::vector<Column>& columns) {
@@ -27,6 +34,8 @@ bool may_add_to_row(BytesView written, const std::vector<Column>& columns) {
 Status check_row_growth(const Table& table, const Mutation& mutation, std::optional<BytesView> position,
                         BytesView stored, BytesView written, size_t bytes_max) {
   if (stored.size() + written.size() <= bytes_max) return {};
+  // The tombstone of a small element is larger than the element.
+  const size_t allowed_bytes = only_deletes(written) ? 2 * bytes_max : bytes_max;
   Bytes kept, merged;
   const size_t stored_bytes = stored.size();
   if (const Deletion covering = deletion_over(mutation, position); !covering.none()) {
@@ -36,11 +45,11 @@ Status check_row_growth(const Table& table, const Mutation& mutation, std::optio
   }
   const BytesView both[] = {stored, written};
   merge_rows(both, merged);
-  if (merged.size() <= std::max(bytes_max, stored_bytes)) return {};
-  return fail(Errc::invalid, "This write would make a row of " + table.keyspace + "." + table.name + " " +
-                                 std::to_string(merged.size()) + " bytes large, and a row may have " +
-                                 std::to_string(bytes_max) +
-                                 " with this --memory: spread its collections over several rows, or delete from them");
+  if (merged.size() <= std::max(allowed_bytes, stored_bytes)) return {};
+  return fail(Errc::invalid,
+              "This write would make a row of " + table.keyspace + "." + table.name + " " +
+                  std::to_string(merged.size()) + " bytes large, and a row may have " + std::to_string(bytes_max) +
+                  " with this --memory: spread its collections over several rows, or delete the row or a collection");
 }
 
 }  // namespace ringlet

@@ -66,6 +66,48 @@ TEST_SUITE("the size of a row") {
     });
   }
 
+  TEST_CASE("small writes, too, meet the bound and stay refused; and elements may be deleted then") {
+    with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      co_await fill_row(scene);
+      const std::vector<std::string> binds;
+      const auto put_small = [](int key) {
+        return "UPDATE t SET m[" + std::to_string(key) + "] = " + text_of(50'000) + kRow;
+      };
+      int key = 100;
+      while (key < 200 && (co_await scene.statements.run(put_small(key), binds, std::nullopt)).has_value()) ++key;
+      CHECK_GE(key, 107);
+      CHECK_LE(key, 120);
+      co_await is_too_large(scene, "UPDATE t SET m[-1] = ''" + kRow);
+      (void)co_await scene.rows("UPDATE t SET m = m - {-1, -2}" + kRow);
+    });
+  }
+
+  TEST_CASE("a deletion that arrives while a row is measured wins over the write that was measured") {
+    with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      co_await fill_row(scene);
+      const auto write = [](NodeScene& s, std::string cql) -> Task<void> { (void)co_await s.rows(std::move(cql)); };
+      TaskGroup writing;
+      writing.spawn(write(scene, put(3) + kRow));
+      writing.spawn(write(scene, "DELETE FROM t" + kRow));
+      co_await writing.join();
+      CHECK((co_await scene.rows("SELECT c FROM t")).empty());
+    });
+  }
+
+  TEST_CASE("small updates of a table of large values do not read them") {
+    with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      for (int k = 0; k < 3; ++k) {
+        (void)co_await scene.rows("UPDATE t SET a = " + text_of(3'000'000) +
+                                  " WHERE c = 1 AND k = " + std::to_string(k));
+        co_await scene.flush("t");
+      }
+      const Engine& engine = scene.node.shards()[ShardId{0}].engine;
+      const uint64_t reads_before = engine.counts().reads;
+      for (int i = 0; i < 100; ++i) (void)co_await scene.rows("UPDATE t SET b = 'b', m[1] = 'm'" + kRow);
+      CHECK_LE(engine.counts().reads - reads_before, 1);
+    });
+  }
+
   TEST_CASE("a static row, and a row of plain columns, have the same bound") {
     with_node({.memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
       const std::string value = text_of(3'000'000), append = "UPDATE t SET s = s + [" + value + "] WHERE k = 1";

@@ -9,7 +9,7 @@ FINDS_LESS, FINDS_MORE = "^rows( and function_failed)?$", "^(function_failed and
 KNOWN = [
     ("key markers of PREPARE", r"BEGIN| IN |[pk]\d+ [<>]", "", "", "a statement of several keys names no key: Cassandra names the last marker of each column"),
     ("PREPARE", r"SELECT.*(min|max|mask_\w+)\(", "", "", "Cassandra names the type of a timeuuid by its class where a function made it"),
-    ("^invalid and", "", "non-(collection|map) column c|argument, but found argument c", "", "Cassandra does not see that a descending column is a collection"),
+    ("^invalid and", "", "non-(collection|map) column [ck]|argument, but found argument [ck]", "", "Cassandra does not see that a descending column is a collection"),
     ("^rows and invalid", r" [<>=]=? (null|\?)", "", "Invalid null value in condition for column [ck]", "Cassandra compares a clustering column with null"),
     ("protocol", "GROUP BY|LIMIT", "Invalid value for the paging state", "", "Cassandra refuses its own paging state"),
     ("^invalid and", r"- \{\?\}", "has to be a set", "", "Cassandra takes a set with a marker for a map"),
