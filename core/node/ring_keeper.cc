@@ -218,7 +218,8 @@ Task<void> RingKeeper::keep() {
     replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
     co_await greet_all(*ring);
     const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
-    if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring)) running_.spawn(bring(ring));
+    if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
+      running_.spawn(bring(ring));
     if (const auto own = ring->find(info_.host_id);
         own && !placing_ && !stopping_ && !was_let_go() && !is_in_place(ring->node(*own)))
       running_.spawn(tell_place(ring));
@@ -359,15 +360,28 @@ RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {
   return sight;
 }
 
+// One answer in vain keeps a node from moving, two end its move.
+NodeSet RingKeeper::who_answers(const Ring& ring) const {
+  NodeSet answering;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode& node = ring.nodes()[i];
+    answering[i] = !(node.is_moving() ? replicas_->health().is_down(node.id) : replicas_->health().is_silent(node.id));
+  }
+  return answering;
+}
+
+// A replacement tells by itself that it has its place. By then the lost node's vote must have passed on, or the next loss ends the majority.
+bool RingKeeper::waits_for_votes(const Ring& ring) const {
+  const auto own = ring.find(info_.host_id);
+  return own && ring.node(*own).state == State::replacing &&
+         next_members(ring, catalog_.members(), info_.host_id, who_answers(ring));
+}
+
 Task<Duration> RingKeeper::lead(RingRef ring) {
   const raft::Members& members = catalog_.members();
   const bool is_only_voter = members.voters == std::set<NodeId>{info_.host_id};
   if (!catalog_.leads() && !is_only_voter) co_return kLookEvery;
-  NodeSet answering;
-  for (size_t i = 0; i < ring->nodes().size(); ++i) {  // one answer in vain keeps a node from moving, two end its move
-    const RingNode& node = ring->nodes()[i];
-    answering[i] = !(node.is_moving() ? replicas_->health().is_down(node.id) : replicas_->health().is_silent(node.id));
-  }
+  NodeSet answering = who_answers(*ring);
   auto next_vote = next_members(*ring, members, info_.host_id, answering);
   const bool votes_are_settled = !next_vote;
   const Duration pause = votes_are_settled ? kLookEvery : kLookSoon;

@@ -4,6 +4,7 @@
 //
 // Always holds
 //   - all that a change needs to go on is in the catalog: whoever leads after a crash goes on with it
+//   - a change counts as done only when the votes have followed it
 //   - each second every other node is greeted, so that all know who answers
 //   - drivers hear that a node has come or is up only when that node has just said that it serves clients
 //   - the ring has each node where that says it is: who was started at another address changes its own entry
@@ -71,6 +72,8 @@ class RingKeeper {
   Task<void> keep();
   Task<void> greet_all(const Ring& ring);
   void show_disks();
+  NodeSet who_answers(const Ring& ring) const;
+  bool waits_for_votes(const Ring& ring) const;
   void look_elsewhere(const Ring& ring);
   bool is_in_place(const RingNode& own) const;
   Result<CatalogCommand> place_here(const Ring& ring);

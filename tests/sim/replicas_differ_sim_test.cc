@@ -320,6 +320,29 @@ TEST_CASE("sim: a node that has missed writes which nobody keeps repairs all of 
   });
 }
 
+TEST_CASE(
+    "sim: once a replacement has its place it has its vote, so that the ring survives the loss of the next node") {
+  // The leader loses power between two steps by which the vote passes on.
+  for (int64_t on_ms = 0; on_ms < 1200; on_ms += 20)
+    run_cluster(1, {}, [on_ms](SimCluster& cluster) -> Task<void> {
+      Scene scene{cluster};
+      co_await cluster.found({table_of(1, "t", native_type(TypeKind::int_))});
+      for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+      co_await settle(cluster, cluster.size());
+      co_await cluster.crash(2);
+      co_await cluster.replace(2);
+      co_await scene.pass(millis(on_ms));
+      co_await cluster.crash(0);
+      co_await scene.pass(millis(on_ms % 300));
+      co_await cluster.wake(0, 0);
+      for (int looks = 0; looks < 100'000 && !co_await is_settled(cluster, 3); ++looks) co_await scene.pass(millis(1));
+      co_await cluster.crash(1);
+      co_await scene.pass(seconds(10));
+      scene.be_patient(seconds(20));
+      co_await scene.run(0, "ALTER TABLE k.t ADD w int");
+    });
+}
+
 TEST_CASE("sim: a write that cannot be kept promises nothing") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     co_await scene.run(0,
