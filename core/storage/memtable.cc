@@ -216,7 +216,7 @@ void Memtable::write_row(Partition& partition, BytesView position, BytesView row
 }
 
 void Memtable::use_log(LogPosition end, uint64_t bytes) {
-  through_ = std::max(through_, end);
+  if (through_ < end) through_ = end;  // std::max() would copy through memory, and stall on its own stores
   for (LogUse& use : uses_) {
     if (use.segment != end.segment) continue;
     use.bytes += bytes;
