@@ -204,8 +204,9 @@ bool at_hinted_operand(Cursor& c, const TypeName& type, bool in_selector) {
   if (at_literal(c) && !c.is(TokenKind::minus)) return true;
   const bool surely_type = type.kind != TypeName::Kind::named || is_native_type_name(type.name);
   switch (c.token().kind) {
+    case TokenKind::colon:  // {('a'): 1} is a map whose key is a tuple; the classes of types are all named ...Type
+      return type.kind != TypeName::Kind::custom || (type.name.contains("Type") && c.peek().kind == TokenKind::word);
     case TokenKind::question:
-    case TokenKind::colon:
     case TokenKind::open_brace:
     case TokenKind::open_paren:
       return true;
