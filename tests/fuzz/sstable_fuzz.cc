@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/base/must.h"
+#include "core/env/task_group.h"
 #include "core/storage/block_cache.h"
 #include "core/storage/sstable.h"
 #include "core/storage/sstable_format.h"
@@ -22,18 +23,40 @@ namespace {
 constexpr FileId kId{7};
 constexpr int kFragmentsMost = 2000;
 
+struct StillClock final : Clock {
+  Instant now() const override { return {}; }
+  Timestamp wall() const override { return {}; }
+  uint64_t boot() const override { return 1; }
+};
+
+Task<void> load_into(FragmentStream& stream, const RequestContext& context, Status& status) {
+  status = co_await stream.load(context);
+}
+
+// A large block is loaded even where the page cache has it. The disk here never waits, so the load ends at once.
+Result<Step> next_loaded(FragmentStream& stream, Fragment& out) {
+  const StillClock clock;
+  const RequestContext context{.clock = clock};
+  TRY(const Step step, stream.next(out));
+  if (step != Step::blocked) return step;
+  Status loaded;
+  TaskGroup().spawn(load_into(stream, context, loaded));
+  TRY_STATUS(loaded);
+  return step;
+}
+
 // Forged parts may disagree with each other, but what is read stays inside of them.
 void read_all(SstableReader& reader, const ReadRange& range) {
   const auto stream = reader.stream(range);
   Fragment fragment;
   for (int i = 0; i < kFragmentsMost; ++i) {
-    const auto step = stream->next(fragment);
+    const auto step = next_loaded(*stream, fragment);
     if (!step) {
       MUST(step.error().code == Errc::corrupt);
       return;
     }
     if (*step == Step::end) return;
-    MUST(*step == Step::fragment);
+    if (*step == Step::blocked) continue;
     (void)validate_row(fragment.row);
     if (i % 7 == 6) stream->skip_partition();
   }
