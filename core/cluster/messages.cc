@@ -281,8 +281,10 @@ Bytes encode_refusal(const KnownVersions& known, const Error& error) {
 Result<PeerMessage> decode_message(BytesView bytes) {
   ByteReader in(bytes);
   const auto checksum = in.little<uint32_t>();
-  if (in.bad() || checksum != checksum32(in.rest(), kMessageVersion)) return malformed("its checksum does not hold");
-  if (const uint8_t version = in.u8(); version != kMessageVersion)
+  const BytesView checked = in.rest();
+  const uint8_t version = in.u8();
+  if (in.bad() || checksum != checksum32(checked, version)) return malformed("its checksum does not hold");
+  if (version != kMessageVersion)
     return malformed("version " + std::to_string(version) + ", this node speaks " + std::to_string(kMessageVersion));
   const auto kind = static_cast<Kind>(in.u8());
   PeerMessage message;

@@ -1,7 +1,7 @@
 // Messages between nodes: what one asks of another's copy of the data, and what that answers. One encode and one decode; a peer's bad
 // bytes are an error, never a MUST.
 //
-// Message, version 1: u32 checksum of what follows (little-endian, seeded with the version), u8 version, u8 kind, vint ring version,
+// Message, version 2: u32 checksum of what follows (little-endian, seeded with the version), u8 version, u8 kind, vint ring version,
 // vint schema version, then by kind:
 //   1 write     a mutation (core/data/mutation.h)
 //   2 read      table 16 bytes, u8 flags (bit 0 one partition, 1 static row, 2 reversed, 3 the first partition has slices of its own,
@@ -37,7 +37,7 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kMessageVersion = 1;
+inline constexpr uint8_t kMessageVersion = 2;
 
 struct CountCommand {
   uint64_t id = 0;  // counted once, however often it comes

@@ -4,7 +4,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 1, kEntryWithTime = 4;
+constexpr uint8_t kVersion = 2;
 constexpr size_t kFingerprintDigits = 32;
 
 }  // namespace
@@ -29,12 +29,11 @@ Bytes encode_question(const AdmissionQuestion& question) {
   Bytes bytes;
   ByteWriter out(bytes);
   out.u8(kVersion);
-  const auto* entry = std::get_if<AskEntry>(&question);
-  out.u8(entry != nullptr && entry->wall ? kEntryWithTime : static_cast<uint8_t>(question.index() + 1));
-  if (entry != nullptr) {
+  out.u8(static_cast<uint8_t>(question.index() + 1));
+  if (const auto* entry = std::get_if<AskEntry>(&question)) {
     out.bytes(entry->secret);
     encode_node(entry->node, out);
-    if (entry->wall) out.signed_vint(entry->wall->raw);
+    out.signed_vint(entry->wall.raw);
   }
   if (const auto* missed = std::get_if<TellMissed>(&question))
     for (const auto* part : {&missed->address, &missed->there}) out.sized_bytes(*part);
@@ -45,11 +44,11 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t version = in.u8(), kind = in.u8();
   if (version == kVersion && kind == 1 && in.done() && !in.bad()) return AskAuthority{};
-  if (version == kVersion && (kind == 2 || kind == kEntryWithTime)) {
+  if (version == kVersion && kind == 2) {
     AskEntry entry;
     entry.secret = in.bytes(kInvitationSecretBytes);
     TRY(entry.node, decode_node(in));
-    if (kind == kEntryWithTime) entry.wall = Timestamp{in.signed_vint()};
+    entry.wall = Timestamp{in.signed_vint()};
     if (!in.bad() && in.done()) return entry;
   }
   if (version == kVersion && kind == 3) {

@@ -7,14 +7,13 @@
 //
 // A node of a ring that finds a stranger at another one's address is a guest itself, and says so.
 //
-// Question, version 1: u8 version, u8 kind (1 who is your authority? 2 let me in, 3 my ring misses a node at your address, 4 let me in at this time),
-// then 16 bytes secret, a node (ring.h) and with 4 a signed vint wall clock; or the address and where that is said, HOST:PORT.
-// Answer, version 1: u8 version, u8 kind (0 refused, 1 authority, 2 let in), then a text: why, or its certificate; or certificate, key, name of
+// Question, version 2: u8 version, u8 kind (1 who is your authority? 2 let me in, 3 my ring misses a node at your address),
+// then 16 bytes secret, a node (ring.h) and a signed vint wall clock; or the address and where that is said, HOST:PORT.
+// Answer, version 2: u8 version, u8 kind (0 refused, 1 authority, 2 let in), then a text: why, or its certificate; or certificate, key, name of
 // the cluster and ring, each vint length and bytes.
 // Their checksums are the connection's.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <variant>
 
@@ -34,8 +33,8 @@ Result<JoinToken> parse_join_token(const std::string& text);                    
 struct AskAuthority {};
 struct AskEntry {
   Bytes secret;
-  RingNode node;                    // without tokens
-  std::optional<Timestamp> wall{};  // its clock; nullopt: an older release asks
+  RingNode node;      // without tokens
+  Timestamp wall{0};  // its clock
 };
 struct TellMissed {
   std::string address;  // of the node that is missed

@@ -106,7 +106,7 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
   if (found->used_by.contains(node)) co_return replaced;
   if (found->used_by.size() >= found->uses)
     co_return fail(Errc::unauthorized, "this token has been used by another node");
-  if (entry.wall) CO_TRY_STATUS(check_clock(*entry.wall, env_.clock.wall(), info_));
+  CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
   found->used_by.insert(node);
   CO_TRY_STATUS(co_await store(all));
   co_return replaced;

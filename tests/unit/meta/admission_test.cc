@@ -14,17 +14,17 @@ AdmissionQuestion entry() { return AskEntry{Bytes(kInvitationSecretBytes, '\7'),
 
 TEST_SUITE("admission") {
   TEST_CASE("questions and answers are these bytes") {
-    CHECK_EQ(to_hex(encode_question(AskAuthority{})), "0101");
+    CHECK_EQ(to_hex(encode_question(AskAuthority{})), "0201");
     CHECK_EQ(to_hex(encode_question(entry())),
-             "0102070707070707070707070707070707070000000000000000000000000000000201"
-             "0831302e302e302e329b58a3520364633102723100");
-    CHECK_EQ(to_hex(encode_question(TellMissed{"a", "b"})), "010301610162");
-    CHECK_EQ(to_hex(encode_answer(Error{Errc::unauthorized, "no", {}})), "0100026e6f");
+             "0202070707070707070707070707070707070000000000000000000000000000000201"
+             "0831302e302e302e329b58a352036463310272310000");
+    CHECK_EQ(to_hex(encode_question(TellMissed{"a", "b"})), "020301610162");
+    CHECK_EQ(to_hex(encode_answer(Error{Errc::unauthorized, "no", {}})), "0200026e6f");
     CHECK_EQ(to_hex(encode_answer(AuthorityCertificate{"pem"})),
-             "010103"
+             "020103"
              "70656d");
     CHECK_EQ(to_hex(encode_answer(Admission{"a", "b", "c", "d"})),
-             "0102"
+             "0202"
              "0161"
              "0162"
              "0163"
@@ -44,7 +44,7 @@ TEST_SUITE("admission") {
     AskEntry asked = std::get<AskEntry>(entry());
     asked.wall = Timestamp{5};
     const Bytes question = encode_question(asked);
-    CHECK_EQ(to_hex(question), "0104" + to_hex(encode_question(entry()).substr(2)) + "0a");
+    CHECK_EQ(to_hex(question), to_hex(encode_question(entry()).substr(0, question.size() - 1)) + "0a");
     CHECK(std::get<AskEntry>(decode_question(question).value()).wall == Timestamp{5});
     CHECK_FALSE(decode_question(BytesView(question).substr(0, question.size() - 1)));
   }

@@ -32,7 +32,7 @@ class Host final : public PeerService {
   Task<Bytes> answer(PeerRequest request) override {
     const AdmissionQuestion question = decode_question(request.bytes).value();
     if (const auto* entry = std::get_if<AskEntry>(&question)) {
-      CHECK(entry->wall.has_value());
+      CHECK(entry->wall > Timestamp{0});
       secrets.push_back(entry->secret);
       co_return encode_answer(Admission{named_.certificate, named_.key, "shop", "a ring"});
     }
