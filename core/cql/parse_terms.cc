@@ -1,6 +1,7 @@
 // Terms by precedence: sums of products of operands. A parenthesis may open a tuple or a type hint, which is tried
 // first.
 #include "core/cql/parse_parts.h"
+#include "core/cql/type_class.h"
 
 namespace ringlet::cql {
 namespace {
@@ -204,8 +205,8 @@ bool at_hinted_operand(Cursor& c, const TypeName& type, bool in_selector) {
   if (at_literal(c) && !c.is(TokenKind::minus)) return true;
   const bool surely_type = type.kind != TypeName::Kind::named || is_native_type_name(type.name);
   switch (c.token().kind) {
-    case TokenKind::colon:  // {('a'): 1} is a map whose key is a tuple; the classes of types are all named ...Type
-      return type.kind != TypeName::Kind::custom || (type.name.contains("Type") && c.peek().kind == TokenKind::word);
+    case TokenKind::colon:  // {('a'): 1} is a map whose key is a tuple; only the name of a type's class makes a hint
+      return type.kind != TypeName::Kind::custom || (type_of_class(type.name) && c.peek().kind == TokenKind::word);
     case TokenKind::question:
     case TokenKind::open_brace:
     case TokenKind::open_paren:

@@ -14,13 +14,6 @@ Deletion deletion_over(const Mutation& mutation, std::optional<BytesView> positi
   return covering;
 }
 
-bool only_deletes(BytesView row) {
-  RowReader reader(row);
-  for (CellView cell; reader.next(cell);)
-    if (cell.kind != CellKind::tombstone) return false;
-  return true;
-}
-
 }  // namespace
 
 bool may_add_to_row(BytesView written, const std::vector<Column>& columns) {
@@ -35,7 +28,7 @@ Status check_row_growth(const Table& table, const Mutation& mutation, std::optio
                         BytesView stored, BytesView written, size_t bytes_max) {
   if (stored.size() + written.size() <= bytes_max) return {};
   // The tombstone of a small element is larger than the element.
-  const size_t allowed_bytes = only_deletes(written) ? 2 * bytes_max : bytes_max;
+  const size_t allowed_bytes = mutation.only_deletes() ? 2 * bytes_max : bytes_max;
   Bytes kept, merged;
   const size_t stored_bytes = stored.size();
   if (const Deletion covering = deletion_over(mutation, position); !covering.none()) {

@@ -11,7 +11,7 @@ namespace ringlet {
 bool may_add_to_row(BytesView written, const std::vector<Column>& columns);
 
 // Errc::invalid where `written`, a row of `mutation`, would leave the row at `position` (none: the static row) larger than `stored` is and
-// larger than `bytes_max`. What makes a row smaller is always taken, and deletions of cells up to twice the bound.
+// larger than `bytes_max`. What makes a row smaller is always taken, and a mutation that only deletes up to twice the bound.
 Status check_row_growth(const Table& table, const Mutation& mutation, std::optional<BytesView> position,
                         BytesView stored, BytesView written, size_t bytes_max);
 

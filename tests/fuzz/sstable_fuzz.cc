@@ -15,6 +15,7 @@
 #include "core/storage/sstable_format.h"
 #include "core/storage/sstable_salvage.h"
 #include "tests/fuzz/read_only_disk.h"
+#include "tests/unit/shard/set_clock.h"
 
 using namespace ringlet;
 
@@ -23,19 +24,13 @@ namespace {
 constexpr FileId kId{7};
 constexpr int kFragmentsMost = 2000;
 
-struct StillClock final : Clock {
-  Instant now() const override { return {}; }
-  Timestamp wall() const override { return {}; }
-  uint64_t boot() const override { return 1; }
-};
-
 Task<void> load_into(FragmentStream& stream, const RequestContext& context, Status& status) {
   status = co_await stream.load(context);
 }
 
 // A large block is loaded even where the page cache has it. The disk here never waits, so the load ends at once.
 Result<Step> next_loaded(FragmentStream& stream, Fragment& out) {
-  const StillClock clock;
+  const SetClock clock;
   const RequestContext context{.clock = clock};
   TRY(const Step step, stream.next(out));
   if (step != Step::blocked) return step;

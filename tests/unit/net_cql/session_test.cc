@@ -147,6 +147,29 @@ Task<void> pass(sim::SimWorld& world, Duration time) {
   co_await nothing.wait_until(world.clock.now() + time);
 }
 
+// Two sessions of a node that has a turn for large requests, and a request that needs the turn.
+struct TwoLargeSenders {
+  explicit TwoLargeSenders(SessionHost& of) : host(of) {
+    host.large_memory = &large;
+    Bytes body;
+    ByteWriter(body).big(uint32_t{kBudget});
+    query = request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00"));
+    for (size_t i = 0; i < streams.size(); ++i) {
+      auto stream = std::make_unique<TestStream>();
+      streams[i] = stream.get();
+      running.spawn(sessions[i].emplace(host, std::move(stream)).run());
+    }
+  }
+  ~TwoLargeSenders() { host.large_memory = nullptr; }
+
+  SessionHost& host;
+  LargeRequestMemory large{*Executor::current(), 4 * kBudget};
+  Bytes query;
+  std::array<TestStream*, 2> streams{};
+  std::array<std::optional<Session>, 2> sessions;
+  TaskGroup running;
+};
+
 using SessionWork = std::function<Task<void>(sim::SimWorld&, SessionHost&, TestStream&)>;
 
 void with_session(const SessionWork& work, const Bytes& first = startup_v4(), bool passwords = false,
@@ -286,52 +309,33 @@ TEST_SUITE("session") {
       "pace") {
     for (const size_t bytes_per_second : {size_t{100}, kRequestBytesPerSecond})
       with_session([bytes_per_second](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
-        LargeRequestMemory large(*Executor::current(), 4 * kBudget);
-        host.large_memory = &large;
-        Bytes body;
-        ByteWriter(body).big(uint32_t{kBudget});
-        const Bytes query = request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00"));
-        auto streams = std::array{std::make_unique<TestStream>(), std::make_unique<TestStream>()};
-        TestStream &slow = *streams[0], &waiting = *streams[1];
-        Session first(host, std::move(streams[0])), second(host, std::move(streams[1]));
-        TaskGroup running;
-        running.spawn(first.run());
-        running.spawn(second.run());
+        TwoLargeSenders scene(host);
+        TestStream &slow = *scene.streams[0], &waiting = *scene.streams[1];
         slow.send(startup_v4());
         for (size_t second_number = 0; second_number < 2 * kStalledSecondsMax; ++second_number) {
-          slow.send(BytesView(query).substr(second_number * bytes_per_second, bytes_per_second));
+          slow.send(BytesView(scene.query).substr(second_number * bytes_per_second, bytes_per_second));
           co_await pass(world, seconds(1));
-          if (second_number == 0) waiting.send(startup_v4() + query);
+          if (second_number == 0) waiting.send(startup_v4() + scene.query);
         }
         const bool trickles = bytes_per_second == 100;
         CHECK_EQ(slow.ended(), trickles);
         CHECK_EQ(read_answers(waiting.answers, Version::v4, Compression::none, false).size(), trickles ? 2 : 1);
         slow.end();
         waiting.end();
-        co_await running.join();
-        host.large_memory = nullptr;
+        co_await scene.running.join();
       });
   }
 
   TEST_CASE("requests too large for their shard take turns, and a holder that stalls or leaves passes the turn on") {
     for (const bool leaves : {false, true})
       with_session([leaves](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
-        LargeRequestMemory large(*Executor::current(), 4 * kBudget);
-        host.large_memory = &large;
-        Bytes body;
-        ByteWriter(body).big(uint32_t{kBudget});
-        const Bytes query = request(Version::v4, Opcode::query, body + Bytes(kBudget, 'x') + hex("0001 00"));
-        auto streams = std::array{std::make_unique<TestStream>(), std::make_unique<TestStream>()};
-        TestStream &stalled = *streams[0], &waiting = *streams[1];
-        Session first(host, std::move(streams[0])), second(host, std::move(streams[1]));
-        TaskGroup running;
-        running.spawn(first.run());
-        running.spawn(second.run());
-        stalled.send(startup_v4() + query.substr(0, 100'000));
+        TwoLargeSenders scene(host);
+        TestStream &stalled = *scene.streams[0], &waiting = *scene.streams[1];
+        stalled.send(startup_v4() + scene.query.substr(0, 100'000));
         co_await pass(world, millis(1));
-        waiting.send(startup_v4() + query + query);
+        waiting.send(startup_v4() + scene.query + scene.query);
         co_await pass(world, seconds(1));
-        CHECK(large.has_waiters());
+        CHECK(scene.large.has_waiters());
         CHECK_EQ(read_answers(waiting.answers, Version::v4, Compression::none, false).size(), 1);
         if (leaves) stalled.end();
         co_await pass(world, seconds(leaves ? 1 : kStalledSecondsMax + 1));
@@ -340,9 +344,8 @@ TEST_SUITE("session") {
         CHECK_EQ(answers[1].header.opcode(), Opcode::result);
         CHECK_EQ(answers[2].header.opcode(), Opcode::result);
         waiting.end();
-        co_await running.join();
-        CHECK(co_await large.take(world.clock.now()));  // nobody kept the turn
-        host.large_memory = nullptr;
+        co_await scene.running.join();
+        CHECK(co_await scene.large.take(world.clock.now()));  // nobody kept the turn
       });
   }
 
