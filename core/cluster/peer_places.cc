@@ -2,6 +2,7 @@
 #include "core/cluster/peer_places.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "core/env/run_on.h"
 
@@ -13,7 +14,7 @@ void PeerPlaces::set_ring(const Ring& ring, const NodeId& self) {
     if (node.id == self) continue;
     Place& place = places[node.id] = {peer_address(node.address, node.peer_port), {}};
     const auto before = places_.find(node.id);
-    if (before != places_.end() && before->second.listed == place.listed) place.said = before->second.said;
+    if (before != places_.end() && before->second.listed == place.listed) place = before->second;
   }
   places_ = std::move(places);
   tell_net();
@@ -23,10 +24,10 @@ Task<void> PeerPlaces::heard(NodeId node, std::string address) {
   if (address.empty() && !some_moved_.load(std::memory_order_relaxed)) co_return;
   const auto note = [&] {
     const auto found = places_.find(node);
-    if (found != places_.end() && found->second.said != address) {
-      found->second.said = std::move(address);
-      tell_net();
-    }
+    if (found == places_.end()) return;
+    Place& place = found->second;
+    if (!place.own_word_since || place.said != address) place.own_word_since = env_.clock.now();
+    if (std::exchange(place.said, address) != address) tell_net();
   };
   co_await run_on(home_, note);
 }
@@ -35,12 +36,25 @@ void PeerPlaces::try_by_turns(const NodeId& node, const std::string& address) {
   const auto found = places_.find(node);
   if (found == places_.end()) return;
   found->second.said = found->second.said.empty() ? address : std::string();
+  found->second.own_word_since.reset();
   tell_net();
 }
 
 bool PeerPlaces::has_moved(const NodeId& node) const {
   const auto found = places_.find(node);
   return found != places_.end() && !found->second.said.empty();
+}
+
+std::optional<PeerPlaces::Word> PeerPlaces::word_of(const NodeId& node) const {
+  const auto found = places_.find(node);
+  if (found == places_.end() || !found->second.own_word_since) return std::nullopt;
+  const std::string& said = found->second.said;
+  const size_t colon = said.rfind(':');
+  uint16_t port = 0;
+  if (colon == std::string::npos ||
+      std::from_chars(said.data() + colon + 1, said.data() + said.size(), port).ec != std::errc{})
+    return std::nullopt;
+  return Word{said.substr(0, colon), port, *found->second.own_word_since};
 }
 
 void PeerPlaces::tell_net() {

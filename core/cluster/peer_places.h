@@ -25,10 +25,18 @@ class PeerPlaces {
   // Nobody was found: the next time the node is looked for there, and then again where the ring has it.
   void try_by_turns(const NodeId& node, const std::string& address);
   bool has_moved(const NodeId& node) const;  // the ring does not have its address yet
+  // By the node's own word, where the ring does not have that yet.
+  struct Word {
+    std::string host;
+    uint16_t port;
+    Instant since;
+  };
+  std::optional<Word> word_of(const NodeId& node) const;
 
  private:
   struct Place {
-    std::string listed, said;  // the second one counts; empty: there is none
+    std::string listed, said;                 // the second one counts; empty: there is none
+    std::optional<Instant> own_word_since{};  // else `said` is a guess
   };
   void tell_net();
 

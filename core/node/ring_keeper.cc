@@ -223,9 +223,8 @@ Task<void> RingKeeper::keep() {
     const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
     if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
       running_.spawn(bring(ring));
-    if (const auto own = ring->find(info_.host_id);
-        own && !placing_ && !stopping_ && !was_let_go() && !is_in_place(ring->node(*own)))
-      running_.spawn(tell_place(ring));
+    if (auto moved = find_moved(*ring); moved && !placing_ && !stopping_ && !was_let_go())
+      running_.spawn(tell_place(ring, *std::move(moved)));
     if (!placing_ && !stopping_ && !was_let_go() && replicas_->member().generations.has_to_fetch())
       running_.spawn(replace_self(ring));
     if (pause > Duration{} && !stopping_) (void)co_await news_.wait_until(env_.clock.now() + pause);
@@ -253,57 +252,80 @@ void RingKeeper::show_disks() {
     member.disks[index++] = node.id == info_.host_id ? member.own_disk.load() : replicas_->health().disk(node.id);
 }
 
-// Where nobody answers for a while, all may have moved, this node too: one that is found brings the others. By turns, and the dice say whose,
-// since looking takes longer in some places than in others.
+// Where no majority answers for a while, all may have moved, this node too: one that is found brings the others. By turns, and the dice say
+// whose, since looking takes longer in some places than in others.
 void RingKeeper::look_elsewhere(const Ring& ring) {
-  const auto is_away = [&](const RingNode& node) {
-    return node.id == info_.host_id || replicas_->health().is_down(node.id);
-  };
+  const auto is_away = [&](const RingNode& node) { return replicas_->health().is_down(node.id); };
   constexpr Duration kPatience = seconds(10);  // after a power cut they may only need longer to start
   const Instant now = env_.clock.now();
-  if (!std::ranges::all_of(ring.nodes(), is_away))
+  if (2 * static_cast<size_t>(std::ranges::count_if(ring.nodes(), is_away)) < ring.nodes().size())
     alone_since_.reset();
   else if (!alone_since_)
     alone_since_ = now;
-  if (through_.empty() || !alone_since_ || now < *alone_since_ + kPatience) return;
-  for (const RingNode& node : ring.nodes())
-    if (peer_address(node.address, node.peer_port) != through_ && dice_->below(2) == 0)
-      replicas_->places().try_by_turns(node.id, through_);
+  PeerPlaces& places = replicas_->places();
+  const auto is_at_through = [&](const RingNode& node) {
+    return peer_address(node.address, node.peer_port) == through_;
+  };
+  const auto answers_there = [&](const RingNode& node) {
+    return node.id != info_.host_id && is_at_through(node) && !is_away(node) && !places.has_moved(node.id);
+  };
+  const bool looks = !through_.empty() && alone_since_ && now >= *alone_since_ + kPatience &&
+                     std::ranges::none_of(ring.nodes(), answers_there);
+  for (const RingNode& node : ring.nodes()) {
+    const bool is_guessed = places.has_moved(node.id) && !places.word_of(node.id);  // taken back when the search ends
+    if (is_away(node) && (looks ? !is_at_through(node) && dice_->below(2) == 0 : is_guessed))
+      places.try_by_turns(node.id, through_);
+  }
 }
 
 // --- at another address ----------------------------------------------------------------------------------------------
 
-bool RingKeeper::is_in_place(const RingNode& own) const {
-  return own.is_at(info_.address, info_.peer_port) && own.cql_port == info_.cql_port;
+// An entry as the ring should have it: this node's, or that of a peer which answers at another address and has not got that into the ring by
+// itself. The peer mends its port for clients afterwards.
+std::optional<RingNode> RingKeeper::find_moved(const Ring& ring) const {
+  constexpr Duration kPatience = seconds(5);
+  const auto own = ring.find(info_.host_id);
+  if (!own) return std::nullopt;
+  const auto at = [](RingNode node, const std::string& address, uint16_t peer_port, uint16_t cql_port) {
+    node.address = address;
+    node.peer_port = peer_port;
+    node.cql_port = cql_port;
+    return node;
+  };
+  if (const RingNode& node = ring.node(*own);
+      !node.is_at(info_.address, info_.peer_port) || node.cql_port != info_.cql_port)
+    return at(node, info_.address, info_.peer_port, info_.cql_port);
+  for (const RingNode& node : ring.nodes())
+    if (const auto word = replicas_->places().word_of(node.id); word && env_.clock.now() >= word->since + kPatience &&
+                                                                !node.is_at(word->host, word->port) &&
+                                                                !replicas_->health().is_silent(node.id))
+      return at(node, word->host, word->port, node.cql_port);
+  return std::nullopt;
 }
 
-// Who was at this address, and is not there any more, gets this node's old one until it says its own: no two nodes are at one.
-Result<CatalogCommand> RingKeeper::place_here(const Ring& ring) {
+// Who was at the new address, and is not there any more, gets the old one until it says its own: no two nodes are at one.
+Result<CatalogCommand> RingKeeper::put_in_place(const Ring& ring, const RingNode& moved) {
   CatalogCommand command{catalog_.schema()->version, {}};
-  const RingNode& own = ring.node(*ring.find(info_.host_id));
+  const RingNode& before = ring.node(*ring.find(moved.id));
   for (const RingNode& other : ring.nodes()) {
-    if (other.id == own.id || !other.is_at(info_.address, info_.peer_port)) continue;
+    if (other.id == moved.id || !other.is_at(moved.address, moved.peer_port)) continue;
     if (!replicas_->health().is_silent(other.id) && !replicas_->places().has_moved(other.id))
-      return fail(Errc::invalid, "the ring has another node at " + info_.address +
+      return fail(Errc::invalid, "the ring has another node at " + moved.address +
                                      ", which answers there: each node needs an address of its own, which --listen or "
                                      "--advertise names");
     RingNode gone = other;
-    gone.address = own.address;
-    gone.peer_port = own.peer_port;
-    gone.cql_port = own.cql_port;
+    gone.address = before.address;
+    gone.peer_port = before.peer_port;
+    gone.cql_port = before.cql_port;
     command.changes.emplace_back(PutNode{std::move(gone)});
   }
-  RingNode here = own;
-  here.address = info_.address;
-  here.peer_port = info_.peer_port;
-  here.cql_port = info_.cql_port;
-  command.changes.emplace_back(PutNode{std::move(here)});
+  command.changes.emplace_back(PutNode{moved});
   return command;
 }
 
-Task<void> RingKeeper::tell_place(RingRef ring) {
+Task<void> RingKeeper::tell_place(RingRef ring, RingNode moved) {
   placing_ = true;
-  auto command = place_here(*ring);
+  auto command = put_in_place(*ring, moved);
   if (!command && !std::exchange(told_of_conflict_, true)) env_.log.error("ring", command.error().detail);
   const bool is_newest = co_await catalog_.ring() == ring;
   if (command && is_newest) (void)co_await catalog_.propose(*std::move(command));  // else at the next look

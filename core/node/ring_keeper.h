@@ -7,7 +7,8 @@
 //   - a change counts as done only when the votes have followed it
 //   - each second every other node is greeted, so that all know who answers
 //   - drivers hear that a node has come or is up only when that node has just said that it serves clients
-//   - the ring has each node where that says it is: who was started at another address changes its own entry
+//   - the ring has each node where that says it is: who was started at another address changes its own entry, and where that node
+//     cannot reach the leader, a node that has its word does
 //   - who was started from an older copy of its data directory (core/cluster/generations.h) replaces itself: nobody reads there until the
 //     node has fetched what the others hold
 // On shard 0's executor, which owns the catalog. A node that is alone does nothing of it until it lets somebody in.
@@ -78,9 +79,9 @@ class RingKeeper {
   NodeSet who_answers(const Ring& ring) const;
   bool waits_for_votes(const Ring& ring) const;
   void look_elsewhere(const Ring& ring);
-  bool is_in_place(const RingNode& own) const;
-  Result<CatalogCommand> place_here(const Ring& ring);
-  Task<void> tell_place(RingRef ring);
+  std::optional<RingNode> find_moved(const Ring& ring) const;
+  Result<CatalogCommand> put_in_place(const Ring& ring, const RingNode& moved);
+  Task<void> tell_place(RingRef ring, RingNode moved);
   Task<void> replace_self(RingRef ring);
   void tell_of_changes(const RingRef& before);
   Task<Duration> lead(RingRef ring);                    // returns when to look again
@@ -115,8 +116,8 @@ class RingKeeper {
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
   bool bringing_ = false, stopping_ = false;
-  bool placing_ = false, told_of_conflict_ = false;  // of its own entry
-  std::optional<Instant> alone_since_;               // nobody answers
+  bool placing_ = false, told_of_conflict_ = false;  // of an entry
+  std::optional<Instant> alone_since_;               // no majority answers
   Event news_;
   TaskGroup running_;
 };

@@ -113,12 +113,26 @@ TEST_SUITE("moved_node_sim") {
     }
   }
 
-  TEST_CASE("sim: where all have moved at once, those who are told of one of them find the others") {
-    for (const uint64_t seed : seeds(3)) {
+  TEST_CASE("sim: two nodes that come back at new addresses find each other through the third, whichever leads") {
+    for (const uint64_t seed : seeds(9)) {
       run_cluster(seed, {}, [seed](SimCluster& cluster) -> Task<void> {
         co_await found_ring(cluster);
+        const size_t stays = seed % 3, moving[] = {(stays + 1) % 3, (stays + 2) % 3};
         for (const size_t machine : {0, 1, 2}) co_await cluster.crash(machine);
-        for (const size_t machine : {0, 1, 2}) {
+        for (const size_t machine : moving) cluster.world(machine).net.move_to("room " + std::to_string(machine));
+        for (const size_t machine : {moving[0], moving[1], stays}) co_await cluster.wake(machine, seed);
+        co_await until_found(cluster);
+        co_await write_row(cluster, moving[0], 1);
+      });
+    }
+  }
+
+  TEST_CASE("sim: where all have moved at once, those who are told of one of them find the others") {
+    for (const uint64_t seed : seeds(6)) {
+      run_cluster(seed, {.machines = seed % 2 == 0 ? 3u : 5u}, [seed](SimCluster& cluster) -> Task<void> {
+        co_await found_ring(cluster);
+        for (size_t machine = 0; machine < cluster.size(); ++machine) co_await cluster.crash(machine);
+        for (size_t machine = 0; machine < cluster.size(); ++machine) {
           cluster.world(machine).net.move_to("room " + std::to_string(machine));
           if (machine > 0) cluster.node(machine).options().join.through = "room 0:7000";
           co_await cluster.wake(machine, seed);
