@@ -22,27 +22,33 @@ namespace {
 
 constexpr size_t kBatchPartsAtOnce = 64;  // written together: they share a sync of the log
 
-// Who has stamped a write is forgotten once the write has its place.
-class Stamping {
- public:
-  explicit Stamping(const Mutation& unplaced)
-      : by_(unplaced.mixed ? StampedBy::statement : unplaced.stamped_by), said_(unplaced.stamp) {}
-  WriteManner manner_of(const Mutation& placed) const {
-    return {.stamped_here = by_ == StampedBy::node,
-            .client_behind_us = by_ == StampedBy::client && placed.stamp == said_ ? placed.client_behind_us : 0};
-  }
+// For a write that has just arrived: who has stamped it is forgotten once it has its place. `may_go_again`: with another timestamp.
+WriteManner manner_of(Replicas& replicas, const Mutation& unplaced, bool may_go_again) {
+  may_go_again &= !unplaced.mixed;
+  if (unplaced.stamped_by != StampedBy::client || unplaced.client_behind_us == 0)
+    return {.stamped_here = may_go_again && unplaced.stamped_by == StampedBy::node};
+  const auto write = std::make_shared<DriverOrder::Write>(replicas.driver_order(), unplaced.token, unplaced.stamp,
+                                                          unplaced.client_behind_us);
+  if (!may_go_again) (void)write->moves();
+  return {.of_driver = write};
+}
 
- private:
-  const StampedBy by_;
-  const Timestamp said_;
-};
+// A driver's write that has to follow earlier ones to the nodes' time does so before it is sent, unless its place has moved it already.
+void follow_earlier_writes(Mutation& placed, WriteManner& manner) {
+  DriverOrder::Write* const write = manner.of_driver.get();
+  if (write == nullptr || (placed.stamp == write->said() && !write->is_decided())) return;
+  if (write->is_decided() && write->moves() && placed.stamp < write->in_nodes_time())
+    restamp(placed, write->in_nodes_time());
+  manner.of_driver.reset();
+}
 
-// The parts of a logged batch never go again, so no earlier write of their driver may pass them.
-void keep_from_being_overtaken(Replicas& replicas, const std::vector<Mutation>& parts) {
-  const Instant now = replicas.now();
-  for (const Mutation& part : parts)
-    if (part.stamped_by == StampedBy::client && !part.mixed && part.client_behind_us > 0)
-      (void)replicas.driver_order().goes_again({part.token, part.stamp, part.stamp, now}, false, now);
+// The parts of a logged batch never go again: who holds the batch writes them with the timestamps that they have now.
+Task<Status> place_for_good(Replicas& replicas, Replica& own, std::vector<Mutation>& parts) {
+  std::vector<WriteManner> manners;
+  for (const Mutation& part : parts) manners.push_back(manner_of(replicas, part, false));
+  CO_TRY_STATUS(co_await own.place_all(parts));
+  for (size_t i = 0; i < parts.size(); ++i) follow_earlier_writes(parts[i], manners[i]);
+  co_return Status{};
 }
 
 }  // namespace
@@ -97,9 +103,9 @@ Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, 
       CountCommand command{replicas_->new_id(), level, std::move(mutation)};
       co_return co_await count_on_replicas(*replicas_, std::move(placement), std::move(command), context);
     }
-    const Stamping stamping(mutation);
+    WriteManner manner = manner_of(*replicas_, mutation, true);
     CO_TRY_STATUS(co_await replica_.place(mutation));
-    const WriteManner manner = stamping.manner_of(mutation);
+    follow_earlier_writes(mutation, manner);
     co_return co_await write_to_replicas(*replicas_, std::move(placement), std::move(mutation), level, context, manner);
   }
   co_return co_await replica_.write(std::move(mutation), context, false, lock);
@@ -120,9 +126,10 @@ bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Co
       return true;
     }
     count_hop(placement.get(), mutation.token);
-    const Stamping stamping(mutation);
+    WriteManner manner = manner_of(*replicas_, mutation, true);
     Replica::place_on(home(), mutation);
-    write_to_replicas(*replicas_, std::move(placement), mutation, level, stamping.manner_of(mutation), waiter);
+    follow_earlier_writes(mutation, manner);
+    write_to_replicas(*replicas_, std::move(placement), mutation, level, std::move(manner), waiter);
     return true;
   }
   if (owner == home_) return home().order.in_place(mutation) && home().engine.enter(mutation, waiter);
@@ -159,8 +166,9 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
   BatchHolders holders;
   Uuid id;
   if (logged) id = time_uuid(ticks_of(home().stamps.next()), replicas_ ? replicas_->new_id() : home_.raw);
-  if (logged && replicas_) keep_from_being_overtaken(*replicas_, mutations);
-  if (logged) CO_TRY_STATUS(co_await replica_.place_all(mutations));
+  if (logged)
+    CO_TRY_STATUS(
+        co_await (replicas_ ? place_for_good(*replicas_, replica_, mutations) : replica_.place_all(mutations)));
   if (logged && is_shared(mutations.front().table)) {
     CO_TRY(holders, co_await leave_batch_with_others(*replicas_, encode_batch(id, mutations), context));
   }

@@ -1,50 +1,65 @@
-// DriverOrder: keeps the order of a driver's writes to one partition that are under way together. Pure.
+// DriverOrder: keeps the order of drivers' writes to one partition that are under way together. Pure.
 //
-// A replica may call one of them late, for a timestamp that a node has given, and that write goes again in the nodes' time (replicated_write.h).
-// The others may meet their level without that replica. So whoever would be overtaken goes again, too; and where one that would be has its
-// answer already, nobody does. Knows the writes that one shard coordinates, and of partitions whose tokens end alike the last one.
-// No guarantee: writes through other coordinators are unknown here, and a write that stays may follow one that has gone again already.
+// A replica may call one of the writes late, for a timestamp that a node has given, and the late write moves to the nodes' time and goes again
+// (replicated_write.h). The other writes may meet their level without that replica.
+//
+// Always holds, for the writes that one shard coordinates
+//   - a write that moves takes all later ones along: those under way, and those to come until their driver's clock has passed the moved ones
+//   - a write that keeps its timestamp makes the earlier ones keep theirs that would pass it
+// Writes through other coordinators are unknown here.
 #pragma once
 
-#include <algorithm>
 #include <array>
+#include <map>
+#include <optional>
 
-#include "core/base/ring_limits.h"
 #include "core/base/types.h"
-#include "core/env/clock.h"
 
 namespace ringlet {
 
 class DriverOrder {
  public:
-  struct Write {
-    Token token;
-    Timestamp said, in_nodes_time;
-    Instant began;
-  };
+  class Write;
 
-  // Once for each write, when its level is met. `is_late`: a replica has said so.
-  bool goes_again(const Write& write, bool is_late, Instant now) {
-    Partition& known = partitions_[static_cast<uint64_t>(write.token.raw) % partitions_.size()];
-    if (known.token != write.token) known = {write.token};
-    const int64_t passed_up_to = std::min(write.in_nodes_time.raw, write.said.raw + kPeerSecondsMax * 1'000'000);
-    if (known.stayed_at >= write.began && known.stayed > write.said && known.stayed.raw <= passed_up_to) return false;
-    if (is_late || write.said <= known.moved_to) {
-      known.moved_to = std::max(known.moved_to, write.in_nodes_time);
-      return true;
-    }
-    known.stayed = std::max(known.stayed, write.said);
-    known.stayed_at = now;
-    return false;
-  }
+  DriverOrder() { moved_to_.fill(kNoTimestamp); }
+  DriverOrder(const DriverOrder&) = delete;
+  ~DriverOrder();
 
  private:
-  struct Partition {
-    Token token{};
-    Timestamp moved_to = kNoTimestamp, stayed = kNoTimestamp;  // the newest
-    Instant stayed_at{};
-  };
-  std::array<Partition, 1024> partitions_{};
+  using Undecided = std::multimap<std::pair<Token, Timestamp>, Write*>;
+  void move_from(Undecided::iterator first);
+  void decide(Undecided::iterator last);
+  Timestamp& moved_to(Token token) { return moved_to_[static_cast<uint64_t>(token.raw) % moved_to_.size()]; }
+
+  Undecided undecided_;
+  std::array<Timestamp, 1024> moved_to_;  // the newest, of all partitions whose tokens end alike
+};
+
+// Made when the write arrives, before anything is waited for.
+class DriverOrder::Write {
+ public:
+  // `said`: the driver's timestamp. `behind_us`, above 0: how far the driver's clock is slow (core/shard/client_clock.h).
+  Write(DriverOrder& order, Token token, Timestamp said, int64_t behind_us);
+  Write(const Write&) = delete;
+  ~Write();
+
+  Timestamp said() const { return said_; }
+  Timestamp in_nodes_time() const { return Timestamp{said_.raw + behind_us_}; }
+
+  // A replica has a timestamp that a node has given, and the write would have to be at `above` to win.
+  void called_late(Timestamp above);
+  bool is_decided() const { return moves_.has_value(); }
+  // Decides, if nothing has yet: ask when the write's level is met, or when the write could not go again later.
+  bool moves();
+
+ private:
+  friend class DriverOrder;
+  DriverOrder& order_;
+  const Timestamp said_;
+  const int64_t behind_us_;
+  Undecided::iterator entry_;  // until decided
+  bool is_late_ = false;
+  std::optional<bool> moves_;
 };
 
 }  // namespace ringlet

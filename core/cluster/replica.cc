@@ -48,7 +48,8 @@ Timestamp place_copy(Shard& shard, Mutation& mutation) {
     const Timestamp next = shard.order.above_earlier(mutation.token, at);
     if (next > at) above = next;
   } else if (mutation.by_clock && shard.order.is_below_given(mutation.token, at)) {
-    above = Timestamp{at.raw + 1};  // whoever coordinates knows by how much that client's clock is slow
+    above =
+        Timestamp{shard.order.given(mutation.token).raw + 1};  // the coordinator knows how slow the client's clock is
   }
   shard.order.place(mutation);
   return above;

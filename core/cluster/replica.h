@@ -60,7 +60,7 @@ class Replica {
   // never got to the partition's owner.
   Task<Status> write(Mutation mutation, const RequestContext& context, bool promised, PartitionLock* lock = nullptr);
 
-  // A write that has its timestamps. What it would be stamped at least if it came here now; kNoTimestamp: it lies above all that has come.
+  // A write that has its timestamps. Returns where it would have to lie to win over what came here before; kNoTimestamp: it does.
   Task<Result<Timestamp>> write_copy(Mutation mutation, const RequestContext& context);
 
   // The same of up to 256, in their order. Waits for nothing but the log.

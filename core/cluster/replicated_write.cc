@@ -18,7 +18,7 @@ Status check_alive(const Replicas& replicas, const Placement& placement, const R
 
 struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<WriteRound> {
   WriteRound(Replicas& all, PlacementRef where, Quorum enough, Consistency asked, WriteManner how)
-      : replicas(all), placement(std::move(where)), quorum(std::move(enough)), level(asked), manner(how) {}
+      : replicas(all), placement(std::move(where)), quorum(std::move(enough)), level(asked), manner(std::move(how)) {}
   void copied(NodeIndex replica, const Result<Timestamp>& outcome) override;
   void written(const Status& status) override;  // by this shard's engine
   bool hints_count() const { return level == Consistency::any; }
@@ -29,8 +29,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   const Consistency level;
   const WriteManner manner;
   ReplicatedMutation what;  // without its message where all peers get the write by trips
-  Instant began, deadline;
-  std::optional<bool> goes_again;  // decided once, when the level is met
+  Instant deadline;
   Timestamp above = kNoTimestamp;  // where a replica would put it that has seen later ones
   bool range_moves = false;        // a further node is getting the partition
   bool outdated = false;           // a replica knows a newer ring
@@ -70,16 +69,8 @@ void leave_behind(WriteRound& round) {
 
 // REQUIRES: the level is met.
 bool goes_again(WriteRound& round) {
-  if (round.goes_again) return *round.goes_again;
-  const Mutation& mutation = round.what.mutation;
-  const int64_t behind_us = round.manner.client_behind_us;
-  const bool is_late = round.above != kNoTimestamp;
-  round.goes_again = is_late && round.manner.stamped_here;
-  if (behind_us > 0)
-    round.goes_again = round.replicas.driver_order().goes_again(
-        {mutation.token, mutation.stamp, Timestamp{mutation.stamp.raw + behind_us}, round.began}, is_late,
-        round.replicas.now());
-  return *round.goes_again;
+  if (round.manner.of_driver) return round.manner.of_driver->moves();
+  return round.manner.stamped_here && round.above != kNoTimestamp;
 }
 
 // A level that is met at the first attempt needs no task. Whatever else comes of the round does.
@@ -109,6 +100,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   open.reset(replica.raw);
   if (outcome) {
     above = std::max(above, *outcome);
+    if (manner.of_driver && *outcome != kNoTimestamp) manner.of_driver->called_late(*outcome);
     quorum.answered(replica);
   } else {
     const Errc why = outcome.error().code;
@@ -157,7 +149,6 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
 RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const ReplicaNodes& nodes, Quorum quorum,
                      Mutation mutation, Consistency level, Instant deadline, WriteManner manner) {
   const auto round = std::make_shared<WriteRound>(replicas, placement, std::move(quorum), level, manner);
-  round->began = replicas.now();
   round->deadline = deadline;
   round->range_moves = !nodes.joining.empty();
   if (!manner.decided && WriteTrips::takes(mutation))
@@ -183,13 +174,9 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
 // where replicas do, which keeps the order in which that client wrote. Else nothing. Whatever was acknowledged before this write began is on
 // one of them.
 Mutation moved_above(WriteRound& round) {
-  const Timestamp stamp = round.what.mutation.stamp, in_nodes_time{stamp.raw + round.manner.client_behind_us};
-  const Timestamp above = round.manner.stamped_here ? round.above : in_nodes_time;
-  if (!goes_again(round) || above == stamp) return {};
+  if (!goes_again(round)) return {};
   Mutation later = round.what.mutation;
-  move_timestamps(later, stamp, above);
-  later.stamp = above;
-  later.given = true;
+  restamp(later, round.manner.of_driver ? round.manner.of_driver->in_nodes_time() : round.above);
   return later;
 }
 
@@ -273,8 +260,8 @@ Task<void> finish_for(WriteWaiter& client, RoundRef round) {
       co_await write_above_all(round->replicas, round->placement, {}, round->level, context, round->manner, round));
 }
 
-Task<void> write_and_tell(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
-                          WriteManner manner, WriteWaiter& client) {
+Task<void> write_above_all_and_tell(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
+                                    WriteManner manner, WriteWaiter& client) {
   const RequestContext context = replicas.context_until(replicas.now() + seconds(kPeerSecondsMax));
   client.written(co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner));
 }
@@ -291,6 +278,12 @@ bool waits_for_newcomer(const Replicas& replicas, const Placement& placement, co
                         Consistency level) {
   return !nodes.joining.empty() && placement.ring().node(nodes.joining.front()).state == RingNode::State::joining &&
          check_alive(replicas, placement, {nodes.owners, {}}, level).has_value();
+}
+
+void restamp(Mutation& mutation, Timestamp at) {
+  move_timestamps(mutation, mutation.stamp, at);
+  mutation.stamp = at;
+  mutation.given = true;
 }
 
 Status begun_before(Status written) {
@@ -317,7 +310,8 @@ void write_to_replicas(Replicas& replicas, PlacementRef placement, const Mutatio
   const ReplicaNodes nodes = placement->replicas_of(mutation.token);
   Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
   if (!quorum.check_alive(replicas.health().alive(placement->ring())))
-    return replicas.behind().spawn(write_and_tell(replicas, std::move(placement), mutation, level, manner, client));
+    return replicas.behind().spawn(
+        write_above_all_and_tell(replicas, std::move(placement), mutation, level, manner, client));
   const RoundRef round = begin_round(replicas, placement, nodes, std::move(quorum), mutation, level,
                                      replicas.now() + seconds(kPeerSecondsMax), manner);
   round->client = &client;

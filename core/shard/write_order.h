@@ -51,9 +51,9 @@ class WriteOrder {
 
   // Has a node given the place of a client's write a newer timestamp, within the time that clocks may differ?
   bool is_below_given(Token token, Timestamp clients) {
-    const int64_t given = place_of(token).given;
-    return clients.raw <= given && micros_between(clients.raw, given) <= kClocksApartMicros;
+    return clients <= given(token) && micros_between(clients.raw, given(token).raw) <= kClocksApartMicros;
   }
+  Timestamp given(Token token) { return Timestamp{place_of(token).given}; }  // the newest
 
   void forget_future(Timestamp now);  // the clock is right: what lies ahead of it was wrong
 

@@ -19,16 +19,18 @@ class PreparedClient final : DirectWaiter {
   std::optional<int64_t> timestamp;  // the driver's default
   bool went_short_way = false;       // the last one, all of it
 
- private:
-  Task<Result<QueryResult>> run_on(QueryProcessor& processor, std::string text, Consistency level,
-                                   RequestContext context) {
+  // The two halves, on the node's executor, for statements that share a connection.
+  static Task<Result<Bytes>> prepare(QueryProcessor& processor, std::string text, ClientState& client,
+                                     RequestContext context) {
+    CO_TRY(const QueryResult prepared, co_await processor.prepare(text, std::nullopt, client, context));
+    co_return std::get<PreparedResult>(prepared.body).id;
+  }
+  Task<Result<QueryResult>> execute(QueryProcessor& processor, Bytes id, Consistency level, ClientState& client,
+                                    RequestContext context) {
     using Direct = QueryProcessor::Direct;
-    ClientState client;
     QueryOptions options;
     options.consistency = level;
     options.timestamp = timestamp;
-    CO_TRY(const QueryResult prepared, co_await processor.prepare(text, std::nullopt, client, context));
-    const Bytes& id = std::get<PreparedResult>(prepared.body).id;
     RowsResult rows;
     outcome_.reset();
     Direct how = processor.execute_directly(id, options, client, *this, rows);
@@ -43,6 +45,14 @@ class PreparedClient final : DirectWaiter {
     if (how == Direct::entered) co_return QueryResult{};
     if (how == Direct::rows) co_return QueryResult{std::move(rows), {}};
     co_return co_await processor.execute(id, options, client, context);
+  }
+
+ private:
+  Task<Result<QueryResult>> run_on(QueryProcessor& processor, std::string text, Consistency level,
+                                   RequestContext context) {
+    ClientState client;
+    CO_TRY(Bytes id, co_await prepare(processor, std::move(text), client, context));
+    co_return co_await execute(processor, std::move(id), level, client, context);
   }
   void written(const Status& status) override {
     outcome_ = status;

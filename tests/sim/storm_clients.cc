@@ -11,8 +11,12 @@ using std::to_string;
 
 std::vector<Table> StormClients::tables() const {
   const TypeRef number = native_type(TypeKind::int_);
-  std::vector<Table> all{table_, table_of(1, "rows", number), table_of(2, "conditions", number),
-                         table_of(3, "batches", number), table_of(4, "counters", native_type(TypeKind::counter))};
+  std::vector<Table> all{table_,
+                         table_of(1, "rows", number),
+                         table_of(2, "conditions", number),
+                         table_of(3, "batches", number),
+                         table_of(5, "ordered", number),
+                         table_of(4, "counters", native_type(TypeKind::counter))};
   all.back().is_counter = true;
   return all;
 }
@@ -138,12 +142,61 @@ Task<void> StormClients::write_batch(int) {
   if (co_await ask(text + "APPLY BATCH")) batches_[number] = true;
 }
 
+// The values 1, 2, ... over one connection; only who was acknowledged at a quorum counts.
+Task<Status> StormClients::send_together(Node& node, size_t machine, const std::string& key,
+                                         int64_t& newest_acknowledged) {
+  QueryProcessor& processor = node.processor(ShardId{0});
+  const RequestContext context = storm_.cluster.node(machine).context();
+  ClientState connection;
+  std::vector<Bytes> statements;
+  for (uint64_t value = 1, count = 2 + roll(storm_.dice, 4); value <= count; ++value) {
+    std::string text = "UPDATE k.ordered SET v = " + to_string(value) + " WHERE k = " + key;
+    if (roll(storm_.dice, 8) == 0) text = "BEGIN BATCH " + text + "; DELETE FROM k.ordered WHERE k = -1; APPLY BATCH";
+    CO_TRY(Bytes id, co_await PreparedClient::prepare(processor, text, connection, context));
+    statements.push_back(std::move(id));
+  }
+  const auto slow_us = static_cast<int64_t>(roll(storm_.dice, 2'000'000) >> roll(storm_.dice, 16));
+  const auto send = [&](size_t number) -> Task<void> {
+    constexpr Consistency kLevels[] = {Consistency::one, Consistency::quorum, Consistency::quorum, Consistency::all};
+    const Consistency level = kLevels[roll(storm_.dice, std::size(kLevels))];
+    const auto value = static_cast<int64_t>(number + 1);
+    PreparedClient client;
+    client.timestamp = epoch_us_ + storm_.cluster.scheduler.now().nanos / 1000 - slow_us + value;
+    const auto done = co_await client.execute(processor, statements[number], level, connection, context);
+    note(
+        machine,
+        "k.ordered " + key + " = " + to_string(value) + " at " + to_string(*client.timestamp) + ", " + to_string(level),
+        done ? nullptr : &done.error());
+    if (done && level != Consistency::one) newest_acknowledged = std::max(newest_acknowledged, value);
+  };
+  TaskGroup under_way;
+  for (size_t number = 0; number < statements.size(); ++number) {
+    under_way.spawn(send(number));
+    if (roll(storm_.dice, 2) == 0) co_await storm_.sleep_up_to(micros(400));
+  }
+  co_await under_way.join();
+  co_return Status{};
+}
+
+// What a node has stamped just before makes replicas call the driver's writes late; at ONE not all of them have it.
+Task<void> StormClients::write_in_order(int) {
+  const std::string key = to_string(++numbers_);
+  (void)co_await ask("UPDATE k.ordered SET v = 0 WHERE k = " + key, Consistency::one);
+  const size_t machine = storm_.any_member();
+  int64_t newest = 0;
+  const auto work = [&](Node& node) { return send_together(node, machine, key, newest); };
+  (void)co_await storm_.cluster.ask(machine, work);
+  const auto cells = co_await ask("SELECT v FROM k.ordered WHERE k = " + key);
+  if (cells && newest > 0 && (cells->empty() || (cells->front() > 0 && cells->front() < newest)))
+    storm_.wrong("write " + to_string(newest) + " of ordered row " + key + " has lost to an earlier one");
+}
+
 Task<void> StormClients::be_one() {
   using C = StormClients;
   static constexpr Task<void> (C::* kRequests[])(int) = {
       &C::write_register, &C::write_register, &C::read_registers, &C::read_registers, &C::write_row,
       &C::read_row,       &C::read_row,       &C::read_row,       &C::write_if,       &C::read_serial,
-      &C::increment,      &C::read_counter,   &C::read_counter,   &C::write_batch};
+      &C::increment,      &C::read_counter,   &C::read_counter,   &C::write_batch,    &C::write_in_order};
   for (; !storm_.ending; co_await storm_.sleep_up_to(millis(150))) {
     const auto request = kRequests[roll(storm_.dice, std::size(kRequests))];
     co_await (this->*request)(static_cast<int>(roll(storm_.dice, kPartitions)));

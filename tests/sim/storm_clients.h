@@ -5,6 +5,7 @@
 //   k.conditions  conditional writes and serial reads: one order of all
 //   k.counters    at least what was acknowledged, at most what was tried
 //   k.batches     logged batches over several partitions: in the end whole, or not there
+//   k.ordered     a driver with a slow clock writes a row several times without waiting, at any level: none wins over a later one
 #pragma once
 
 #include "tests/sim/conditional_history.h"
@@ -46,6 +47,8 @@ class StormClients {
   Task<void> increment(int partition);
   Task<void> read_counter(int partition);
   Task<void> write_batch(int);
+  Task<void> write_in_order(int);
+  Task<Status> send_together(Node& node, size_t machine, const std::string& key, int64_t& newest_acknowledged);
 
   Storm& storm_;
   const Table table_ = model_table(1, "k", true);
@@ -53,6 +56,8 @@ class StormClients {
   std::vector<Row> rows_;
   Condition conditions_[kPartitions];
   int64_t numbers_ = 0;
+  // The true time is so far ahead of the scheduler's.
+  const int64_t epoch_us_ = storm_.cluster.world(0).clock.wall().raw - storm_.cluster.scheduler.now().nanos / 1000;
   Counter counters_[kPartitions];
   std::vector<bool> batches_;  // acknowledged
   bool is_calm_ = false;
