@@ -2,11 +2,13 @@
 #include "core/lake/lake_export.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "core/base/checksum.h"
 #include "core/lake/lake_changes.h"
 #include "core/lake/lake_folder.h"
+#include "core/lake/lake_spans.h"
 #include "core/lake/row_files.h"
 #include "core/storage/compaction_budget.h"
 #include "core/storage/sstable.h"
@@ -14,7 +16,8 @@
 namespace ringlet {
 namespace {
 
-constexpr uint64_t kTasksWanted = 16;  // of a table of any size: so many parts can be made side by side
+constexpr uint64_t kTasksWanted = 16;     // of a table of any size: so many parts can be made side by side
+constexpr uint64_t kChangedShareMax = 2;  // a half of the files' bytes
 constexpr size_t kGroupBytesLeast = 8u << 20;
 
 std::string hex_of(uint64_t number) {
@@ -30,7 +33,7 @@ class TableExport {
       : disk_(disk),
         clock_(clock),
         options_(options),
-        budget_(budget),
+        reading_{disk, clock, budget, bytes_read_},
         snapshots_(snapshots),
         table_(std::move(table)),
         writer_("." + std::to_string(options.part) + "-of-" + std::to_string(options.parts)) {}
@@ -73,6 +76,7 @@ class TableExport {
     CO_TRY(report.finished, folder.finish(record_, writer_));
     if (!report.finished) record_.counts = mine;
     report.folder = folder.place_of(record_);
+    report.bytes_read = bytes_read_;
     report.record = std::move(record_);
     co_return report;
   }
@@ -93,8 +97,8 @@ class TableExport {
     if (is_full) before_.clear();
     record_.full = last ? last->full + (is_full ? 1 : 0) : 1;
     record_.number = is_full ? 1 : last->number + 1;
-    TRY(const bool unchanged, is_unchanged());
-    if (!unchanged) TRY_STATUS(cut());
+    if (!is_full) TRY_STATUS(find_changed_files());
+    if (is_full || !changed_.empty()) TRY_STATUS(cut());
     progress_.tasks = share_of(tasks_.size(), options_.part, options_.parts).end -
                       share_of(tasks_.size(), options_.part, options_.parts).first;
     record_.tasks = tasks_.size();
@@ -118,28 +122,36 @@ class TableExport {
     return "";
   }
 
-  // The same files as before, and nothing in them that could have expired since.
-  Result<bool> is_unchanged() const {
-    std::set<uint64_t> before, now;
-    Seconds since = kNoExpiry;
-    for (const LakeSnapshot& snapshot : before_) {
-      since = std::min(since, to_seconds(snapshot.manifest.taken_at));
-      for (const SnapshotFile& file : snapshot.files_of(table_->id)) before.insert(file.footer_hash);
-    }
-    for (const LakeSnapshot& snapshot : snapshots_) {
-      for (const SnapshotFile& file : snapshot.files_of(table_->id)) {
-        now.insert(file.footer_hash);
-        if (!before.contains(file.footer_hash)) return false;
-        TRY(const auto reader, SstableReader::open_at(disk_, snapshot.path_of(file), file.id));
-        if (reader->statistics().max_expiry > since) return false;
+  // Files that only one side has, or in which something may have expired between the two; all where the table was altered.
+  Status find_changed_files() {
+    std::map<uint64_t, unsigned> sides;  // by footer: a bit for each side that has the file
+    Seconds earliest = kNoExpiry, latest{INT64_MIN};
+    bool is_altered = false;
+    for (const unsigned side : {1, 2})
+      for (const LakeSnapshot& snapshot : side == 1 ? std::as_const(before_) : snapshots_) {
+        earliest = std::min(earliest, to_seconds(snapshot.manifest.taken_at));
+        latest = std::max(latest, to_seconds(snapshot.manifest.taken_at));
+        const TableRef table = snapshot.manifest.schema->table(table_->id);
+        is_altered |= table && table->version != table_->version;
+        for (const SnapshotFile& file : snapshot.files_of(table_->id)) sides[file.footer_hash] |= side;
       }
-    }
-    return !before_.empty() && now.size() == before.size();
+    for (const auto* snapshots : {&std::as_const(before_), &snapshots_})
+      for (const LakeSnapshot& snapshot : *snapshots)
+        for (const SnapshotFile& file : snapshot.files_of(table_->id)) {
+          const unsigned has = std::exchange(sides[file.footer_hash], 0);  // 0: looked at
+          if (has == 0) continue;
+          if (has == 3 && !is_altered) {
+            TRY(const auto reader, SstableReader::open_at(disk_, snapshot.path_of(file), file.id));
+            if (reader->statistics().max_expiry < earliest || reader->statistics().min_expiry > latest) continue;
+          }
+          changed_.emplace_back(&snapshot, file.id);
+          changed_bytes_ += file.bytes;
+        }
+    return {};
   }
 
   Status cut() {
     std::vector<SstableStretch> stretches;
-    uint64_t bytes = 0;
     std::set<uint64_t> known;
     for (const std::span<const LakeSnapshot> snapshots : {std::span(snapshots_), std::span(std::as_const(before_))}) {
       for (const LakeSnapshot& snapshot : snapshots) {
@@ -147,12 +159,12 @@ class TableExport {
           if (!known.insert(file.footer_hash).second) continue;
           TRY(auto more, sstable_stretches(disk_, snapshot.path_of(file), file.id));
           std::ranges::move(more, std::back_inserter(stretches));
-          bytes += file.bytes;
+          bytes_ += file.bytes;
         }
       }
     }
     tasks_ = cut_into_tasks(std::move(stretches),
-                            std::clamp(bytes / kTasksWanted, options_.task_bytes_least, options_.task_bytes_most));
+                            std::clamp(bytes_ / kTasksWanted, options_.task_bytes_least, options_.task_bytes_most));
     return {};
   }
 
@@ -172,32 +184,57 @@ class TableExport {
         file, table_, {.codec = options_.codec, .group_bytes = std::max(kGroupBytesLeast, options_.memory_bytes / 4)});
   }
 
-  Task<Result<LakeCounts>> export_task(const std::string& folder, size_t at) {
-    const LakeReading reading{disk_, clock_, budget_};
-    const RequestContext context{clock_};
+  // Where much has changed, to look for the places would only read it once more.
+  Task<Result<std::vector<LakeTask>>> spans_of(const LakeTask& task, const RequestContext& context) {
+    if (before_.empty() || changed_bytes_ > bytes_ / kChangedShareMax) co_return std::vector{task};
+    LakeSpans spans(task, bytes_ / tasks_.size() / options_.span_bytes, !table_->statics.empty());
+    const ReadRange range = task.range();
+    for (const auto& [snapshot, id] : changed_) {
+      CO_TRY(const LakeFiles file, open_lake_files(reading_, *snapshot, table_->id, {id}, range));
+      FragmentStream& stream = *file.runs.front();
+      for (Fragment fragment;;) {
+        CO_TRY(const Step step, stream.next(fragment));
+        if (step == Step::end) break;
+        if (step == Step::blocked) CO_TRY_STATUS(co_await stream.load(context));
+        if (step != Step::fragment) continue;
+        if (!spans.add(fragment)) co_return spans.spans();
+        const bool has_position = fragment.kind == Fragment::Kind::row || fragment.kind == Fragment::Kind::marker;
+        if (has_position && task.is_past(fragment.prefix, fragment.position)) break;
+      }
+    }
+    co_return spans.spans();
+  }
+
+  Task<Status> export_span(const LakeTask& span, RowFile& rows, LakeCounts& counts, const RequestContext& context) {
     std::unique_ptr<LakeRows> before;
     if (!before_.empty()) {
-      CO_TRY(before, LakeRows::open(reading, before_, table_, tasks_[at]));
+      CO_TRY(before, LakeRows::open(reading_, before_, table_, span));
     }
-    CO_TRY(auto now, LakeRows::open(reading, snapshots_, table_, tasks_[at]));
+    CO_TRY(auto now, LakeRows::open(reading_, snapshots_, table_, span));
     LakeChanges changes(std::move(before), std::move(now));
-    CO_TRY(const auto file,
-           PartFile::create(disk_, folder, part_name(at) + (options_.json ? ".json" : ".parquet"), writer_));
-    CO_TRY(const auto rows, begin_rows(*file));
-    LakeCounts counts;
     while (true) {
       CO_TRY(const Step step, changes.next());
-      if (step == Step::end) break;
+      if (step == Step::end) co_return Status{};
       if (step == Step::blocked) {
         if (options_.progress) options_.progress(record_.table, progress_);
         CO_TRY_STATUS(co_await changes.load(context));
         continue;
       }
-      CO_TRY_STATUS(rows->add(changes.row(), changes.is_deleted()));
+      CO_TRY_STATUS(rows.add(changes.row(), changes.is_deleted()));
       ++counts.rows;
       counts.deleted += changes.is_deleted() ? 1 : 0;
       ++progress_.rows;
     }
+  }
+
+  Task<Result<LakeCounts>> export_task(const std::string& folder, size_t at) {
+    const RequestContext context{clock_};
+    CO_TRY(const std::vector<LakeTask> spans, co_await spans_of(tasks_[at], context));
+    CO_TRY(const auto file,
+           PartFile::create(disk_, folder, part_name(at) + (options_.json ? ".json" : ".parquet"), writer_));
+    CO_TRY(const auto rows, begin_rows(*file));
+    LakeCounts counts;
+    for (const LakeTask& span : spans) CO_TRY_STATUS(co_await export_span(span, *rows, counts, context));
     CO_TRY_STATUS(rows->finish());
     // Where a table is empty, one file says which columns it has.
     if (counts.rows > 0 || (at == 0 && record_.number == 1)) CO_TRY_STATUS(file->publish());
@@ -207,11 +244,14 @@ class TableExport {
   Disk& disk_;
   const Clock& clock_;
   const LakeOptions& options_;
-  CompactionBudget& budget_;
+  uint64_t bytes_read_ = 0;
+  const LakeReading reading_;
   const std::vector<LakeSnapshot>& snapshots_;
   const TableRef table_;
   const std::string writer_;  // part of names that no other process may use at the same time
   std::vector<LakeSnapshot> before_;
+  std::vector<std::pair<const LakeSnapshot*, FileId>> changed_;
+  uint64_t bytes_ = 0, changed_bytes_ = 0;  // of the files of both sides
   std::vector<LakeTask> tasks_;
   LakeRecord record_;
   LakeProgress progress_;

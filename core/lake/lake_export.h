@@ -40,14 +40,17 @@ struct LakeOptions {
   uint64_t bytes_per_second = 16u << 20;  // of data read, before compression; 0: no bound
   bool full = false;                      // though changes alone would do
   uint64_t task_bytes_least = 16u << 20, task_bytes_most = 256u << 20;
+  uint64_t span_bytes =
+      512u << 10;  // to compare so much of a table costs about as much as to seek one span in its files
   std::function<void(const std::string& table, const LakeProgress&)> progress = {};
 };
 
 struct LakeReport {
-  LakeRecord record;       // counts are of this run where it is not finished
-  std::string folder;      // of the finished export
-  bool finished = false;   // false: other parts are missing
-  bool was_there = false;  // these snapshots had been exported
+  LakeRecord record;        // counts are of this run where it is not finished
+  std::string folder;       // of the finished export
+  bool finished = false;    // false: other parts are missing
+  bool was_there = false;   // these snapshots had been exported
+  uint64_t bytes_read = 0;  // by this run, of data before compression
 };
 
 Task<Result<std::vector<LakeReport>>> export_to_lake(Disk& disk, const Clock& clock, LakeOptions options);

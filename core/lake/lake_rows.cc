@@ -25,7 +25,9 @@ class Input final : public FragmentStream {
     if (unpaid_bytes_ >= kStepBytes) return Step::blocked;
     auto step = source_->next(out);
     if (!step) return fail(error_in_folder(std::move(step).error(), folder_));
-    if (*step == Step::fragment) unpaid_bytes_ += out.position.size() + out.row.size() + 8;
+    const uint64_t bytes = *step == Step::fragment ? out.position.size() + out.row.size() + 8 : 0;
+    unpaid_bytes_ += bytes;
+    reading_.bytes_read += bytes;
     return step;
   }
   Task<Status> load(const RequestContext&) override {
@@ -44,6 +46,15 @@ class Input final : public FragmentStream {
 };
 
 }  // namespace
+
+Result<LakeFiles> open_lake_files(const LakeReading& reading, const LakeSnapshot& snapshot, const TableId& table,
+                                  const std::vector<FileId>& files, const ReadRange& range) {
+  LakeFiles all{snapshot_disk(reading.disk, snapshot.folder)};
+  auto opened = open_inputs(*all.disk, table, files, range);
+  if (!opened) return fail(error_in_folder(std::move(opened).error(), snapshot.folder));
+  for (auto& run : opened->runs) all.runs.push_back(std::make_unique<Input>(std::move(run), snapshot.folder, reading));
+  return all;
+}
 
 LakeRows::LakeRows(TableRef table, const LakeTask& task)
     : table_(std::move(table)), task_(task), range_(task.range()), shape_(table_) {
@@ -66,12 +77,11 @@ Result<std::unique_ptr<LakeRows>> LakeRows::open(const LakeReading& reading, con
 
 Status LakeRows::open_inputs_of(const LakeReading& reading, const LakeSnapshot& snapshot) {
   now_ = std::max(now_, to_seconds(snapshot.manifest.taken_at));
-  disks_.push_back(snapshot_disk(reading.disk, snapshot.folder));
   std::vector<FileId> files;
   for (const SnapshotFile& file : snapshot.files_of(table_->id)) files.push_back(file.id);
-  auto opened = open_inputs(*disks_.back(), table_->id, files, range_);
-  if (!opened) return fail(error_in_folder(std::move(opened).error(), snapshot.folder));
-  for (auto& run : opened->runs) inputs_.push_back(std::make_unique<Input>(std::move(run), snapshot.folder, reading));
+  TRY(LakeFiles opened, open_lake_files(reading, snapshot, table_->id, files, range_));
+  disks_.push_back(std::move(opened.disk));
+  std::ranges::move(opened.runs, std::back_inserter(inputs_));
   return {};
 }
 

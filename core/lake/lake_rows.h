@@ -30,7 +30,16 @@ struct LakeReading {
   Disk& disk;
   const Clock& clock;
   CompactionBudget& budget;
+  uint64_t& bytes_read;
 };
+
+// Some files of a snapshot as few streams. Everything given outlives the streams.
+struct LakeFiles {
+  std::unique_ptr<Disk> disk;
+  std::vector<std::unique_ptr<FragmentStream>> runs;
+};
+Result<LakeFiles> open_lake_files(const LakeReading& reading, const LakeSnapshot& snapshot, const TableId& table,
+                                  const std::vector<FileId>& files, const ReadRange& range);
 
 class LakeRows {
  public:

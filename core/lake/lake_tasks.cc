@@ -21,6 +21,8 @@ LakeCut cut_at(BytesView key) {
 
 }  // namespace
 
+LakeCut LakeCut::behind(BytesView partition) { return {Bytes(partition) + kPastPartition, {}}; }
+
 ReadRange LakeTask::range() const {
   ReadRange range;
   range.first_prefix = begin.prefix;

@@ -12,7 +12,8 @@ namespace ringlet {
 // Before the first row at or above `position` in the partition `prefix`, or in those behind it.
 struct LakeCut {
   Bytes prefix, position;
-  friend bool operator==(const LakeCut&, const LakeCut&) = default;
+  static LakeCut behind(BytesView partition);
+  friend auto operator<=>(const LakeCut&, const LakeCut&) = default;
 };
 
 struct LakeTask {

@@ -24,21 +24,22 @@ class StillClock final : public Clock {
 constexpr ColumnId kStatic{4};
 
 // As random models have it: two clustering columns of a byte each, three texts, and a static one.
-TableRef lake_table() {
+TableRef lake_table(bool has_static) {
   Table table = *sample_table();
   table.clustering.clear();
   for (const char* name : {"a", "b"})
     table.clustering.push_back({ColumnId{0}, name, native_type(TypeKind::tinyint), ColumnKind::clustering,
                                 static_cast<uint16_t>(table.clustering.size())});
-  table.statics = {{kStatic, "s", native_type(TypeKind::text), ColumnKind::static_}};
+  if (has_static) table.statics = {{kStatic, "s", native_type(TypeKind::text), ColumnKind::static_}};
   table.next_column_id = ColumnId{5};
   return std::make_shared<const Table>(std::move(table));
 }
-const TableRef kTable = lake_table();
+const TableRef kTable = lake_table(true), kWithoutStatic = lake_table(false);
 
-Model random_table(std::mt19937_64& dice) {
-  Model model = random_model(dice, {.partitions = 8, .positions = 20, .rows = 30});
+Model random_table(std::mt19937_64& dice, int rows = 30, const TableRef& table = kTable) {
+  Model model = random_model(dice, {.partitions = 8, .positions = 20, .rows = rows});
   for (auto& [prefix, partition] : model) {
+    if (table->statics.empty()) partition.statics.clear();
     if (partition.statics.empty()) continue;
     Bytes row;
     RowBuilder builder(row);
@@ -59,11 +60,12 @@ void write_file(MemoryDisk& disk, FileId id, const Model& model) {
   REQUIRE((*writer)->finish());
 }
 
-void take_snapshot(MemoryDisk& disk, const std::string& name, int64_t at_s, const std::vector<FileId>& files) {
+void take_snapshot(MemoryDisk& disk, const std::string& name, int64_t at_s, const std::vector<FileId>& files,
+                   const TableRef& table = kTable) {
   auto keyspace = std::make_shared<Keyspace>();
   keyspace->name = kTable->keyspace;
   keyspace->replication = {{"class", "SimpleStrategy"}};
-  keyspace->tables[kTable->name] = kTable;
+  keyspace->tables[kTable->name] = table;
   auto schema = std::make_shared<Schema>();
   schema->keyspaces[keyspace->name] = keyspace;
   SnapshotManifest manifest{.taken_at = Timestamp{at_s * 1'000'000}, .whole = true, .schema = schema};
@@ -160,6 +162,37 @@ TEST_SUITE("lake_export") {
     CHECK_GT(rows, 1000);
     CHECK_GT(tasks, 1000);
     CHECK_GT(deleted, 100);
+  }
+
+  TEST_CASE("what few files have changed is found by reading less, and is all that has changed") {
+    uint64_t by_files_bytes = 0, whole_bytes = 0, changed_rows = 0;
+    for (uint64_t seed = 1; seed <= 200; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 dice(seed);
+      const TableRef table = seed % 2 == 0 ? kTable : kWithoutStatic;
+      MemoryDisk disk;
+      for (uint64_t id = 1; id <= 4; ++id) {
+        Model model = random_table(dice, id <= 2 ? 60 : 3, table);
+        while (id > 2 && model.size() > 2)
+          model.erase(std::next(model.begin(), static_cast<long>(dice() % model.size())));
+        write_file(disk, FileId{id}, model);
+      }
+      const int64_t later_s = seed % 5 == 0 ? 20 : 0;  // rows expire meanwhile
+      take_snapshot(disk, "one", 0, {FileId{1}, FileId{2}, FileId{3}}, table);
+      take_snapshot(disk, "two", later_s, {FileId{1}, FileId{2}, FileId{4}}, table);
+      LakeOptions by_files = seed % 3 == 0 ? small_tasks("lake") : LakeOptions{.out = "lake"};
+      by_files.span_bytes = 1;
+      Lake lake = lake_of(disk, exported(disk, {"one"}, by_files));
+      const LakeReport step = exported(disk, {"two"}, by_files), whole = exported(disk, {"two"}, {.out = "whole"});
+      read_into(lake, disk, step);
+      CHECK(lake == lake_of(disk, whole));
+      changed_rows += step.record.counts.rows;
+      if (later_s > 0 || seed % 3 == 0) continue;
+      by_files_bytes += step.bytes_read;
+      whole_bytes += whole.bytes_read;
+    }
+    CHECK_GT(changed_rows, 200);
+    CHECK_LT(by_files_bytes, whole_bytes);
   }
 
   TEST_CASE("snapshots of several nodes give each row once, by timestamps") {
