@@ -3,7 +3,9 @@
 #include "core/cluster/left_batches.h"
 
 #include <algorithm>
+
 #include "core/base/planted.h"
+#include "core/base/ring_limits.h"
 #include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_write.h"
 #include "core/data/timestamps.h"
@@ -19,25 +21,37 @@ constexpr size_t kFailuresARound = 4;
 }  // namespace
 
 Task<void> LeftBatches::keep() {
-  while (!stopping_)
-    if (!co_await stopped_.wait_until(env_.clock.now() + kTryEvery)) co_await apply_once();
+  while (!stopping_) {
+    if (!ring_has_changed_) (void)co_await news_.wait_until(env_.clock.now() + kTryEvery);
+    if (!stopping_) co_await apply_once();
+  }
+}
+
+void LeftBatches::go_through(Replicas& replicas) {
+  replicas_ = &replicas;
+  ring_has_changed_ = true;
+  news_.notify_all();
 }
 
 void LeftBatches::stop() {
   stopping_ = true;
-  stopped_.notify_all();
+  news_.notify_all();
 }
 
 Task<void> LeftBatches::apply_once() {
   if (waits_for_ring_ && replicas_ == nullptr) co_return;
+  const bool held_too = std::exchange(ring_has_changed_, false);
   bool all = true;
-  for (uint16_t s = 0; s < shards_.count() && !stopping_; ++s) all &= co_await apply_of(ShardId{s});  // or next time
+  for (uint16_t s = 0; s < shards_.count() && !stopping_; ++s)
+    all &= co_await apply_of(ShardId{s}, held_too);  // or next time
   if (replicas_ != nullptr) replicas_->member().has_left_batches = !all || stopping_;
 }
 
-Task<bool> LeftBatches::apply_of(ShardId shard) {
+Task<bool> LeftBatches::apply_of(ShardId shard, bool held_too) {
   std::vector<LoggedBatch> batches;
-  auto take = [&batches](Shard& owner) -> Task<Status> {
+  auto take = [&](Shard& owner) -> Task<Status> {
+    if (held_too)
+      replicas_->member().work[shard.raw].leave_overdue(owner, env_.clock.now() + seconds(kBatchHeldSeconds));
     batches = owner.engine.take_left_batches();
     co_return Status{};
   };
@@ -56,7 +70,7 @@ Task<bool> LeftBatches::apply_of(ShardId shard) {
     for (LoggedBatch& batch : failed) owner.engine.leave_batch(std::move(batch));
     co_return Status{};
   };
-  while (!co_await shards_.run_on(shard, settle)) co_await stopped_.wait_until(env_.clock.now() + kLookAgain);
+  while (!co_await shards_.run_on(shard, settle)) co_await news_.wait_until(env_.clock.now() + kLookAgain);
   co_return applied.size() == batches.size();
 }
 

@@ -23,10 +23,11 @@ class LeftBatches {
 
   // In a ring of several every replica gets them: nothing is applied before it is known who they are.
   void wait_for_ring() { waits_for_ring_ = true; }
-  void go_through(Replicas& replicas) { replicas_ = &replicas; }
+  // Call it for each version of the ring: a node that is gone may have been a batch's other holder, so all that are held are finished at once.
+  void go_through(Replicas& replicas);
 
  private:
-  Task<bool> apply_of(ShardId shard);  // true: none is left
+  Task<bool> apply_of(ShardId shard, bool held_too);  // true: none is left
   Task<Status> apply(const LoggedBatch& batch);
   Task<Status> apply_one(Mutation mutation, LogPosition begun, const RequestContext& context);
 
@@ -34,8 +35,8 @@ class LeftBatches {
   Shards& shards_;
   Replicas* replicas_ = nullptr;
   std::map<Uuid, std::shared_ptr<BatchHolders>> holders_;  // of batches that this node has begun to finish
-  bool waits_for_ring_ = false, stopping_ = false;
-  Event stopped_;
+  bool waits_for_ring_ = false, ring_has_changed_ = false, stopping_ = false;
+  Event news_;
 };
 
 }  // namespace ringlet

@@ -277,6 +277,25 @@ TEST_CASE("sim: deleted rows are not back with a node that is no replica of them
   });
 }
 
+TEST_CASE("sim: the batch of a coordinator that is lost is finished when that is replaced, before the next loss") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    for (int round = 0; round < 6; ++round) {
+      const auto insert = [round](int part) {
+        return "INSERT INTO k.t (k, v) VALUES (" + to_string(2 * round + part) + ", 1); ";
+      };
+      Status told;
+      TaskGroup client;
+      client.spawn(scene.attempt(1, "BEGIN BATCH " + insert(0) + insert(1) + "APPLY BATCH", Consistency::quorum, told));
+      co_await scene.pass(micros(150 * round));
+      co_await scene.replace(1);
+      co_await client.join();
+      const Numbers soon = co_await scene.run(0, "SELECT k FROM k.t", Consistency::all);
+      co_await scene.pass(seconds(30));
+      co_await scene.expect(0, "SELECT k FROM k.t", soon, Consistency::all);
+    }
+  });
+}
+
 TEST_CASE("sim: deleted rows are not back with a node that is no replica, and has held their batch for a month") {
   in_ring({.factor = 1, .centers = 2}, [](Scene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;
