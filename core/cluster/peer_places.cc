@@ -32,10 +32,10 @@ Task<void> PeerPlaces::heard(NodeId node, std::string address) {
   co_await run_on(home_, note);
 }
 
-void PeerPlaces::try_by_turns(const NodeId& node, const std::string& address) {
+void PeerPlaces::guess(const NodeId& node, const std::string& address) {
   const auto found = places_.find(node);
   if (found == places_.end()) return;
-  found->second.said = found->second.said.empty() ? address : std::string();
+  found->second.said = address == found->second.listed ? std::string() : address;
   found->second.own_word_since.reset();
   tell_net();
 }

@@ -22,8 +22,8 @@ class PeerPlaces {
   void set_ring(const Ring& ring, const NodeId& self);
   // The node's own word, under its certificate; empty: it is where the ring has it. From any executor.
   Task<void> heard(NodeId node, std::string address);
-  // Nobody was found: the next time the node is looked for there, and then again where the ring has it.
-  void try_by_turns(const NodeId& node, const std::string& address);
+  // Nobody was found: from now on the node is looked for there; empty: where the ring has it.
+  void guess(const NodeId& node, const std::string& address);
   bool has_moved(const NodeId& node) const;  // the ring does not have its address yet
   // By the node's own word, where the ring does not have that yet.
   struct Word {

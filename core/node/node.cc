@@ -187,8 +187,9 @@ Task<Status> Node::open() {
   catalog_->on_change(
       [this](CatalogState before, CatalogState after) { return take_over(std::move(before), std::move(after)); },
       [this] { return spread_news(); });
-  ring_keeper_ = std::make_unique<RingKeeper>(env_, *local_, *catalog_, info_, ring_entry_.through,
-                                              [this](const RingEvent& event) { announce(event); });
+  ring_keeper_ = std::make_unique<RingKeeper>(
+      env_, *local_, *catalog_, info_, options_.join.through.empty() ? ring_entry_.through : options_.join.through,
+      [this](const RingEvent& event) { announce(event); });
   missed_node_ = std::make_unique<MissedNode>(env_, *local_, *catalog_, start_facts_.is_new);
   CO_TRY_STATUS(co_await missed_node_->load());
   invitations_ = std::make_unique<Invitations>(env_, *local_, *ring_keeper_, *missed_node_, info_);

@@ -33,6 +33,12 @@ Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {
   }
   if (known.is_let_in() || asked.through.empty()) co_return known;
   if (!stored) {
+    CO_TRY(const auto is_in_ring, co_await local.setting("in-ring"));
+    if (is_in_ring && asked.token.empty()) co_return known;  // the node that began the ring looks for the others
+    if (is_in_ring)
+      co_return fail(Errc::config,
+                     "--token: this node has begun a ring of several, and has its data. To look for the others at a "
+                     "new address, --join alone will do");
     CO_TRY(const LocalStore::RaftLog log, co_await local.raft_log());
     CO_TRY(const LocalStore::Catalog catalog, co_await local.catalog());
     if (!log.raft.empty() || catalog.snapshot || !catalog.commands.empty())

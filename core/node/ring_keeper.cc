@@ -3,6 +3,7 @@
 #include "core/node/ring_keeper.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/ring_limits.h"
 #include "core/cluster/ring_plan.h"
@@ -252,8 +253,8 @@ void RingKeeper::show_disks() {
     member.disks[index++] = node.id == info_.host_id ? member.own_disk.load() : replicas_->health().disk(node.id);
 }
 
-// Where no majority answers for a while, all may have moved, this node too: one that is found brings the others. By turns, and the dice say
-// whose, since looking takes longer in some places than in others.
+// Where no majority answers for a while, all may have moved, this node too, to new addresses or to one another's: one that is found brings the
+// others. Each is looked for at its own address and at another by turns; the dice say when, since looking takes longer in some places.
 void RingKeeper::look_elsewhere(const Ring& ring) {
   const auto is_away = [&](const RingNode& node) { return replicas_->health().is_down(node.id); };
   constexpr Duration kPatience = seconds(10);  // after a power cut they may only need longer to start
@@ -263,18 +264,25 @@ void RingKeeper::look_elsewhere(const Ring& ring) {
   else if (!alone_since_)
     alone_since_ = now;
   PeerPlaces& places = replicas_->places();
-  const auto is_at_through = [&](const RingNode& node) {
-    return peer_address(node.address, node.peer_port) == through_;
-  };
-  const auto answers_there = [&](const RingNode& node) {
-    return node.id != info_.host_id && is_at_through(node) && !is_away(node) && !places.has_moved(node.id);
-  };
-  const bool looks = !through_.empty() && alone_since_ && now >= *alone_since_ + kPatience &&
-                     std::ranges::none_of(ring.nodes(), answers_there);
+  if (!alone_since_ || now < *alone_since_ + kPatience) {
+    for (const RingNode& node : ring.nodes())
+      if (is_away(node) && places.has_moved(node.id) && !places.word_of(node.id)) places.guess(node.id, "");
+    return;
+  }
+  std::set<std::string> addresses;  // where nobody is known to be
+  if (!through_.empty()) addresses.insert(through_);
   for (const RingNode& node : ring.nodes()) {
-    const bool is_guessed = places.has_moved(node.id) && !places.word_of(node.id);  // taken back when the search ends
-    if (is_away(node) && (looks ? !is_at_through(node) && dice_->below(2) == 0 : is_guessed))
-      places.try_by_turns(node.id, through_);
+    const std::string listed = peer_address(node.address, node.peer_port);
+    const bool is_there = node.id != info_.host_id && !is_away(node) && !places.has_moved(node.id);
+    is_there ? void(addresses.erase(listed)) : void(addresses.insert(listed));
+  }
+  addresses.erase(peer_address(info_.address, info_.peer_port));
+  for (const RingNode& node : ring.nodes()) {
+    if (!is_away(node) || dice_->below(2) == 0) continue;
+    const bool tries_another = !places.has_moved(node.id) && !addresses.empty();
+    const auto drawn = tries_another ? static_cast<ptrdiff_t>(dice_->below(addresses.size())) : 0;
+    const bool tries_through = addresses.contains(through_) && dice_->below(2) == 0;
+    places.guess(node.id, !tries_another ? "" : tries_through ? through_ : *std::next(addresses.begin(), drawn));
   }
 }
 
@@ -359,7 +367,7 @@ Task<void> RingKeeper::greet(NodeId node) {
   if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
       serves.has_value() && has_place(ring_, node))
     tell_of_service(ring_->node(*ring_->find(node)), *serves);
-  if (const auto at = ring_->find(node); at && health.is_stranger(node)) {
+  if (const auto at = ring_->find(node); at && health.is_stranger(node) && !replicas_->places().has_moved(node)) {
     const RingNode missed = ring_->node(*at);
     if (!answers) note_lost(missed);
     co_await tell_stranger(missed);

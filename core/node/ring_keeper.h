@@ -24,7 +24,7 @@ namespace ringlet {
 
 class RingKeeper {
  public:
-  // `through`: where this node once came into the ring, or has to look for it now that it finds nobody; empty: it began the ring.
+  // `through`: where this node once came into the ring, or has to look for it now that it finds nobody; may be empty.
   RingKeeper(Env& env, LocalStore& local, Catalog& catalog, const NodeInfo& info, std::string through,
              RingListener listener)
       : env_(env),

@@ -127,6 +127,36 @@ TEST_SUITE("moved_node_sim") {
     }
   }
 
+  TEST_CASE(
+      "sim: nodes that all come back at one another's addresses find each other, though nobody tells them where") {
+    for (const uint64_t seed : seeds(4)) {
+      run_cluster(seed, {}, [seed](SimCluster& cluster) -> Task<void> {
+        co_await found_ring(cluster);
+        const auto move = [&](std::vector<size_t> machines, size_t rooms_on) -> Task<void> {
+          for (const size_t machine : machines) co_await cluster.crash(machine);
+          for (const size_t machine : machines)
+            cluster.world(machine).net.move_to("room " + std::to_string((machine + rooms_on) % 3));
+          for (const size_t machine : machines) co_await cluster.wake(machine, seed);
+          co_await until_found(cluster);
+        };
+        for (const size_t machine : {0, 1, 2}) co_await move({machine}, 0);
+        co_await move({0, 1, 2}, 1 + seed % 2);
+        co_await write_row(cluster, 0, 1);
+      });
+    }
+  }
+
+  TEST_CASE("sim: the node that began the ring can be told where to look for the others") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster);
+      for (const size_t machine : {0, 1, 2}) co_await cluster.crash(machine);
+      for (const size_t machine : {0, 1, 2}) cluster.world(machine).net.move_to("room " + std::to_string(machine));
+      for (const size_t machine : {0, 2}) cluster.node(machine).options().join.through = "room 1:7000";
+      for (const size_t machine : {0, 1, 2}) co_await cluster.wake(machine, 1);
+      co_await until_found(cluster);
+    });
+  }
+
   TEST_CASE("sim: where all have moved at once, those who are told of one of them find the others") {
     for (const uint64_t seed : seeds(6)) {
       run_cluster(seed, {.machines = seed % 2 == 0 ? 3u : 5u}, [seed](SimCluster& cluster) -> Task<void> {
