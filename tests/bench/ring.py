@@ -151,9 +151,9 @@ def wrong_node(seconds):
         create(hosts, 1)
         load(hosts, pids, "fill")
         for op in ("read", "write"):
-            rounds = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "any")] for _ in range(5)]
-            ratio = statistics.median(2 * right / half - 1 for right, half in rounds)
-            print(f"{f'a {op} that arrives at the wrong node':44} {ratio:>9.1f} x the CPU (goal <= 2.5)", flush=True)
+            rounds = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "any")] for _ in range(21)]
+            low, ratio, high = statistics.quantiles(2 * right / half - 1 for right, half in rounds)
+            print(f"{f'a {op} that arrives at the wrong node':44} {ratio:>9.1f} x the CPU (goal <= 2.5); half of the rounds from {low:.1f} to {high:.1f}", flush=True)
 
 
 def large_values(seconds):
