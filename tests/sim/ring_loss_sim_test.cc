@@ -277,22 +277,18 @@ TEST_CASE("sim: deleted rows are not back with a node that is no replica of them
   });
 }
 
-TEST_CASE("sim: the batch of a coordinator that is lost is finished when that is replaced, before the next loss") {
+TEST_CASE("sim: the batch of a coordinator that is lost is finished as soon as the ring knows, before the next loss") {
   in_ring({}, [](Scene& scene) -> Task<void> {
-    for (int round = 0; round < 6; ++round) {
-      const auto insert = [round](int part) {
-        return "INSERT INTO k.t (k, v) VALUES (" + to_string(2 * round + part) + ", 1); ";
-      };
-      Status told;
-      TaskGroup client;
-      client.spawn(scene.attempt(1, "BEGIN BATCH " + insert(0) + insert(1) + "APPLY BATCH", Consistency::quorum, told));
-      co_await scene.pass(micros(150 * round));
-      co_await scene.replace(1);
-      co_await client.join();
-      const Numbers soon = co_await scene.run(0, "SELECT k FROM k.t", Consistency::all);
-      co_await scene.pass(seconds(30));
-      co_await scene.expect(0, "SELECT k FROM k.t", soon, Consistency::all);
-    }
+    SimCluster& cluster = scene.cluster;
+    for (const size_t holder : {0, 2}) cluster.network.cut(cluster.world(holder).net, cluster.world(1).net);
+    CHECK_FALSE(co_await cluster.query(
+        1, "BEGIN BATCH INSERT INTO k.t (k, v) VALUES (1, 1); INSERT INTO k.t (k, v) VALUES (2, 1); APPLY BATCH"));
+    co_await scene.expect(0, "SELECT v FROM k.t", {});
+    co_await cluster.crash(1);
+    cluster.network.mend();
+    co_await cluster.replace(1);
+    co_await scene.pass(millis(300));
+    co_await scene.expect(0, "SELECT v FROM k.t", {1, 1});
   });
 }
 
