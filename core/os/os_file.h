@@ -52,6 +52,7 @@ class OsFile final : public File {
   IoThreads& threads_;
   std::atomic<bool>& cached_reads_work_;
   std::atomic<uint64_t>& failed_syncs_;
+  std::atomic<bool> is_read_at_random_{false};
 };
 
 }  // namespace ringlet
