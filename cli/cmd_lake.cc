@@ -1,4 +1,6 @@
 // ringlet lake: tables of snapshots as Parquet or JSON lines, for DuckDB, pandas, Spark and the like. It asks no node.
+#include <sched.h>
+
 #include <cstdio>
 
 #include "cli/client/progress.h"
@@ -68,6 +70,9 @@ int run(const LakeWork& work) {
     progress.update(now.tasks_done, now.tasks, now.rows);
   };
   const OsClock clock;
+  // Nobody waits for an export: a node's thread that wakes gets the processor at once. The worker inherits the policy.
+  const sched_param no_priority{};
+  (void)sched_setscheduler(0, SCHED_IDLE, &no_priority);
   WorkerExecutor executor(clock, "lake", ThreadPriority::idle);
   const auto reports = run_and_wait(executor, export_to_lake(**disk, clock, *std::move(options)));
   progress.clear();
@@ -81,7 +86,8 @@ int run(const LakeWork& work) {
                       {"was_there", report.was_there},
                       {"why_full", record.why_full},
                       {"rows", record.counts.rows},
-                      {"deleted_rows", record.counts.deleted}});
+                      {"deleted_rows", record.counts.deleted},
+                      {"bytes_read", report.bytes_read}});
     if (!work.json) std::printf("%s: %s\n", record.table.c_str(), told(report).c_str());
   }
   if (work.json) std::printf("%s\n", nlohmann::ordered_json{{"tables", tables}}.dump(2).c_str());
