@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/base/ring_limits.h"
 #include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_write.h"
 #include "core/data/timestamps.h"
@@ -40,18 +39,15 @@ void LeftBatches::stop() {
 
 Task<void> LeftBatches::apply_once() {
   if (waits_for_ring_ && replicas_ == nullptr) co_return;
-  const bool held_too = std::exchange(ring_has_changed_, false);
+  ring_has_changed_ = false;
   bool all = true;
-  for (uint16_t s = 0; s < shards_.count() && !stopping_; ++s)
-    all &= co_await apply_of(ShardId{s}, held_too);  // or next time
+  for (uint16_t s = 0; s < shards_.count() && !stopping_; ++s) all &= co_await apply_of(ShardId{s});  // or next time
   if (replicas_ != nullptr) replicas_->member().has_left_batches = !all || stopping_;
 }
 
-Task<bool> LeftBatches::apply_of(ShardId shard, bool held_too) {
+Task<bool> LeftBatches::apply_of(ShardId shard) {
   std::vector<LoggedBatch> batches;
-  auto take = [&](Shard& owner) -> Task<Status> {
-    if (held_too)
-      replicas_->member().work[shard.raw].leave_overdue(owner, env_.clock.now() + seconds(kBatchHeldSeconds));
+  auto take = [&batches](Shard& owner) -> Task<Status> {
     batches = owner.engine.take_left_batches();
     co_return Status{};
   };

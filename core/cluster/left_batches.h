@@ -23,11 +23,11 @@ class LeftBatches {
 
   // In a ring of several every replica gets them: nothing is applied before it is known who they are.
   void wait_for_ring() { waits_for_ring_ = true; }
-  // Call it for each version of the ring: a node that is gone may have been a batch's other holder, so all that are held are finished at once.
+  // Call it for each version of the ring: a node that is gone may have been a batch's other holder, so all are tried at once.
   void go_through(Replicas& replicas);
 
  private:
-  Task<bool> apply_of(ShardId shard, bool held_too);  // true: none is left
+  Task<bool> apply_of(ShardId shard);  // true: none is left
   Task<Status> apply(const LoggedBatch& batch);
   Task<Status> apply_one(Mutation mutation, LogPosition begun, const RequestContext& context);
 
