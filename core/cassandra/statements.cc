@@ -212,7 +212,8 @@ void Statements::add_column(const Column& column, const std::vector<CellView>& c
   }
   // Written whole, which clears what was there a microsecond before.
   const auto written_whole = [&](const CellView& cell) {
-    return cell.live_at(now) && cell.at.raw == deletion.at.raw + 1 && cell.local == cells.front().local;
+    return cell.live_at(now) && cell.at > deletion.at && cell.at.raw - 1 == deletion.at.raw &&
+           cell.local == cells.front().local;
   };
   if (!deletion.none() && !cells.empty() && column.type->kind != TypeKind::list &&
       std::ranges::all_of(cells, written_whole))

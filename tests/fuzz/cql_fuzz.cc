@@ -1,5 +1,6 @@
 // Any bytes as CQL text: the parser answers with a tree or an error that a client can be shown, and what it can render
 // parses again to what renders the same.
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -18,7 +19,11 @@ void judge(const Error& error) {
   MUST(error.code == Errc::syntax || error.code == Errc::invalid);
   MUST(is_valid_utf8(error.detail));
   MUST(error.detail.size() < 600);
-  MUST(error.code != Errc::syntax || error.detail.starts_with("line "));
+  // Cassandra words these without their place.
+  constexpr std::string_view kWithoutPlace[] = {"Multiple definition for property", "Options 'password' and",
+                                                "Bind variables cannot be used for keyspace names"};
+  const auto begins_so = [&](std::string_view words) { return error.detail.starts_with(words); };
+  MUST(error.code != Errc::syntax || begins_so("line ") || std::ranges::any_of(kWithoutPlace, begins_so));
 }
 
 template <class S>
