@@ -158,6 +158,7 @@ def one_round(ring, rng, choices):
         stopping.set()
         for thread in threads:
             thread.join()
+    until("the driver is back with all nodes", lambda: sum(pool["open_count"] > 0 for pool in session.get_pool_state().values()) == len(ring.members))
     batches = writers[1]
     settled(lambda: batches.check(session), BATCH_SECONDS)
     for checked in (*writers, registers):
