@@ -14,7 +14,6 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kPatienceWithoutSpare = seconds(1);  // nobody else could be asked
-constexpr Duration kBehindTripMax = micros(500);        // a trip waits for the answer to the one before
 constexpr uint32_t kRowAndEnd = 2;                      // a page of so many rows says that no further one follows
 
 struct Route {
@@ -58,7 +57,6 @@ struct RowTrips::Trip {
   NodeIndex peer;
   Instant began;
   Duration patience = kPatienceWithoutSpare;
-  bool has_left = false;
   std::vector<Read> reads{};
   RowsAsked asked{};
   FragmentPage own{};
@@ -82,10 +80,10 @@ bool RowTrips::board(Read read, const TableId& table, const ReadRange& one_row) 
   const Route route = choose_route(replicas_, *read.placement, token, read.level);
   if (!route.peer || is_data_set(table)) return false;  // of a data set, some owners may be left out
   if (route.with_own_copy && shards_.owner_of(token) != home_) return false;
-  std::shared_ptr<Trip>& trip = newest_[read.placement->ring().node(*route.peer).id];
-  if (!trip || trip->has_left || trip->ring != replicas_.ring() || trip->reads.size() == kTripRequestsMax) {
-    auto before = std::exchange(trip, std::make_shared<Trip>(replicas_.ring(), *route.peer, replicas_.now()));
-    replicas_.behind().spawn(travel(trip, std::move(before)));
+  std::shared_ptr<Trip>& trip = boarding_[read.placement->ring().node(*route.peer).id];
+  if (!trip || trip->ring != replicas_.ring() || trip->reads.size() == kTripRequestsMax) {
+    trip = std::make_shared<Trip>(replicas_.ring(), *route.peer, replicas_.now());
+    replicas_.behind().spawn(travel(trip));
   }
   read.with_own_copy = route.with_own_copy;
   read.own_begin = trip->own.bytes();
@@ -99,19 +97,14 @@ bool RowTrips::board(Read read, const TableId& table, const ReadRange& one_row) 
   return true;
 }
 
-Task<void> RowTrips::travel(std::shared_ptr<Trip> trip, std::shared_ptr<Trip> before) {
-  if (before && before->has_left && !before->told)
-    (void)co_await before->answered.wait_until(trip->began + kBehindTripMax);
-  before.reset();
+Task<void> RowTrips::travel(std::shared_ptr<Trip> trip) {
   co_await Executor::current()->yield();
-  trip->has_left = true;
-  if (!trip->reads.empty()) {
-    replicas_.behind().spawn(ask(trip));
-    if (!trip->told) (void)co_await trip->answered.wait_until(replicas_.now() + trip->patience);
-    tell(*trip, !trip->told);
-  }
-  const auto newest = newest_.find(trip->ring->node(trip->peer).id);
-  if (newest != newest_.end() && newest->second == trip) newest_.erase(newest);
+  const auto boarding = boarding_.find(trip->ring->node(trip->peer).id);
+  if (boarding != boarding_.end() && boarding->second == trip) boarding_.erase(boarding);
+  if (trip->reads.empty()) co_return;
+  replicas_.behind().spawn(ask(trip));
+  if (!trip->told) (void)co_await trip->answered.wait_until(replicas_.now() + trip->patience);
+  tell(*trip, !trip->told);
 }
 
 Task<void> RowTrips::ask(std::shared_ptr<Trip> trip) {

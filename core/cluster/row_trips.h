@@ -1,5 +1,4 @@
-// RowTrips: the short way to one small row in a ring. All reads that one turn of the loop has for a peer make one message there and one back;
-// while such a message is under way, the next one takes further reads until the answer has come, for half a millisecond at most.
+// RowTrips: the short way to one small row in a ring. All reads that one turn of the loop has for a peer make one message there and one back.
 //
 // A trip serves the reads whose level one peer meets, alone or with this shard's copy. The row counts where both hold the very same
 // fragments. Whatever else happens (they differ, the row is on the disk, the peer is slow or refuses) the read is made again by
@@ -35,7 +34,7 @@ class RowTrips {
   struct Read;
   struct Trip;
   bool board(Read read, const TableId& table, const ReadRange& one_row);
-  Task<void> travel(std::shared_ptr<Trip> trip, std::shared_ptr<Trip> before);
+  Task<void> travel(std::shared_ptr<Trip> trip);
   Task<void> ask(std::shared_ptr<Trip> trip);
   void tell(Trip& trip, bool was_slow);
   Task<void> read_from_quorum(Read read, PageCommand command, Instant deadline, NodeSet slow);
@@ -43,7 +42,7 @@ class RowTrips {
   Replicas& replicas_;
   Shards& shards_;
   const ShardId home_;
-  std::map<NodeId, std::shared_ptr<Trip>> newest_;
+  std::map<NodeId, std::shared_ptr<Trip>> boarding_;
 };
 
 }  // namespace ringlet
