@@ -145,15 +145,18 @@ def stopped_replica(ring, seconds):
 
 
 def wrong_node(seconds):
-    """Two nodes with one copy of each row: a driver that knows no owners asks the wrong one half of the time."""
+    """Two nodes with one copy of each row. One driver always asks the wrong node. Another knows no owners, and asks the wrong node half of the time:
+    there all that is spent more is laid on that half, and messages between the nodes hold fewer requests."""
     with Ring(2) as ring:
         hosts, pids = addresses(ring)
         create(hosts, 1)
         load(hosts, pids, "fill")
         for op in ("read", "write"):
-            rounds = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "any")] for _ in range(21)]
-            low, ratio, high = statistics.quantiles(2 * right / half - 1 for right, half in rounds)
-            print(f"{f'a {op} that arrives at the wrong node':44} {ratio:>9.1f} x the CPU (goal <= 2.5); half of the rounds from {low:.1f} to {high:.1f}", flush=True)
+            rounds = [[load(hosts, pids, op, seconds=seconds / 3, route=route)["per_cpu_second"] for route in ("owner", "other", "any")] for _ in range(21)]
+            for name, goal, ratios in ((f"a {op} that arrives at the wrong node", " (goal <= 2.5)", [right / wrong for right, wrong, _ in rounds]),
+                                       ("  where every second one does", "", [2 * right / half - 1 for right, _, half in rounds])):
+                low, ratio, high = statistics.quantiles(ratios)
+                print(f"{name:44} {ratio:>9.2f} x the CPU{goal}; half of the rounds from {low:.1f} to {high:.1f}", flush=True)
 
 
 def large_values(seconds):

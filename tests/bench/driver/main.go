@@ -27,7 +27,7 @@ var (
 	hosts      = flag.String("hosts", "127.0.0.1", "the nodes that are there, with commas between")
 	op         = flag.String("op", "read", "read, write, fill, condition or contend")
 	level      = flag.String("level", "ONE", "the consistency level")
-	route      = flag.String("route", "owner", "which node is asked: owner, or any")
+	route      = flag.String("route", "owner", "which node is asked: owner, other (never the owner), or any")
 	clients    = flag.Int("clients", 64, "requests under way together")
 	seconds    = flag.Float64("seconds", 5, "how long")
 	keys       = flag.Int64("keys", 100000, "how many keys there are")
@@ -110,6 +110,15 @@ func (c *client) contend(session *gocql.Session) error {
 	return nil
 }
 
+// others passes over the node that its policy names first.
+type others struct{ gocql.HostSelectionPolicy }
+
+func (policy others) Pick(statement gocql.ExecutableStatement) gocql.NextHost {
+	next := policy.HostSelectionPolicy.Pick(statement)
+	next()
+	return next
+}
+
 func connect() (*gocql.Session, error) {
 	cluster := gocql.NewCluster(strings.Split(*hosts, ",")...)
 	cluster.Logger = gocql.NewLogger(gocql.LogLevelNone)
@@ -117,6 +126,9 @@ func connect() (*gocql.Session, error) {
 	cluster.PoolConfig.HostSelectionPolicy = gocql.TokenAwareHostPolicy(gocql.RoundRobinHostPolicy())
 	if *route == "any" {
 		cluster.PoolConfig.HostSelectionPolicy = gocql.RoundRobinHostPolicy()
+	}
+	if *route == "other" {
+		cluster.PoolConfig.HostSelectionPolicy = others{cluster.PoolConfig.HostSelectionPolicy}
 	}
 	cluster.Keyspace = "bench" // without one the driver knows the first replica alone
 	cluster.Timeout = 10 * time.Second
