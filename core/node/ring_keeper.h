@@ -61,11 +61,12 @@ class RingKeeper {
   const RangeTransfer& transfer() const { return transfer_; }
   struct Sight {
     bool answers = true;
-    Timestamp since{0};          // 0: since this node runs
-    bool has_lost_data = false;  // another node is at its address, or asks there to be let in
-    int64_t clock_ahead_s = 0;   // of this node's
-    bool is_full = false;        // its disk: it cannot write
-    double progress = 0;         // of its transfer, 0 to 1
+    Timestamp since{0};              // 0: since this node runs
+    bool has_lost_data = false;      // another node is at its address, or asks there to be let in
+    int64_t clock_ahead_s = 0;       // of this node's
+    bool is_full = false;            // its disk: it cannot write
+    double progress = 0;             // of its transfer, 0 to 1
+    bool is_not_where_told = false;  // another node has answered at the address of `--join`
   };
   Sight sight_of(const NodeId& node) const;
   const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone
@@ -79,6 +80,7 @@ class RingKeeper {
   NodeSet who_answers(const Ring& ring) const;
   bool waits_for_votes(const Ring& ring) const;
   void look_elsewhere(const Ring& ring);
+  void look_where_told(const Ring& ring, const NodeId& missed);
   std::optional<RingNode> find_moved(const Ring& ring) const;
   Result<CatalogCommand> put_in_place(const Ring& ring, const RingNode& moved);
   Task<void> tell_place(RingRef ring, RingNode moved);

@@ -157,6 +157,26 @@ TEST_SUITE("moved_node_sim") {
     });
   }
 
+  TEST_CASE("sim: a majority that has moved without a node finds that node at the address of --join") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster);
+      for (const size_t machine : {0, 1, 2}) co_await cluster.crash(machine);
+      for (const size_t machine : {1, 2}) {
+        cluster.node(machine).options().join.through = "room 0:7000";
+        co_await cluster.wake(machine, 1);
+      }
+      for (const size_t machine : {1, 2}) {
+        co_await cluster.crash(machine);
+        cluster.world(machine).net.move_to("room " + std::to_string(machine));
+        co_await cluster.wake(machine, 1);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(8));
+      }
+      cluster.world(0).net.move_to("room 0");
+      co_await cluster.wake(0, 1);
+      co_await until_found(cluster);
+    });
+  }
+
   TEST_CASE("sim: where all have moved at once, those who are told of one of them find the others") {
     for (const uint64_t seed : seeds(6)) {
       run_cluster(seed, {.machines = seed % 2 == 0 ? 3u : 5u}, [seed](SimCluster& cluster) -> Task<void> {
