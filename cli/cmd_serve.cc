@@ -16,6 +16,7 @@
 #include "cli/data_directory.h"
 #include "cli/dataset/places.h"
 #include "cli/machine.h"
+#include "cli/ring_time.h"
 #include "cli/serve_log.h"
 #include "cli/serve_ring.h"
 #include "cli/serve_settings.h"
@@ -24,6 +25,7 @@
 #include "cli/version.h"
 #include "cli/watchdog.h"
 #include "core/base/numbers.h"
+#include "core/node/data_format.h"
 #include "core/node/missed_node.h"
 #include "core/node/ring_keeper.h"
 #include "core/node/telemetry.h"
@@ -98,6 +100,7 @@ struct Serving {
   std::unique_ptr<http::AdminApi> admin;
   std::unique_ptr<http::HttpServer> http;
   std::unique_ptr<Telemetry> telemetry;
+  std::unique_ptr<RingTime> ring_time;
   TaskGroup closing;  // the port for CQL, before the node stops
 };
 
@@ -197,6 +200,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   serving.http->run();
   serving.data_sets->start();
   serving.rollups->start();
+  serving.ring_time = std::make_unique<RingTime>(machine, *serving.node);
   if (serving.telemetry && !is_alone) co_await serving.telemetry->start();
   co_await serving.node->uplinks().begin(uplink_dialer(machine, serving.node->info().host_id));
   co_return Status{};
@@ -216,6 +220,7 @@ Task<Status> stop(Machine& machine, Serving& serving) {
   co_await serving.cql->stop(machine.env().clock.now() + kAnswersWithin);
   co_await serving.certificates->stop();
   co_await machine.peers().stop();
+  co_await serving.ring_time->stop();
   const Status stopped = co_await serving.node->stop(deadline);
   co_await serving.http->join();
   co_await serving.admin->join();
@@ -289,6 +294,9 @@ int serve(ServeConfig config) {
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
+  const auto settled = settle_data_format((*machine)->disk());
+  if (!settled) return fail_to_serve(settled.error(), log.format);
+  if (!settled->empty()) (*machine)->env().log.info("node", *settled);
   Serving serving;
   LoopExecutor& first = *(*machine)->loops().front();
   const Status started = run_and_wait(first, start(**machine, config, *std::move(options), serving));

@@ -2,6 +2,7 @@
 // without asking.
 #include "cli/serve_ring.h"
 
+#include "cli/ring_time.h"
 #include "core/env/run_on.h"
 #include "core/node/invitations.h"
 #include "core/node/ring_keeper.h"
@@ -50,6 +51,7 @@ Task<Result<Admission>> ask_until_let_in(Machine& machine, Node& node) {
 }
 
 Task<Status> enter_ring(Machine& machine, Node& node) {
+  co_await take_time_of_host(machine, node);
   auto admission = co_await ask_until_let_in(machine, node);
   if (!admission)
     co_return fail(admission.error().code,

@@ -14,7 +14,7 @@ class ServiceManager {
   // As `getenv` has them: the address of a datagram socket (@ before an abstract one), and microseconds; null: not set.
   ServiceManager(const char* socket, const char* watchdog_us);
 
-  void tell(std::string_view state) const;  // "READY=1", "WATCHDOG=1", "STOPPING=1"
+  void tell(std::string_view state) const;  // "READY=1", "WATCHDOG=1", "STOPPING=1"; "TIME_US=N" (ring_time.h)
 
   // How often to say WATCHDOG=1: half of the time after which the manager restarts a node that says nothing. nullopt: it does not ask.
   std::optional<std::chrono::microseconds> watchdog_period() const { return watchdog_period_; }

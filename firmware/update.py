@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""update.py BOARD VERSION SECONDS KEY.pem SLOT ROOT OUT: a signed update of the slot's image SLOT, whose file system is ROOT.
+"""update.py BOARD VERSION SECONDS KEY.pem SLOT ROOT OUT [FORMATS]: a signed update of the slot's image SLOT, whose file system is ROOT.
 
 cli/firmware/update_file.h describes the bytes. SECONDS since 1970 is the commit's time, which gateways never go back behind.
+FORMATS: the oldest data format that the slot's program reads, and the one that it writes; left out: as this checkout has them.
 """
 
 import hashlib
 import os
+import pathlib
+import re
 import subprocess
 import sys
 
@@ -13,11 +16,16 @@ BOOT_AT = 64 << 20
 TEXT_BYTES, SIGNATURE_BYTES = 4096, 512
 
 
-def main(board, version, seconds, key, slot, root, out):
+def own_formats():
+    header = pathlib.Path(__file__).resolve().parents[1] / "core/node/data_format.h"
+    return " ".join(re.search(r"kDataFormats\{(\d+), (\d+),", header.read_text()).groups())
+
+
+def main(board, version, seconds, key, slot, root, out, formats=None):
     with open(slot, "rb") as file:
         image = file.read()
     parts = [(0, image[:os.path.getsize(root)]), (BOOT_AT, image[BOOT_AT:])]
-    lines = ["ringlet-firmware 1", f"board {board}", f"version {version}", f"built {seconds}"]
+    lines = ["ringlet-firmware 1", f"board {board}", f"version {version}", f"built {seconds}", f"data-formats {formats or own_formats()}"]
     lines += [f"part {at} {len(data)} {hashlib.sha256(data).hexdigest()}" for at, data in parts]
     text = ("\n".join(lines) + "\n").encode().ljust(TEXT_BYTES, b"\0")
     signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", key], input=text, stdout=subprocess.PIPE, check=True).stdout

@@ -62,7 +62,8 @@ std::vector<RecordPart> parts_of(std::span<const TableColumn> columns, bool is_d
     }
   };
   add(UINT32_MAX, true);
-  const auto clustering = std::ranges::count(columns, ColumnRole::clustering, &TableColumn::role);
+  const auto clustering =
+      static_cast<uint32_t>(std::ranges::count(columns, ColumnRole::clustering, &TableColumn::role));
   if (clustering > 0 && std::ranges::count(columns, ColumnRole::static_column, &TableColumn::role) > 0) add(0, false);
   for (uint32_t kept = 1; is_dense && kept < clustering; ++kept) add(kept, true);
   return parts;

@@ -11,15 +11,19 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstring>
 #include <string_view>
 
+#include "cli/firmware/time_client.h"
+
 namespace ringlet::cli {
 namespace {
 
 constexpr const char* kSocket = "/run/progress";
+constexpr std::string_view kTimeWord = "TIME_US=";
 constexpr int kFeedEveryMs = 5000;
 constexpr int kBoardSeconds = 60;  // a board that cannot wait so long keeps its own time, which is 15 s at least
 
@@ -75,7 +79,11 @@ Status watch_progress() {
   Clock::time_point heard = Clock::now();
   while (true) {
     char buffer[256];
-    if (const Word word = next_word(descriptor, buffer); !word.text.empty()) {
+    if (const Word word = next_word(descriptor, buffer); word.text.starts_with(kTimeWord)) {
+      int64_t time_us = 0;
+      std::from_chars(word.text.data() + kTimeWord.size(), word.text.data() + word.text.size(), time_us);
+      (void)take_time(time_us);  // the node asks again
+    } else if (!word.text.empty()) {
       node = word.text == "STOPPING=1" ? 0 : word.from;
       heard = Clock::now();
     }

@@ -3,6 +3,7 @@
 // The node tells that all its shards answer, as it does to any service manager (cli/watchdog.h). One that was ready and has told nothing for
 // kNodeSilenceSeconds is killed, and init starts it again. The board's own watchdog, where there is one, is fed as long as the node has told
 // something within kBoardSilenceSeconds: a start may have a long log to read. A kernel that hangs feeds nobody, and the board starts anew.
+// The time that the node has heard from a peer comes the same way, and the clock is set by it.
 #pragma once
 
 #include <cstdint>

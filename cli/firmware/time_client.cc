@@ -93,6 +93,13 @@ Status set_clock(int64_t behind_us) {
 
 }  // namespace
 
+Status take_time(int64_t time_us) {
+  timex kernel{};
+  if (adjtimex(&kernel) != TIME_ERROR) return {};
+  if (time_us / 1'000'000 < build_info().commit_time) return fail(Errc::corrupt, "a peer tells a time long past");
+  return set_clock(time_us - microseconds_now());
+}
+
 Status follow_time(const std::string& servers) {
   Status followed;
   while (followed) {

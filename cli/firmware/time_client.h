@@ -13,4 +13,7 @@ namespace ringlet::cli {
 // HOST or HOST:PORT, with commas between several; the first that answers is followed. Asks again every half an hour; returns a while after it failed.
 Status follow_time(const std::string& servers);
 
+// Sets the clock to what a node of the ring has said (cli/ring_time.h), unless it is right already.
+Status take_time(int64_t time_us);
+
 }  // namespace ringlet::cli

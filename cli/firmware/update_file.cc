@@ -7,6 +7,8 @@
 #include <array>
 #include <charconv>
 
+#include "core/node/data_format.h"
+
 namespace ringlet::cli {
 namespace {
 
@@ -56,6 +58,9 @@ bool read_line(std::string_view line, UpdateManifest& update) {
     update.version = line;
   else if (name == "built")
     return read_number(line, update.built_s);
+  else if (name == "data-formats")
+    return read_number(next_word(line), update.oldest_format_read) &&
+           read_number(next_word(line), update.format_written);
   else if (name == "part")
     return read_part(line, update.parts.emplace_back());
   return true;  // lines of later versions change nothing for this one
@@ -87,6 +92,10 @@ Status fits(const UpdateManifest& update, const std::string& board, uint64_t run
   if (update.built_s < running_built_s)
     return fail(Errc::invalid,
                 "the update is older than what runs: ringlet firmware rollback goes back to the other slot");
+  if (update.format_written > kDataFormats.newest_read || update.oldest_format_read > kDataFormats.written)
+    return fail(Errc::invalid,
+                "the update writes data format " + std::to_string(update.format_written) +
+                    ", from which there would be no way back to what runs: install a release in between first");
   return {};
 }
 

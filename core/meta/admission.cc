@@ -44,6 +44,7 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t version = in.u8(), kind = in.u8();
   if (version == kVersion && kind == 1 && in.done() && !in.bad()) return AskAuthority{};
+  if (version == kVersion && kind == 4 && in.done() && !in.bad()) return AskTime{};
   if (version == kVersion && kind == 2) {
     AskEntry entry;
     entry.secret = in.bytes(kInvitationSecretBytes);
@@ -69,6 +70,7 @@ Bytes encode_answer(const AdmissionAnswer& answer) {
   if (const auto* admission = std::get_if<Admission>(&answer))
     for (const auto* part : {&admission->certificate, &admission->key, &admission->cluster_name, &admission->ring})
       out.sized_bytes(*part);
+  if (const auto* wall = std::get_if<Timestamp>(&answer)) out.signed_vint(wall->raw);
   return bytes;
 }
 
@@ -84,7 +86,8 @@ Result<AdmissionAnswer> decode_answer(BytesView bytes) {
       *part = in.sized_bytes();
     answer = std::move(admission);
   }
-  if (version != kVersion || kind > 2 || in.bad() || !in.done())
+  if (kind == 3) answer = Timestamp{in.signed_vint()};
+  if (version != kVersion || kind > 3 || in.bad() || !in.done())
     return fail(Errc::corrupt, "the answer makes no sense, or is of another version");
   return answer;
 }

@@ -7,10 +7,10 @@
 //
 // A node of a ring that finds a stranger at another one's address is a guest itself, and says so.
 //
-// Question, version 2: u8 version, u8 kind (1 who is your authority? 2 let me in, 3 my ring misses a node at your address),
-// then 16 bytes secret, a node (ring.h) and a signed vint wall clock; or the address and where that is said, HOST:PORT.
-// Answer, version 2: u8 version, u8 kind (0 refused, 1 authority, 2 let in), then a text: why, or its certificate; or certificate, key, name of
-// the cluster and ring, each vint length and bytes.
+// Question, version 2: u8 version, u8 kind (1 who is your authority? 2 let me in, 3 my ring misses a node at your address,
+// 4 what time is it?), then 16 bytes secret, a node (ring.h) and a signed vint wall clock; or the address and where that is said, HOST:PORT.
+// Answer, version 2: u8 version, u8 kind (0 refused, 1 authority, 2 let in, 3 the time), then a text: why, or its certificate; or certificate,
+// key, name of the cluster and ring, each vint length and bytes; or a signed vint wall clock.
 // Their checksums are the connection's.
 #pragma once
 
@@ -40,7 +40,8 @@ struct TellMissed {
   std::string address;  // of the node that is missed
   std::string there;    // HOST:PORT of who says so
 };
-using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed>;
+struct AskTime {};  // refused by a node whose clock is not trusted
+using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime>;
 
 struct AuthorityCertificate {
   std::string certificate;  // PEM
@@ -51,7 +52,7 @@ struct Admission {
   std::string cluster_name;
   Bytes ring;  // as it is now, with the new node in it
 };
-using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission>;
+using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp>;
 
 Bytes encode_question(const AdmissionQuestion& question);
 Result<AdmissionQuestion> decode_question(BytesView bytes);  // Errc::corrupt

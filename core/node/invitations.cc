@@ -123,6 +123,10 @@ Task<Bytes> Invitations::answer(PeerRequest question) {
 Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   if (auto* missed = std::get_if<TellMissed>(&question); missed != nullptr && keeper_.is_alone())
     co_await missed_.hear(std::move(*missed));
+  if (std::holds_alternative<AskTime>(question)) {
+    if (env_.clock.trusted()) co_return env_.clock.wall();
+    co_return Error{Errc::unavailable, "this node's clock is not trusted"};
+  }
   const auto* entry = std::get_if<AskEntry>(&question);
   if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
   co_await turn_.acquire();

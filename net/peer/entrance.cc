@@ -12,8 +12,7 @@ static Task<Result<AdmissionAnswer>> ask(PeerNet& net, std::string address, std:
   co_return decoded;
 }
 
-Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
-                                          RingNode self, Instant deadline) {
+Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, JoinToken token, Instant deadline) {
   AdmissionQuestion question = AskAuthority{};
   CO_TRY(const AdmissionAnswer who, co_await ask(net, address, {}, std::move(question), deadline));
   const auto* authority = std::get_if<AuthorityCertificate>(&who);
@@ -21,9 +20,23 @@ Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std:
   CO_TRY(const CertificateFacts facts, read_certificate(authority->certificate));
   if (!facts.fingerprint.starts_with(token.fingerprint))
     co_return fail(Errc::unauthorized, "the node at " + address + " is not of the ring that this token is for");
-  question = AskEntry{std::move(token.secret), std::move(self), clock.wall()};
-  CO_TRY(AdmissionAnswer answer, co_await ask(net, address, authority->certificate, std::move(question), deadline));
+  co_return authority->certificate;
+}
+
+Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
+                                          RingNode self, Instant deadline) {
+  CO_TRY(std::string authority, co_await ask_for_authority(net, address, token, deadline));
+  AdmissionQuestion question = AskEntry{std::move(token.secret), std::move(self), clock.wall()};
+  CO_TRY(AdmissionAnswer answer, co_await ask(net, address, std::move(authority), std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
+  co_return fail(Errc::corrupt, "a node answers another question than it was asked");
+}
+
+Task<Result<Timestamp>> ask_for_time(PeerNet& net, std::string address, std::string authority, Instant deadline) {
+  AdmissionQuestion question = AskTime{};
+  CO_TRY(const AdmissionAnswer answer,
+         co_await ask(net, std::move(address), std::move(authority), std::move(question), deadline));
+  if (const auto* wall = std::get_if<Timestamp>(&answer)) co_return *wall;
   co_return fail(Errc::corrupt, "a node answers another question than it was asked");
 }
 

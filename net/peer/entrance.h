@@ -12,4 +12,10 @@ namespace ringlet {
 Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
                                           RingNode self, Instant deadline);
 
+// The first step of that: the certificate of the authority that the token names.
+Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, JoinToken token, Instant deadline);
+
+// The wall clock of a node that `authority` vouches for. Errc::unauthorized: that node does not trust its clock.
+Task<Result<Timestamp>> ask_for_time(PeerNet& net, std::string address, std::string authority, Instant deadline);
+
 }  // namespace ringlet

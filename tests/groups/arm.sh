@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
-# arm: builds for both ARM targets, and runs the binary and the unit tests under qemu's user mode.
+# arm: the release binaries for both ARM targets under qemu's user mode: what they promise as files, a driver, and the unit tests of what an
+# architecture can change. With RINGLET_LONG=1 all unit tests.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 "$root/toolchains/install.sh" arm
+tests=portable_tests
+[ -z "${RINGLET_LONG:-}" ] || tests=unit_tests
 for pair in aarch64:qemu-aarch64-static armhf:qemu-arm-static; do
   preset=${pair%%:*}
-  build "$preset" ringlet unit_tests
-  if "${pair##*:}" "build/$preset/ringlet" --version; then count 1 0; else count 0 1; fi
-  run_counted "${pair##*:}" "build/$preset/unit_tests"
+  build "$preset" ringlet "$tests"
+  run_counted tests/groups/binary.sh "$preset" "${pair##*:}"
+  run_counted tests/spread.py "${pair##*:}" "build/$preset/$tests"
 done
+run_counted tests/compat/arm/emulated.sh
 report

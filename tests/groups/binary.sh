@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# binary: what build/release/ringlet promises as a file: static, stripped, small, and it says what it is.
+# binary.sh [PRESET EMULATOR]: what build/release/ringlet, or that of another architecture, promises as a file: static, stripped, small, and it says what it is.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-binary=build/release/ringlet
+preset=${1:-release} emulator=${2:-env}
+binary=build/$preset/ringlet
+case $preset in aarch64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
 bytes_max=8000000
 
 # check SENTENCE COMMAND...
@@ -17,22 +19,22 @@ has_section() { llvm-readelf-19 --section-headers --program-headers "$binary" | 
 is_static() { ! has_section 'INTERP|\.dynamic'; }
 is_stripped() { ! has_section '\.symtab|\.debug_'; }
 is_small() { say "$binary: $(stat -c %s "$binary") bytes"; [ "$(stat -c %s "$binary")" -le "$bytes_max" ]; }
-is_of_this_commit() { "$binary" --version | grep -q "^commit $(git describe --always --abbrev=12 --exclude='*')"; }
-names_target_and_compiler() { "$binary" --version | grep -c -E '^(ringlet [0-9]|target x86_64-|compiler clang 19)' | grep -qx 3; }
-refuses_wrong_usage() { local status=0; "$binary" --no-such-flag >/dev/null 2>&1 || status=$?; [ "$status" -eq 2 ]; }
+is_of_this_commit() { "$emulator" "$binary" --version | grep -q "^commit $(git describe --always --abbrev=12 --exclude='*')"; }
+names_target_and_compiler() { "$emulator" "$binary" --version | grep -c -E "^(ringlet [0-9]|target $target|compiler clang 19)" | grep -qx 3; }
+refuses_wrong_usage() { local status=0; "$emulator" "$binary" --no-such-flag >/dev/null 2>&1 || status=$?; [ "$status" -eq 2 ]; }
 # A `ringlet` of the shell stands in for a node on another address.
 completes_tables_of_the_named_node() {
-  bash -c 'source <("$0" completion bash)
+  bash -c 'source <("$0" "$1" completion bash)
     ringlet() { [ "$*" != "tables --names --host 127.0.0.2:81" ] || echo there.it_is; }
     COMP_LINE="ringlet flush --host 127.0.0.2:81 " COMP_WORDS=(ringlet flush --host 127.0.0.2 : 81 "") COMP_CWORD=6
     _ringlet
-    [ "${COMPREPLY[*]}" = there.it_is ]' "$binary"
+    [ "${COMPREPLY[*]}" = there.it_is ]' "$emulator" "$binary"
 }
 
 # Twice, for the same bytes; then each archive of the sysroot that the linker took something of must be in it.
 lists_what_is_linked_in() {
   local list=$binary.cdx.json first archive
-  toolchains/sbom.sh release && first=$(sha256sum "$list") && toolchains/sbom.sh release || return 1
+  toolchains/sbom.sh "$preset" && first=$(sha256sum "$list") && toolchains/sbom.sh "$preset" || return 1
   [ "$(sha256sum "$list")" = "$first" ] || { say "another list from the same binary"; return 1; }
   for archive in $(awk 'NR > 1 && $2 > 0 && $3 !~ "libringlet_" {sub(".*/", "", $3); print $3}' "$binary.archives"); do
     tr '" ' '\n' <"$list" | grep -xF "$archive" >/dev/null || { say "$list does not name $archive"; return 1; }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# console: the node's web page in a real browser, Debian's Chromium driven by playwright-core.
+# run.sh [SUITE.mjs]: the node's web page in a real browser, Debian's Chromium driven by playwright-core.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
@@ -14,4 +14,4 @@ mkdir -p web
 cp "$here"/*.mjs .
 cp "$root"/web/*.js web/
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}  # for the node that is claimed
-exec node suite.mjs
+exec node "${1:-suite.mjs}"

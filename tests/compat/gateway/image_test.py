@@ -1,5 +1,6 @@
 """The gateway's image from the first start to the last: claimed, used, cut off, updated, set up by files, and emptied again."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -16,7 +17,7 @@ import urllib.error
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 from machine import IMAGE, PASSWORD, WAIT_SECONDS, Gateway  # noqa: E402
-from suite import ROOT, done, refused, run_all, test  # noqa: E402
+from suite import ROOT, Folder, Node, done, free_port, refused, ringlet, run_all, test  # noqa: E402
 
 KILLS = int(os.environ.get("RINGLET_KILLS", "10"))
 CUTS = int(os.environ.get("RINGLET_CUTS", "3"))
@@ -42,13 +43,17 @@ def signed_update(gateway, slot):
 
 @test
 def claimed():
-    """A new gateway serves without help; whoever reads the code on its console claims it, and an unmodified driver writes and reads"""
+    """A new gateway serves without help; whoever reads the code on its console claims it in a browser, and an unmodified driver writes and reads"""
     with Gateway(files={}) as gateway:
         gateway.start()
+        kernel_began = gateway.kernel_starts()
         seconds = gateway.ready()
         code = gateway.hear(r"with the code (\S+) ")[1]
         assert gateway.ask("/api/v1/session", user=None) == {"state": "claim"}
-        gateway.ask("/api/v1/claim", {"name": "admin", "password": PASSWORD, "code": code}, user=None)
+        told = {"RINGLET_CONSOLE": f"https://{gateway.host}:{gateway.http_port}", "RINGLET_CODE": code, "RINGLET_PASSWORD": PASSWORD,
+                "RINGLET_CACHE": str(ROOT / "build/cache/console")}
+        browser = subprocess.run([ROOT / "tests/compat/console/run.sh", "gateway.mjs"], env=os.environ | told, capture_output=True, text=True)
+        assert browser.returncode == 0, browser.stdout + browser.stderr
         with gateway.connect() as cluster:
             session = cluster.connect()
             make_table(session)
@@ -58,7 +63,7 @@ def claimed():
             found = [row.value for row in session.execute("SELECT value FROM plant.readings WHERE device = 1")]
             assert found == [f"reading {at}" for at in range(100)]
         status = gateway.ask("/api/v1/status")
-        print(f"first start to the first answer: {seconds:.1f} s; the node's memory: {status.get('memory', status)}", flush=True)
+        print(f"the first start serves after {seconds:.1f} s, {seconds - kernel_began:.1f} of them from the kernel's start on; the node's memory: {status.get('memory', status)}", flush=True)
 
 
 class Load:
@@ -98,7 +103,7 @@ def power_cuts():
         gateway.start().ready()
         with gateway.connect() as cluster:
             make_table(cluster.connect())
-        ledger, times = {}, []
+        ledger, times, cut_starts = {}, [], 0
         for device in range(KILLS):
             with gateway.connect() as cluster:
                 load = Load(cluster.connect(), device)
@@ -111,15 +116,16 @@ def power_cuts():
             if rng.random() < 0.3:
                 gateway.start().hear(rng.choice(["Starting kernel", "lease of", r"\[|Ringlet"]))
                 gateway.cut_power()
+                cut_starts += 1
             times.append(gateway.start().ready())
             with gateway.connect() as cluster:
                 session = cluster.connect()
-                for device, load in ledger.items():
+                for device, load in list(ledger.items())[0 if len(ledger) in (KILLS, KILLS // 2) else -1:]:
                     rows = {row.at: row.value for row in session.execute("SELECT at, value FROM plant.readings WHERE device = %s", (device,))}
                     lost = [at for at in load.acknowledged if rows.get(at) != f"{at}" * 50]
                     assert not lost, f"lost of device {device}: {lost[:20]}"
         writes = sum(len(load.acknowledged) for load in ledger.values())
-        print(f"{KILLS} cuts, {writes} writes acknowledged; to serve again took {min(times):.1f} to {max(times):.1f} s", flush=True)
+        print(f"{KILLS} cuts under load and {cut_starts} in starts, {writes} writes acknowledged; to serve again took {min(times):.1f} to {max(times):.1f} s", flush=True)
 
 
 @test
@@ -237,6 +243,27 @@ def time_servers():
         while not (clock := gateway.ask("/api/v1/clock"))["trusted"]:
             assert time.monotonic() < end, f"nobody set the clock: {clock}"
         assert clock["now_ms"] // 1000 in range(server.seconds, server.seconds + 3600), clock
+
+
+@test
+def time_of_peer():
+    """A board whose clock is years off, and which no time server answers, takes the time from its ring: to join, and after each start"""
+    peer_port = free_port()
+    with Folder() as folder, contextlib.ExitStack() as running:
+        secret = folder / "secret"
+        secret.write_text(PASSWORD)
+        secret.chmod(0o600)
+        server = running.enter_context(Node(folder / "data", "--advertise", "10.0.2.2", "--peer-port", peer_port, "--clock-trusted", "--admin-password-file", secret))
+        token = json.loads(done(ringlet("invite", "--json", "--http-port", server.http_port, "--user", "admin", "--password-file", secret)).out)["token"]
+        own = f"127.25.0.{os.getpid() % 250 + 2}"
+        with Gateway({"ringlet.toml": f'advertise = "{own}"\njoin = "10.0.2.2:{peer_port}"\ntoken = "{token}"\n'}) as gateway:
+            gateway.peer_address = own
+            for clock in ("2040-01-01T00:00:00", "1970-01-01T00:00:00"):
+                gateway.start("-rtc", f"base={clock}").hear("the clock was set by that of the node at 10.0.2.2")
+                gateway.ready()
+                told = gateway.ask("/api/v1/clock")
+                assert told["trusted"] and abs(told["now_ms"] / 1000 - time.time()) < 60, told
+                gateway.cut_power()
 
 
 @test

@@ -35,6 +35,7 @@ class Gateway:
     """Switched off until start(). `files` lie on its boot partition; unless told otherwise the administrator's password is among them."""
 
     host = "127.0.0.1"
+    peer_address = None  # of this machine, at which other nodes reach it
 
     def __init__(self, files=None):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ringlet-gateway-"))
@@ -72,6 +73,8 @@ class Gateway:
         self.port, self.http_port, self.shell_port = (free_port() for _ in range(3))
         forwards = {self.port: 9042, self.http_port: 8080, self.shell_port: 2323}
         ports = ",".join(f"hostfwd=tcp:127.0.0.1:{ours}-:{its}" for ours, its in forwards.items())
+        if self.peer_address:
+            ports += f",hostfwd=tcp:{self.peer_address}:7000-:7000"
         self.began = time.monotonic()
         self.process = subprocess.Popen(
             ["qemu-system-aarch64", "-M", "virt", "-cpu", "cortex-a53", "-m", "256", "-display", "none", "-monitor", "none", "-serial", "stdio",
@@ -95,6 +98,11 @@ class Gateway:
             heard = self.news.wait_for(lambda: re.compile(words).search(self.told, after), seconds)
             assert heard, f"no {words!r} within {seconds} s; the console said last: {self.told[-1500:]}"
             return heard
+
+    def kernel_starts(self):
+        """The seconds from the switch until U-Boot handed over."""
+        self.hear("Starting kernel")
+        return time.monotonic() - self.began
 
     def ready(self, after=0):
         """The seconds from the switch until it served."""

@@ -27,12 +27,12 @@ def has_data(box):
         assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "before"
 
 
-def update_with(box, begins):
+def update_with(box, begins, *formats):
     """A signed update whose slot begins so."""
     slot, root, update = (box.folder / name for name in ("new.slot", "new.root", "new.update"))
     root.write_bytes(begins + os.urandom(3 << 20))
     slot.write_bytes(root.read_bytes().ljust(65 << 20, b"\0"))
-    subprocess.run([sys.executable, ROOT / "firmware/update.py", "box", "1.1", "1800000000", os.environ["RINGLET_SIGNING_KEY"], slot, root, update], check=True)
+    subprocess.run([sys.executable, ROOT / "firmware/update.py", "box", "1.1", "1800000000", os.environ["RINGLET_SIGNING_KEY"], slot, root, update, *formats], check=True)
     return update
 
 
@@ -53,6 +53,24 @@ def updates():
         damaged[1000] ^= 1
         update.write_bytes(damaged)
         refused(box.ringlet("firmware", "install", update), "not signed")
+
+
+@test
+def data_formats():
+    """An update from whose data there would be no way back is refused; a file brings back the data from before a format changed"""
+    with Box() as box:
+        box.start().ready()
+        with_data(box)
+        box.hear("this system works")
+        refused(box.ringlet("firmware", "install", update_with(box, b"good", "1 1000")), "a release in between")
+        heard = len(box.told)
+        box.shell("cd /data; node=$(cat /run/node.pid); kill -STOP $node; cp -a ringlet copy; mv copy ringlet/before-format-1000;"
+                  "echo 1000 >ringlet/FORMAT; sync; kill -KILL $node")
+        box.hear("is of data format 1000.*before-format-1000", after=heard)
+        box.cut_power()
+        box.put({"go-back.txt": ""})
+        box.start().ready()
+        has_data(box)
 
 
 @test

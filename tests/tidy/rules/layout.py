@@ -1,6 +1,7 @@
 """Where things lie: the top level, the folders of core/, net/ and tests/, a README in each, and a map that is true."""
 
 import re
+import zlib
 
 from rules.layers import folder_table
 from tree import Rule
@@ -61,6 +62,16 @@ def check_formats(tree):
     return found
 
 
+def check_data_format(tree):
+    """A format on the medium does not change without a look at the number of them all."""
+    medium = (tree.texts.get("core/FORMATS.md") or "").partition("## On the wire")[0]
+    versions = [line.split("|")[3].strip() for line in medium.splitlines() if line.count("|") > 3]
+    checksum = f"{zlib.crc32(';'.join(filter(None, versions)).encode()):08x}"
+    if f"versions on the medium: {checksum}" in (tree.texts.get("core/node/data_format.h") or ""):
+        return []
+    return [f"core/node/data_format.h:1: the versions on the medium have changed: follow core/FORMATS.md, then note {checksum} here"]
+
+
 GROUP = re.compile(r"[\w-]+ +(ci|long) +\d+ +(-|\w+:[\w,]+) +\S")
 
 
@@ -83,5 +94,6 @@ RULES = [
     Rule("the index of formats tells their versions", check_formats,
          [{"core/FORMATS.md": "| a | b | 7 | `core/planted.h` |\n", "core/planted.h": "// A, version 8\n"},
           {"core/FORMATS.md": "| a | 7 | `core/nowhere.h` |\n"}]),
+    Rule("the data format follows the versions of its parts", check_data_format, [{"core/FORMATS.md": "| a | b | 7 | `core/planted.h` |\n"}]),
     Rule("tests/groups.txt and tests/groups agree", check_groups, [{"tests/groups/planted.sh": "\n"}, {"tests/groups.txt": "planted ci 5 what\n", "tests/groups/planted.sh": "\n"}]),
 ]

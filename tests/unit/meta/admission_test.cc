@@ -49,6 +49,13 @@ TEST_SUITE("admission") {
     CHECK_FALSE(decode_question(BytesView(question).substr(0, question.size() - 1)));
   }
 
+  TEST_CASE("the time is asked for and told in these bytes") {
+    CHECK_EQ(to_hex(encode_question(AskTime{})), "0204");
+    CHECK(std::holds_alternative<AskTime>(decode_question(encode_question(AskTime{})).value()));
+    CHECK_EQ(to_hex(encode_answer(Timestamp{5})), "02030a");
+    CHECK(std::get<Timestamp>(decode_answer(encode_answer(Timestamp{5})).value()) == Timestamp{5});
+  }
+
   TEST_CASE("a token holds the beginning of a fingerprint, and the secret") {
     const std::string fingerprint(64, 'a');
     const Bytes secret(kInvitationSecretBytes, '\7');
