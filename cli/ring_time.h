@@ -1,7 +1,7 @@
 // RingTime: gets the time from a node of the ring, for a machine that no time server reaches.
 //
 // A node may not set the clock. Where its service manager offers that (RINGLET_MANAGER_SETS_CLOCK=1, as a gateway's does), the node asks its
-// peers while its own clock is not trusted, and tells the manager "TIME_US=N". Only a node whose clock is trusted tells the time, under a
+// peers while its own clock is not trusted, and tells the manager "TIME_US=N". Only a node whose clock is trusted, and not by a peer's word, tells the time, under a
 // certificate of the ring's authority. On shard 0's executor.
 #pragma once
 

@@ -2,6 +2,7 @@
 // without asking.
 #include "cli/serve_ring.h"
 
+#include "cli/firmware/time_client.h"
 #include "cli/ring_time.h"
 #include "core/env/run_on.h"
 #include "core/node/invitations.h"
@@ -32,6 +33,7 @@ Task<Status> open_peer_port(Machine& machine, const ServeConfig& config, Node& n
   node.ring_keeper().reach_strangers([&machine](std::string address, Bytes question, Instant deadline) {
     return machine.peers().ask_as_guest(std::move(address), {}, std::move(question), deadline);
   });
+  node.invitations().keep_time_while(has_time_of_peer);
   node.invitations().speak_for(*std::move(authority));
   co_return machine.peers().listen(config.listen, config.peer_port);
 }

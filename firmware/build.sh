@@ -88,7 +88,7 @@ make_root() {
   depmod -b "$tree" "$release"
   firmware/image/data.sh "$tree/etc/data.img.gz"
   all_alike "$tree"
-  mksquashfs "$tree" "$work/root.squashfs" -quiet -no-progress -noappend -all-root -comp zstd -b 256K -reproducible >/dev/null
+  mksquashfs "$tree" "$work/root.squashfs" -quiet -no-progress -noappend -all-root -comp lz4 -Xhc -b 256K -reproducible >/dev/null
 }
 
 # The slot: the root at its start; behind 64 MiB what U-Boot reads: sizes, kernel, initrd. No file system is needed to boot or to update.
@@ -101,7 +101,7 @@ make_slot() {
 kernel_sectors=$(printf %x "$(sectors "$work/kernel.gz")")
 initrd_sectors=$(printf %x "$(sectors "$work/initrd.gz")")
 initrd_bytes=$(printf %x "$(stat -c %s "$work/initrd.gz")")
-arguments=$kernel_arguments
+arguments=$kernel_arguments cryptomgr.notests
 SIZES
   mkenvimage -s 0x1000 -o "$work/sizes" "$work/sizes.txt"
   cp "$work/root.squashfs" "$work/slot"

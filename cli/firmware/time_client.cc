@@ -27,6 +27,7 @@ constexpr int kAnswerWithinMs = 3000;
 constexpr unsigned kAskEverySeconds = 1800, kRetrySeconds = 15;
 constexpr uint16_t kTimePort = 123;
 constexpr int64_t kJumpFromUs = 500'000;
+constexpr long kErrorOfPeersTimeUs = 499'999;  // no NTP client estimates just this
 
 int64_t microseconds_now() {
   timeval now{};
@@ -77,7 +78,7 @@ Result<int64_t> ask_first(std::string servers) {
   return behind_us;
 }
 
-Status set_clock(int64_t behind_us) {
+Status set_clock(int64_t behind_us, long error_us = 0) {
   const int64_t distance_us = std::abs(behind_us);
   timeval to{};
   const int64_t target_us = distance_us < kJumpFromUs ? behind_us : microseconds_now() + behind_us;
@@ -86,6 +87,7 @@ Status set_clock(int64_t behind_us) {
   const int done = distance_us < kJumpFromUs ? adjtime(&to, nullptr) : settimeofday(&to, nullptr);
   timex right{};
   right.modes = ADJ_STATUS | ADJ_MAXERROR | ADJ_ESTERROR;  // a status without STA_UNSYNC
+  right.esterror = error_us;
   if (done != 0 || adjtimex(&right) < 0)
     return fail(Errc::io, std::string("cannot set the clock: ") + std::strerror(errno));
   return {};
@@ -97,7 +99,12 @@ Status take_time(int64_t time_us) {
   timex kernel{};
   if (adjtimex(&kernel) != TIME_ERROR) return {};
   if (time_us / 1'000'000 < build_info().commit_time) return fail(Errc::corrupt, "a peer tells a time long past");
-  return set_clock(time_us - microseconds_now());
+  return set_clock(time_us - microseconds_now(), kErrorOfPeersTimeUs);
+}
+
+bool has_time_of_peer() {
+  timex kernel{};
+  return adjtimex(&kernel) != TIME_ERROR && kernel.esterror == kErrorOfPeersTimeUs;
 }
 
 Status follow_time(const std::string& servers) {

@@ -15,5 +15,6 @@ Status follow_time(const std::string& servers);
 
 // Sets the clock to what a node of the ring has said (cli/ring_time.h), unless it is right already.
 Status take_time(int64_t time_us);
+bool has_time_of_peer();  // that was the last to set the clock; the kernel keeps the note, as the clock's estimated error
 
 }  // namespace ringlet::cli

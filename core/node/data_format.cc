@@ -1,6 +1,7 @@
 // The number rises only once the copy has its name, and nothing of the newer format is written before that.
 #include "core/node/data_format.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "core/env/read_file.h"
@@ -46,12 +47,11 @@ Status copy_file(Disk& disk, const std::string& from_path, const std::string& to
   }
 }
 
-// What others have put into the directory stays out.
-bool belongs_to_copy(std::string_view name) {
-  for (const char* begins :
-       {kNote, "metadata.db", "schema.log", "commitlog/", "sstables/", "hints/", "certs/", "snapshots/", "backups/"})
-    if (name.starts_with(begins)) return name != kNewNote;
-  return false;
+// All but what a start makes anew, and what is not the node's.
+bool belongs_to_copy(std::string_view path) {
+  const std::string_view left_out[] = {kNewNote,     kCopyBegins, "LOCK",       "reserve",
+                                       "system.log", "firmware/", "lost+found/"};
+  return std::ranges::none_of(left_out, [path](std::string_view begins) { return path.starts_with(begins); });
 }
 
 // `folder`: empty, or with a slash at its end.
@@ -80,7 +80,10 @@ Status keep_copy(Disk& disk, const std::string& name) {
     TRY_STATUS(disk.sync_directory(""));
     TRY_STATUS(remove_tree(disk, kUnfinished));
   }
-  TRY_STATUS(copy_folder(disk, ""));
+  if (const Status copied = copy_folder(disk, ""); !copied) {
+    (void)remove_tree(disk, kUnfinished);  // the release before needs the room
+    return copied;
+  }
   TRY_STATUS(disk.rename(kUnfinished, name));
   return disk.sync_directory("");
 }

@@ -8,6 +8,7 @@
 // On shard 0's executor, but for answer().
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <vector>
@@ -34,6 +35,8 @@ class Invitations final : public PeerService {
       : env_(env), local_(local), keeper_(keeper), missed_(missed), info_(info), home_(*Executor::current()) {}
 
   void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
+  // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
+  void keep_time_while(std::function<bool()> is_second_hand) { is_second_hand_ = std::move(is_second_hand); }
   // A token. `replaced`: address or id of a node that has lost its data, whose place the guest takes; empty: a place of its own.
   Task<Result<std::string>> invite(uint32_t uses, uint32_t hours, std::string replaced = {});
   Task<Bytes> answer(PeerRequest question) override;  // from any executor
@@ -58,6 +61,7 @@ class Invitations final : public PeerService {
   const NodeInfo& info_;
   Executor& home_;
   RingAuthority authority_;
+  std::function<bool()> is_second_hand_;
   Semaphore turn_{1};  // one change at a time
 };
 

@@ -291,7 +291,7 @@ Task<void> RingKeeper::greet(NodeId node) {
   // A node that has all of its data says 0, perhaps before this one has heard of its next step.
   const auto at = ring_->find(node);
   sight.progress = at && ring_->node(*at).is_moving() ? std::max(sight.progress, health.thousandths(node) / 1000.0) : 0;
-  if (answers) sight.has_lost_data = sight.is_not_where_told = false;
+  if (answers) sight.has_lost_data = false;
   if (std::exchange(sight.answers, answers) == answers) co_return;
   sight.since = env_.clock.wall();
   if (!has_place(ring_, node)) co_return;

@@ -61,12 +61,11 @@ class RingKeeper {
   const RangeTransfer& transfer() const { return transfer_; }
   struct Sight {
     bool answers = true;
-    Timestamp since{0};              // 0: since this node runs
-    bool has_lost_data = false;      // another node is at its address, or asks there to be let in
-    int64_t clock_ahead_s = 0;       // of this node's
-    bool is_full = false;            // its disk: it cannot write
-    double progress = 0;             // of its transfer, 0 to 1
-    bool is_not_where_told = false;  // another node has answered at the address of `--join`
+    Timestamp since{0};          // 0: since this node runs
+    bool has_lost_data = false;  // another node is at its address, or asks there to be let in
+    int64_t clock_ahead_s = 0;   // of this node's
+    bool is_full = false;        // its disk: it cannot write
+    double progress = 0;         // of its transfer, 0 to 1
   };
   Sight sight_of(const NodeId& node) const;
   const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone

@@ -6,17 +6,14 @@
 
 namespace ringlet {
 
-// A node that a majority misses may be at the address of `--join`, where the ring has no node there: one look in four goes to that address,
-// until somebody else has answered there (a name may stand for a node of the ring).
+// A node that a majority misses may be at the address of `--join`, where the ring has no node there: about one look in six goes to that address.
 void RingKeeper::look_where_told(const Ring& ring, const NodeId& missed) {
   PeerPlaces& places = replicas_->places();
-  if (places.has_moved(missed)) {
-    if (replicas_->health().is_stranger(missed)) sights_[missed].is_not_where_told = true;
-    return places.guess(missed, "");
-  }
   const auto is_there = [&](const RingNode& node) { return peer_address(node.address, node.peer_port) == through_; };
-  if (through_.empty() || sights_[missed].is_not_where_told || std::ranges::any_of(ring.nodes(), is_there)) return;
-  if (dice_->below(3) == 0) places.guess(missed, through_);
+  if (places.has_moved(missed))
+    places.guess(missed, "");
+  else if (!through_.empty() && std::ranges::none_of(ring.nodes(), is_there) && dice_->below(5) == 0)
+    places.guess(missed, through_);
 }
 
 // Where no majority answers for a while, all may have moved, this node too, to new addresses or to one another's: one that is found brings the

@@ -10,5 +10,7 @@ rm -f "$image"
 E2FSPROGS_FAKE_TIME=${SOURCE_DATE_EPOCH:-1} mke2fs -q -t ext4 -b 4096 -U $uuid -E "hash_seed=$uuid,resize=268435456,lazy_itable_init=0" \
   -J size=4 -N 2048 -m 1 "$image" 24M >/dev/null
 printf RINGLET-BLANK | dd of="$image" conv=notrunc status=none  # root/etc/start says what for
-gzip -9n <"$image" >"$out"
+# Free blocks need not be written: that is four fifths of the time.
+free_from=$(dumpe2fs "$image" 2>/dev/null | sed -n 's/^  Free blocks: \([0-9]*\)-[0-9]*$/\1/p')
+head -c $((${free_from:?} * 4096)) "$image" | gzip -9n >"$out"
 rm "$image"

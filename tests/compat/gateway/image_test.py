@@ -63,7 +63,7 @@ def claimed():
             found = [row.value for row in session.execute("SELECT value FROM plant.readings WHERE device = 1")]
             assert found == [f"reading {at}" for at in range(100)]
         status = gateway.ask("/api/v1/status")
-        print(f"the first start serves after {seconds:.1f} s, {seconds - kernel_began:.1f} of them from the kernel's start on; the node's memory: {status.get('memory', status)}", flush=True)
+        print(f"the first start serves after {seconds:.1f} s, {seconds - kernel_began:.1f} of them from the kernel's start on; the node has {status['memory']['resident_bytes'] / 2 ** 20:.1f} MiB", flush=True)
 
 
 class Load:

@@ -12,6 +12,7 @@ constexpr DataFormats kFirst{1, 1, 2}, kSecond{1, 2, 2}, kThird{2, 3, 3};
 const std::map<std::string, Bytes> kFiles = {{"metadata.db", Bytes(300'000, 'm')},
                                              {"commitlog/1.log", "log"},
                                              {"sstables/t/1.sst", "rows"},
+                                             {"uplinks/2.sst", "rows that wait"},
                                              {"certs/ca.key", "key"}};
 
 void put(Disk& disk, const std::string& path, BytesView bytes) {
@@ -20,7 +21,7 @@ void put(Disk& disk, const std::string& path, BytesView bytes) {
 }
 
 void make_node(Disk& disk) {
-  const char* const folders[] = {"commitlog", "sstables", "sstables/t", "certs"};
+  const char* const folders[] = {"commitlog", "sstables", "sstables/t", "uplinks", "certs"};
   for (const char* folder : folders) REQUIRE(disk.make_directory(folder));
   for (const auto& [path, bytes] : kFiles) put(disk, path, bytes);
   for (const char* folder : folders) REQUIRE(disk.sync_directory(folder));
