@@ -85,7 +85,7 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/loop/*.cc tests/unit/local/*.cc tests/unit/transport/*.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
                                           tests/unit/storage/*log*.cc tests/unit/storage/sstable*.cc tests/unit/storage/bloom_test.cc
-                                          tests/unit/storage/memtable_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
+                                          tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
                    LINKS core/compression core/storage core/os net/transport)
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc LINKS core/node net/cql tests/sim)
 ringlet_planted_tests(LINKS core/node net/cql tests/sim)

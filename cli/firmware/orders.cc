@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdio>
 
 #include "cli/client/whole_file.h"
 #include "cli/firmware/device.h"
@@ -103,6 +104,7 @@ Status obey_orders() {
     TRY_STATUS(tell(firmware, "beginning"));
     const Order order = take_order();
     const Status done = carry_out(order, firmware);
+    if (!done) std::fprintf(stderr, "Ringlet: %s\n", done.error().detail.c_str());  // the console
     end_network_trial();  // kept or not: none outlasts its order
     const bool starts_anew = done && order.action != "network";
     TRY(const Firmware after, read_firmware());

@@ -101,12 +101,12 @@ def power_cuts():
     print(f"RINGLET_SEED={SEED} cuts the power after as many writes again", flush=True)
     with Gateway() as gateway:
         gateway.start().ready()
-        with gateway.connect() as cluster:
-            make_table(cluster.connect())
+        session = gateway.connect().connect()
+        make_table(session)
         ledger, times, cut_starts = {}, [], 0
         for device in range(KILLS):
-            with gateway.connect() as cluster:
-                load = Load(cluster.connect(), device)
+            with session.cluster:
+                load = Load(session, device)
                 writer = threading.Thread(target=load.run)
                 writer.start()
                 load.wait_for(rng.randrange(50, 1500))
@@ -118,12 +118,14 @@ def power_cuts():
                 gateway.cut_power()
                 cut_starts += 1
             times.append(gateway.start().ready())
-            with gateway.connect() as cluster:
-                session = cluster.connect()
-                for device, load in list(ledger.items())[0 if len(ledger) in (KILLS, KILLS // 2) else -1:]:
-                    rows = {row.at: row.value for row in session.execute("SELECT at, value FROM plant.readings WHERE device = %s", (device,))}
-                    lost = [at for at in load.acknowledged if rows.get(at) != f"{at}" * 50]
-                    assert not lost, f"lost of device {device}: {lost[:20]}"
+            session = gateway.connect().connect()
+            for device, load in list(ledger.items())[0 if len(ledger) in (KILLS, KILLS // 2) else -1:]:
+                rows = {row.at: row.value for row in session.execute("SELECT at, value FROM plant.readings WHERE device = %s", (device,))}
+                lost = [at for at in load.acknowledged if rows.get(at) != f"{at}" * 50]
+                assert not lost, f"lost of device {device}: {lost[:20]}"
+            if len(ledger) % 20 == 0:
+                print(f"{len(ledger)} cuts so far, nothing lost", flush=True)
+        session.cluster.shutdown()
         writes = sum(len(load.acknowledged) for load in ledger.values())
         print(f"{KILLS} cuts under load and {cut_starts} in starts, {writes} writes acknowledged; to serve again took {min(times):.1f} to {max(times):.1f} s", flush=True)
 
@@ -149,42 +151,49 @@ def updates():
                 assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "before"
 
 
-def cut_at(gateway, percent):
-    """Cuts the power when so much of an update is written; beyond 100, when the gateway starts again."""
-    written = -1
-    while written < percent:
-        try:
-            told = re.search(r"(\d+)%", gateway.ask("/api/v1/firmware")["doing"])
-        except OSError:  # it does not answer any more
-            break
-        written = int(told[1]) if told else written
-    gateway.cut_power()
-
-
 @test
 def cut_updates():
-    """With the power cut at any moment of an update, the gateway starts by itself, with its data, and takes the update the next time"""
+    """An update on the boot partition installs itself; with the power cut at any moment of that, the gateway starts by itself, with its data"""
     rng = random.Random(SEED)
-    print(f"RINGLET_SEED={SEED} cuts updates at the same moments again", flush=True)
-    update, slots = UPDATE.read_bytes(), []
+    print(f"RINGLET_SEED={SEED} cuts updates after the same shares of their time again", flush=True)
     with Gateway() as gateway:
         gateway.start().ready()
         with gateway.connect() as cluster:
             session = cluster.connect()
             make_table(session)
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'kept')")
-        gateway.hear("this system works")
-        for _ in range(CUTS):
-            for at in range(0, len(update), 1 << 19):
-                gateway.ask(f"/api/v1/firmware/update?at={at}", update[at:at + (1 << 19)])
-            gateway.ask("/api/v1/firmware", {"action": "install"})
-            cut_at(gateway, rng.randrange(130))
-            gateway.start().ready()
-            gateway.hear("this system works")
+        gateway.cut_power()
+
+        def begin_update():
+            """The slot that has started, and works."""
+            gateway.put({"new.update": UPDATE.read_bytes()})
+            gateway.start().hear("this system works")
+            gateway.hear("installing the update")
+            return re.findall(r"slot ([ab]), ", gateway.told)[-1]
+
+        def whole_update():
+            """The seconds until the machine starts anew, and until the new system is kept."""
+            before, began, heard = begin_update(), time.monotonic(), len(gateway.told)
+            gateway.hear("U-Boot", after=heard)
+            written = time.monotonic()
+            gateway.hear("this system works", after=heard)
+            kept = time.monotonic()
+            assert gateway.ask("/api/v1/firmware")["slot"] != before
             with gateway.connect() as cluster:
                 assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "kept"
-            slots.append(gateway.ask("/api/v1/firmware")["slot"])
-        print(f"{CUTS} updates cut; the slots that started then: {' '.join(slots)}", flush=True)
+            gateway.cut_power()
+            return written - began, kept - began
+
+        (writing_s, all_s), slots, in_new_start = whole_update(), "", 0
+        for _ in range(CUTS):
+            slots += begin_update()
+            heard = len(gateway.told)
+            time.sleep(rng.uniform(0, rng.choice([writing_s, writing_s, all_s])))  # the moment of the cut
+            gateway.cut_power()
+            in_new_start += "U-Boot" in gateway.told[heard:]
+            assert "other slot takes over" not in gateway.told, gateway.told
+        whole_update()
+        print(f"{CUTS} updates cut, {in_new_start} of them in the new system's start; the slots that started: {slots}", flush=True)
 
 
 @test

@@ -46,8 +46,8 @@ class Gateway:
         self.process, self.told, self.news = None, "", threading.Condition()
 
     def put(self, files):
-        for name, text in files.items():
-            (self.folder / name).write_text(text)
+        for name, content in files.items():
+            (self.folder / name).write_bytes(content if isinstance(content, bytes) else content.encode())
             subprocess.run(["mcopy", "-o", "-i", f"{self.card}@@{BOOT_AT}", self.folder / name, f"::{name}"], check=True)
 
     def open_shell(self):
