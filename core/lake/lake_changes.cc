@@ -33,8 +33,12 @@ Result<Step> LakeChanges::next() {
       told_->due = true;
       return Step::fragment;
     }
-    before_.due = now_.due = true;
-    if (before_.rows->row().values != now_.rows->row().values) return Step::fragment;
+    const bool differs = before_.rows->row().values != now_.rows->row().values;
+    const bool has_other_key = differs && !now_.rows->has_key_as_written(before_.rows->row());
+    if (has_other_key) told_ = &before_;  // and the new row in the next step
+    before_.due = true;
+    now_.due = !has_other_key;
+    if (differs) return Step::fragment;
   }
 }
 

@@ -86,6 +86,7 @@ class TableExport {
     record_.format = options_.json ? "json" : "parquet";
     record_.codec = options_.json || options_.codec == ParquetCodec::none ? "none" : "lz4_raw";
     for (const LakeSnapshot& snapshot : snapshots_) TRY_STATUS(check_files(disk_, snapshot, table_->id));
+    if (last && !options_.full) TRY_STATUS(check_follows(*last, record_));
     record_.why_full = last ? why_full_after(*last, record_) : "it is the first export";
     if (last && record_.why_full.empty() && is_same(*last) && (!options_.full || last->number == 1)) {
       was_there_ = true;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/checksum.h"
 #include "core/data/json.h"
 #include "core/data/time_text.h"
 
@@ -67,7 +68,14 @@ LakeRecord record_of(const Table& table, const std::vector<LakeSnapshot>& snapsh
     record.snapshots.push_back(
         {snapshot.folder, hex(snapshot.id), timestamp_text(snapshot.manifest.taken_at.raw / 1000)});
   std::ranges::sort(record.snapshots, {}, &LakeRecord::Snapshot::id);
-  for (const Column* column : table.star()) record.columns.emplace_back(column->name, to_cql(*column->type));
+  Bytes layout;
+  ByteWriter out(layout);
+  for (const Column* column : table.star()) {
+    record.columns.emplace_back(column->name, to_cql(*column->type));
+    encode_type(*column->type, out);
+    out.signed_vint(table.dropped_at(column->id).raw);
+  }
+  record.layout = hex(hash64(layout));
   return record;
 }
 
@@ -89,6 +97,7 @@ std::string encode_record(const LakeRecord& record) {
     columns += (columns.empty() ? "" : ", ") + json_quoted(name) + ": " + json_quoted(type);
   lines.add("snapshots", "[" + snapshots + "]");
   lines.add("columns", "{" + columns + "}");
+  lines.add_text("layout", record.layout);
   lines.add_number("tasks", record.tasks);
   lines.add_number("rows", record.counts.rows);
   lines.add_number("deleted_rows", record.counts.deleted);
@@ -107,6 +116,7 @@ Result<LakeRecord> decode_record(std::string_view text, const std::string& path)
                     .full = number_in(value, "full"),
                     .number = number_in(value, "export"),
                     .why_full = text_in(value, "why_full"),
+                    .layout = text_in(value, "layout"),
                     .tasks = number_in(value, "tasks"),
                     .counts = {number_in(value, "rows"), number_in(value, "deleted_rows")},
                     .plan = text_in(value, "plan")};
@@ -135,8 +145,25 @@ Result<LakeCounts> decode_counts(std::string_view text, const std::string& path)
 std::string why_full_after(const LakeRecord& last, const LakeRecord& now) {
   if (last.table_id != now.table_id) return "the table was made anew since the last export";
   if (last.format != now.format) return "the last export is in another format";
-  if (last.columns != now.columns) return "the table's columns have changed since the last export";
+  if (last.columns != now.columns || last.layout != now.layout)
+    return "the table's columns have changed since the last export";
   return "";
+}
+
+Status check_follows(const LakeRecord& last, const LakeRecord& now) {
+  const auto newest = [](const LakeRecord& record) {
+    std::string at;  // such texts sort as their times do
+    for (const LakeRecord::Snapshot& snapshot : record.snapshots) at = std::max(at, snapshot.taken_at);
+    return at;
+  };
+  if (now.snapshots.size() < last.snapshots.size())
+    return fail(Errc::invalid, now.table + " was last exported from " + std::to_string(last.snapshots.size()) +
+                                   " folders: the rows of a node that is left out would be gone. Name one of each "
+                                   "node, or say --full where the ring has fewer nodes now");
+  if (newest(now) < newest(last))
+    return fail(Errc::invalid, now.table + " was last exported from a newer snapshot, of " + newest(last) +
+                                   ": say --full to go back to this one");
+  return {};
 }
 
 }  // namespace ringlet

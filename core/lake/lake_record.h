@@ -1,7 +1,8 @@
 // What an export says of itself, for the next one and for people: `_export.json` beside its files. Readers of a lake pass over names that
 // begin so. JSON, version 1:
 //   version, table, table_id, format (parquet or json), codec, full, export (the numbers in its folders' names), why_full ("": only what
-//   changed since the export before), snapshots [{folder, id, taken_at}], columns {name: CQL type}, tasks, rows, deleted_rows
+//   changed since the export before), snapshots [{folder, id, taken_at}], columns {name: CQL type}, layout (a hash of the
+//   columns' types with their fields, and of when they were last dropped), tasks, rows, deleted_rows
 // `_plan.json` in the folder of an unfinished export is the same without rows, and has `plan`: what is cut how. Who continues it plans the same.
 #pragma once
 
@@ -28,6 +29,7 @@ struct LakeRecord {
   std::string why_full;
   std::vector<Snapshot> snapshots;  // by id
   std::vector<std::pair<std::string, std::string>> columns;
+  std::string layout;
   uint64_t tasks = 0;
   LakeCounts counts;
   std::string plan;
@@ -44,5 +46,7 @@ Result<LakeCounts> decode_counts(std::string_view text, const std::string& path)
 
 // Why the table is exported whole after `last`, in words; "": what changed since is enough. Pure.
 std::string why_full_after(const LakeRecord& last, const LakeRecord& now);
+// Errc::invalid: the snapshots cannot be what follows those of `last`. Pure.
+Status check_follows(const LakeRecord& last, const LakeRecord& now);
 
 }  // namespace ringlet

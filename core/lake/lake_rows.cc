@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/data/json_value.h"
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
 #include "core/env/executor.h"
@@ -143,6 +144,16 @@ void LakeRows::fill(bool is_static) {
   for (size_t i = 0; i < table_->clustering.size(); ++i)  // rows WITH COMPACT STORAGE may lack the last ones
     row_.values.push_back(i < input_->clustering().size() ? std::optional(input_->clustering()[i]) : std::nullopt);
   for (size_t slot = 0; slot < shape_.columns().size(); ++slot) row_.values.push_back(input_->whole_value(slot));
+}
+
+bool LakeRows::has_key_as_written(const LakeRow& other) const {
+  for (size_t i = 0; i < table_->clustering.size(); ++i) {
+    const size_t at = table_->partition_key.size() + i;
+    const auto &mine = row_.values[at], &theirs = other.values[at];
+    const Type& type = *table_->clustering[i].type;
+    if (mine != theirs && mine && theirs && to_json(type, *mine) != to_json(type, *theirs)) return false;
+  }
+  return true;
 }
 
 }  // namespace ringlet

@@ -49,6 +49,8 @@ class LakeRows {
   Result<Step> next();  // blocked: co_await load(), then again
   Task<Status> load(const RequestContext& context) { return merged_->load(context); }
   const LakeRow& row() const { return row_; }  // until next()
+  // `other` stands at the same place. Equal keys may be written differently, as 1.0 and 1.00, and are two keys to a lake's readers then.
+  bool has_key_as_written(const LakeRow& other) const;
 
  private:
   LakeRows(TableRef table, const LakeTask& task);

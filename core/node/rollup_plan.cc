@@ -116,6 +116,10 @@ Result<std::vector<std::string>> rollup_statements(const Schema& schema, const R
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
     return invalid("a roll-up's windows are from a second to a day long");
+  if (const int64_t ttl_s = source->options.default_time_to_live;
+      ttl_s != 0 && ttl_s <= static_cast<int64_t>(wish.every_seconds))
+    return invalid("rows of " + full_name(*source) + " expire after " + std::to_string(ttl_s) +
+                   " s, before their window has ended: take shorter windows, or a longer default_time_to_live");
   TRY(const std::vector<Column> key, window_key(*source));
   TRY_STATUS(check_change_log(*source, schema));
   if (target) TRY_STATUS(check_target(*target, key));

@@ -97,6 +97,8 @@ def rollup():
         for ms, value in ((5000, 4), (5999, 1), (6000, 9)):
             write(ms, value)
         refused(ringlet("rollup", "add", "k.u", *admin), "timestamp")
+        done(a.cql("CREATE TABLE k.brief (p int, at timestamp, v int, PRIMARY KEY (p, at)) WITH default_time_to_live = 600"))
+        refused(ringlet("rollup", "add", "k.brief", "--every", "1h", *admin), "expire after 600 s")
         refused(ringlet("rollup", "add", "k.r", "--keep", "median", *admin), "median")
         assert ringlet("rollup", "add", "k.r", "--every", "soon", *admin).code == 2
         assert "k.r_1s" in done(ringlet("rollup", "add", "k.r", "--every", "1s", *admin)).out

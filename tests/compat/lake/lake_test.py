@@ -143,6 +143,37 @@ def read_back():
 
 
 @test
+def other_spellings():
+    """What a lake's reader finds is what SELECT finds: after a column was dropped and added again, a type has grown, and a key is written otherwise."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        steps = ["""CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TYPE k.u (a int);
+                    CREATE TABLE k.again (p int, c int, v text, PRIMARY KEY (p, c)); INSERT INTO k.again (p, c, v) VALUES (1, 1, 'secret');
+                    CREATE TABLE k.grown (p int, c frozen<u>, v text, PRIMARY KEY (p, c)); INSERT INTO k.grown (p, c, v) VALUES (1, {a: 1}, 'old');
+                    CREATE TABLE k.exact (p int, c decimal, v text, PRIMARY KEY (p, c)); INSERT INTO k.exact (p, c, v) VALUES (1, 1.0, 'old')""",
+                 """ALTER TABLE k.again DROP v; ALTER TABLE k.again ADD v text; ALTER TYPE k.u ADD b int;
+                    UPDATE k.grown SET v = 'new' WHERE p = 1 AND c = {a: 1}; INSERT INTO k.exact (p, c, v) VALUES (1, 1.00, 'new')"""]
+        for number, statements in enumerate(steps):
+            done(node.cql(statements))
+            lake = export(taken(node, f"day{number}"), folder / "lake")
+        for table, wanted in (("again", None), ("grown", "new"), ("exact", "new")):
+            newest = f"SELECT * FROM '{lake['k.' + table].parent}/*/*.parquet' QUALIFY row_number() OVER (PARTITION BY p, c ORDER BY export DESC) = 1"
+            assert duckdb.sql(f"SELECT v FROM ({newest}) WHERE NOT _deleted").fetchall() == [(wanted,)], table
+
+
+@test
+def wrong_snapshots():
+    """An export that would take rows away for good is refused: one from fewer folders than the last, or from an older snapshot."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        done(node.cql(TABLES + INSERT))
+        monday, tuesday, wednesday = (taken(node, name) for name in ("monday", "tuesday", "wednesday"))
+        out = ["--out", folder / "lake", "--table", "k.counts"]
+        done(ringlet("lake", "export", monday, tuesday, *out))
+        refused(ringlet("lake", "export", wednesday, *out), "from 2 folders", "--full")
+        done(ringlet("lake", "export", wednesday, *out, "--full"))
+        refused(ringlet("lake", "export", monday, *out), "a newer snapshot", "--full")
+
+
+@test
 def refusals():
     """What cannot be exported is told in one line that names it."""
     with Folder() as folder:
