@@ -7,5 +7,5 @@ export RINGLET_IMAGE=$root/build/firmware/ringlet-qemu-arm64.img RINGLET_SIGNING
 build release ringlet
 run_counted tests/compat/gateway/user_space.sh
 firmware/build.sh qemu-arm64 "$RINGLET_IMAGE"
-run_counted tests/compat/gateway/on_image.sh
+RINGLET_KILLS=${RINGLET_KILLS:-200} RINGLET_CUTS=${RINGLET_CUTS:-100} run_counted tests/compat/gateway/on_image.sh
 report

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# twice.sh [ARCH...]: what is released, made here and once more in another folder without the compiler cache, has the same bytes. With arm64 the
+# images, too. Only signatures differ, and so updates, which hold one. The checkout has to be clean.
+set -euo pipefail
+source "$(dirname "$0")/../lib.sh"
+
+[ $# -gt 0 ] || set -- amd64 arm64 armhf
+export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
+second=$root/build/twice
+[ -d "$second" ] || git clone --quiet "$root" "$second"
+git -C "$second" fetch --quiet --tags "$root" HEAD
+git -C "$second" checkout --quiet --detach FETCH_HEAD
+
+boards=()
+[[ " $* " != *" arm64 "* ]] || boards=(qemu-arm64 raspberry-pi)
+make_all() {
+  toolchains/release.sh "$@"
+  for board in "${boards[@]}"; do firmware/build.sh "$board"; done
+}
+make_all "$@"
+(cd "$second" && CCACHE_DISABLE=1 make_all "$@")
+
+files=(build/dist/ringlet[-_]*)
+for board in "${boards[@]}"; do files+=("build/firmware/ringlet-$board.img"); done
+for file in "${files[@]}"; do
+  if cmp "$file" "$second/$file"; then count 1 0; else say "FAILED: $file is another one the second time"; count 0 1; fi
+done
+report
