@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "cli/command.h"
+#include "cli/firmware/boot_file.h"
 #include "cli/firmware/name_server.h"
 #include "cli/firmware/orders.h"
 #include "cli/firmware/progress_watch.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr unsigned kAttemptPeriodUs = 500'000;
 
 struct GatewayWork {
-  std::string action, servers;
+  std::string action, what, name;
   uint32_t within_s = 120;
 };
 
@@ -35,11 +36,13 @@ Status keep_if_well(uint32_t within_s) {
 
 Status run(const GatewayWork& work) {
   if (work.action == "grow") return grow_data("/data");
+  if (work.action == "erase") return erase_data();
+  if (work.action == "take") return take_boot_file(work.what, work.name);
   if (work.action == "keep") return keep_if_well(work.within_s);
   if (work.action == "obey") return obey_orders();
   if (work.action == "watch") return watch_progress();
   if (work.action == "name") return answer_for_name();
-  return follow_time(work.servers);
+  return follow_time(work.what);
 }
 
 }  // namespace
@@ -50,12 +53,15 @@ void add_gateway(CommandLine& line) {
   command
       ->add_option(
           "action", &work->action,
-          "grow: the data partition's file system fills its partition; keep: test the system that was started, "
+          "grow: the data partition's file system fills its partition; erase: nothing is left on that partition; take: "
+          "a file of the boot partition, once it is checked; keep: test the system that was started, "
           "and keep it; obey: do what `ringlet firmware` asks the node for; watch: feed the board's watchdog "
           "while the node works; name: answer for NAME.local in this network; time: set the clock by time servers")
-      ->one_of({"grow", "keep", "obey", "watch", "name", "time"})
+      ->one_of({"grow", "erase", "take", "keep", "obey", "watch", "name", "time"})
       ->required();
-  command->add_option("servers", &work->servers, "time: HOST or HOST:PORT, with commas between several");
+  command->add_option("what", &work->what, "time: HOST or HOST:PORT, with commas between several; take: the file");
+  command->add_option("--as", &work->name, "take: the file's name in the boot partition's README.txt")
+      ->type_name("NAME");
   command->add_option("--within", &work->within_s, "keep: the time until everything has to work")->type_name("SECONDS");
   command->runs([work] {
     const Status done = run(*work);

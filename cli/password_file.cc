@@ -18,6 +18,10 @@ Result<std::string> read_password_file(const std::string& path) {
   password.resize(std::fread(password.data(), 1, password.size(), file));
   std::fclose(file);
   if (open_to_others) return fail(Errc::config, path + ": others than its owner may read it: chmod 600 " + path);
+  return password_in(std::move(password), path);
+}
+
+Result<std::string> password_in(std::string password, const std::string& path) {
   while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
   if (password.empty()) return fail(Errc::config, path + ": there is no password in it");
   if (password.size() > kPasswordBytesMax || password.find_first_of(std::string_view("\n\0", 2)) != std::string::npos)

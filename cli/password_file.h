@@ -9,5 +9,6 @@ namespace ringlet::cli {
 
 // Errc::config where the file cannot be read, or others may read it, or it holds no password.
 Result<std::string> read_password_file(const std::string& path);
+Result<std::string> password_in(std::string text, const std::string& path);  // of such a file
 
 }  // namespace ringlet::cli

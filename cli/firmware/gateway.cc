@@ -133,6 +133,24 @@ Status keep(const Firmware& firmware) {
   return write_state({firmware.running_slot, kTriesOfGoodSlot, firmware.state.spare});
 }
 
+// A card may take a discard for a hint, so every block is read afterwards; only those that still hold something are written.
+Status erase_data() {
+  TRY(const Device device, Device::open(kData, O_RDWR | O_EXCL));
+  uint64_t bytes = 0;
+  if (ioctl(device.descriptor(), BLKGETSIZE64, &bytes) != 0) return device.failed("measure");
+  uint64_t range[] = {kDataBlockBytes, bytes - kDataBlockBytes};
+  if (ioctl(device.descriptor(), BLKSECDISCARD, range) != 0) (void)ioctl(device.descriptor(), BLKDISCARD, range);
+  TRY_STATUS(device.sync());
+  const Bytes zeros(kBlockBytes, '\0'), ones(kBlockBytes, '\xff');
+  for (uint64_t at = kDataBlockBytes; at < bytes; at += kBlockBytes) {
+    const size_t length = std::min<uint64_t>(kBlockBytes, bytes - at);
+    const auto block = device.read(at, length);  // one that cannot be read may still be written
+    if (block && (zeros.starts_with(*block) || ones.starts_with(*block))) continue;
+    TRY_STATUS(device.write(at, BytesView(zeros).substr(0, length)));
+  }
+  return device.sync();
+}
+
 Status grow_data(const std::string& mount_point) {
   TRY(const Device device, Device::open(kData, O_RDONLY));
   TRY(const Device mounted, Device::open(mount_point, O_RDONLY));

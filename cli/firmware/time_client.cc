@@ -90,6 +90,7 @@ Status set_clock(int64_t behind_us, long error_us = 0) {
   right.esterror = error_us;
   if (done != 0 || adjtimex(&right) < 0)
     return fail(Errc::io, std::string("cannot set the clock: ") + std::strerror(errno));
+  if (behind_us <= -kJumpFromUs) (void)!std::system("/etc/time-went-back");
   return {};
 }
 

@@ -3,9 +3,10 @@
 # The state is in two copies of 4 KiB each, checked by a CRC, at the sectors 0x7000 and 0x7008; a write that was cut leaves the other. slot:
 # a or b. tries: starts that the slot has left; whoever finds the system well fills them up again. spare: whether there is a system in the other
 # slot (yes, no), or one that had its tries and did not work (failed), which gets its turn again only if this one does not work either.
+# Where both copies are lost, the slots take turns until one works.
 setenv slot a
-setenv tries 9
-setenv spare no
+setenv tries 3
+setenv spare failed
 setenv state ${loadaddr}
 if test "${devtype}" = mmc; then mmc dev ${devnum}; else ${devtype} device ${devnum}; fi
 ${devtype} read ${state} 0x7008 8 && env import -c ${state} 0x1000 slot tries spare
@@ -32,7 +33,10 @@ if test ${slot} = a; then setenv part 2; else setenv part 3; fi
 part start ${devtype} ${devnum} ${part} start
 setexpr at ${start} + 0x20000
 setexpr packed ${ramdisk_addr_r} + 0x2000000
-${devtype} read ${packed} ${at} 8 && env import -c ${packed} 0x1000 kernel_sectors initrd_sectors initrd_bytes arguments
+if ${devtype} read ${packed} ${at} 8 && env import -c ${packed} 0x1000 kernel_sectors initrd_sectors initrd_bytes arguments; then true; else
+  echo "Ringlet: slot ${slot}, ${tries} tries left, holds no kernel"
+  reset
+fi
 setexpr at ${at} + 8
 setexpr initrd_at ${kernel_sectors} + 7
 setexpr initrd_at ${initrd_at} / 8

@@ -7,6 +7,7 @@ image fits every card and nothing has to write the table on a gateway.
 
 import struct
 import sys
+import zlib
 
 SECTOR = 512
 MIB = 1 << 20
@@ -15,6 +16,7 @@ BOOT_SIZE = 32 * MIB
 SLOT_SIZE = 96 * MIB
 MARK_AT, MARK = 440, b"RING"  # the disk's signature, by which the initrd knows it
 BLANK = b"RINGLET-BLANK"      # a data partition that begins so is made by the next start (root/etc/start)
+STATE_AT, STATE = (0x7000 * SECTOR, 0x7008 * SECTOR), b"slot=a\0tries=9\0spare=no".ljust(4092, b"\0")  # cli/firmware/slot_state.h
 FAT, LINUX = 0x0C, 0x83
 
 
@@ -31,6 +33,9 @@ def main(out, boot, slot):
     table += entry(data, (0xFFFFFFFF * SECTOR) - data, LINUX)
     with open(out, "wb") as disk:
         disk.write(b"\0" * MARK_AT + MARK + b"\0\0" + table + b"\x55\xaa")
+        for at in STATE_AT:
+            disk.seek(at)
+            disk.write(struct.pack("<I", zlib.crc32(STATE)) + STATE)
         for at, name in ((FIRST, boot), (slot_a, slot)):
             disk.seek(at)
             with open(name, "rb") as file:

@@ -107,9 +107,11 @@ Status CertificateKeeper::read_own(bool renew, Found& found) const {
   const CertificateNeeds wanted = needs();
   bool is_new = false;
   TRY(const KeyAndCertificate authority, files.authority_or_new(is_new));
-  if (is_new) found.news = "an authority was made for this node, clients trust certs/ca.pem; ";
   found.state.authority_text = authority.certificate;
   TRY(found.state.authority, read_certificate(authority.certificate));
+  if (is_new)
+    found.news = "an authority was made for this node, clients trust certs/ca.pem (SHA-256 " +
+                 found.state.authority.fingerprint + "); ";
   auto node = files.read_node();
   std::string why = renew ? "it was asked for" : "";
   if (!node)

@@ -21,7 +21,7 @@ BLANK = b"RINGLET-BLANK"  # firmware/image/disk.py
 
 
 def take_try(disk):
-    """As image/boot.cmd: the slot whose turn it is, and whether it is on trial."""
+    """As image/boot.cmd on a new image: the slot whose turn it is, and whether it is on trial."""
     state = {"slot": "a", "tries": "9", "spare": "no"}
     for at in reversed(STATE_AT):
         disk.seek(at)
@@ -79,8 +79,8 @@ class Box(Gateway):
         threading.Thread(target=self._hear_console, daemon=True).start()
 
     def put(self, files):
-        for name, text in files.items():
-            (self.root / "boot" / name).write_text(text)
+        for name, content in files.items():
+            (self.root / "boot" / name).write_bytes(content if isinstance(content, bytes) else content.encode())
 
     def overwrite_data(self, content):
         """The first bytes of the data partition."""

@@ -16,7 +16,7 @@ import urllib.error
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
-from machine import IMAGE, PASSWORD, WAIT_SECONDS, Gateway  # noqa: E402
+from machine import IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
 from suite import ROOT, Folder, Node, done, free_port, refused, ringlet, run_all, test  # noqa: E402
 
 KILLS = int(os.environ.get("RINGLET_KILLS", "10"))
@@ -212,6 +212,20 @@ def broken_updates():
 
 
 @test
+def lost_state():
+    """An update on a new card's boot partition is installed; with the note of slots and the first slot's kernel lost, the second slot starts"""
+    with Gateway({"admin-password.txt": PASSWORD, "new.update": UPDATE.read_bytes()}) as gateway:
+        gateway.start().hear("this system works", after=gateway.hear("slot b, ").end())
+        gateway.cut_power()
+        with open(gateway.card, "r+b") as card:
+            for at in (14 << 20, SLOT_AT + BOOT_AT):
+                card.seek(at)
+                card.write(bytes(8192))
+        gateway.start().ready()
+        assert gateway.ask("/api/v1/firmware")["slot"] == "b"
+
+
+@test
 def hanging_node():
     """A database that hangs is ended after a minute, and serves again with what it had"""
     with Gateway().open_shell() as gateway:
@@ -312,9 +326,11 @@ def set_up_by_files():
             assert session.execute("SELECT value FROM plant.readings").one().value == "second"
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'third')")
             assert session.execute("SELECT value FROM plant.readings").one().value == "third"
+        key = gateway.shell("grep -A 1 'BEGIN EC PRIVATE KEY' /data/ringlet/certs/ca.key | tail -1").strip()
         gateway.cut_power()
         gateway.put({"reset.txt": "yes"})
         gateway.start().hear("with the code")
+        assert subprocess.run(["grep", "-qaF", "-e", key, gateway.card]).returncode == 1, "this card ignores discards, and holds the old key"
         try:
             gateway.ask("/api/v1/status")
             raise AssertionError("the password still holds")

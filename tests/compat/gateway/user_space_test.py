@@ -11,6 +11,7 @@ import pathlib
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 from box import Box  # noqa: E402
+from machine import PASSWORD  # noqa: E402
 from suite import ROOT, Folder, done, refused, run_all, test  # noqa: E402
 
 
@@ -233,6 +234,36 @@ def settings_by_files():
                 session.execute("ADD IDENTITY 'spiffe://plant/app' TO ROLE app")
             with box.connect(client) as cluster:
                 assert [row.role for row in cluster.connect().execute("LIST ROLES")] == ["app"]
+
+
+@test
+def wrong_files():
+    """Files that make no sense change nothing and say why; those of Windows' editor are understood; a password's file replaces a lost one"""
+    with Box({"admin-password.txt": "one that gets lost"}) as box:
+        box.start().hear("this system works")
+        box.cut_power()
+        box.put({"ringlet.toml": "slow_query_ms = 700", "authority.pem": "no certificate", "network.txt": "adress = 10.25.0.9/24",
+                 "network.txt.txt": "address = 10.25.0.315/24", "admin-password.txt.txt": f"{PASSWORD}\r\n".encode("utf-16")})
+        box.start().hear("this system works")
+        assert box.ask("/api/v1/firmware")["network"]["address"] == "10.25.0.2/24"
+        assert "adress" in box.told
+        for name, why in (("ringlet.toml", "line 1"), ("authority.pem", "no certificate"), ("network.txt", "10.25.0.315")):
+            assert why in (box.root / f"boot/{name}.refused.txt").read_text(), name
+
+
+@test
+def nothing_left():
+    """After a reset nothing of the rows or the keys is on the card"""
+    with Box() as box:
+        box.start().ready()
+        box.shell("yes 'a secret reading' | head -c 3000000 >/data/ringlet/gone; sync; rm /data/ringlet/gone; sync")
+        key = box.shell("grep -A 1 'BEGIN EC PRIVATE KEY' /data/ringlet/certs/ca.key | tail -1").strip().encode()
+        box.cut_power()
+        box.put({"reset.txt": ""})
+        box.start().hear("with the code")
+        box.cut_power()
+        left = box.data.read_bytes()
+        assert key not in left and b"a secret reading" not in left
 
 
 if __name__ == "__main__":

@@ -1,0 +1,15 @@
+// The files that people put on a gateway's boot partition (firmware/image/boot/README.txt): read as any editor may have saved them, and
+// checked, since a gateway that has taken over nonsense cannot be reached to mend it.
+#pragma once
+
+#include <string>
+
+#include "core/base/result.h"
+
+namespace ringlet::cli {
+
+// Puts the file's text on the data partition as `name`: network.txt, ringlet.toml, admin-password.txt or authority.pem. After an error,
+// which says what is wrong in the file, what was there before still holds.
+Status take_boot_file(const std::string& path, const std::string& name);
+
+}  // namespace ringlet::cli
