@@ -70,7 +70,7 @@ Result<size_t> number_of(const Request& request, const char* name, size_t otherw
   if (!text) return otherwise;
   size_t number = 0;
   const char* end = text->data() + text->size();
-  if (text->empty() || std::from_chars(text->data(), end, number).ptr != end)
+  if (const auto read = std::from_chars(text->data(), end, number); read.ec != std::errc{} || read.ptr != end)
     return fail(Errc::invalid, std::string(name) + " must be a number");
   return number;
 }

@@ -63,6 +63,7 @@ TEST_SUITE("http firmware") {
       CHECK_EQ(co_await gateway.send("3", "def"), 200);
       CHECK_EQ(co_await gateway.send("7", "hij"), 409);
       CHECK_EQ(co_await gateway.send("18446744073709551615", "x"), 400);
+      CHECK_EQ(co_await gateway.send("18446744073709551616", "x"), 400);
       CHECK_EQ(gateway.kept(kFirmwareUpdate), "abcdef");
     };
     sim::run_sim(1, scenario);
