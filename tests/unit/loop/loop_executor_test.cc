@@ -96,14 +96,15 @@ TEST_SUITE("loop_executor") {
     RunningLoop running(clock);
     auto sleeps = [](LoopExecutor& loop) -> Task<std::string> {
       std::string order;
-      auto wait = [](LoopExecutor& on, std::string& out, char name, Duration duration) -> Task<void> {
-        co_await on.sleep_until(on.clock().now() + duration);
+      auto wait = [](LoopExecutor& on, std::string& out, char name, Instant at) -> Task<void> {
+        co_await on.sleep_until(at);
         out += name;
       };
       TaskGroup group;
-      group.spawn(wait(loop, order, 'c', millis(6)));
-      group.spawn(wait(loop, order, 'a', millis(2)));
-      group.spawn(wait(loop, order, 'b', millis(4)));
+      const Instant began = loop.clock().now();  // one for all, however long it takes to begin each
+      group.spawn(wait(loop, order, 'c', began + millis(6)));
+      group.spawn(wait(loop, order, 'a', began + millis(2)));
+      group.spawn(wait(loop, order, 'b', began + millis(4)));
       co_await group.join();
       co_return order;
     };
