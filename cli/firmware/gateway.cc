@@ -142,13 +142,16 @@ Status erase_data() {
   if (ioctl(device.descriptor(), BLKSECDISCARD, range) != 0) (void)ioctl(device.descriptor(), BLKDISCARD, range);
   TRY_STATUS(device.sync());
   const Bytes zeros(kBlockBytes, '\0'), ones(kBlockBytes, '\xff');
+  Status erased;
   for (uint64_t at = kDataBlockBytes; at < bytes; at += kBlockBytes) {
     const size_t length = std::min<uint64_t>(kBlockBytes, bytes - at);
     const auto block = device.read(at, length);  // one that cannot be read may still be written
     if (block && (zeros.starts_with(*block) || ones.starts_with(*block))) continue;
-    TRY_STATUS(device.write(at, BytesView(zeros).substr(0, length)));
+    const Status written = device.write(at, BytesView(zeros).substr(0, length));
+    if (erased) erased = written;
   }
-  return device.sync();
+  TRY_STATUS(device.sync());
+  return erased;
 }
 
 Status grow_data(const std::string& mount_point) {

@@ -28,8 +28,9 @@ Status roll_back(const Firmware& firmware);  // Errc::invalid: the other slot ho
 Status reset();                              // at the next start all data is erased (image/root/etc/start)
 Status keep(const Firmware& firmware);       // what runs is good
 
-Status
-erase_data();  // all of the data partition but its first 4 KiB, where the start keeps its mark; not while it is mounted
+// All of the data partition but its first 4 KiB, where the start keeps its mark; not while it is mounted. It goes on behind a block that
+// cannot be written, and tells of the first such.
+Status erase_data();
 Status grow_data(const std::string& mount_point);  // the file system there becomes as large as its partition
 
 }  // namespace ringlet::cli

@@ -188,7 +188,8 @@ def cut_updates():
         for _ in range(CUTS):
             slots += begin_update()
             heard = len(gateway.told)
-            time.sleep(rng.uniform(0, rng.choice([writing_s, writing_s, all_s])))  # the moment of the cut
+            # Nothing is waited for: this draws the moment of the cut, and the assertions hold for any moment.
+            time.sleep(rng.uniform(0, rng.choice([writing_s, writing_s, all_s])))
             gateway.cut_power()
             in_new_start += "U-Boot" in gateway.told[heard:]
             assert "other slot takes over" not in gateway.told, gateway.told
