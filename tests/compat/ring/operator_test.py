@@ -25,8 +25,8 @@ def fill(ring):
 
 def refuses(member):
     try:
-        socket.create_connection((member.address, 9042), 1).close()
-    except ConnectionRefusedError:
+        socket.create_connection((member.address, 9042), 60).close()  # a port that is just closing drops the SYN, which is sent again after 1 s
+    except (ConnectionRefusedError, ConnectionResetError):
         return True
     return False
 

@@ -146,7 +146,7 @@ def typed_rows():
     terminal = shell()
     for end, told in (("\\." + ENTER, "2 rows imported"), (CTRL_C, "interrupted")):
         terminal.type("COPY shell_copy.t FROM STDIN;" + ENTER)
-        terminal.expect("[copy]")
+        terminal.until(lambda: terminal.text().endswith("[copy]"), "the prompt [copy]")  # an earlier one is still on the screen
         terminal.type("1,it's" + ENTER + "2,b" + ENTER + end)
         terminal.expect(told)
         terminal.prompt()
