@@ -134,7 +134,7 @@ Result<std::optional<size_t>> OsFile::read_cached(uint64_t offset, std::span<cha
   // Who asks so looks for single blocks, and reads ahead by itself where it scans. The kernel would take cached neighbours of a block for a scan.
   if (!is_read_at_random_.load(std::memory_order_relaxed) && !is_read_at_random_.exchange(true))
     (void)posix_fadvise(fd_, 0, 0, POSIX_FADV_RANDOM);
-  if (!cached_reads_work_.load(std::memory_order_relaxed)) return std::nullopt;
+  if (!cached_reads_work_.load(std::memory_order_relaxed) || !misses_.tries_now()) return std::nullopt;
   size_t done = 0;
   while (done < out.size()) {  // a short answer is the file's end or the cache's: the next call tells
     const ssize_t got = read_without_waiting(fd_, offset + done, out.subspan(done));
@@ -142,6 +142,7 @@ Result<std::optional<size_t>> OsFile::read_cached(uint64_t offset, std::span<cha
     if (got > 0) {
       done += static_cast<size_t>(got);
     } else if (errno == EAGAIN || errno == EINTR) {
+      misses_.missed();
       return std::nullopt;
     } else if (errno == EOPNOTSUPP || errno == ENOSYS || errno == EINVAL) {
       cached_reads_work_.store(false, std::memory_order_relaxed);
@@ -152,6 +153,7 @@ Result<std::optional<size_t>> OsFile::read_cached(uint64_t offset, std::span<cha
       return fail(outcome(failed).error());
     }
   }
+  misses_.hit();
   return done;
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/env/disk.h"
 #include "core/os/io_threads.h"
+#include "core/os/miss_backoff.h"
 
 namespace ringlet {
 
@@ -53,6 +54,7 @@ class OsFile final : public File {
   std::atomic<bool>& cached_reads_work_;
   std::atomic<uint64_t>& failed_syncs_;
   std::atomic<bool> is_read_at_random_{false};
+  MissBackoff misses_;  // of read_cached()
 };
 
 }  // namespace ringlet

@@ -228,8 +228,8 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   }
   const size_t memtables = sources_.size();
   read->files_ = store->files;
-  const uint32_t in_range =
-      range.one_partition ? find_in_files(*store->files, range) : scan_files(*store->files, range);
+  const uint32_t in_range = range.one_partition ? find_in_files(store->by_token.near(range.first_prefix), range)
+                                                : scan_files(*store->files, range);
   if (range.counts != nullptr) [[unlikely]] {
     range.counts->memtables += static_cast<uint32_t>(memtables);
     range.counts->sstables += in_range;
@@ -279,7 +279,9 @@ Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, co
   must_be_home();
   constexpr size_t kScanFileBytes = 16u << 10, kPartitionFileBytes = 2u << 10, kPartitionBytes = 64u << 10;
   const StoreRef store = find(table);
-  const size_t files = store ? store->files->size() : 0, row_bytes = store ? store->row_bytes() : 0;
+  size_t files = 0;
+  if (store) files = range.one_partition ? store->by_token.near(range.first_prefix).size() : store->files->size();
+  const size_t row_bytes = store ? store->row_bytes : 0;
   size_t bytes = range.one_partition ? kPartitionBytes + files * kPartitionFileBytes
                                      : files * (kScanFileBytes + ahead_bytes_of(files));
   // A large row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that

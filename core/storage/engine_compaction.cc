@@ -272,7 +272,7 @@ PlanContext Engine::plan_context(const TableStore& store, const CompactionContex
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(store);
   std::vector<uint64_t> block_bytes;
-  const uint64_t row_bytes = store.row_bytes();
+  const uint64_t row_bytes = store.row_bytes;
   for (const auto& file : *store.files)
     block_bytes.push_back(std::max(file->statistics().largest_block_bytes, row_bytes));
   plan.merge_files_max = merge_files_within(options_.read_bytes, std::move(block_bytes));

@@ -166,10 +166,10 @@ Task<Status> Engine::open_again(StoreRef store, std::set<FileId> ids) {
     }
   };
   co_await run_on(env_.background, open_all);
-  auto files = std::make_shared<TableStore::Files>(*store->files);
-  for (auto& file : *files)
+  TableStore::Files files = *store->files;
+  for (auto& file : files)
     if (const auto found = opened.find(file->id()); found != opened.end()) file = found->second;
-  store->files = std::move(files);
+  store->set_files(std::move(files));
   for (const FileId id : ids) {  // somebody may have put another file there
     store->value_files.erase(id);
     for (size_t at = 0; cache_.forget(id, at);) continue;

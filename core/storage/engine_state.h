@@ -11,6 +11,7 @@
 #include "core/storage/change_rows.h"
 #include "core/storage/compaction_reads.h"
 #include "core/storage/engine.h"
+#include "core/storage/files_by_token.h"
 #include "core/storage/hidden_columns.h"
 #include "core/storage/merge_backlog.h"
 #include "core/storage/row_cache.h"
@@ -52,13 +53,24 @@ struct TableStore {
         table->dropped.empty() ? nullptr : std::make_shared<const std::vector<HiddenColumn>>(hidden_columns(*table));
   }
 
-  using Files = std::vector<std::shared_ptr<SstableReader>>;
+  using Files = FilesByToken::Files;
+  void set_files(Files all) {
+    by_token = FilesByToken(all);
+    row_bytes = 0;
+    for (const auto& file : all) {
+      const SstableStatistics& s = file->statistics();
+      row_bytes = std::max<size_t>(row_bytes, s.data_bytes / std::max<uint64_t>(s.rows + s.static_rows, 1));
+    }
+    files = std::make_shared<const Files>(std::move(all));
+  }
 
   TableRef table;
   HiddenColumns hidden;  // of its dropped columns
   std::shared_ptr<Memtable> active;
   std::deque<std::shared_ptr<Memtable>> frozen;                    // oldest first; flushed in that order
   std::shared_ptr<const Files> files = std::make_shared<Files>();  // by id; replaced whole, so that a read can pin it
+  FilesByToken by_token;                                           // of `files`
+  size_t row_bytes = 0;  // the mean size of a row in the file with the largest rows: a block of that file has as much
   std::shared_ptr<SstableReader> written;  // of frozen.front(), where only its commit failed: the next try commits it
   std::vector<std::pair<std::string, Bytes>> kept;  // settings to commit together with `written`
   std::shared_ptr<RowCache> rows;
@@ -109,17 +121,6 @@ struct TableStore {
   bool may_compact() const { return !held && !dropped && wanted_alone == 0; }
   bool may_compact_small() const { return !held && !dropped && wanted_alone == (major != nullptr ? 1 : 0); }
 
-  // The mean size of a row in the file with the largest rows. Who reads that file holds at least as much of it in a
-  // block.
-  size_t row_bytes() const {
-    size_t most = 0;
-    for (const auto& file : *files) {
-      const SstableStatistics& s = file->statistics();
-      most = std::max<size_t>(most, s.data_bytes / std::max<uint64_t>(s.rows + s.static_rows, 1));
-    }
-    return most;
-  }
-
   size_t memtable_bytes() const {
     size_t bytes = active->bytes();
     for (const auto& m : frozen) bytes += m->bytes();
@@ -136,15 +137,15 @@ size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp n
 // Replaces `removed` by `added` in a table's file list.
 inline void swap_files(TableStore& store, const std::vector<FileId>& removed,
                        const std::vector<std::shared_ptr<SstableReader>>& added) {
-  auto files = std::make_shared<TableStore::Files>();
+  TableStore::Files files;
   for (const auto& file : *store.files)
-    if (std::find(removed.begin(), removed.end(), file->id()) == removed.end()) files->push_back(file);
-  files->insert(files->end(), added.begin(), added.end());
+    if (std::find(removed.begin(), removed.end(), file->id()) == removed.end()) files.push_back(file);
+  files.insert(files.end(), added.begin(), added.end());
   for (const FileId id : removed) {
     store.damaged.erase(id);
     store.value_files.erase(id);
   }
-  store.files = std::move(files);
+  store.set_files(std::move(files));
 }
 
 }  // namespace ringlet

@@ -23,6 +23,7 @@ struct SstableFile {
   size_t window_bytes = 256u << 10;                // read at a time by background access
   std::unique_ptr<TreeTop> index_top, filter_top;  // of shard access: built by the first read that finds all in memory
   int filter_probes = 0;
+  uint32_t found_in_a_row = 0;          // partitions that were asked for and are there, up to kFoundWithoutFilter
   std::array<size_t, 2> heads_bytes{};  // about what the heads of data and of index blocks take in memory, of late
   bool damage_met = false;              // by a read
   uint64_t blocks_end() const { return footer.file_bytes - kFooterBytes; }

@@ -33,6 +33,10 @@ namespace {
 // row is rather read twice than held so long.
 constexpr size_t kReadTwiceBytes = 4 * kLargeBlockBytes;
 
+// A file that had so many of the last partitions asked for has the next one too, most likely: its filter is not fetched, and leaves the cache
+// and the medium to index and data. The first partition that is missing ends this, so that one look in 33 at most reads a block in vain.
+constexpr uint32_t kFoundWithoutFilter = 32;
+
 constexpr char kMarkerKind = '\x00';
 constexpr BytesView kRowsTag{"\x02", 1};
 constexpr BytesView kPastPartition{"\x03", 1};
@@ -160,21 +164,22 @@ bool out_of_statistics(const SstableStatistics& file, const ReadRange& range) {
       [&file](const Slice& slice) { return slice.start <= file.last_position && slice.end > file.first_position; });
 }
 
-FilterAnswer told(bool perhaps, const ReadRange& range) {
+FilterAnswer told(bool perhaps, SstableFile& file, const ReadRange& range) {
   if (perhaps) return FilterAnswer::perhaps;
+  file.found_in_a_row = 0;
   if (range.counts != nullptr) [[unlikely]]
     ++range.counts->filtered;
   return FilterAnswer::none;
 }
 
 // Asks the filter block that `at` stands on. not_asked: that block must be loaded first. REQUIRES: `at` is settled.
-Result<FilterAnswer> answer_of(IndexCursor& at, const SstableFile& file, const ReadRange& range) {
+Result<FilterAnswer> answer_of(IndexCursor& at, SstableFile& file, const ReadRange& range) {
   BlockCache::Handle block;
   BytesView filter;
   TRY(const bool here, at.get_filter(block, filter));
   if (!here) return FilterAnswer::not_asked;
   if (!bloom_valid(filter)) return corrupt_sstable(file.path, at.entry().place.offset, "a filter makes no sense");
-  return told(bloom_may_contain(filter, file.filter_probes, hash64(range.first_prefix)), range);
+  return told(bloom_may_contain(filter, file.filter_probes, hash64(range.first_prefix)), file, range);
 }
 
 class SstableStream final : public FragmentStream {
@@ -333,6 +338,7 @@ class SstableStream final : public FragmentStream {
                       cursor_.key().starts_with(prefix_.view()) && cursor_.block_begins_with(prefix_.view()) &&
                       !(range_.static_row && cursor_.block_entry().has_static);
     if (!told) return seek_first();
+    note_found(true);
     out = Fragment{.kind = Fragment::Kind::partition,
                    .prefix = prefix_.view(),
                    .deletion = cursor_.block_entry().partition_deletion};
@@ -345,7 +351,9 @@ class SstableStream final : public FragmentStream {
   Result<Turn> begin_partition(Fragment& out) {
     TRY(const Step step, cursor_.settle());
     if (step == Step::blocked) return Turn::blocked;
-    if (step == Step::end || past_range(cursor_.key())) return to(Phase::done);
+    const bool is_found = step != Step::end && !past_range(cursor_.key());
+    note_found(is_found);
+    if (!is_found) return to(Phase::done);
     const BytesView key = cursor_.key();
     const size_t prefix_bytes = partition_prefix_bytes(key);
     if (prefix_bytes == 0 || prefix_bytes >= key.size()) return cursor_.corrupt("a key makes no sense");
@@ -364,6 +372,11 @@ class SstableStream final : public FragmentStream {
     }
     phase_ = Phase::static_row;
     return Turn::yield;
+  }
+
+  void note_found(bool is_found) {
+    if (range_.one_partition && file_.access == SstableAccess::shard)
+      file_.found_in_a_row = is_found ? std::min(file_.found_in_a_row + 1, kFoundWithoutFilter) : 0;
   }
 
   bool past_range(BytesView key) const {
@@ -521,7 +534,8 @@ FilterAnswer ask_filter(SstableFile& file, const ReadRange& range, const FilterL
   if (look.answer == Answer::no) return FilterAnswer::none;
   if (look.answer == Answer::perhaps) return FilterAnswer::perhaps;
   if (look.answer == Answer::in_line)
-    return told(bloom_line_may_contain(look.line, file.filter_probes, look.hash), range);
+    return told(bloom_line_may_contain(look.line, file.filter_probes, look.hash), file, range);
+  if (file.found_in_a_row == kFoundWithoutFilter) return FilterAnswer::perhaps;
   SstableSource source(file);
   IndexCursor filter(source);
   filter.begin_seek(file.footer.filter, range.first_prefix, file.filter_top.get());

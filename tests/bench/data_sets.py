@@ -1,10 +1,12 @@
 """Data sets and the lake at size: RINGLET_ROWS (20,000,000) keys of 16 bytes with 20 random ones each, and a node of RINGLET_MIB (256) in a
-cgroup of as much, page cache and all. Reads are uniform, 10,000 a second in an open loop, from a core of their own.
+cgroup of as much, page cache and all: six reads of seven need the medium. Reads are uniform, 10,000 a second in an open loop; node and reads
+have a core each.
 
 build    two sets from one CSV file, each within --memory 64M; the node loads the first
 load     reads while the second set loads
 switch   reads alone, and while the table is switched five times
-lake     reads alone and beside `ringlet lake export` of the table, by turns
+cached   the same without the cgroup, and with both sets in the page cache
+lake     reads alone and beside `ringlet lake export` of the table, by turns, without the cgroup
 
 No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
 """
@@ -37,11 +39,22 @@ CORES = sorted(os.sched_getaffinity(0))
 
 
 @contextlib.contextmanager
-def caged_node():
+def running_node(caged=True):
     cage = Cage(MIB << 20)
-    if not cage.made:
+    if caged and not cage.made:
         print(f"      no cgroup here ({cage.why}): the peak alone is held", flush=True)
-    node = Node(str(PLACE / "node"), f"{MIB}M", preexec_fn=cage.join)
+
+    def enter():
+        os.sched_setaffinity(0, CORES[:1])
+        if caged:
+            cage.join()
+
+    for path in PLACE.glob("node/sstables/*/*"):  # what an earlier step has left in the page cache is not the cgroup's
+        with open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            while not caged and file.read(1 << 20):
+                pass
+    node = Node(str(PLACE / "node"), f"{MIB}M", preexec_fn=enter)
     try:
         node.start()
         yield node
@@ -69,7 +82,7 @@ def reads(node, seconds):
     """The generator's dice are always the same: by another number of keys each run asks for other rows."""
     keys = ROWS - random.randrange(ROWS // 1000)
     return subprocess.Popen(["taskset", "-c", str(CORES[-1]), os.environ["RINGLET_LOAD"], "--port", str(node.port), "--keys", str(keys),
-                             "--rate", str(RATE), "--in-flight", "8", "--seconds", str(seconds)], stdout=subprocess.PIPE, text=True)
+                             "--rate", str(RATE), "--spin", "0", "--in-flight", "8", "--seconds", str(seconds)], stdout=subprocess.PIPE, text=True)
 
 
 def figures(process, what=None):
@@ -101,14 +114,14 @@ def build():
               f"processor, peak {used.ru_maxrss / 1024:.1f} of {BUILD_MIB} MiB", flush=True)
         assert made["rows"] == ROWS and used.ru_maxrss <= BUILD_MIB << 10
     (PLACE / "kv.csv").unlink()
-    with caged_node() as node:
+    with running_node() as node:
         done(ringlet("cql", "127.0.0.1", node.port, "-e", f"{KEYSPACE}; {TABLE}"))
         dataset(node, "load", "bench.kv", PLACE / "1", "--switch")
         must_serve(node, 1)
 
 
 def load():
-    with caged_node() as node:
+    with running_node() as node:
         loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--http-port", str(node.http_port), "--json"],
                                    stdout=subprocess.DEVNULL)
         while loading.poll() is None:
@@ -116,8 +129,8 @@ def load():
         assert loading.returncode == 0, "the load has failed"
 
 
-def switch():
-    with caged_node() as node:
+def switch(caged=True):
+    with running_node(caged) as node:
         figures(reads(node, 5), "from the start on")
         figures(reads(node, 5), "alone")
         sets = [one for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]]
@@ -133,8 +146,12 @@ def switch():
         figures(reading, f"through {SWITCHES} switches")
 
 
+def cached():
+    switch(caged=False)
+
+
 def lake():
-    with caged_node() as node:
+    with running_node(caged=False) as node:
         name = f"at{time.time_ns()}"
         done(ringlet("snapshot", "bench", "--name", name, "--http-port", node.http_port))
         figures(reads(node, 5))
@@ -155,7 +172,7 @@ def lake():
 
 def main():
     passed = failed = 0
-    for step in [step for step in (build, load, switch, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
+    for step in [step for step in (build, load, switch, cached, lake) if not sys.argv[1:] or step.__name__ in sys.argv[1:]]:
         print(step.__name__, flush=True)
         try:
             step()

@@ -3,6 +3,9 @@
 //
 //   load --target ringlet|redis --port P [--host H] --op read|write|fill [--connections 50] [--in-flight 1] [--seconds 5]
 //        [--keys 100000] [--value-bytes 100] [--rate R] [--server-pid PID] [--overloaded-is-fine 1] [--route any|owner|other]
+//        [--spin 0]
+// With a rate the generator spins on its core. With `--spin 0` it sleeps between requests, and sends up to 1 ms late, which counts as latency:
+// for loads where a virtual disk needs a processor, too.
 // `owner` asks each connection for keys of its own shard alone, `other` for the other keys alone.
 // `fill` writes every key once. Prints one JSON object; per_cpu_second needs --server-pid. Errors make it fail.
 #include <arpa/inet.h>
@@ -160,6 +163,7 @@ class Load {
         write_(options.text("op", "read") != "read"),
         fill_(options.text("op", "read") == "fill"),
         overloaded_is_fine_(options.number("overloaded-is-fine", 0) != 0),
+        spins_(options.number("spin", 1) != 0),
         keys_(static_cast<uint64_t>(options.number("keys", 100000))),
         rate_(options.number("rate", 0)),
         route_(options.text("route", "any")),
@@ -189,7 +193,7 @@ class Load {
       if (fill_ && next_key_ >= keys_ && !busy()) break;
       stopping_ = now_nanos() >= end;
       if (rate_ != 0 && !stopping_) issue_due();
-      const int n = epoll_wait(epoll_, events, 256, rate_ != 0 && !stopping_ ? 0 : 100);
+      const int n = epoll_wait(epoll_, events, 256, rate_ == 0 || stopping_ ? 100 : spins_ ? 0 : 1);
       for (int i = 0; i < n; ++i) serve(*static_cast<Connection*>(events[i].data.ptr), events[i].events);
       if (now_nanos() > end + 10'000'000'000) die("requests are still unanswered ten seconds after the end");
     }
@@ -310,7 +314,7 @@ class Load {
   }
 
   const Dialect& dialect_;
-  const bool write_, fill_, overloaded_is_fine_;
+  const bool write_, fill_, overloaded_is_fine_, spins_;
   const uint64_t keys_;
   const int64_t rate_;
   const std::string route_;
