@@ -73,6 +73,8 @@ int run(const LakeWork& work) {
   // Nobody waits for an export: a node's thread that wakes gets the processor at once. The worker inherits the policy.
   const sched_param no_priority{};
   (void)sched_setscheduler(0, SCHED_IDLE, &no_priority);
+  // Even so Linux's scheduler (EEVDF) now and then lets such a thread run up to the next tick, ahead of one that is ready.
+  options->give_way = [] { sched_yield(); };
   WorkerExecutor executor(clock, "lake", ThreadPriority::idle);
   const auto reports = run_and_wait(executor, export_to_lake(**disk, clock, *std::move(options)));
   progress.clear();

@@ -16,6 +16,8 @@
 namespace ringlet {
 namespace {
 
+constexpr uint64_t kRowsAtOnce = 64;  // about 100 us of work
+
 constexpr uint64_t kTasksWanted = 16;     // of a table of any size: so many parts can be made side by side
 constexpr uint64_t kChangedShareMax = 2;  // a half of the files' bytes
 constexpr size_t kGroupBytesLeast = 8u << 20;
@@ -224,7 +226,7 @@ class TableExport {
       CO_TRY_STATUS(rows.add(changes.row(), changes.is_deleted()));
       ++counts.rows;
       counts.deleted += changes.is_deleted() ? 1 : 0;
-      ++progress_.rows;
+      if (++progress_.rows % kRowsAtOnce == 0 && options_.give_way) options_.give_way();
     }
   }
 

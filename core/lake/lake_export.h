@@ -43,6 +43,7 @@ struct LakeOptions {
   uint64_t span_bytes =
       512u << 10;  // to compare so much of a table costs about as much as to seek one span in its files
   std::function<void(const std::string& table, const LakeProgress&)> progress = {};
+  std::function<void()> give_way = {};  // called every few rows: others may have the processor now
 };
 
 struct LakeReport {

@@ -31,7 +31,7 @@ from node import Node  # noqa: E402
 from suite import BINARY, done, ringlet  # noqa: E402
 
 ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "256"))
-RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 3, 3
+RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 11, 2
 PLACE = pathlib.Path(os.environ["RINGLET_CACHE"]) / "data_sets"
 KEYSPACE = "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 TABLE = "CREATE TABLE bench.kv (k text PRIMARY KEY, v blob)"
@@ -158,13 +158,15 @@ def lake():
         alone, beside, worked_seconds = [], [], 0
         for turn in range(TURNS):
             alone.append(figures(reads(node, TURN_SECONDS)))
-            export = subprocess.Popen([BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out", PLACE / "lake" / str(turn)], stdout=subprocess.DEVNULL)
+            export = subprocess.Popen(["taskset", "-c", str(CORES[0]), BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out",
+                                       PLACE / "lake" / str(turn)], stdout=subprocess.DEVNULL)
             beside.append(figures(reads(node, TURN_SECONDS)))
             assert export.poll() is None, "the export has ended before the reads beside it"
             export.send_signal(signal.SIGKILL)
             used = os.wait4(export.pid, 0)[2]
             worked_seconds += used.ru_utime + used.ru_stime
         shutil.rmtree(PLACE / "lake")
+        print("      p99 of each turn, alone and beside:", *(f"{a['p99_us']:.0f}/{b['p99_us']:.0f}" for a, b in zip(alone, beside)), "us")
         quiet_us, busy_us = (statistics.median(run["p99_us"] for run in runs) for runs in (alone, beside))
         print(f"      p99 {quiet_us / 1000:.2f} ms alone, {busy_us / 1000:.2f} ms beside an export: {busy_us / quiet_us:.2f}x (goal 1.5); "
               f"the export had {worked_seconds / (TURNS * TURN_SECONDS):.0%} of a core", flush=True)
