@@ -55,6 +55,14 @@ copy_modules() {
   done
 }
 
+# list_modules TREE: what modprobe needs to know of the modules there.
+list_modules() {
+  mkdir -p "$1/lib/modules/$release"
+  cp "$work/debian/lib/modules/$release"/modules.{order,builtin,builtin.modinfo} "$1/lib/modules/$release/"
+  depmod -b "$1" "$release"
+  find "$1/lib/modules/$release" -maxdepth 1 -type f ! -name modules.dep -delete
+}
+
 all_alike() { find "$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +; }
 
 make_initrd() {
@@ -63,9 +71,11 @@ make_initrd() {
   cp "$work/debian/bin/busybox" "$tree/bin/"
   install -m 755 firmware/image/initrd "$tree/init"
   # shellcheck disable=SC2086  # names, a word each
-  copy_modules "$tree" $early_modules >"$tree/modules"
+  copy_modules "$tree" $early_modules | xargs basename -s .ko | xargs >"$tree/modules"
+  list_modules "$tree"
+  for name in dd ln modprobe mount reboot switch_root usleep; do ln -s busybox "$tree/bin/$name"; done
   all_alike "$tree"
-  (cd "$tree" && find . -print0 | sort -z | cpio --null --quiet --reproducible -R 0:0 -H newc -o) | gzip -9n >"$work/initrd.gz"
+  (cd "$tree" && find . -print0 | sort -z | cpio --null --quiet --reproducible -R 0:0 -H newc -o) | lz4 -q -l -12 >"$work/initrd.lz4"
 }
 
 make_root() {
@@ -83,10 +93,8 @@ make_root() {
     [ -e "$tree/bin/$name" ] || ln -s busybox "$tree/bin/$name"
   done
   ln -s ../bin/busybox "$tree/sbin/init"
-  mkdir -p "$tree/lib/modules/$release"
-  cp "$work/debian/lib/modules/$release"/modules.{order,builtin,builtin.modinfo} "$tree/lib/modules/$release/"
-  depmod -b "$tree" "$release"
-  firmware/image/data.sh "$tree/etc/data.img.gz"
+  list_modules "$tree"
+  firmware/image/data.sh "$tree/etc/data.img"
   all_alike "$tree"
   mksquashfs "$tree" "$work/root.squashfs" -quiet -no-progress -noappend -all-root -comp lz4 -Xhc -b 256K -reproducible >/dev/null
 }
@@ -99,15 +107,15 @@ make_slot() {
   gzip -n <"$work/debian/boot/vmlinuz-$release" >"$work/kernel.gz"
   cat >"$work/sizes.txt" <<SIZES
 kernel_sectors=$(printf %x "$(sectors "$work/kernel.gz")")
-initrd_sectors=$(printf %x "$(sectors "$work/initrd.gz")")
-initrd_bytes=$(printf %x "$(stat -c %s "$work/initrd.gz")")
-arguments=$kernel_arguments cryptomgr.notests
+initrd_sectors=$(printf %x "$(sectors "$work/initrd.lz4")")
+initrd_bytes=$(printf %x "$(stat -c %s "$work/initrd.lz4")")
+arguments=$kernel_arguments cryptomgr.notests oops=panic
 SIZES
   mkenvimage -s 0x1000 -o "$work/sizes" "$work/sizes.txt"
   cp "$work/root.squashfs" "$work/slot"
   [ "$(stat -c %s "$work/slot")" -le $((boot_mib << 20)) ] || die "the root has more than $boot_mib MiB"
   truncate -s ${boot_mib}M "$work/slot"
-  for part in sizes kernel.gz initrd.gz; do append "$work/$part"; done
+  for part in sizes kernel.gz initrd.lz4; do append "$work/$part"; done
   [ "$(stat -c %s "$work/slot")" -le $((slot_mib << 20)) ] || die "kernel and initrd have more than $((slot_mib - boot_mib)) MiB"
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# data.sh OUT.gz: the empty file system that a gateway's first start writes to its data partition, and grows. No time and no chance is in its bytes.
+# data.sh OUT: the empty file system that a gateway's first start writes to its data partition, and grows. No time and no chance is in its bytes.
 set -euo pipefail
-out=$1 image=${1%.gz}
+image=$1
 uuid=52494e47-4c45-4554-8000-000000000001  # of every data partition: a gateway has one
 
 # Each 128 MiB that the partition grows by get as many inodes as these first 24. What is kept for root is for the start and the self-test, when the
@@ -12,5 +12,4 @@ E2FSPROGS_FAKE_TIME=${SOURCE_DATE_EPOCH:-1} mke2fs -q -t ext4 -b 4096 -U $uuid -
 printf RINGLET-BLANK | dd of="$image" conv=notrunc status=none  # root/etc/start says what for
 # Free blocks need not be written: that is four fifths of the time.
 free_from=$(dumpe2fs "$image" 2>/dev/null | sed -n 's/^  Free blocks: \([0-9]*\)-[0-9]*$/\1/p')
-head -c $((${free_from:?} * 4096)) "$image" | gzip -9n >"$out"
-rm "$image"
+truncate -s $((${free_from:?} * 4096)) "$image"

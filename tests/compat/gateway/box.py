@@ -2,7 +2,6 @@
 here. Its data partition is a loop device, its boot partition a folder."""
 
 import errno
-import gzip
 import os
 import pathlib
 import shutil
@@ -59,7 +58,7 @@ class Box(Gateway):
         shutil.copy(BINARY, self.root / "bin/ringlet")
         shutil.copytree(ROOT / "firmware/image/root/etc", self.root / "etc", symlinks=True)
         shutil.copy(shutil.which("e2fsck.static"), self.root / "sbin/e2fsck")
-        subprocess.run([ROOT / "firmware/image/data.sh", self.root / "etc/data.img.gz"], check=True)
+        subprocess.run([ROOT / "firmware/image/data.sh", self.root / "etc/data.img"], check=True)
         key = subprocess.run(["openssl", "pkey", "-in", os.environ["RINGLET_SIGNING_KEY"], "-pubout"], capture_output=True, text=True, check=True).stdout
         for name, text in {"board": "box", "version": "1.0", "built": "1700000000", "signed-by.pem": key}.items():
             (self.root / "etc" / name).write_text(text)
@@ -72,7 +71,7 @@ class Box(Gateway):
         if is_new:
             self.overwrite_data(BLANK)
         else:
-            self.overwrite_data(gzip.decompress((self.root / "etc/data.img.gz").read_bytes()).replace(BLANK, bytes(len(BLANK)), 1))
+            self.overwrite_data((self.root / "etc/data.img").read_bytes().replace(BLANK, bytes(len(BLANK)), 1))
             subprocess.run(["resize2fs", "-f", self.data], capture_output=True, check=True)
         os.mkfifo(self.folder / "console")
         self.console = open(os.open(self.folder / "console", os.O_RDWR), "rb", buffering=0)  # both ends: it never ends
