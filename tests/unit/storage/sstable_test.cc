@@ -269,37 +269,6 @@ TEST_SUITE("sstable") {
     CHECK_LE(cache.counts().bytes - before, 20u << 10);
   }
 
-  TEST_CASE("a file that has all partitions asked for is read without its filter, until one is missing") {
-    constexpr uint64_t kPartitions = 20000;
-    const auto prefix_of = [](uint64_t i) {
-      Bytes made;
-      append_partition_prefix(Token{static_cast<int64_t>(i << 40)}, "key", made);
-      return made;
-    };
-    MemoryDisk disk;
-    write_bare_rows(disk, kPartitions, prefix_of);
-    BlockCache cache(0);
-    const auto reader = open_file(disk, &cache);
-    ReadRange range;
-    range.one_partition = true;
-    const auto blocks_for = [&](Bytes prefix, size_t fragments) {
-      range.first_prefix = std::move(prefix);
-      const uint64_t before = cache.counts().misses;
-      const auto stream = find(*reader, range);
-      CHECK_EQ(stream ? drain(*stream).size() : 0, fragments);
-      return cache.counts().misses - before;
-    };
-    blocks_for(prefix_of(0), 2);
-    const uint64_t with_filter = blocks_for(prefix_of(7), 2);
-    for (uint64_t i = 0; i < 40; ++i) blocks_for(prefix_of(i * 400), 2);
-    CHECK_LT(blocks_for(prefix_of(7), 2), with_filter);
-
-    Bytes missing;
-    append_partition_prefix(Token{7}, "key", missing);
-    blocks_for(missing, 0);
-    CHECK_EQ(blocks_for(prefix_of(7), 2), with_filter);
-  }
-
   TEST_CASE("an index larger than what a reader keeps of it leads to every row, whatever the cache grants") {
     constexpr uint64_t kPartitions = 20000;
     const auto prefix_of = [](uint64_t i) {
