@@ -1,5 +1,5 @@
 """Data sets and the lake at size: RINGLET_ROWS (20,000,000) keys of 16 bytes with 20 random ones each, and a node of RINGLET_MIB (256) in a
-cgroup of as much, page cache and all: six reads of seven need the medium. Reads are uniform, 10,000 a second in an open loop; node and reads
+cgroup of as much, page cache and all: six reads of seven need the medium. Reads are uniform, RINGLET_RATE (10,000) a second in an open loop; node and reads
 have a core each.
 
 build    two sets from one CSV file, each within --memory 64M; the node loads the first
@@ -31,7 +31,8 @@ from node import Node  # noqa: E402
 from suite import BINARY, done, ringlet  # noqa: E402
 
 ROWS, MIB = int(os.environ.get("RINGLET_ROWS", "20000000")), int(os.environ.get("RINGLET_MIB", "256"))
-RATE, BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 10_000, 64, 5, 4, 11, 2
+RATE = int(os.environ.get("RINGLET_RATE", "10000"))
+BUILD_MIB, SWITCHES, SWITCH_EVERY_SECONDS, TURNS, TURN_SECONDS = 64, 5, 4, 11, 2
 PLACE = pathlib.Path(os.environ["RINGLET_CACHE"]) / "data_sets"
 KEYSPACE = "CREATE KEYSPACE bench WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
 TABLE = "CREATE TABLE bench.kv (k text PRIMARY KEY, v blob)"
