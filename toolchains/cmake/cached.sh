@@ -5,7 +5,7 @@
 # of the text of every header that went in.
 set -eu
 export CCACHE_BASEDIR="$1" CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
-export CCACHE_SLOPPINESS=pch_defines,time_macros
+export CCACHE_SLOPPINESS=pch_defines,time_macros,locale  # releases and images are built under a locale of their own
 shift
 case " $* " in *" -emit-pch "*) ;; *) exec ccache "$@" ;; esac
 
