@@ -3,6 +3,7 @@
 
 #include <cstdio>
 
+#include "cli/client/descriptor_limit.h"
 #include "cli/client/progress.h"
 #include "cli/client/whole_file.h"
 #include "cli/command.h"
@@ -60,6 +61,7 @@ std::string told(const LakeReport& report) {
 int run(const LakeWork& work) {
   auto options = options_of(work);
   if (!options) return fail_with(options.error());
+  raise_descriptor_limit();
   const auto disk = OsDisk::open(work.out);
   if (!disk) return fail_with(disk.error());
   auto out = whole_path(work.out);

@@ -2,7 +2,6 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "cli/client/descriptor_limit.h"
 #include "cli/client/node_address.h"
 #include "cli/client/whole_file.h"
 #include "cli/command.h"
@@ -44,7 +44,6 @@ namespace {
 // The contract allows ten seconds from SIGTERM to the end.
 constexpr Duration kAnswersWithin = seconds(2), kStopWithin = seconds(7);
 constexpr unsigned kEndAfterSeconds = 9;
-constexpr rlim_t kDescriptorsMax = 65536;
 
 // Signals are waited for, not handled: blocked here before any thread exists, so that every thread inherits it.
 sigset_t block_stop_signals() {
@@ -69,14 +68,6 @@ void end_in_time() {
     _exit(kDone);
   });
   alarm(kEndAfterSeconds);
-}
-
-// Each client and each sstable takes a descriptor; what a system gives by default is less than what it allows.
-void raise_descriptor_limit() {
-  rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
-  limit.rlim_cur = std::min<rlim_t>(limit.rlim_max, kDescriptorsMax);
-  setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 // Large blocks come and go with memtables: they go back to the system at once instead of into the heap.

@@ -9,6 +9,7 @@
 
 #include "cli/client/counter_writer.h"
 #include "cli/client/cql_pipeline.h"
+#include "cli/client/descriptor_limit.h"
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
 #include "cli/client/whole_file.h"
@@ -80,6 +81,7 @@ class SstableImport {
   // --- the files ---------------------------------------------------------------------------------------------------------
 
   Status open_files() {
+    raise_descriptor_limit();  // ScyllaDB has files for each tablet
     for (const std::string& folder : options_.folders) {
       struct stat about{};
       if (::stat(folder.c_str(), &about) != 0)
@@ -155,7 +157,9 @@ class SstableImport {
       } else if (target == columns.end()) {
         return fail(Errc::invalid, summary_.table + " has no column " + column->name +
                                        ", but the files have: ALTER TABLE " + summary_.table + " ADD " +
-                                       quote_if_needed(column->name) + " " + type);
+                                       quote_if_needed(column->name) + " " + type +
+                                       (column->kind == ColumnKind::static_ ? " static" : "") +
+                                       "; and DROP it again, if it was dropped where the files come from");
       }
       if (target != columns.end() && target->type != type)
         return fail(Errc::invalid, "column " + column->name + " is " + type + " in the files, and " + target->type +

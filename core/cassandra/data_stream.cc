@@ -180,9 +180,7 @@ class DataStream final : public FragmentStream {
 
   // False: nothing for the stream, an empty static row or the partition's end.
   Result<bool> next_item(Fragment& out) {
-    Head head;
-    TRY_STATUS(with_bytes([&](ByteReader& in) { head = read_head(in); }));
-    if (!head.makes_sense) return damaged("a row's clustering makes no sense");
+    TRY(const Head head, next_head());
     if (head.flags & row_flag::end_of_partition) {
       if (!open_.none()) return damaged("a range deletion has no end");
       inside_ = false;
@@ -190,14 +188,27 @@ class DataStream final : public FragmentStream {
     }
     if (head.extended & ~extended_flag::static_row)
       return fail(Errc::invalid, data_.path() + " is of a materialized view: import its base table instead");
-    TRY(const BytesView body, take(head.size));
-    ByteReader in(body);
-    in.unsigned_vint();  // previous
     const bool is_marker = (head.flags & row_flag::marker) != 0;
     const bool is_static = !is_marker && (head.extended & extended_flag::static_row) != 0;
     if (is_static != std::exchange(static_is_due_, false)) return damaged("a static row is out of place");
-    if (is_marker) return read_marker(head, in, out);
+    if (is_marker) return read_markers(head, out);
+    TRY(ByteReader in, body_of(head));
     return read_row(head, is_static, in, out);
+  }
+
+  Result<Head> next_head() {
+    if (head_ahead_) return *std::exchange(head_ahead_, std::nullopt);
+    Head head;
+    TRY_STATUS(with_bytes([&](ByteReader& in) { head = read_head(in); }));
+    if (!head.makes_sense) return damaged("a row's clustering makes no sense");
+    return head;
+  }
+
+  Result<ByteReader> body_of(const Head& head) {
+    TRY(const BytesView body, take(head.size));
+    ByteReader in(body);
+    in.unsigned_vint();  // previous
+    return in;
   }
 
   Head read_head(ByteReader& in) const {
@@ -219,7 +230,7 @@ class DataStream final : public FragmentStream {
       const auto kind = (kinds >> (2 * (i % 32))) & 3;
       const Type& type = *header_.clustering[i].type;
       head.clustering.emplace_back(kind != 0 ? BytesView() : read_value(type, false, in));
-      // Nulls are in compact tables alone, which are refused before.
+      // Nulls are in compact tables alone; such rows are not read.
       head.makes_sense &= in.bad() || ((kind & 2) == 0 && validate(type, head.clustering.back()));
     }
     head.size = in.unsigned_vint();
@@ -240,20 +251,36 @@ class DataStream final : public FragmentStream {
     return {};
   }
 
-  Result<bool> read_marker(const Head& head, ByteReader& in, Fragment& out) {
+  Bytes position_of_marker(const Head& head) const {
+    const bool after = head.kind == BoundKind::boundary_after || head.kind == BoundKind::end_after ||
+                       head.kind == BoundKind::start_after;
+    return position_of(*table_, {head.clustering, after});
+  }
+
+  // ScyllaDB may write several markers at one position, where Cassandra writes one boundary. They become one fragment.
+  Result<bool> read_markers(Head head, Fragment& out) {
+    TRY_STATUS(stand_at(position_of_marker(head), '\0'));
+    const Deletion before = open_;
+    do {
+      TRY_STATUS(apply_marker(head));
+      TRY(head, next_head());
+    } while (head.flags == row_flag::marker && position_of_marker(head) == position_);
+    head_ahead_ = std::move(head);
+    out = {.kind = Fragment::Kind::marker, .prefix = prefix_, .position = position_, .before = before, .after = open_};
+    return before != open_;
+  }
+
+  Status apply_marker(const Head& head) {
+    TRY(ByteReader in, body_of(head));
     const BoundKind kind = head.kind;
     const bool is_boundary = kind == BoundKind::boundary_before || kind == BoundKind::boundary_after;
     const bool ends = is_boundary || kind == BoundKind::end_before || kind == BoundKind::end_after;
     const bool starts = is_boundary || kind == BoundKind::start_before || kind == BoundKind::start_after;
-    const bool after =
-        kind == BoundKind::boundary_after || kind == BoundKind::end_after || kind == BoundKind::start_after;
     const Deletion first = deletion(in), second = is_boundary ? deletion(in) : first;
     if (in.bad() || !in.done() || (!ends && !starts) || ends == open_.none() || (starts && second.none()))
       return damaged("a range deletion makes no sense");
-    TRY_STATUS(stand_at(position_of(*table_, {head.clustering, after}), '\0'));
-    const Deletion before = std::exchange(open_, starts ? second : Deletion{});
-    out = {.kind = Fragment::Kind::marker, .prefix = prefix_, .position = position_, .before = before, .after = open_};
-    return before != open_;
+    open_ = starts ? second : Deletion{};
+    return {};
   }
 
   Result<bool> read_row(const Head& head, bool is_static, ByteReader& in, Fragment& out) {
@@ -376,6 +403,7 @@ class DataStream final : public FragmentStream {
   Bytes prefix_, position_, row_;
   Bytes last_place_;  // of the partition's last row or marker
   Deletion open_;
+  std::optional<Head> head_ahead_;  // read behind a marker; its body is next
   // Of the row that is read:
   Liveness liveness_;
   std::vector<CellView> cells_;

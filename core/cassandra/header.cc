@@ -95,12 +95,14 @@ class HeaderReader {
 
   Result<std::vector<HeaderColumn>> columns() {
     TRY(const uint64_t n, count());
-    std::vector<HeaderColumn> columns;
+    std::vector<HeaderColumn> columns, multi_cell;
     for (uint64_t i = 0; i < n; ++i) {
       const BytesView name = in_.sized_bytes(), type_name = in_.sized_bytes();
       TRY(TypeRef type, type_named(type_name));
-      columns.push_back({std::string(name), std::move(type)});
+      (type->is_multi_cell() ? multi_cell : columns).push_back({std::string(name), type});
     }
+    // Rows have the simple columns first. So does Cassandra's header; ScyllaDB's goes by name alone.
+    for (HeaderColumn& column : multi_cell) columns.push_back(std::move(column));
     return columns;
   }
 

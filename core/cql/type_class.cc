@@ -38,6 +38,8 @@ class ClassReader {
       if (knows_user_types_ && name == "UserType") return user_type_here(depth);
       TRY(arguments, arguments_here(depth));
     }
+    // What is inside another type is frozen, though files of ScyllaDB 3.0 do not say so.
+    if (knows_user_types_) std::ranges::transform(arguments.types, arguments.types.begin(), frozen_type);
     return make(name, arguments);
   }
 
@@ -51,7 +53,7 @@ class ClassReader {
     while (accept(',')) {
       if (!from_hex(word(" ,():"), field_names.emplace_back()) || !accept(':')) return wrong("a field without a name");
       TRY(TypeRef field, type_here(depth + 1));
-      fields.push_back(std::move(field));
+      fields.push_back(frozen_type(field));
     }
     if (!accept(')')) return wrong("a comma or a parenthesis is missing");
     return user_type(keyspace, std::move(name), std::move(field_names), std::move(fields), false);

@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/data/change_log.h"
+#include "core/query/scylla_options.h"
 #include "core/storage/compaction_options.h"
 
 namespace ringlet {
@@ -196,10 +197,12 @@ Status take_extensions(StatementProperties& properties, TableOptions& options) {
 Status take_maps(StatementProperties& properties, TableOptions& options, std::vector<std::string>& warnings) {
   TRY(auto compaction, properties.map("compaction"));
   if (compaction) {
+    translate_scylla_compaction(*compaction, warnings);
     TRY(options.compaction, stored_compaction(std::move(*compaction)));
   }
   TRY(auto compression, properties.map("compression"));
   if (compression) {
+    translate_scylla_compression(*compression, warnings);
     TRY(options.compression, stored_compression(std::move(*compression), warnings));
   }
   TRY(auto caching, properties.map("caching"));
@@ -224,9 +227,7 @@ Status apply_table_properties(StatementProperties& properties, TableOptions& opt
   TRY_STATUS(take_cdc(properties, options, warnings));
   TRY_STATUS(take_flags(properties, options));
   TRY_STATUS(take_extensions(properties, options));
-  for (const char* ignored : {"dclocal_read_repair_chance", "read_repair_chance", "paxos_grace_seconds",
-                              "synchronous_updates", "per_partition_rate_limit"})
-    if (properties.ignore(ignored)) warnings.push_back(std::string("Property '") + ignored + "' has no effect here");
+  ignore_scylla_properties(properties, warnings);
   return properties.nothing_left();
 }
 

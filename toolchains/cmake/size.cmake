@@ -16,7 +16,7 @@ set(RINGLET_SMALL
     core/cql/functions*.cc core/cql/type_resolver.cc core/cql/literals.cc core/cql/relations.cc core/cql/restriction.cc
     core/cql/restrictions_builder.cc core/cql/select*.cc core/cql/term_operations.cc core/cql/modify_plan.cc
     core/cql/modify_json.cc core/cql/modify_conditions.cc core/cql/modify_operations.cc core/cql/plan_context.cc
-    core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/table_options.cc
+    core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/*_options.cc
     core/query/statement_properties.cc core/query/processor_plan.cc core/query/prepared.cc core/query/trouble_log.cc
     core/data/json*.cc core/data/text_value.cc core/data/time_text.cc core/data/schema.cc core/data/literal*.cc core/data/change_log.cc
     core/storage/change_log_plan.cc core/storage/engine_large_rows.cc core/storage/row_growth.cc
@@ -37,7 +37,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
       cli/*.cc net/client/*.cc net/http/*.cc core/cassandra/*.cc core/meta/*.cc core/node/*.cc core/uplink/*.cc core/local/*.cc core/health/*.cc
       core/lake/lake_export.cc core/lake/lake_folder.cc core/lake/lake_record.cc core/lake/lake_snapshot.cc core/lake/parquet_pages.cc
       core/lake/parquet_reader.cc core/lake/parquet_writer.cc core/lake/thrift_reader.cc
-      core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/table_options.cc
+      core/query/describe*.cc core/query/plan_*.cc core/query/schema_*.cc core/query/system_*.cc core/query/*_options.cc
       core/query/statement_properties.cc core/query/processor_plan.cc core/query/prepared.cc core/query/trouble_log.cc
       core/cql/parse*.cc core/cql/render.cc core/cql/type_resolver.cc core/cql/modify_plan.cc core/cql/relations.cc
       core/cql/restriction.cc core/cql/restrictions_builder.cc core/cql/plan_context.cc core/cql/hide_passwords.cc

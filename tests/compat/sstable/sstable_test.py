@@ -2,11 +2,13 @@
 
 import json
 import pathlib
+import resource
 import shutil
 import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+import scylla_files as scylla  # noqa: E402
 from suite import HOST, PORT, ROOT, Folder, Node, done, flipped, refused, ringlet, run_all, test  # noqa: E402
 
 CQL = ["--host", HOST, "--port", PORT]
@@ -157,6 +159,63 @@ def files_that_do_not_fit_are_told():
         not_taken(copy, "sst_odd.other", "QatCompressor", "upgradesstables")
         data.rename(copy / "la-1-big-Data.db")
         not_taken(copy, "sst_odd.other", "la-1-big", "upgradesstables")
+
+
+@test
+def scylla_columns():
+    """In ScyllaDB's layout a collection may stand before a simple column, and a user type in a set need not be called frozen."""
+    make("sst_scylla", "t (p int, c int, a set<int>, b int, d set<frozen<addr>>, PRIMARY KEY (p, c))")
+    address = scylla.java("User", "sst_scylla", b"addr".hex(), f"{b'street'.hex()}:{scylla.java('UTF8')}")
+    with Folder() as folder:
+        scylla.write_sstable(folder, {"a": scylla.java("Set", scylla.INT), "b": scylla.INT, "d": scylla.java("Set", address)},
+                             scylla.row(1, scylla.int_cell(7), scylla.set_cells(scylla.int32(3)), scylla.set_cells(scylla.int32(1) + b"S")))
+        imported("sst_scylla.t", folder)
+    row = json.loads(rows("SELECT JSON a, b, d FROM sst_scylla.t")[0]["[json]"])
+    assert (row["a"], row["b"], [one["street"] for one in row["d"]]) == ([3], 7, ["S"]), row
+
+
+@test
+def scylla_markers():
+    """Ranges that meet without a boundary delete by their own timestamps, and a range that is empty deletes nothing."""
+    make("sst_scylla", "t (p int, c int, v int, PRIMARY KEY (p, c))")
+    cql("; ".join(f"INSERT INTO sst_scylla.t (p, c) VALUES (1, {c}) USING TIMESTAMP {scylla.EPOCH_US + (15 if c > 1 else 5)}" for c in range(8)))
+    with Folder() as folder:
+        scylla.write_sstable(folder, {"v": scylla.INT},
+                             scylla.marker(scylla.START_BEFORE, 1, 10), scylla.marker(scylla.END_BEFORE, 3, 10),
+                             scylla.marker(scylla.START_BEFORE, 3, 20), scylla.row(4, scylla.int_cell(1), timestamp=25),
+                             scylla.marker(scylla.END_AFTER, 5, 20), scylla.marker(scylla.START_BEFORE, 7, 30), scylla.marker(scylla.END_BEFORE, 7, 30))
+        imported("sst_scylla.t", folder)
+    assert [row["c"] for row in rows("SELECT c FROM sst_scylla.t")] == [0, 2, 4, 6, 7]
+
+
+@test
+def scylla_tablets():
+    """A folder may have more files than a process is given descriptors by default."""
+    make("sst_scylla", "t (p int, c int, v int, PRIMARY KEY (p, c))")
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with Folder() as folder:
+        for c in range(200):
+            scylla.write_sstable(folder, {"v": scylla.INT}, scylla.row(c, scylla.int_cell(c)), generation=c)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (100, limits[1]))
+        try:
+            imported("sst_scylla.t", folder)
+        finally:
+            resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    assert [row["v"] for row in rows("SELECT v FROM sst_scylla.t")] == list(range(200))
+
+
+@test
+def scylla_schema():
+    """ScyllaDB's default options make a table, which is described in Cassandra's words; one that was to be encrypted is refused."""
+    make("sst_scylla", "t (p int PRIMARY KEY) WITH compaction = {'class': 'IncrementalCompactionStrategy', 'sstable_size_in_mb': '1000'} "
+         "AND compression = {'sstable_compression': 'LZ4WithDictsCompressor'} AND tablets = {'min_tablet_count': '8'} "
+         "AND speculative_retry = '99.0PERCENTILE' AND tombstone_gc = {'mode': 'timeout', 'propagation_delay_in_seconds': '3600'}")
+    described = cql("DESCRIBE TABLE sst_scylla.t").out
+    assert "compaction.SizeTieredCompactionStrategy" in described and "compress.LZ4Compressor" in described, described
+    cql("ALTER TABLE sst_scylla.t WITH compaction = {'class': 'NullCompactionStrategy'}")
+    assert "'enabled': 'false'" in cql("DESCRIBE TABLE sst_scylla.t").out
+    encrypted = ringlet("cql", HOST, PORT, "-e", "ALTER TABLE sst_scylla.t WITH scylla_encryption_options = {'secret_key_strength': '128'}")
+    assert encrypted.code == 1 and "scylla_encryption_options" in encrypted.err, encrypted
 
 
 if __name__ == "__main__":
