@@ -35,6 +35,8 @@ class File {
   // Grows the file to at least `size` bytes, zeros past its old end, with room for all of them: later writes below `size`
   // find no ENOSPC. Like any change of size it needs a sync.
   virtual Status reserve_now(uint64_t size) = 0;
+  // Takes what is synced of the file out of the page cache, as far as the system does so: the next read is the medium's.
+  virtual void drop_cached_now() {}
 
   // What the page cache holds, without waiting: nullopt where the medium would be needed (or the system cannot tell).
   virtual Result<std::optional<size_t>> read_cached(uint64_t offset, std::span<char> out) = 0;

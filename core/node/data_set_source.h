@@ -16,7 +16,7 @@ class DataSetStream {
   virtual ~DataSetStream() = default;
   virtual Result<Bytes> read() = 0;  // the next piece, at most kDataSetPieceBytes; empty at the end
 };
-inline constexpr size_t kDataSetPieceBytes = 256u << 10;
+inline constexpr size_t kDataSetPieceBytes = 64u << 10;  // hashed without a pause, perhaps on the core of a shard
 
 class DataSetSource {
  public:

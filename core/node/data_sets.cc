@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/access/sha256.h"
+#include "core/base/checksum.h"
 #include "core/base/numbers.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
@@ -337,10 +338,10 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, c
   CO_TRY_STATUS(make_sstable_folder(disk, set));
   const std::string path = sstable_path(set, id) + std::string(kUnfinishedSuffix);
   const uint64_t done_before = fetch.bytes_done;
-  Status copied;
   for (int tries = 1;; ++tries) {
-    copied = co_await copy(source, file, path, wanted, fetch);
-    if (copied) copied = co_await check(path, file);
+    const auto checksum = co_await copy(source, file, path, wanted, fetch);
+    Status copied = checksum ? Status{} : fail(checksum.error());
+    if (copied) copied = co_await read_back(path, file.bytes, *checksum);
     if (copied) break;
     (void)disk.remove(path);
     fetch.bytes_done = done_before;
@@ -353,38 +354,47 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, c
   co_return Status{};
 }
 
-Task<Status> DataSets::copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
-                            const Wanted& wanted, Fetch& fetch) {
+// Returns the checksum of what was written: SHA-256 once more would take half a processor from readers.
+Task<Result<uint32_t>> DataSets::copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
+                                      const Wanted& wanted, Fetch& fetch) {
   CO_TRY(const auto stream, source.open(file.name()));
   CO_TRY(const auto to, node_.env().disk.open(path, OpenMode::create));
   Sha256 hash;
+  RunningChecksum checksum;
+  checksum.begin(0);
   uint64_t at = 0;
   while (true) {
     CO_TRY(const Bytes piece, stream->read());
     if (piece.empty() || at + piece.size() > file.bytes) break;
     CO_TRY_STATUS(to->write_now(at, piece));
+    to->drop_cached_now();  // starts writing, too: readers never queue behind a whole file
     hash.add(piece);
+    checksum.add(piece);
     at += piece.size();
     fetch.bytes_done += piece.size();
     CO_TRY_STATUS(co_await pace(piece.size(), wanted.note.bytes_per_second));
   }
-  if (at == file.bytes && hash.finish_as_hex() == file.sha256) co_return Status{};
-  co_return fail(Errc::corrupt, file.name() + " at " + wanted.note.source + " is not what the manifest says");
+  if (at != file.bytes || hash.finish_as_hex() != file.sha256)
+    co_return fail(Errc::corrupt, file.name() + " at " + wanted.note.source + " is not what the manifest says");
+  CO_TRY_STATUS(to->sync_now());
+  to->drop_cached_now();  // or read_back() would see the page cache
+  co_return checksum.value();
 }
 
-// What the medium gives back. That its blocks are whole is in the hash, too: looking at each row would take a hundred times as long.
-Task<Status> DataSets::check(const std::string& path, const DataSetFile& file) {
+// What the medium gives back. Equal bytes have whole blocks: looking at each row would take a hundred times as long.
+Task<Status> DataSets::read_back(const std::string& path, uint64_t bytes, uint32_t checksum) {
   CO_TRY(const auto written, node_.env().disk.open(path, OpenMode::read));
-  Sha256 hash;
+  RunningChecksum found;
+  found.begin(0);
   Bytes piece;
-  for (uint64_t at = 0; at < file.bytes; at += piece.size()) {
-    resize_for_overwrite(piece, static_cast<size_t>(std::min<uint64_t>(kDataSetPieceBytes, file.bytes - at)));
+  for (uint64_t at = 0; at < bytes; at += piece.size()) {
+    resize_for_overwrite(piece, static_cast<size_t>(std::min<uint64_t>(kDataSetPieceBytes, bytes - at)));
     CO_TRY(const size_t read, written->read_now(at, piece));
     if (read != piece.size()) break;
-    hash.add(piece);
+    found.add(piece);
     CO_TRY_STATUS(co_await pace(piece.size()));
   }
-  if (hash.finish_as_hex() == file.sha256) co_return Status{};
+  if (found.value() == checksum) co_return Status{};
   co_return fail(Errc::io, path + " does not hold what was written to it: is the medium damaged?");
 }
 

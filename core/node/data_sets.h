@@ -88,9 +88,9 @@ class DataSets {
   Status check_space(const std::vector<DataSetFile>& files) const;
   Task<Status> fetch_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, FileId id,
                           Uuid manifest, Fetch& fetch);
-  Task<Status> check(const std::string& path, const DataSetFile& file);
-  Task<Status> copy(DataSetSource& source, const DataSetFile& file, const std::string& path, const Wanted& wanted,
-                    Fetch& fetch);
+  Task<Status> read_back(const std::string& path, uint64_t bytes, uint32_t checksum);
+  Task<Result<uint32_t>> copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
+                              const Wanted& wanted, Fetch& fetch);
   Task<Status> pace(uint64_t bytes, uint64_t bytes_per_second = 0);
   Task<Status> commit(const TableId& set, FileId id, std::optional<FileId> replaced);
   template <class Plan>

@@ -130,6 +130,8 @@ Status OsFile::fill_with_zeros(uint64_t size) {
   return {};
 }
 
+void OsFile::drop_cached_now() { (void)posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
+
 Result<std::optional<size_t>> OsFile::read_cached(uint64_t offset, std::span<char> out) {
   // Who asks so looks for single blocks, and reads ahead by itself where it scans. The kernel would take cached neighbours of a block for a scan.
   if (!is_read_at_random_.load(std::memory_order_relaxed) && !is_read_at_random_.exchange(true))

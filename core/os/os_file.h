@@ -35,6 +35,7 @@ class OsFile final : public File {
   Result<bool> in_place_now() override;
   Status truncate_now(uint64_t size) override;
   Status reserve_now(uint64_t size) override;
+  void drop_cached_now() override;
   Result<std::optional<size_t>> read_cached(uint64_t offset, std::span<char> out) override;
   Task<Result<size_t>> read(uint64_t offset, std::span<char> out) override;
   Task<Status> write_and_sync(uint64_t offset, BytesView bytes) override;

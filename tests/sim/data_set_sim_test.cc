@@ -262,6 +262,32 @@ TEST_SUITE("data_set_sim") {
     });
   }
 
+  TEST_CASE("sim: a file of a data set that the medium did not keep is fetched again before the set is ready") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      const Table table = model_table(1, "ks", true);
+      Places places;
+      places.build(world.disk, table, 'a');
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make({table}));
+      {
+        DataSets sets(driver.node(), places.opener());
+        sets.start();
+        world.disk.plan({.kind = FaultKind::lose, .op = DiskOp::write, .path_contains = "sstables/"});
+        require_ok(co_await load(world, sets, table, "a"));
+        CHECK_EQ(world.disk.faults_fired(), 1);
+        require_ok(co_await use(sets, table));
+        world.disk.crash();
+        co_await sets.stop();
+        (void)co_await driver.stop(world.clock.now());
+      }
+      world.restart(1);
+      require_ok(co_await driver.start(1));
+      CHECK_EQ(co_await letter_of(driver, table), "a");
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: a ring has one data set or the next, whole, through every node, also one that was away meanwhile") {
     for (const uint64_t seed : seeds(4)) {
       run_cluster(seed, {.shards = 1 + seed % 2, .factor = 2}, [](SimCluster& cluster) -> Task<void> {

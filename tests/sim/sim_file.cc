@@ -51,6 +51,10 @@ Task<Result<size_t>> SimFile::read(uint64_t offset, std::span<char> out) {
   co_return copy_out(offset, out);
 }
 
+void SimFile::drop_cached_now() {
+  if (!disk_.dead(life_) && file().unsynced.empty() && file().unsynced_sizes.empty()) file().cache = file().medium;
+}
+
 Result<uint64_t> SimFile::size_now() {
   TRY(const Plan plan, begin(DiskOp::size));
   TRY_STATUS(disk_.end(plan, path_));
