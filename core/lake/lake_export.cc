@@ -16,8 +16,6 @@
 namespace ringlet {
 namespace {
 
-constexpr uint64_t kRowsAtOnce = 64;  // about 100 us of work
-
 constexpr uint64_t kTasksWanted = 16;     // of a table of any size: so many parts can be made side by side
 constexpr uint64_t kChangedShareMax = 2;  // a half of the files' bytes
 constexpr size_t kGroupBytesLeast = 8u << 20;
@@ -35,7 +33,7 @@ class TableExport {
       : disk_(disk),
         clock_(clock),
         options_(options),
-        reading_{disk, clock, budget, bytes_read_},
+        reading_{disk, clock, budget, bytes_read_, options.give_way},
         snapshots_(snapshots),
         table_(std::move(table)),
         writer_("." + std::to_string(options.part) + "-of-" + std::to_string(options.parts)) {}
@@ -226,7 +224,7 @@ class TableExport {
       CO_TRY_STATUS(rows.add(changes.row(), changes.is_deleted()));
       ++counts.rows;
       counts.deleted += changes.is_deleted() ? 1 : 0;
-      if (++progress_.rows % kRowsAtOnce == 0 && options_.give_way) options_.give_way();
+      ++progress_.rows;
     }
   }
 

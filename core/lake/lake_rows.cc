@@ -15,6 +15,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint64_t kStepBytes = 64u << 10;  // between looks at the clock
+constexpr uint64_t kTurnBytes = 1u << 10;   // between offers of the processor to others: some 40 us of work
 
 // Keeps to the budget, and tells errors by the file's true name.
 class Input final : public FragmentStream {
@@ -28,6 +29,7 @@ class Input final : public FragmentStream {
     if (!step) return fail(error_in_folder(std::move(step).error(), folder_));
     const uint64_t bytes = *step == Step::fragment ? out.position.size() + out.row.size() + 8 : 0;
     unpaid_bytes_ += bytes;
+    if (reading_.give_way && reading_.bytes_read % kTurnBytes + bytes >= kTurnBytes) reading_.give_way();
     reading_.bytes_read += bytes;
     return step;
   }

@@ -31,6 +31,7 @@ struct LakeReading {
   const Clock& clock;
   CompactionBudget& budget;
   uint64_t& bytes_read;
+  const std::function<void()>& give_way;  // may be empty
 };
 
 // Some files of a snapshot as few streams. Everything given outlives the streams.

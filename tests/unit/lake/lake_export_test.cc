@@ -277,6 +277,19 @@ TEST_SUITE("lake_export") {
     CHECK_EQ(same.record.number, 2);
   }
 
+  TEST_CASE("an export gives the processor to others also while the rows that it compares are equal") {
+    std::mt19937_64 dice(9);
+    MemoryDisk disk;
+    const Model model = random_table(dice, 300);
+    for (const FileId id : {FileId{1}, FileId{2}}) write_file(disk, id, model);
+    take_snapshot(disk, "one", 200, {FileId{1}});
+    take_snapshot(disk, "merged", 201, {FileId{2}});
+    exported(disk, {"one"}, {.out = "lake"});
+    int turns = 0;
+    CHECK_EQ(exported(disk, {"merged"}, {.out = "lake", .give_way = [&] { ++turns; }}).record.counts.rows, 0);
+    CHECK_GT(turns, 0);
+  }
+
   TEST_CASE("without the last export's snapshot everything is exported again, and says why") {
     std::mt19937_64 dice(11);
     MemoryDisk disk;
