@@ -3,10 +3,10 @@ cgroup of as much, page cache and all: six reads of seven need the medium. Reads
 have a core each.
 
 build    two sets from one CSV file, each within --memory 64M; the node loads the first
-load     reads while the second set loads
+load     reads while the second set loads at 8 MiB a second
 switch   reads alone, and while the table is switched five times
 cached   the same without the cgroup, and with both sets in the page cache
-lake     reads alone and beside `ringlet lake export` of the table, by turns, without the cgroup
+lake     reads alone and beside `ringlet lake export` of the table, by turns, without the cgroup; the export may use any core
 
 No request may fail and no cap be passed; latencies are for a reader to judge. Steps that are named leave their files for the next one.
 """
@@ -123,7 +123,7 @@ def build():
 
 def load():
     with running_node() as node:
-        loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--http-port", str(node.http_port), "--json"],
+        loading = subprocess.Popen([BINARY, "dataset", "load", "bench.kv", PLACE / "2", "--rate", "8M", "--http-port", str(node.http_port), "--json"],
                                    stdout=subprocess.DEVNULL)
         while loading.poll() is None:
             figures(reads(node, 10), "while the next set loads")
@@ -159,7 +159,7 @@ def lake():
         alone, beside, worked_seconds = [], [], 0
         for turn in range(TURNS):
             alone.append(figures(reads(node, TURN_SECONDS)))
-            export = subprocess.Popen(["taskset", "-c", str(CORES[0]), BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out",
+            export = subprocess.Popen([BINARY, "lake", "export", PLACE / "node/snapshots" / name, "--out",
                                        PLACE / "lake" / str(turn)], stdout=subprocess.DEVNULL)
             beside.append(figures(reads(node, TURN_SECONDS)))
             assert export.poll() is None, "the export has ended before the reads beside it"

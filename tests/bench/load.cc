@@ -4,8 +4,8 @@
 //   load --target ringlet|redis --port P [--host H] --op read|write|fill [--connections 50] [--in-flight 1] [--seconds 5]
 //        [--keys 100000] [--value-bytes 100] [--rate R] [--server-pid PID] [--overloaded-is-fine 1] [--route any|owner|other]
 //        [--spin 0]
-// With a rate the generator spins on its core. With `--spin 0` it sleeps between requests, and sends up to 1 ms late, which counts as latency:
-// for loads where a virtual disk needs a processor, too.
+// With a rate the generator spins on its core. With `--spin 0` it sends what is due once a millisecond and sleeps between; the delay counts as
+// latency. That is for loads on a virtual disk: a host goes on running a guest's core through shorter sleeps, and has no time left for the disk.
 // `owner` asks each connection for keys of its own shard alone, `other` for the other keys alone.
 // `fill` writes every key once. Prints one JSON object; per_cpu_second needs --server-pid. Errors make it fail.
 #include <arpa/inet.h>
@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -188,13 +189,19 @@ class Load {
     if (rate_ == 0)
       for (Connection& c : connections_) fill_slots(c);
     for (Connection& c : connections_) send(c);
+    const int timer = rate_ != 0 && !spins_ ? tick_each_millisecond() : -1;
     epoll_event events[256];
     while (now_nanos() < end || busy()) {
       if (fill_ && next_key_ >= keys_ && !busy()) break;
       stopping_ = now_nanos() >= end;
-      if (rate_ != 0 && !stopping_) issue_due();
-      const int n = epoll_wait(epoll_, events, 256, rate_ == 0 || stopping_ ? 100 : spins_ ? 0 : 1);
-      for (int i = 0; i < n; ++i) serve(*static_cast<Connection*>(events[i].data.ptr), events[i].events);
+      if (rate_ != 0 && !stopping_ && spins_) issue_due();
+      const int n = epoll_wait(epoll_, events, 256, rate_ == 0 || stopping_ || !spins_ ? 100 : 0);
+      for (int i = 0; i < n; ++i) {
+        if (events[i].data.ptr != nullptr)
+          serve(*static_cast<Connection*>(events[i].data.ptr), events[i].events);
+        else if (uint64_t ticks; ::read(timer, &ticks, sizeof ticks) > 0 && !stopping_)
+          issue_due();
+      }
       if (now_nanos() > end + 10'000'000'000) die("requests are still unanswered ten seconds after the end");
     }
     seconds_ = static_cast<double>(now_nanos() - begin_) / 1e9;
@@ -216,6 +223,14 @@ class Load {
  private:
   bool busy() const { return outstanding_ != 0; }
 
+  int tick_each_millisecond() {
+    const int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    const itimerspec period{.it_interval = {.tv_nsec = 1'000'000}, .it_value = {.tv_nsec = 1'000'000}};
+    epoll_event event{.events = EPOLLIN, .data = {.ptr = nullptr}};
+    if (timerfd_settime(timer, 0, &period, nullptr) != 0 || epoll_ctl(epoll_, EPOLL_CTL_ADD, timer, &event) != 0)
+      die("cannot make a timer");
+    return timer;
+  }
   void learn_shard(Connection& c) {
     const std::string supported = blocking_exchange(c.fd, dialect_, Cql::frame(0x05, 0, ""));
     c.shard = ShardId{supported_number(supported, "SCYLLA_SHARD")};
