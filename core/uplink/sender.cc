@@ -390,10 +390,13 @@ void UplinkSender::count_waiting_time() {
     }
 }
 
-// On a full disk what waits goes bit by bit: writers come first.
+// On a full disk what waits goes bit by bit: writers come first. A file that near tells cannot be given up, so it does not count against
+// keep_bytes either: it would push out all newer ones.
 std::vector<UplinkLane::WaitingFile> UplinkSender::take_beyond_bounds() {
   const bool is_full = parts_.local.reserve().full();
-  const auto counts = [is_full](const UplinkLane::WaitingFile& file) { return is_full || !file.is_copy; };
+  const auto counts = [is_full](const UplinkLane::WaitingFile& file) {
+    return is_full || (!file.is_copy && file.is_needed());
+  };
   uint64_t bytes = 0;
   for (const auto& of : tables_)
     for (const UplinkLane::WaitingFile& file : of->lane.files()) bytes += counts(file) ? file.bytes : 0;
@@ -466,9 +469,10 @@ UplinkReport UplinkSender::report() const {
     for (const UplinkLane::Change& change : of->lane.near()) report.waiting_bytes += change.mutation.size();
     for (const UplinkLane::WaitingFile& file : of->lane.files()) {
       ++report.waiting_files;
+      report.oldest = std::min(report.oldest, file.rows.first);
+      if (!file.is_needed()) continue;  // counted with near
       report.waiting_rows += file.rows.rows;
       report.waiting_bytes += file.bytes;
-      report.oldest = std::min(report.oldest, file.rows.first);
     }
     if (report.trouble.empty() && !of->trouble.empty()) report.trouble = of->wanted.name() + ": " + of->trouble;
   }

@@ -23,10 +23,11 @@ std::string uplink_file_path(const std::string& uplink, const UplinkLane::Waitin
 
 UplinkLane::WaitingFile waiting_file(const TableId& table, const SstableReader& file) {
   const SstableStatistics& statistics = file.statistics();
+  const uint64_t deletions = statistics.partition_deletions + (statistics.markers + 1) / 2;  // count as a row each
   return {table,
           file.id(),
           statistics.file_bytes,
-          {statistics.rows + statistics.static_rows, statistics.min_timestamp, statistics.max_timestamp}};
+          {statistics.rows + statistics.static_rows + deletions, statistics.min_timestamp, statistics.max_timestamp}};
 }
 
 static Result<LeftFile> read_left_file(Disk& disk, const std::string& uplink, UplinkLane::WaitingFile file) {

@@ -311,6 +311,43 @@ Task<void> too_much_waits(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> flush(Site& site) {
+  require_ok(co_await site.node.flush(*site.node.node().catalog().schema()->table("k", "t")));
+}
+
+// The first file holds what memory holds too, and is over the bound by itself. The large row fits into no memory for uplinks.
+Task<void> newest_rows_wait(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 20'000});
+  scene.weather.is_down = true;
+  Bytes text(30'000, '\0');
+  for (char& letter : text) letter = static_cast<char>('A' + roll(scene.dice, 50));
+  for (const Bytes& value : {text, Bytes(1'100'000, 'x'), Bytes("newest")}) {
+    co_await scene.gateway.cql.must(numbered(1, value));
+    co_await flush(scene.gateway);
+    co_await scene.gateway.sleep(seconds(15));
+    if (value == text) CHECK_EQ((co_await scene.uplink()).report.waiting_rows, 1);
+  }
+  scene.weather.is_down = false;
+  CHECK(co_await scene.gets_through());
+  const Content here = co_await content_of(scene.gateway), there = co_await content_of(scene.target);
+  CHECK_EQ(difference(here, there), "");
+  co_await scene.end();
+}
+
+Task<void> deletions_wait(Scene& scene) {
+  co_await scene.begin({.keep_seconds = 600});
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("DELETE FROM k.t WHERE p = 1");
+  co_await scene.gateway.cql.must("DELETE FROM k.t WHERE p = 2 AND c > 3");
+  co_await flush(scene.gateway);
+  co_await scene.gateway.lose_power(0);
+  co_await scene.dial();
+  CHECK_EQ((co_await scene.uplink()).report.waiting_rows, 2);
+  co_await scene.gateway.sleep(seconds(700));
+  CHECK_EQ((co_await scene.uplink()).report.losses.rows, 2);
+  co_await scene.end();
+}
+
 Task<void> old_rows_wait(Scene& scene) {
   Site& gateway = scene.gateway;
   co_await scene.begin({.keep_seconds = 3 * 3600});
@@ -366,6 +403,14 @@ TEST_CASE("sim: rows that have waited for a link for minutes arrive after a powe
 
 TEST_CASE("sim: rows that waited for an uplink in vain are counted, and no writer waits for them") {
   for (const uint64_t seed : seeds(3)) play(seed, too_much_waits);
+}
+
+TEST_CASE("sim: an uplink over its bound keeps the newest rows, also behind those that wait in memory") {
+  play(1, newest_rows_wait);
+}
+
+TEST_CASE("sim: deletions of partitions and ranges count among what waits for an uplink, and what it loses") {
+  play(1, deletions_wait);
 }
 
 TEST_CASE("sim: rows are too old for an uplink by how long they waited, whatever their timestamps and the clock say") {
