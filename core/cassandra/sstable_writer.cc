@@ -123,7 +123,7 @@ class Writer final : public SstableWriter {
         stem_(std::move(stem)),
         table_(std::move(table)),
         hidden_(hidden_columns(*table_)),
-        bases_(bases),
+        bases_{bases.timestamp, std::min(bases.local, kLastSecond), bases.ttl},
         data_(std::move(data)),
         index_(std::move(index)) {
     for (const Column* column : in_file_order(table_->statics)) statics_.push_back({column, {}, {}});

@@ -161,6 +161,20 @@ TEST_SUITE("cassandra files") {
       CHECK_EQ(show(written_and_read(fragments, disk)), show(fragments));
     }
   }
+  TEST_CASE("a file in which everything expires after 2038 counts its times from a second that Cassandra can hold") {
+    MemoryDisk disk;
+    auto writer = cassandra::SstableWriter::create(disk, "", table_of_kit(), {.local = 2'300'000'000});
+    REQUIRE(writer);
+    std::mt19937_64 dice(7);
+    Model model = random_model(dice, {.rows = 20});
+    for (auto& [prefix, partition] : model) partition.statics.clear();
+    for (const OwnedFragment& fragment : fragments_of(model, true)) REQUIRE((*writer)->add(fragment.view()));
+    REQUIRE((*writer)->finish());
+    const auto sstable = cassandra::open_sstable(disk, {"/nb-1-big-", cassandra::Era::four});
+    REQUIRE(sstable);
+    CHECK_LT(sstable->header.bases.local, INT32_MAX);
+  }
+
   TEST_CASE("the index leads to the blocks of a wide partition") {
     std::mt19937_64 dice(7);
     std::vector<OwnedFragment> fragments;
