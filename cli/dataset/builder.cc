@@ -198,7 +198,9 @@ class Build {
     CsvRecord header;  // a column without a name is passed over
     for (size_t i = 0; i < reader->fields(); ++i) {
       const std::string& name = reader->name_of(i);
-      header.fields.emplace_back(taken == ",," || taken.contains("," + name + ",") ? name : "");
+      const bool is_pandas_index =
+          name.starts_with("__index_level_") && std::ranges::count(all_.columns, name, &TableColumn::name) == 0;
+      header.fields.emplace_back((taken == ",," && !is_pandas_index) || taken.contains("," + name + ",") ? name : "");
     }
     const auto fields = fields_of_header(header, all_.columns);
     if (!fields)

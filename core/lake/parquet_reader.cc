@@ -2,6 +2,8 @@
 #include "core/lake/parquet_reader.h"
 
 #include <algorithm>
+#include <bit>
+#include <cmath>
 
 #include "core/data/json_value.h"
 #include "core/data/text_value.h"
@@ -420,6 +422,20 @@ Result<Bytes> ParquetReader::convert(const Leaf& leaf, BytesView value) {
   }
 }
 
+// pandas keeps whole numbers beside nulls as doubles, and days as timestamps. From 2^53 on a double may be a rounded number.
+static std::string text_for(TypeKind wanted, TypeKind stored, BytesView value) {
+  using enum TypeKind;
+  std::string shown = show_text(stored, value);
+  if (stored == timestamp && wanted == date && load_big<int64_t>(value.data()) % kDayMs == 0)
+    return shown.substr(0, shown.find_first_of(" T"));
+  const bool wants_integer =
+      wanted == tinyint || wanted == smallint || wanted == int_ || wanted == bigint || wanted == varint;
+  if (stored != double_ || !wants_integer) return shown;
+  const auto number = std::bit_cast<double>(load_big<uint64_t>(value.data()));
+  return std::abs(number) < 0x1p53 && number == std::trunc(number) ? std::to_string(static_cast<int64_t>(number))
+                                                                   : shown;
+}
+
 Result<std::optional<Bytes>> ParquetReader::as_type(const Leaf& leaf, Bytes value, const Type& type) {
   const bool is_16 = leaf.kind == TypeKind::blob && value.size() == 16;
   const bool as_it_is = (leaf.kind == type.kind && type.kind != TypeKind::decimal) ||
@@ -435,7 +451,7 @@ Result<std::optional<Bytes>> ParquetReader::as_type(const Leaf& leaf, Bytes valu
     return from_json(type, json);
   }
   if (!type.parameters.empty()) return fail(Errc::invalid, "a single value is no " + to_cql(type));
-  const std::string shown = show_text(leaf.kind, value);
+  const std::string shown = text_for(type.kind, leaf.kind, value);
   if (!is_text(type) && shown.find_first_not_of(" \t") == std::string::npos) return std::nullopt;
   TRY(Bytes parsed, parse_text(type.kind, shown));
   return parsed;

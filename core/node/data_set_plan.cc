@@ -35,8 +35,9 @@ std::string difference(const Table& a, const Table& b) {
 Status check_columns(const Table& set, const Table& table) {
   const std::string column = difference(table, set);
   if (column.empty() && set.is_compact == table.is_compact) return {};
-  return invalid("the data set does not fit " + full_name(table.keyspace, std::string(name_in_use(table.name))) +
-                 (column.empty() ? "" : ": column '" + column + "' is missing in one of them, or another one"));
+  return invalid(
+      "the data set does not fit " + full_name(table.keyspace, std::string(name_in_use(table.name))) +
+      (column.empty() ? "" : ": column '" + column + "' is missing in one of them, or differs in type, kind or order"));
 }
 
 uint64_t version_of(const RingRef& ring) { return ring ? ring->version().raw : 0; }

@@ -6,6 +6,7 @@ import pathlib
 import sys
 
 import duckdb
+import pyarrow
 import pyarrow.parquet as parquet
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
@@ -180,6 +181,28 @@ def refusals():
         refused(ringlet("lake", "export", folder / "none", "--out", folder / "lake"), "none")
         refused(ringlet("lake", "export", folder, "--out", folder / "lake"), "no snapshot")
         assert ringlet("lake", "export", folder, "--out", folder / "lake", "--part", "3/2").code == 2
+
+
+@test
+def frames_as_data_sets():
+    """As pandas writes them, whole numbers beside nulls are floats, days are moments and the index is a column: a data set takes what is exact."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        table = "CREATE TABLE k.frame (id int PRIMARY KEY, n bigint, day date)"
+        (folder / "frame.cql").write_text(table)
+
+        def build(name, number, moment):
+            parquet.write_table(pyarrow.table({"id": [1, 2], "n": [number, None], "day": [moment, None], "__index_level_0__": [5, 9]}), folder / "frame")
+            return ringlet("dataset", "build", "k.frame", "--schema", folder / "frame.cql", "--from", folder / "frame", "--out", folder / name)
+
+        midnight = datetime.datetime(1969, 12, 31)
+        refused(build("half", 1.5, midnight), "1.5")
+        refused(build("rounded", 2.0 ** 53, midnight), "9.007")
+        refused(build("noon", 1.0, midnight.replace(hour=12)), "1969-12-31")
+        done(build("exact", -3e12, midnight))
+        done(node.cql(TABLES + table))
+        done(ringlet("dataset", "load", "k.frame", folder / "exact", "--switch", "--http-port", node.http_port))
+        found = done(ringlet("cql", "127.0.0.1", node.port, "--json", "-e", "SELECT n, day FROM k.frame WHERE id IN (1, 2)")).rows()
+        assert found == [{"n": -3 * 10 ** 12, "day": "1969-12-31"}, {"n": None, "day": None}], found
 
 
 run_all()

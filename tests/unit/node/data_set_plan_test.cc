@@ -138,7 +138,8 @@ TEST_SUITE("data set plan") {
 
   TEST_CASE("a set with other columns, and one that is in use, are refused") {
     Scene scene;
-    CHECK(scene.load('a', "w").error().detail.ends_with("column 'v' is missing in one of them, or another one"));
+    CHECK(scene.load('a', "w").error().detail.ends_with(
+        "column 'v' is missing in one of them, or differs in type, kind or order"));
     scene.put('a');
     CHECK(scene.load('a').error().detail.ends_with("is in use already"));
     CHECK_FALSE(plan_remove(*scene.schema, "ks", "t", "6161"));
