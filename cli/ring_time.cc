@@ -51,7 +51,7 @@ Task<void> RingTime::stop() {
 
 Task<void> RingTime::follow() {
   const Clock& clock = machine_.env().clock;
-  const auto read_authority = [this] { return CertificateFiles(machine_.disk()).read_authority(); };
+  const auto read_authority = [this] { return CertificateFiles(machine_.disk(), machine_.env().log).read_authority(); };
   for (size_t turn = 0; !stopping_; ++turn) {
     const RingRef ring = co_await node_.catalog().ring();
     std::vector<std::string> peers;

@@ -18,7 +18,7 @@ constexpr Duration kAskEvery = seconds(1), kAskFor = seconds(20), kSchemaWithin 
 // The key of the certificate that peers see is in no file: each start makes another one, and so does `ringlet cert renew`.
 Result<RingAuthority> show_certificate(Machine& machine, const NodeId& self) {
   bool is_new = false;
-  TRY(const KeyAndCertificate authority, CertificateFiles(machine.disk()).authority_or_new(is_new));
+  TRY(const KeyAndCertificate authority, CertificateFiles(machine.disk(), machine.env().log).authority_or_new(is_new));
   TRY(const KeyAndCertificate own, make_certificate(authority, {{kPeerName}, peer_identity(self), kNoEnd}));
   TRY_STATUS(machine.peers().use(own, authority.certificate));
   TRY(const CertificateFacts facts, read_certificate(authority.certificate));
@@ -59,7 +59,8 @@ Task<Status> enter_ring(Machine& machine, Node& node) {
     co_return fail(admission.error().code,
                    "cannot join the ring through " + node.ring_entry().through + ": " + admission.error().detail);
   const auto keep = [&] {
-    return CertificateFiles(machine.disk()).write_authority({admission->certificate, admission->key});
+    return CertificateFiles(machine.disk(), machine.env().log)
+        .write_authority({admission->certificate, admission->key});
   };
   CO_TRY_STATUS(co_await run_on(machine.handshakes(), keep));
   co_return co_await node.enter(*std::move(admission));

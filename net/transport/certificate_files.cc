@@ -4,6 +4,7 @@
 namespace ringlet {
 
 constexpr const char* kAuthorityPair = "certs/ca.key";
+constexpr const char* kSparePair = "certs/spare.key";
 constexpr const char* kNodePair = "certs/node.pem";
 constexpr uint64_t kFileBytesMax = 1u << 20;
 
@@ -25,10 +26,24 @@ Result<KeyAndCertificate> CertificateFiles::read_pair(const std::string& path, c
   return pair;
 }
 
-Result<KeyAndCertificate> CertificateFiles::read_authority() {
-  TRY(KeyAndCertificate authority,
+// A ca.key that somebody has removed asks for a new authority, so the name is never missing here. A full disk hinders only the mending.
+Result<KeyAndCertificate> CertificateFiles::read_authority_or_spare() {
+  auto authority =
       read_pair(kAuthorityPair,
-                "put back its copy, or remove the file: then a new authority is made, which clients have to be given"));
+                "put back its copy, or remove the file: then a new authority is made, which clients have to be given");
+  if (authority && read_small_file(disk_, kSparePair).value_or("") != authority->key)
+    (void)replace(kSparePair, authority->key);
+  if (authority || authority.error().code == Errc::not_found) return authority;
+  auto spare = read_pair(kSparePair, "");
+  if (!spare) return authority;
+  (void)disk_.link(kAuthorityPair, std::string(kAuthorityPair) + ".damaged");
+  if (replace(kAuthorityPair, spare->key))
+    log_.warning("tls", "certs/ca.key was damaged, and is written again from certs/spare.key");
+  return spare;
+}
+
+Result<KeyAndCertificate> CertificateFiles::read_authority() {
+  TRY(KeyAndCertificate authority, read_authority_or_spare());
   authority.certificate = authority.certificate.substr(authority.certificate.find("-----BEGIN CERTIFICATE-----"));
   const auto known = read_small_file(disk_, kAuthorityFile);
   if (!known || *known != authority.certificate) TRY_STATUS(replace(kAuthorityFile, authority.certificate));
@@ -47,7 +62,8 @@ Result<KeyAndCertificate> CertificateFiles::authority_or_new(bool& is_new) {
 Result<KeyAndCertificate> CertificateFiles::read_node() { return read_pair(kNodePair, "it is made anew"); }
 
 Status CertificateFiles::write_authority(const KeyAndCertificate& authority) {
-  TRY_STATUS(replace(kAuthorityPair, authority.key + authority.certificate));
+  for (const char* path : {kSparePair, kAuthorityPair})
+    TRY_STATUS(replace(path, authority.key + authority.certificate));
   return replace(kAuthorityFile, authority.certificate);
 }
 

@@ -102,7 +102,7 @@ Status CertificateKeeper::read_brought(Found& found) const {
 }
 
 Status CertificateKeeper::read_own(bool renew, Found& found) const {
-  CertificateFiles files(env_.disk);
+  CertificateFiles files(env_.disk, env_.log);
   found.state.authority_file = kAuthorityFile;
   const CertificateNeeds wanted = needs();
   bool is_new = false;
