@@ -103,19 +103,26 @@ make_root() {
 boot_mib=64 slot_mib=96
 sectors() { say $((($(stat -c %s "$1") + 511) / 512)); }
 append() { dd if="$1" of="$work/slot" bs=4096 seek=$(($(stat -c %s "$work/slot") / 4096)) conv=sync,notrunc status=none; }
+# U-Boot stores a CRC-32 with its highest byte first, and compares little-endian words. gzip ends in the same CRC, lowest byte first.
+crc_for_u_boot() { gzip -1 <"$1" | tail -c 8 | od -An -tx1 -N4 | tr -d ' '; }
 make_slot() {
   gzip -n <"$work/debian/boot/vmlinuz-$release" >"$work/kernel.gz"
+  for part in kernel.gz initrd.lz4; do dd if="$work/$part" bs=4096 conv=sync status=none; done >"$work/kernel-and-initrd"
   cat >"$work/sizes.txt" <<SIZES
 kernel_sectors=$(printf %x "$(sectors "$work/kernel.gz")")
 initrd_sectors=$(printf %x "$(sectors "$work/initrd.lz4")")
 initrd_bytes=$(printf %x "$(stat -c %s "$work/initrd.lz4")")
+root_sectors=$(printf %x "$(sectors "$work/root.squashfs")")
+root_crc=$(crc_for_u_boot "$work/root.squashfs")
+boot_sectors=$(printf %x "$(sectors "$work/kernel-and-initrd")")
+boot_crc=$(crc_for_u_boot "$work/kernel-and-initrd")
 arguments=$kernel_arguments cryptomgr.notests oops=panic
 SIZES
   mkenvimage -s 0x1000 -o "$work/sizes" "$work/sizes.txt"
   cp "$work/root.squashfs" "$work/slot"
   [ "$(stat -c %s "$work/slot")" -le $((boot_mib << 20)) ] || die "the root has more than $boot_mib MiB"
   truncate -s ${boot_mib}M "$work/slot"
-  for part in sizes kernel.gz initrd.lz4; do append "$work/$part"; done
+  for part in sizes kernel-and-initrd; do append "$work/$part"; done
   [ "$(stat -c %s "$work/slot")" -le $((slot_mib << 20)) ] || die "kernel and initrd have more than $((slot_mib - boot_mib)) MiB"
 }
 

@@ -39,6 +39,15 @@ Status check_network_text(std::string_view text) {
 Status check_settings(const std::string& text, const std::string& name) {
   ServeConfig config{.data = "/data/ringlet", .memory = "64M"};
   TRY_STATUS(read_settings(text, name, config));
+  // An address may change, and the self-test asks on loopback.
+  for (const std::string& address : {config.listen, http_address(config)})
+    if (address != "0.0.0.0" && address != "::" && address != "127.0.0.1")
+      return fail(Errc::invalid, "a gateway listens on 0.0.0.0, :: or 127.0.0.1, not on " + address +
+                                     ": network.txt sets its address");
+  for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca}) {
+    if (file.starts_with("/boot/")) return fail(Errc::invalid, "the database cannot read the boot partition: " + file);
+    if (!file.empty()) TRY_STATUS(read_text(file));
+  }
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
   return {};

@@ -33,7 +33,7 @@ if test ${slot} = a; then setenv part 2; else setenv part 3; fi
 part start ${devtype} ${devnum} ${part} start
 setexpr at ${start} + 0x20000
 setexpr packed ${ramdisk_addr_r} + 0x2000000
-if ${devtype} read ${packed} ${at} 8 && env import -c ${packed} 0x1000 kernel_sectors initrd_sectors initrd_bytes arguments; then true; else
+if ${devtype} read ${packed} ${at} 8 && env import -c ${packed} 0x1000 kernel_sectors initrd_sectors initrd_bytes root_sectors root_crc boot_sectors boot_crc arguments; then true; else
   echo "Ringlet: slot ${slot}, ${tries} tries left, holds no kernel"
   reset
 fi
@@ -45,6 +45,20 @@ setexpr initrd_at ${initrd_at} + ${at}
 if test -n "${fdt_addr_r}" && load ${devtype} ${devnum}:1 ${fdt_addr_r} board.dtb; then setenv fdt ${fdt_addr_r}; else setenv fdt ${fdtcontroladdr}; fi
 setenv bootargs "${arguments} ringlet.slot=${slot}${trial} panic=5"
 echo "Ringlet: slot ${slot}, ${tries} tries left"
+
+# A system that has decayed on the card cannot be relied on to give up by itself. Without a good one beside it, it is started all the same.
+if test ${spare} = yes -a -n "${root_crc}"; then
+  setexpr root_bytes ${root_sectors} * 0x200
+  setexpr boot_bytes ${boot_sectors} * 0x200
+  setenv whole no
+  if ${devtype} read ${packed} ${start} ${root_sectors} && crc32 ${packed} ${root_bytes} ${state} && itest.l *${state} == ${root_crc}; then
+    if ${devtype} read ${packed} ${at} ${boot_sectors} && crc32 ${packed} ${boot_bytes} ${state} && itest.l *${state} == ${boot_crc}; then setenv whole yes; fi
+  fi
+  if test ${whole} = no; then
+    echo "Ringlet: this slot is damaged"
+    reset
+  fi
+fi
 if ${devtype} read ${packed} ${at} ${kernel_sectors} && unzip ${packed} ${kernel_addr_r} && ${devtype} read ${ramdisk_addr_r} ${initrd_at} ${initrd_sectors}; then
   booti ${kernel_addr_r} ${ramdisk_addr_r}:${initrd_bytes} ${fdt}
 fi

@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 import urllib.error
+import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
@@ -207,6 +208,8 @@ def broken_updates():
             card.seek(48 << 20)
             slot = bytearray(card.read(SLOT_BYTES))
         slot[:4096] = bytes(4096)
+        sizes = slot[BOOT_AT + 4:BOOT_AT + 4096].replace(b"root_crc", b"none_crc")  # so that U-Boot lets the kernel find out
+        slot[BOOT_AT:BOOT_AT + 4096] = struct.pack("<I", zlib.crc32(sizes)) + sizes
         refused(gateway.ringlet("firmware", "install", signed_update(gateway, bytes(slot))), "went back")
         assert gateway.told.count("slot b, ") == 3, gateway.told
         assert gateway.ask("/api/v1/firmware")["spare"] == "failed"
@@ -224,6 +227,45 @@ def lost_state():
                 card.write(bytes(8192))
         gateway.start().ready()
         assert gateway.ask("/api/v1/firmware")["slot"] == "b"
+
+
+@test
+def decayed_slot():
+    """A system that has worked, and in which one bit has changed since, gives way to the other slot's"""
+    for at in (2 << 20, BOOT_AT + (2 << 20)):  # in the root, and in the kernel
+        with Gateway({"admin-password.txt": PASSWORD, "new.update": UPDATE.read_bytes()}) as gateway:
+            gateway.start().hear("this system works", after=gateway.hear("slot b, ").end())
+            assert gateway.ask("/api/v1/firmware")["slot"] == "b"
+            gateway.cut_power()
+            with open(gateway.card, "r+b", buffering=0) as card:
+                place = SLOT_AT + SLOT_BYTES + at
+                os.pwrite(card.fileno(), bytes([os.pread(card.fileno(), 1, place)[0] ^ 1]), place)
+            gateway.start().hear("this system works")
+            told = gateway.ask("/api/v1/firmware")
+            assert (told["slot"], told["spare"]) == ("a", "failed") and "this slot is damaged" in gateway.told, told
+
+
+@test
+def damaged_blocks():
+    """With a block of any folder on the way to its rows, of its authority or of its settings spoiled, it says so and is what it was"""
+    with Gateway({"admin-password.txt": PASSWORD, "network.txt": "name = press-7", "ringlet.toml": 'memory = "48M"'}) as gateway:
+        gateway.start().hear("this system works")
+        authority = gateway.authority().read_text()
+        with gateway.connect() as cluster:
+            session = cluster.connect()
+            make_table(session)
+            session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'in a file')")
+            done(gateway.ringlet("flush"))
+            session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 2, 'in the log')")
+        for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was damaged"), (["/"], "/data/ringlet had lost"),
+                             (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables"], "ca.key had lost")):
+            gateway.cut_power()
+            gateway.spoil(paths)
+            gateway.start().hear("this system works", after=gateway.hear(words).end())
+            assert gateway.authority().read_text() == authority and gateway.ask("/api/v1/firmware")["network"]["name"] == "press-7", paths
+            assert gateway.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20, paths
+            with gateway.connect() as cluster:
+                assert [row.value for row in cluster.connect().execute("SELECT value FROM plant.readings")] == ["in a file", "in the log"], paths
 
 
 @test

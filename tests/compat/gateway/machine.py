@@ -27,7 +27,7 @@ IMAGE = pathlib.Path(os.environ.get("RINGLET_IMAGE", "none"))
 PASSWORD = "a password for tests"
 CARD_BYTES = 1 << 30
 BOOT_AT = "16M"  # where the boot partition begins on the card
-SLOT_AT = 48 << 20
+SLOT_AT, DATA_AT = 48 << 20, 240 << 20
 WAIT_SECONDS = int(os.environ.get("RINGLET_WAIT", "600"))  # a busy machine emulates slowly
 
 
@@ -49,6 +49,16 @@ class Gateway:
         for name, content in files.items():
             (self.folder / name).write_bytes(content if isinstance(content, bytes) else content.encode())
             subprocess.run(["mcopy", "-o", "-i", f"{self.card}@@{BOOT_AT}", self.folder / name, f"::{name}"], check=True)
+
+    def spoil(self, paths):
+        """Garbage in the first block of these files or folders of the data partition. The journal is played first: it would mend a folder."""
+        partition = self.folder / "data.img"
+        subprocess.run(["dd", f"if={self.card}", f"of={partition}", "bs=1M", f"skip={DATA_AT >> 20}", "conv=sparse", "status=none"], check=True)
+        subprocess.run(["e2fsck", "-p", "-E", "journal_only", partition], capture_output=True, check=True)
+        for path in paths:
+            subprocess.run(["debugfs", "-w", "-R", f"zap_block -f {path} -p 165 0", partition], capture_output=True, check=True)
+        os.truncate(self.card, DATA_AT)
+        subprocess.run(["dd", f"if={partition}", f"of={self.card}", "bs=1M", f"seek={DATA_AT >> 20}", "conv=sparse", "status=none"], check=True)
 
     def open_shell(self):
         """Gives the system in the first slot what no gateway has: a way in for its test."""

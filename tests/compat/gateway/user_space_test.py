@@ -252,6 +252,17 @@ def wrong_files():
 
 
 @test
+def files_that_would_stop_it():
+    """Settings that the node could not start with are refused, and a file whose wiping was cut is not read again"""
+    for settings, why in (('listen = "192.0.2.20"', "network.txt sets its address"), ('tls-cert = "/data/none.pem"', "none.pem")):
+        with Box({"ringlet.toml": settings, "admin-password.txt.txt": bytes(20)}) as box:
+            box.start().hear("this system works")
+            assert box.ask("/api/v1/firmware")["slot"] == "a"
+            assert why in (box.root / "boot/ringlet.toml.refused.txt").read_text()
+            assert not list(box.root.glob("boot/admin-password*"))
+
+
+@test
 def nothing_left():
     """After a reset nothing of the rows or the keys is on the card"""
     with Box() as box:
