@@ -9,6 +9,7 @@
 #include "cli/dataset/row_maker.h"
 #include "cli/dataset/row_sorter.h"
 #include "core/access/sha256.h"
+#include "core/base/checksum.h"
 #include "core/base/murmur3.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
@@ -93,6 +94,21 @@ Result<std::vector<Input>> files_in(const std::string& from) {
   }
   if (inputs.empty()) return fail(Errc::config, "--from names no file");
   return inputs;
+}
+
+// A part's list begins with this line, by which parts of different input are told apart: yesterday's, say, of a machine that has failed today.
+Result<std::string> input_line(const std::vector<Input>& inputs) {
+  RunningChecksum checksum;
+  checksum.begin(0);
+  for (const Input& input : inputs) {
+    TRY(const auto text, TextInput::open(input.path, Encoding::utf8));
+    for (bool ended = false; !ended;) {
+      TRY(const Bytes piece, text->read());
+      checksum.add(piece);
+      ended = piece.empty();
+    }
+  }
+  return R"({"input": )" + std::to_string(checksum.value()) + ",\n";
 }
 
 class Build {
@@ -316,6 +332,7 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
   auto lock = folder->lock("LOCK");
   if (!lock) return fail(lock.error().code, "another process builds " + part + " in " + options.out);
   TRY_STATUS(clear_folder(*folder, ""));
+  TRY(const std::string first_line, options.parts > 1 ? input_line(inputs) : "{");
   TRY(const auto temp, OsDisk::open(options.temp.empty() ? options.out + "/" + work : options.temp));
   {
     // Several builds may share a --temp: the set's own folder, which is locked, tells their runs apart.
@@ -342,7 +359,7 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
   lock->reset();
   (void)folder->remove("LOCK");
   TRY_STATUS(out->remove(work));
-  TRY_STATUS(write_list(*out, part + ".json", encode_data_set(summary.manifest)));
+  TRY_STATUS(write_list(*out, part + ".json", first_line + encode_data_set(summary.manifest).substr(1)));
   return summary;
 }
 
@@ -380,6 +397,7 @@ Result<SealedDataSet> seal_data_set(const std::string& path) {
   }
   if (parts == 0) return fail(Errc::not_found, path + " holds no part of a data set");
   DataSetManifest whole;
+  std::string first_line;
   for (uint32_t part = 1; part <= parts; ++part) {
     const std::string name = part_name(part, parts) + ".json";
     const auto text = read_list(*folder, name);
@@ -392,7 +410,8 @@ Result<SealedDataSet> seal_data_set(const std::string& path) {
     ByteWriter out(definition), first_out(first_definition);
     encode_table(*one->table, out);
     if (whole.table) encode_table(*whole.table, first_out);
-    if (whole.table && (definition != first_definition || one->bits != whole.bits))
+    if (!whole.table) first_line = text->substr(0, text->find('\n'));
+    if (whole.table && (definition != first_definition || one->bits != whole.bits || !text->starts_with(first_line)))
       return fail(Errc::invalid, "parts 1 and " + std::to_string(part) + " were made of another table or other input");
     whole.table = one->table;
     whole.bits = one->bits;

@@ -173,6 +173,21 @@ TEST_SUITE("data set") {
     CHECK_EQ(build_data_set(parts).error().code, Errc::config);
   }
 
+  TEST_CASE("parts that were built from different rows make no data set") {
+    const Folder folder;
+    for (const uint32_t part : {1u, 2u}) {
+      const std::string rows = "item,day,price\napple,1," + std::to_string(part) + "\n";
+      BuildOptions options = options_for(folder, folder.put("a.csv", rows), "out");
+      options.file_bytes = rows.size() / 2 + 1;
+      options.part = part;
+      options.parts = 2;
+      REQUIRE(build_data_set(options));
+    }
+    const auto sealed = seal_data_set(folder / "out");
+    REQUIRE_FALSE(sealed);
+    CHECK(sealed.error().detail.ends_with("other input"));
+  }
+
   TEST_CASE("a row that cannot be is refused with its file and line") {
     const Folder folder;
     const std::string csv = folder.put("a.csv", "item,day,price\napple,1,10\npear,1,green\n");
