@@ -31,11 +31,15 @@ Result<KeyAndCertificate> CertificateFiles::read_authority_or_spare() {
   auto authority =
       read_pair(kAuthorityPair,
                 "put back its copy, or remove the file: then a new authority is made, which clients have to be given");
-  if (authority && read_small_file(disk_, kSparePair).value_or("") != authority->key)
-    (void)replace(kSparePair, authority->key);
-  if (authority || authority.error().code == Errc::not_found) return authority;
+  if (!authority && authority.error().code == Errc::not_found) return authority;
+  if (authority && read_small_file(disk_, kSparePair).value_or("") == authority->key) return authority;
   auto spare = read_pair(kSparePair, "");
-  if (!spare) return authority;
+  // A certificate with a wrong bit may still be read. Of two for the same key, the one that clients were given counts.
+  const std::string trusted = read_small_file(disk_, kAuthorityFile).value_or("");
+  const bool is_outvoted = authority && spare && !authority->key.ends_with(trusted) && spare->key.ends_with(trusted) &&
+                           check_key({.certificate = trusted, .key = authority->key});
+  if (authority && !is_outvoted) (void)replace(kSparePair, authority->key);
+  if (!spare || (authority && !is_outvoted)) return authority;
   (void)disk_.link(kAuthorityPair, std::string(kAuthorityPair) + ".damaged");
   if (replace(kAuthorityPair, spare->key))
     log_.warning("tls", "certs/ca.key was damaged, and is written again from certs/spare.key");

@@ -2,7 +2,7 @@
 //
 //   ca.key     the authority: its key and its certificate. Whoever has this file can be any node. All nodes of a ring have the same one:
 //              who joins gets it from the node that lets it in, and nobody else does
-//   spare.key  the same once more. It takes the place of a ca.key that cannot be read, which is kept as ca.key.damaged
+//   spare.key  the same once more. It takes the place of a ca.key that is damaged, which is kept as ca.key.damaged
 //   ca.pem     the authority's certificate alone: what clients trust. Written again from ca.key when it is missing or changed
 //   node.pem   the node's key and its certificate
 //

@@ -253,6 +253,21 @@ def keys():
 
 
 @test
+def damaged_authority():
+    """with its authority's file spoiled, or one letter of the certificate in it, a node starts, and clients trust it as before"""
+    with Folder() as folder, Node(folder / "data") as node:
+        file, trusted = node.data / "certs" / "ca.key", folder / "trusted.pem"
+        whole, certificate = file.read_text(), own_authority(node).read_text()
+        trusted.write_text(certificate)
+        changed = ssl.DER_cert_to_PEM_cert(ssl.PEM_cert_to_DER_cert(certificate).replace(b"Ringlet", b"Singlet"))
+        for damaged in ("garbage", whole.replace(certificate, changed)):
+            node.stop()
+            file.write_text(damaged)
+            node.start()
+            assert "Verification: OK" in handshake(node, authority=trusted) and file.read_text() == whole
+
+
+@test
 def cqlsh():
     """cqlsh --ssl checks the certificate and works"""
     with Folder() as folder, Node(folder / "data") as node:
