@@ -93,7 +93,7 @@ Result<std::string> change_slot(const FirmwareWork& work) {
   TRY(const std::string before, ask_firmware(address));
   if (work.action == "install") TRY_STATUS(send_update(address, work.file));
   TRY_STATUS(ask_admin(address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()));
-  std::fputs("the gateway takes the other slot, starts again, and looks whether all works\n", stderr);
+  std::fputs("waiting for the gateway to check this, to start the other slot, and to look whether all works\n", stderr);
   TRY(std::string after, wait_until_done(address));
   const Json was = Json::parse(before), is = Json::parse(after);
   if (const std::string trouble = text(is, "trouble"); !trouble.empty()) return fail(Errc::io, trouble);

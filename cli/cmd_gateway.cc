@@ -7,6 +7,7 @@
 #include "cli/firmware/orders.h"
 #include "cli/firmware/progress_watch.h"
 #include "cli/firmware/self_test.h"
+#include "cli/firmware/stored_settings.h"
 #include "cli/firmware/time_client.h"
 
 namespace ringlet::cli {
@@ -38,6 +39,7 @@ Status run(const GatewayWork& work) {
   if (work.action == "grow") return grow_data("/data");
   if (work.action == "erase") return erase_data();
   if (work.action == "take") return take_boot_file(work.what, work.name);
+  if (work.action == "mend") return mend_settings();
   if (work.action == "keep") return keep_if_well(work.within_s);
   if (work.action == "obey") return obey_orders();
   if (work.action == "watch") return watch_progress();
@@ -54,10 +56,11 @@ void add_gateway(CommandLine& line) {
       ->add_option(
           "action", &work->action,
           "grow: the data partition's file system fills its partition; erase: nothing is left on that partition; take: "
-          "a file of the boot partition, once it is checked; keep: test the system that was started, "
+          "a file of the boot partition, once it is checked; mend: damaged settings, from their spare copies; "
+          "keep: test the system that was started, "
           "and keep it; obey: do what `ringlet firmware` asks the node for; watch: feed the board's watchdog "
           "while the node works; name: answer for NAME.local in this network; time: set the clock by time servers")
-      ->one_of({"grow", "erase", "take", "keep", "obey", "watch", "name", "time"})
+      ->one_of({"grow", "erase", "take", "mend", "keep", "obey", "watch", "name", "time"})
       ->required();
   command->add_option("what", &work->what, "time: HOST or HOST:PORT, with commas between several; take: the file");
   command->add_option("--as", &work->name, "take: the file's name in the boot partition's README.txt")

@@ -3,6 +3,7 @@
 
 #include "cli/client/text_input.h"
 #include "cli/firmware/device.h"
+#include "cli/firmware/stored_settings.h"
 #include "cli/password_file.h"
 #include "cli/serve_settings.h"
 #include "core/os/os_host_probe.h"
@@ -67,6 +68,7 @@ Status take_boot_file(const std::string& path, const std::string& name) {
   } else if (!text.empty() && !read_certificate(text)) {
     return fail(Errc::invalid, "there is no certificate in it (PEM)");
   }
+  if (name != "admin-password.txt") return store_setting(name, text);
   TRY_STATUS(replace_file("/data/" + name, text));
   sync();
   return {};

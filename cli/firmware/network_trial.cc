@@ -8,6 +8,7 @@
 
 #include "cli/client/whole_file.h"
 #include "cli/firmware/device.h"
+#include "cli/firmware/stored_settings.h"
 
 namespace ringlet::cli {
 namespace {
@@ -38,8 +39,7 @@ Status try_network(const std::string& text) {
 }
 
 Status keep_tried_network() {
-  TRY_STATUS(replace_file(kSettings, http::network_text(network_in_use())));
-  sync();
+  TRY_STATUS(store_setting("network.txt", http::network_text(network_in_use())));
   unlink(kTried);
   return {};
 }

@@ -254,11 +254,12 @@ def damaged_blocks():
         with gateway.connect() as cluster:
             session = cluster.connect()
             make_table(session)
+            done(gateway.ringlet("uplink", "add", "away", "--to", "127.0.0.1:9", "--table", "plant.readings"))
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'in a file')")
-            done(gateway.ringlet("flush"))
+            done(gateway.ringlet("snapshot", "--name", "monday"))
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 2, 'in the log')")
         for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was damaged"), (["/"], "/data/ringlet had lost"),
-                             (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables"], "ca.key had lost")):
+                             (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables", "/ringlet/uplinks", "/ringlet/snapshots"], "ca.key had lost")):
             gateway.cut_power()
             gateway.spoil(paths)
             gateway.start().hear("this system works", after=gateway.hear(words).end())
@@ -266,6 +267,8 @@ def damaged_blocks():
             assert gateway.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20, paths
             with gateway.connect() as cluster:
                 assert [row.value for row in cluster.connect().execute("SELECT value FROM plant.readings")] == ["in a file", "in the log"], paths
+            assert gateway.ask("/api/v1/uplinks")["uplinks"][0]["waiting_files"] >= 1, paths
+        assert "monday" in done(gateway.ringlet("snapshot", "--list")).out
 
 
 @test

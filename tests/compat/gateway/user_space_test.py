@@ -263,6 +263,24 @@ def files_that_would_stop_it():
 
 
 @test
+def settings_last():
+    """Settings that have become others which make sense come back, and a new password holds after a cut that follows its file's wiping"""
+    with Box({"ringlet.toml": 'memory = "48M"', "admin-password.txt": "one that gets lost"}) as box:
+        box.start().hear("this system works")
+        box.shell("sed -i s/48/49/ /data/ringlet.toml; : >/data/network.txt; sync")
+        box.cut_power()
+        box.put({"admin-password.txt": PASSWORD})
+        script = box.root / "etc/start"
+        whole = script.read_text()
+        script.write_text(whole.replace("\numount /boot\n", "\nsay 'the moment of the cut'; kill -STOP $$\n"))
+        box.start().hear("the moment of the cut")
+        box.cut_power()
+        script.write_text(whole)
+        box.start().hear("this system works")
+        assert box.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20
+
+
+@test
 def nothing_left():
     """After a reset nothing of the rows or the keys is on the card"""
     with Box() as box:
