@@ -53,7 +53,8 @@ std::string told(const LakeReport& report) {
   const std::string rows = counted(record.counts.rows, "row");
   if (report.was_there) return "these snapshots are exported already: " + report.folder;
   if (!report.finished) return rows + " in this part; the export gets its place with the last one";
-  if (!record.why_full.empty()) return rows + ", all that there are, since " + record.why_full + ": " + report.folder;
+  if (!record.why_full.empty())
+    return rows + ", all that the named snapshots hold, since " + record.why_full + ": " + report.folder;
   return rows + " changed since the last export, " + grouped(record.counts.deleted) +
          " of them deleted: " + report.folder;
 }

@@ -105,6 +105,9 @@ void print_uplinks(const Json& json) {
                           utc_time(one["lost_to_ms"].get<int64_t>()) + "; `ringlet uplink noted " + name +
                           "` ends this line");
   }
+  if (!rows.empty() && json.value("in_ring", false))
+    sentences.emplace_back(
+        "an uplink sends the rows that its own node holds: in a ring, add it and look at it on every node");
   if (!rows.empty())
     std::fputs(text_table({"uplink", "", "waiting rows", "bytes", "sent", "refused", "lost"}, rows).c_str(), stdout);
   for (const std::string& sentence : sentences) std::printf("%s\n", wrapped(sentence, terminal_width(), 2, 0).c_str());
@@ -133,11 +136,11 @@ void add_uplink(CommandLine& line) {
   Verb* command = line.add_verb("uplink", "tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet");
   auto work = std::make_shared<UplinkWork>();
   command
-      ->add_option(
-          "action", &work->action,
-          "status; add: from now on every write goes there, too; copy: and what the tables hold by now; pause, "
-          "resume; remove, with all that waits; "
-          "refused: rows that the target did not take; noted: forget those, and what was lost")
+      ->add_option("action", &work->action,
+                   "status; add: from now on every write to this node goes there, too; copy: and what the tables hold "
+                   "by now; pause, "
+                   "resume; remove, with all that waits; "
+                   "refused: rows that the target did not take; noted: forget those, and what was lost")
       ->preset("status")
       ->one_of({"status", "add", "copy", "pause", "resume", "remove", "refused", "noted"});
   command->add_option("name", &work->name, "what the uplink is called")->type_name("NAME");

@@ -18,7 +18,8 @@ function never(u) {
 
 export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
-  const part = h("section", { class: "uplinks" }, h("h2", {}, "Uplinks"), list);
+  const ringNote = h("p", { class: "quiet" }, "An uplink sends the rows that its own node holds: in a ring, add it on every node.");
+  const part = h("section", { class: "uplinks" }, h("h2", {}, "Uplinks"), list, ringNote);
   let ticks = 0;
   const change = (u, what) => async () => {
     await ask("/api/v1/uplinks", { name: u.name, ...what });
@@ -46,7 +47,8 @@ export async function uplinksPart() {
     );
   };
   async function show() {
-    const { uplinks } = await ask("/api/v1/uplinks");
+    const { uplinks, in_ring } = await ask("/api/v1/uplinks");
+    ringNote.hidden = !in_ring;
     part.hidden = uplinks.length === 0;
     list.replaceChildren(...uplinks.map(line));
   }

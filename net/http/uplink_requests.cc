@@ -52,7 +52,7 @@ Task<Result<std::string>> list_uplinks(Node& node) {
   CO_TRY(const auto lines, co_await node.uplinks().report());
   Json all = Json::array();
   for (const Uplinks::Line& line : lines) all.push_back(uplink_json(line));
-  co_return dump(Json{{"uplinks", std::move(all)}});
+  co_return dump(Json{{"uplinks", std::move(all)}, {"in_ring", !node.is_alone()}});
 }
 
 Result<UplinkHost> host_of(const Json& json) {

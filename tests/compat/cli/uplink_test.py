@@ -8,7 +8,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until  # noqa: E402
-from suite import Folder, Node, done, refused, ringlet, test  # noqa: E402
+from suite import Folder, Node, done, free_port, refused, ringlet, test  # noqa: E402
 
 SCHEMA = ("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
           "CREATE TABLE k.t (p int, c int, v text, m map<text, int>, s int static, PRIMARY KEY (p, c)) WITH CLUSTERING ORDER BY (c DESC); ")
@@ -36,6 +36,20 @@ def circle():
         done(b.cql("INSERT INTO k.t (p, c, v) VALUES (2, 2, 'y')"))
         until("the circle is noticed", lambda: "round for ever" in done(ringlet("uplink", "--http-port", b.http_port)).out)
         assert "up to date" in done(ringlet("uplink", "--http-port", a.http_port)).out
+
+
+@test
+def uplink_in_ring():
+    """Once its node is one of a ring, an uplink says that it sends that node's rows alone."""
+    peer_port = free_port()
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--peer-port", peer_port) as a:
+        admin = ["--http-port", a.http_port]
+        done(a.cql(SCHEMA))
+        assert "own node" not in done(ringlet("uplink", "add", "there", "--to", "127.0.0.1:9", "--table", "k.t", *admin)).out
+        token = json.loads(done(ringlet("invite", "--json", *admin)).out)["token"]
+        with Node(folder / "b", "--telemetry=false", "--listen", "127.0.0.2", "--http-listen", "127.0.0.1", "--peer-port", peer_port,
+                  "--join", f"127.0.0.1:{peer_port}", "--token", token):
+            assert "own node" in done(ringlet("uplink", *admin)).out
 
 
 @test
