@@ -156,6 +156,14 @@ Found quarantined_files(Facts facts) {
       "misses anything.");
 }
 
+Found partition_damaged(Facts facts) {
+  if (!facts.partition_was_damaged) return {};
+  return finding(
+      HealthLevel::warn, "The data partition was damaged.",
+      "A start has mended its file system. Rows or settings may be missing, also where nothing else tells of it.",
+      "Compare the tables with another copy, and replace the card. This is told for a week.");
+}
+
 Found scrub_losses(Facts facts) {
   if (facts.scrub_losses.empty()) return {};
   std::string tables, losses;
@@ -375,6 +383,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},
+     {"partition_damaged", partition_damaged, true},
      {"quarantined_files", quarantined_files},
      {"rebuilt", rebuilt},
      {"clock_untrusted", clock_untrusted}}};

@@ -194,6 +194,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   const auto there_still = node_.env().disk.exists(std::string(LocalStore::kFile));
   facts.data_gone = there_still && !*there_still;
   facts.data_moved = !node_.env().disk.in_place().value_or(true);
+  facts.partition_was_damaged = node_.env().disk.exists("firmware/was-damaged").value_or(false);
   facts.memory_resident = probe_.process_rss_bytes_now();
   const std::optional<FlashCard> card = probe_.flash_card_now();
   if (const auto there = node_.env().disk.exists("quarantine"); there && *there)

@@ -31,8 +31,9 @@ struct HealthFacts {
   uint64_t failed_syncs = 0;  // since the start; 0 once the last one is kFailedSyncToldDays old
   std::string flush_error;    // why memtables do not become files; empty: they do
 
-  uint64_t damaged_files = 0;      // that count, and cannot be read whole
-  uint64_t quarantined_files = 0;  // that lie there now
+  uint64_t damaged_files = 0;          // that count, and cannot be read whole
+  uint64_t quarantined_files = 0;      // that lie there now
+  bool partition_was_damaged = false;  // as a gateway's start has noted
   // What scrub could not read of a table's damaged files, and nobody has restored since: [table, how much, in words].
   std::vector<std::pair<std::string, std::string>> scrub_losses;
   Timestamp scrub_losses_since{};

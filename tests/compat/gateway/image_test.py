@@ -25,6 +25,7 @@ CUTS = int(os.environ.get("RINGLET_CUTS", "3"))
 SEED = int(os.environ.get("RINGLET_SEED", str(random.SystemRandom().randrange(1 << 32))))
 UPDATE = IMAGE.with_suffix(".update")
 SLOT_BYTES, BOOT_AT = 96 << 20, 64 << 20
+JOURNAL = "<8>"  # of ext4, by its inode
 
 
 def make_table(session):
@@ -119,6 +120,7 @@ def power_cuts():
                 gateway.cut_power()
                 cut_starts += 1
             times.append(gateway.start().ready())
+            assert "partition is damaged" not in gateway.told, gateway.told
             session = gateway.connect().connect()
             for device, load in list(ledger.items())[0 if len(ledger) in (KILLS, KILLS // 2) else -1:]:
                 rows = {row.at: row.value for row in session.execute("SELECT at, value FROM plant.readings WHERE device = %s", (device,))}
@@ -247,7 +249,7 @@ def decayed_slot():
 
 @test
 def damaged_blocks():
-    """With a block of any folder on the way to its rows, of its authority or of its settings spoiled, it says so and is what it was"""
+    """With a block of any folder on the way to its rows, of its journal, its authority or of its settings spoiled, it says so and is what it was"""
     with Gateway({"admin-password.txt": PASSWORD, "network.txt": "name = press-7", "ringlet.toml": 'memory = "48M"'}) as gateway:
         gateway.start().hear("this system works")
         authority = gateway.authority().read_text()
@@ -258,11 +260,13 @@ def damaged_blocks():
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'in a file')")
             done(gateway.ringlet("snapshot", "--name", "monday"))
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 2, 'in the log')")
-        for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was damaged"), (["/"], "/data/ringlet had lost"),
+        for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was damaged"), ([JOURNAL], "partition was damaged"),
+                             (["/"], "/data/ringlet had lost"), (["/ringlet/commitlog"], "log had lost"),
                              (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables", "/ringlet/uplinks", "/ringlet/snapshots"], "ca.key had lost")):
             gateway.cut_power()
             gateway.spoil(paths)
-            gateway.start().hear("this system works", after=gateway.hear(words).end())
+            gateway.start().hear(words)
+            gateway.hear("this system works", after=gateway.told.rindex("Starting kernel"))
             assert gateway.authority().read_text() == authority and gateway.ask("/api/v1/firmware")["network"]["name"] == "press-7", paths
             assert gateway.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20, paths
             with gateway.connect() as cluster:
