@@ -79,6 +79,11 @@ def must_serve(node, stamp):
     assert rows.rows() == [{"at": stamp}] * len(keys), rows
 
 
+def stolen_ms():
+    """For how long a virtual machine's cores have waited for their host, since the start."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) * 1000 // os.sysconf("SC_CLK_TCK")
+
+
 def reads(node, seconds):
     """The generator's dice are always the same: by another number of keys each run asks for other rows."""
     keys = ROWS - random.randrange(ROWS // 1000)
@@ -137,7 +142,7 @@ def switch(caged=True):
         sets = [one for one in json.loads(dataset(node, "status", "--json").out)["sets"] if one["source"]]
         names = {int(pathlib.Path(one["source"]).name): one["name"] for one in sets}
         stamp = next(iter(names))  # the set in use comes first
-        reading = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS)
+        reading, stolen_before_ms = reads(node, (SWITCHES + 1) * SWITCH_EVERY_SECONDS), stolen_ms()
         for turn in range(SWITCHES):
             time.sleep(SWITCH_EVERY_SECONDS)
             stamp = 3 - stamp
@@ -145,6 +150,7 @@ def switch(caged=True):
             must_serve(node, stamp)
         assert reading.poll() is None, "the reads have ended before the last switch"
         figures(reading, f"through {SWITCHES} switches")
+        print(f"      the host kept the cores waiting for {stolen_ms() - stolen_before_ms} ms of that", flush=True)
 
 
 def cached():
