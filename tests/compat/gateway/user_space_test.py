@@ -281,6 +281,19 @@ def settings_last():
 
 
 @test
+def lost_authority():
+    """Whichever file of its certificates is gone, clients trust the gateway as before"""
+    with Box() as box:
+        box.start().hear("this system works")
+        authority = box.authority().read_text()
+        for name in box.shell("ls /data/ringlet/certs").split():
+            box.shell(f"kill -STOP $(cat /run/node.pid); rm /data/ringlet/certs/{name}; sync")
+            box.cut_power()
+            box.start().hear("this system works")
+            assert box.authority().read_text() == authority, name
+
+
+@test
 def nothing_left():
     """After a reset nothing of the rows or the keys is on the card"""
     with Box() as box:
