@@ -10,7 +10,7 @@ namespace ringlet::cli {
 
 Status store_setting(const std::string& name, const std::string& text);  // on the card when this returns
 
-// At each start: a copy that is damaged or missing is written again from the other, and the console is told. Returns the first failure.
+// At each start: a copy that is damaged or missing is written again from the other; the console hears of the one in use. Returns the first failure.
 Status mend_settings();
 
 }  // namespace ringlet::cli

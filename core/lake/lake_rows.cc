@@ -15,7 +15,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint64_t kStepBytes = 64u << 10;  // between looks at the clock
-constexpr uint64_t kTurnBytes = 1u << 10;   // between offers of the processor to others: some 40 us of work
+constexpr uint64_t kTurnBytes = 1u << 10;   // between offers of the processor to others
 
 // Keeps to the budget, and tells errors by the file's true name.
 class Input final : public FragmentStream {

@@ -354,7 +354,7 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, c
   co_return Status{};
 }
 
-// Returns the checksum of what was written: SHA-256 once more would take half a processor from readers.
+// Returns the checksum of what was written: SHA-256 once more would take the processor from readers.
 Task<Result<uint32_t>> DataSets::copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
                                       const Wanted& wanted, Fetch& fetch) {
   CO_TRY(const auto stream, source.open(file.name()));

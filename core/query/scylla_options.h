@@ -1,4 +1,4 @@
-// ScyllaDB's own words in the options of a table, as Cassandra's: the schema.cql of a ScyllaDB snapshot runs as it is, and what is stored and
+// ScyllaDB's own words in the options of a table, as Cassandra's: a table may be made with ScyllaDB's defaults, and what is stored and
 // described is what every tool knows. Each change adds a warning; any other option stays, to be judged by table_options.h. Pure.
 #pragma once
 
