@@ -274,6 +274,10 @@ TEST_SUITE("data_set_sim") {
         DataSets sets(driver.node(), places.opener());
         sets.start();
         world.disk.plan({.kind = FaultKind::lose, .op = DiskOp::write, .path_contains = "sstables/"});
+        CHECK(co_await sets.load({table.keyspace, table.name, "a", {}, 0}));
+        co_await Executor::current()->sleep_until(world.clock.now() + seconds(3));  // before the next try
+        const auto status = co_await sets.status();
+        CHECK(status.back().problem.ends_with("is the medium damaged?"));
         require_ok(co_await load(world, sets, table, "a"));
         CHECK_EQ(world.disk.faults_fired(), 1);
         require_ok(co_await use(sets, table));
