@@ -55,6 +55,11 @@ std::optional<DataSetNote> note_of(const Table& table) {
   return note;
 }
 
+bool is_waiting(const Table& table) {
+  const auto note = is_set_aside(table.name) && is_data_set(table.id) ? note_of(table) : std::nullopt;
+  return note && note->stage == DataSetNote::Stage::waiting;
+}
+
 NodeSet nodes_left_out(const Table& table, const Ring& ring) {
   NodeSet nodes;
   if (const auto note = is_data_set(table.id) ? note_of(table) : std::nullopt)

@@ -28,6 +28,9 @@ struct DataSetNote {
 Bytes encode_note(const DataSetNote& note);
 std::optional<DataSetNote> note_of(const Table& table);  // nullopt: it is no data set, and has replaced none
 
+// Does it wait for its first use? Until then its nodes fetch it; afterwards it moves through the ring as any table does.
+bool is_waiting(const Table& table);
+
 // The nodes of `ring` that must not be asked for rows of the table.
 NodeSet nodes_left_out(const Table& table, const Ring& ring);
 

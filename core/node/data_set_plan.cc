@@ -72,11 +72,6 @@ std::vector<TableRef> sets_beside(const Schema& schema, const std::string& keysp
   return sets;
 }
 
-bool is_waiting(const Table& table) {
-  const auto note = is_set_aside(table.name) && is_data_set(table.id) ? note_of(table) : std::nullopt;
-  return note && note->stage == DataSetNote::Stage::waiting;
-}
-
 bool is_behind(const Table& table, const RingRef& ring, const NodeId& node) {
   const auto note = is_data_set(table.id) ? note_of(table) : std::nullopt;
   if (!note) return false;

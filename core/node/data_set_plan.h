@@ -43,8 +43,6 @@ Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, Data
 Result<CatalogCommand> plan_remove(const Schema& schema, const std::string& keyspace, const std::string& table,
                                    const std::string& set);
 
-// Does it wait for its first use? Until then its nodes fetch it; afterwards it moves through the ring as any table does.
-bool is_waiting(const Table& table);
 // Has the node files of it to fetch: of a set that waits, or since a switch has left the node out? `ring` null: the node is alone.
 bool is_behind(const Table& table, const RingRef& ring, const NodeId& node);
 std::vector<std::string> nodes_behind(const Table& table, const RingRef& ring, const NodeId& self);  // their addresses

@@ -10,7 +10,7 @@
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
 #include "core/data/token_range.h"
-#include "core/node/data_set_plan.h"
+#include "core/meta/data_set_note.h"
 
 namespace ringlet {
 namespace {
