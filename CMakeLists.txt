@@ -25,34 +25,49 @@ ringlet_folder(core/cql     LINKS core/base core/data thirdparty::mbedtls)
 ringlet_folder(core/local   LINKS core/base core/env core/data thirdparty::sqlite)
 ringlet_folder(core/storage LINKS core/base core/env core/data core/local thirdparty::lz4)
 ringlet_folder(core/cassandra LINKS core/base core/compression core/env core/data core/cql core/storage thirdparty::lz4)
-ringlet_folder(core/meta    LINKS core/base core/env core/data core/local)
-ringlet_folder(core/access  LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
-ringlet_folder(core/shard   LINKS core/base core/env core/data core/storage)
-ringlet_folder(core/cluster LINKS core/base core/env core/data core/local core/storage core/meta core/shard)
-ringlet_folder(core/query   LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access
-                                  core/shard core/cluster)
-ringlet_folder(core/uplink  LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra)
-ringlet_folder(core/node    LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access
-                                  core/shard core/cluster core/query core/uplink)
-ringlet_folder(core/health  LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/node)
-ringlet_folder(core/lake    LINKS core/base core/compression core/env core/data core/cql core/storage core/query core/node thirdparty::lz4)
+ringlet_folder(core/raft LINKS core/base core/env)
+ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft)
+ringlet_folder(core/access LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
+ringlet_folder(core/shard LINKS core/base core/env core/data core/storage)
+ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
+ringlet_folder(core/cluster LINKS core/base core/env core/data core/local core/storage core/raft core/meta core/shard core/ring)
+ringlet_folder(core/query LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
+                                core/cluster)
+ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/shard core/query)
+ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
+ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
+                                 core/recovery)
+ringlet_folder(core/membership LINKS core/base core/env core/data core/local core/raft core/meta core/access core/shard core/ring
+                                     core/cluster core/query core/recovery core/backup)
+ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
+                               core/cluster core/query core/uplink core/recovery core/backup core/membership)
+ringlet_folder(core/dataset LINKS core/base core/env core/data core/local core/storage core/meta core/access core/ring core/node)
+ringlet_folder(core/rollup LINKS core/base core/env core/data core/node)
+ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/uplink core/membership
+                                 core/node)
+ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
+ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
+                               thirdparty::lz4)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop      LINKS core/base core/env)
 ringlet_folder(net/transport LINKS core/base core/env net/loop thirdparty::mbedtls thirdparty::sodium)
 target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt)
 ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/transport)
-ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/node net/transport thirdparty::lz4)
+ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client    LINKS core/base core/env core/data core/uplink net/cql net/loop net/transport)
-ringlet_folder(net/http      LINKS core/base core/env core/data core/meta core/access core/cluster core/query core/node core/health net/loop net/transport)
+ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
+ringlet_folder(net/admin LINKS core/base core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
+                               core/membership core/node core/dataset core/rollup core/health net/loop net/transport net/http)
 
-embed_web(ringlet_net_http)
+embed_web(ringlet_net_admin)
 
 # --- the binary ---------------------------------------------------------------------------------------------------
 # What unit tests try of cli/ is a library, compiled once for them and for the binary.
-file(GLOB cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/dataset/*.cc cli/words/*.cc cli/terminal/*.cc cli/machine.cc
-                                      cli/firmware/slot_state.cc cli/firmware/time_answer.cc)
-ringlet_targets_of(cli_links core/node core/lake core/cassandra core/os net/client net/cql net/http net/peer)
+file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli/transfer/*.cc cli/words/*.cc)
+list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
+                      ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc)
+ringlet_targets_of(cli_links core/node core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})
 target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
 ringlet_without_exceptions(ringlet_cli_parts)
@@ -63,14 +78,10 @@ target_link_options(ringlet PRIVATE LINKER:--print-archive-stats=$<TARGET_FILE:r
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   target_link_options(ringlet PRIVATE LINKER:--no-eh-frame-hdr,--wrap=__cxa_throw LINKER:-T,${CMAKE_SOURCE_DIR}/toolchains/cmake/no_unwinding.ld)
 endif()
-# The command line and the admin port are run now and then, and full of inlined parsers: there small beats fast.
-foreach(target ringlet ringlet_cli_parts ringlet_net_http)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Oz>)
-endforeach()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).
-ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node)
+ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/dataset core/rollup core/health)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
@@ -91,8 +102,8 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc LINKS core/node net/cql tests/sim)
 ringlet_planted_tests(LINKS core/node net/cql tests/sim)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
-                   LINKS core/node core/os net/cql net/http tests/sim tests/cql)
-ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/http net/peer tests/sim FUZZ)
-target_sources(settings_fuzz PRIVATE cli/serve_settings.cc cli/sample_config.cc cli/sizes.cc)
+                   LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
+ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/peer tests/sim FUZZ)
+target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
-ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/http tests/sim)
+ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)

@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "cli/command.h"
-#include "cli/terminal/terminal.h"
+#include "cli/shell/terminal/terminal.h"
 #include "cli/version.h"
 #include "cli/words/nearest.h"
 

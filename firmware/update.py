@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """update.py BOARD VERSION SECONDS KEY.pem SLOT ROOT OUT [FORMATS]: a signed update of the slot's image SLOT, whose file system is ROOT.
 
-cli/firmware/update_file.h describes the bytes. SECONDS since 1970 is the commit's time, which gateways never go back behind.
+cli/gateway/update_file.h describes the bytes. SECONDS since 1970 is the commit's time, which gateways never go back behind.
 FORMATS: the oldest data format that the slot's program reads, and the one that it writes; left out: as this checkout has them.
 """
 
@@ -17,7 +17,7 @@ TEXT_BYTES, SIGNATURE_BYTES = 4096, 512
 
 
 def own_formats():
-    header = pathlib.Path(__file__).resolve().parents[1] / "core/node/data_format.h"
+    header = pathlib.Path(__file__).resolve().parents[1] / "core/recovery/data_format.h"
     return " ".join(re.search(r"kDataFormats\{(\d+), (\d+),", header.read_text()).groups())
 
 

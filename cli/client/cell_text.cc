@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "cli/client/cql_words.h"
+#include "cli/shell/cql_words.h"
 #include "core/base/must.h"
-#include "core/cql/parser.h"
-#include "core/cql/terms.h"
+#include "core/cql/expr/terms.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/json_value.h"
 #include "core/data/text_value.h"
 #include "core/data/value.h"

@@ -5,8 +5,8 @@
 
 #include <cstdio>
 
-#include "cli/client/cql_words.h"
 #include "cli/client/interrupt.h"
+#include "cli/shell/cql_words.h"
 #include "core/data/identifier.h"
 
 namespace ringlet::cli {

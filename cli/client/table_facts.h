@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/client/cql_client.h"
-#include "cli/client/import_columns.h"
+#include "cli/transfer/import_columns.h"
 
 namespace ringlet::cli {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cli/terminal/text_width.h"
+#include "cli/shell/terminal/text_width.h"
 
 namespace ringlet::cli {
 namespace {

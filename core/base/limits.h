@@ -31,7 +31,7 @@ inline constexpr size_t kBatchBytesFail = 50u << 10;         // the same: Invali
 inline constexpr uint32_t kBatchPartitionsWarn = 10;         // of an unlogged batch: a warning
 inline constexpr uint32_t kTombstoneWarn = 1000;             // a warning with the result
 inline constexpr uint32_t kTombstoneFail = 100000;           // read failure
-// --- merges that reads ask for (core/storage/compaction_reads.h) ---------------------------------------------------------
+// --- merges that reads ask for (core/storage/compaction/compaction_reads.h) ---------------------------------------------------------
 // A look is a filter asked that one run of files would not have needed: about as dear as rewriting 40 bytes where memory has the
 // filter, several times that where it has not.
 inline constexpr uint64_t kRewrittenBytesPerLook = 128;
@@ -41,7 +41,7 @@ inline constexpr uint64_t kMergeForReadsBytesLeast = 1u << 20;  // a smaller mer
 // --- files of a table --------------------------------------------------------------------------------------------------
 inline constexpr size_t kAutoSnapshotsMax = 64;  // taken before DROP and TRUNCATE: the oldest of more are removed
 inline constexpr size_t kFilesPiledUp = 32;      // over one token: merged even where the daily budget of flash is spent
-// Files over one token that wait to be merged, of a table on one shard (core/storage/merge_backlog.h).
+// Files over one token that wait to be merged, of a table on one shard (core/storage/compaction/merge_backlog.h).
 inline constexpr size_t kBacklogHurries =
     8;                                      // from here on merges take a share of the processor, whoever else wants it
 inline constexpr size_t kBacklogSlow = 40;  // from here on its writes wait a little, longer with each file

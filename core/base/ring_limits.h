@@ -11,7 +11,7 @@ namespace ringlet {
 inline constexpr size_t kRingNodesMax = 256;        // of all data centres: no further node may join
 inline constexpr size_t kRingTokensMax = 1u << 16;  // of all nodes: the same
 
-// --- Raft (core/meta/raft.h) ---------------------------------------------------------------------------------------------
+// --- Raft (core/raft/raft.h) ---------------------------------------------------------------------------------------------
 inline constexpr size_t kRaftEntriesAtOnceMax = 1024;          // in one message
 inline constexpr size_t kRaftBytesAtOnceMax = 1u << 20;        // the same, but for a single larger entry
 inline constexpr size_t kRaftUncommittedBytesMax = 16u << 20;  // of a leader without a majority: no further proposals

@@ -7,7 +7,7 @@
 #include "core/base/murmur3.h"
 #include "core/cassandra/bound.h"
 #include "core/cassandra/items.h"
-#include "core/cql/multi_cell.h"
+#include "core/cql/expr/multi_cell.h"
 #include "core/data/counter.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"

@@ -1,4 +1,4 @@
-// One of Cassandra's sstables as a stream of fragments, which merges with others as our own files do (core/storage/merge_stream.h).
+// One of Cassandra's sstables as a stream of fragments, which merges with others as our own files do (core/storage/stream/merge_stream.h).
 //
 // Always holds, whatever the bytes say
 //   - fragments come in order, positions and cells as well, and range markers form one consistent sequence: else Errc::corrupt
@@ -11,7 +11,7 @@
 
 #include "core/cassandra/data_file.h"
 #include "core/cassandra/header.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet::cassandra {
 

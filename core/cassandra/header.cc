@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "core/base/crc32.h"
-#include "core/cql/type_class.h"
+#include "core/cql/expr/type_class.h"
 
 namespace ringlet::cassandra {
 namespace {

@@ -1,7 +1,7 @@
 // The one thing about a cell that readers and writers of other formats both need: its path in the bytes that Cassandra has for it.
 #include "core/cassandra/items.h"
 
-#include "core/cql/multi_cell.h"
+#include "core/cql/expr/multi_cell.h"
 #include "core/data/value.h"
 
 namespace ringlet::cassandra {

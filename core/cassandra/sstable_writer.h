@@ -13,7 +13,7 @@
 
 #include "core/cassandra/header.h"
 #include "core/env/disk.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet::cassandra {
 

@@ -8,7 +8,7 @@
 #include "core/base/limits.h"
 #include "core/cassandra/bound.h"
 #include "core/cassandra/items.h"
-#include "core/cql/multi_cell.h"
+#include "core/cql/expr/multi_cell.h"
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "core/data/schema.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet::cassandra {
 

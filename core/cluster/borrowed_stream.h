@@ -1,7 +1,7 @@
 // BorrowedStream: lends a stream to a merge without giving it away: whoever made the stream goes on with it afterwards.
 #pragma once
 
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

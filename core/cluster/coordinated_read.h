@@ -1,7 +1,7 @@
 // CoordinatedRead: what a SELECT reads from, whoever holds the data.
 #pragma once
 
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

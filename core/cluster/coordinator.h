@@ -9,13 +9,13 @@
 #include <memory>
 #include <vector>
 
-#include "core/cluster/consistency.h"
 #include "core/cluster/coordinated_read.h"
 #include "core/cluster/courier.h"
 #include "core/cluster/replica.h"
 #include "core/data/mutation.h"
 #include "core/data/read_range.h"
 #include "core/data/schema.h"
+#include "core/ring/consistency.h"
 #include "core/shard/shard.h"
 
 namespace ringlet {

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "core/data/counter.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/data/read_range.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

@@ -5,7 +5,7 @@
 //
 // Always holds
 //   - a generation is on the medium before anybody hears of it; where storing fails, the last one goes on
-//   - a peer says the same again until the node has begun to fetch what it lacks (core/node/ring_keeper.h), whoever stops meanwhile
+//   - a peer says the same again until the node has begun to fetch what it lacks (core/membership/ring_keeper.h), whoever stops meanwhile
 //   - once told, the node counts into counter shards of its own: the copy's were counted further than the copy knows
 // A copy that was made of a running node is found out only where a generation began before the node ended.
 // On shard 0's executor, but for counter_epoch().

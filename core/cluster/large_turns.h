@@ -4,9 +4,9 @@
 #pragma once
 
 #include "core/base/limits.h"
-#include "core/cluster/quorum.h"
 #include "core/env/request_context.h"
 #include "core/env/waiting_line.h"
+#include "core/ring/quorum.h"
 
 namespace ringlet {
 

@@ -12,7 +12,7 @@
 //   6 greeting  [generations (generations.h)]
 //   7 digest    8 bytes, little-endian: of a page (page_digest.h)
 //   8 count     8 bytes id, little-endian, u8 consistency level, a mutation with increments (counted.h): done once the level is met
-//   9 batch     the record of a logged batch that begins or has ended (core/storage/batch_record.h)
+//   9 batch     the record of a logged batch that begins or has ended (core/storage/log/batch_record.h)
 //   10 late     signed vint timestamp: a write is durable, and so is one that was stamped later, though perhaps written before it
 //   11 paxos    a request of Paxos (paxos.h); done where it commits
 //   12 agreed   the answer to any other: whether this replica agrees
@@ -32,13 +32,13 @@
 
 #include <variant>
 
-#include "core/cluster/consistency.h"
-#include "core/cluster/disk_level.h"
 #include "core/cluster/paxos.h"
 #include "core/cluster/replica_page.h"
 #include "core/data/mutation.h"
 #include "core/meta/ring.h"
-#include "core/storage/batch_record.h"
+#include "core/ring/consistency.h"
+#include "core/ring/disk_level.h"
+#include "core/storage/log/batch_record.h"
 
 namespace ringlet {
 

@@ -5,8 +5,8 @@
 #include "core/base/planted.h"
 #include "core/cluster/borrowed_stream.h"
 #include "core/data/reconcile.h"
-#include "core/storage/merge_stream.h"
-#include "core/storage/tombstone_gc.h"
+#include "core/storage/compaction/tombstone_gc.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {

@@ -8,7 +8,7 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/cluster/fragment_page.h"
 #include "core/cluster/paxos.h"
 #include "core/shard/shard.h"
-#include "core/storage/purge_clock.h"
+#include "core/storage/compaction/purge_clock.h"
 
 namespace ringlet {
 

@@ -13,7 +13,7 @@
 
 #include "core/cluster/turn_lines.h"
 #include "core/shard/shard.h"
-#include "core/storage/batch_record.h"
+#include "core/storage/log/batch_record.h"
 
 namespace ringlet {
 

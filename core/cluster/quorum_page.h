@@ -9,8 +9,8 @@
 //     have a newer row without the value, and says nothing of it
 #pragma once
 
-#include "core/cluster/quorum.h"
 #include "core/cluster/replicas.h"
+#include "core/ring/quorum.h"
 
 namespace ringlet {
 

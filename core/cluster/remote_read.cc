@@ -7,7 +7,7 @@
 #include "core/cluster/borrowed_stream.h"
 #include "core/cluster/fragment_page.h"
 #include "core/data/keys.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {

@@ -14,15 +14,15 @@
 #include "core/cluster/driver_order.h"
 #include "core/cluster/large_turns.h"
 #include "core/cluster/messages.h"
-#include "core/cluster/peer_health.h"
-#include "core/cluster/placement.h"
 #include "core/cluster/replica.h"
 #include "core/cluster/ring_member.h"
 #include "core/cluster/row_trips.h"
-#include "core/cluster/speculation.h"
 #include "core/cluster/write_trips.h"
 #include "core/env/env.h"
 #include "core/env/task_group.h"
+#include "core/ring/peer_health.h"
+#include "core/ring/placement.h"
+#include "core/ring/speculation.h"
 
 namespace ringlet {
 

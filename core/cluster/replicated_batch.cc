@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
-#include "core/storage/batch_record.h"
+#include "core/storage/log/batch_record.h"
 
 namespace ringlet {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <memory>
 
-#include "core/cluster/consistency.h"
 #include "core/cluster/coordinated_read.h"
 #include "core/cluster/replicas.h"
+#include "core/ring/consistency.h"
 
 namespace ringlet {
 

@@ -1,8 +1,8 @@
 // A write to all replicas of its partition.
 #pragma once
 
-#include "core/cluster/quorum.h"
 #include "core/cluster/replicas.h"
+#include "core/ring/quorum.h"
 
 namespace ringlet {
 

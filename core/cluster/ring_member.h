@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "core/base/ring_limits.h"
-#include "core/cluster/disk_level.h"
 #include "core/cluster/generations.h"
 #include "core/cluster/hints.h"
-#include "core/cluster/node_info.h"
 #include "core/cluster/paxos_acceptor.h"
 #include "core/cluster/peer_places.h"
 #include "core/cluster/peer_work.h"
 #include "core/local/disk_reserve.h"
+#include "core/ring/disk_level.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

@@ -15,7 +15,7 @@
 
 #include "core/cluster/courier.h"
 #include "core/cluster/messages.h"
-#include "core/cluster/placement.h"
+#include "core/ring/placement.h"
 
 namespace ringlet {
 

@@ -65,7 +65,7 @@ struct ValueBounds {
 };
 ValueRange values_between(ColumnId column, IndexedPart part, const ValueBounds& bounds);
 
-// Of filters the index keeps, for each bit, which of the rows in a file have it (core/storage/filter_slices.h). Those partitions; the last
+// Of filters the index keeps, for each bit, which of the rows in a file have it (core/storage/index/filter_slices.h). Those partitions; the last
 // one has the rows' keys.
 inline constexpr uint32_t kKeysOfFilters = UINT32_MAX;
 inline constexpr size_t kFilterBytesKept = 4096;  // what a longer one has behind them is looked up in the row

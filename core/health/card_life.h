@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "core/env/host_probe.h"
-#include "core/storage/flash_days.h"
+#include "core/storage/compaction/flash_days.h"
 
 namespace ringlet {
 

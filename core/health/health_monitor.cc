@@ -7,9 +7,9 @@
 #include "core/base/numbers.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
-#include "core/node/missed_node.h"
-#include "core/node/ring_keeper.h"
-#include "core/node/uplinks.h"
+#include "core/membership/missed_node.h"
+#include "core/membership/ring_keeper.h"
+#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 namespace {

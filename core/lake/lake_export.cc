@@ -10,8 +10,8 @@
 #include "core/lake/lake_folder.h"
 #include "core/lake/lake_spans.h"
 #include "core/lake/row_files.h"
-#include "core/storage/compaction_budget.h"
-#include "core/storage/sstable.h"
+#include "core/storage/compaction/compaction_budget.h"
+#include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 namespace {

@@ -21,7 +21,7 @@
 #include "core/env/disk.h"
 #include "core/env/task.h"
 #include "core/lake/lake_record.h"
-#include "core/lake/parquet_format.h"
+#include "core/parquet/parquet_format.h"
 
 namespace ringlet {
 

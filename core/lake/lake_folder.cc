@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/env/read_file.h"
-#include "core/lake/part_file.h"
+#include "core/parquet/part_file.h"
 
 namespace ringlet {
 namespace {

@@ -7,9 +7,9 @@
 #include "core/data/keys.h"
 #include "core/data/row_position.h"
 #include "core/env/executor.h"
-#include "core/storage/compaction_input.h"
-#include "core/storage/hidden_columns.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/compaction/compaction_input.h"
+#include "core/storage/stream/hidden_columns.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {

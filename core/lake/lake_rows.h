@@ -9,11 +9,11 @@
 #include <span>
 #include <vector>
 
-#include "core/cql/row_input.h"
+#include "core/cql/expr/row_input.h"
 #include "core/lake/lake_snapshot.h"
 #include "core/lake/lake_tasks.h"
 #include "core/query/live_rows.h"
-#include "core/storage/compaction_budget.h"
+#include "core/storage/compaction/compaction_budget.h"
 
 namespace ringlet {
 

@@ -1,12 +1,12 @@
 // The node's own code reads the files: SnapshotDisk shows them where a data directory has them.
 #include "core/lake/lake_snapshot.h"
 
+#include "core/backup/snapshot_folder.h"
 #include "core/base/checksum.h"
 #include "core/base/limits.h"
 #include "core/env/read_file.h"
 #include "core/env/read_only_disk.h"
-#include "core/node/snapshot_folder.h"
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/backup/snapshot_manifest.h"
 #include "core/env/disk.h"
-#include "core/node/snapshot_manifest.h"
 
 namespace ringlet {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/lake/lake_tasks.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/data/read_range.h"
-#include "core/storage/sstable_cuts.h"
+#include "core/storage/sstable/sstable_cuts.h"
 
 namespace ringlet {
 

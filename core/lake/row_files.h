@@ -14,8 +14,8 @@
 #include <memory>
 
 #include "core/lake/lake_rows.h"
-#include "core/lake/parquet_writer.h"
-#include "core/lake/part_file.h"
+#include "core/parquet/parquet_writer.h"
+#include "core/parquet/part_file.h"
 
 namespace ringlet {
 

@@ -75,7 +75,7 @@ struct RaftRecord {
   Bytes entry;
 };
 
-// What one step of Raft wants stored (core/meta/raft.h): all of it, or nothing.
+// What one step of Raft wants stored (core/raft/raft.h): all of it, or nothing.
 struct CatalogEdit {
   uint64_t number = 0;                    // edits are numbered one after the other; 0: the next
   std::optional<CatalogRecord> snapshot;  // the catalog is this, whatever it was

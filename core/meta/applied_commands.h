@@ -6,7 +6,7 @@
 
 #include "core/local/local_store.h"
 #include "core/meta/catalog_command.h"
-#include "core/meta/raft.h"
+#include "core/raft/raft.h"
 
 namespace ringlet {
 

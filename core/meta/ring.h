@@ -2,7 +2,7 @@
 // thread, and a change of the topology is another Ring with a higher version. The catalog's commands make it, and
 // nothing else; a node that is alone has none.
 //
-// Which of the nodes own a partition goes by its keyspace's replication: core/cluster/placement.h. Whether a node can be reached is no
+// Which of the nodes own a partition goes by its keyspace's replication: core/ring/placement.h. Whether a node can be reached is no
 // business of the ring's.
 //
 // Bytes, in catalog commands and snapshots. Ring: vint version, vint n, n nodes. Node: 16 bytes id, u8 state in the order below, address, vint peer port,

@@ -2,9 +2,9 @@
 // a collection's items and bytes. They are asked when a file is written. As in Cassandra nothing is refused then: the node's log tells.
 #pragma once
 
-#include "core/cluster/guardrails.h"
 #include "core/env/log.h"
-#include "core/storage/sstable.h"
+#include "core/ring/guardrails.h"
+#include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
 

@@ -9,8 +9,8 @@
 #include "core/env/task.h"
 #include "core/local/local_store.h"
 #include "core/shard/shard.h"
-#include "core/storage/commit_log.h"
-#include "core/storage/flash_days.h"
+#include "core/storage/compaction/flash_days.h"
+#include "core/storage/log/commit_log.h"
 
 namespace ringlet {
 

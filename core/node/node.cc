@@ -4,22 +4,22 @@
 
 #include <algorithm>
 
+#include "core/backup/ring_snapshots.h"
+#include "core/backup/snapshot_folder.h"
 #include "core/base/planted.h"
 #include "core/data/logged_mutation.h"
 #include "core/data/value_index.h"
 #include "core/env/run_on.h"
+#include "core/membership/invitations.h"
+#include "core/membership/missed_node.h"
+#include "core/membership/peers.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/file_guardrails.h"
-#include "core/node/host_id.h"
-#include "core/node/invitations.h"
-#include "core/node/missed_node.h"
-#include "core/node/peers.h"
-#include "core/node/ring_keeper.h"
-#include "core/node/ring_snapshots.h"
-#include "core/node/snapshot_folder.h"
-#include "core/node/uplinks.h"
-#include "core/storage/flushed_positions.h"
-#include "core/storage/large_blocks.h"
-#include "core/storage/stray_files.h"
+#include "core/recovery/host_id.h"
+#include "core/storage/log/flushed_positions.h"
+#include "core/storage/sstable/large_blocks.h"
+#include "core/storage/sstable/stray_files.h"
+#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 namespace {

@@ -1,10 +1,10 @@
 // The node's part in a ring: how it comes in, whom it meets there, and how it hears of changes. core/node/README.md has the steps.
 #include "core/node/node.h"
 
+#include "core/backup/ring_snapshots.h"
+#include "core/membership/peers.h"
+#include "core/membership/ring_keeper.h"
 #include "core/meta/admission.h"
-#include "core/node/peers.h"
-#include "core/node/ring_keeper.h"
-#include "core/node/ring_snapshots.h"
 
 namespace ringlet {
 

@@ -2,15 +2,15 @@
 // goes, and its files. Nothing here can refuse the change: what is left over is told in the log.
 #include <algorithm>
 
+#include "core/backup/ring_snapshots.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
+#include "core/membership/peers.h"
 #include "core/meta/schema_difference.h"
 #include "core/node/node.h"
-#include "core/node/peers.h"
-#include "core/node/ring_snapshots.h"
 #include "core/node/schema_events.h"
-#include "core/node/uplinks.h"
+#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 namespace {

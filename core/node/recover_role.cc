@@ -2,8 +2,8 @@
 #include "core/node/recover_role.h"
 
 #include "core/access/logins.h"
-#include "core/node/host_id.h"
-#include "core/node/rebuild.h"
+#include "core/recovery/host_id.h"
+#include "core/recovery/rebuild.h"
 
 namespace ringlet {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/node_info.h"
-#include "core/cql/partition_work.h"
+#include "core/cql/plan/partition_work.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

@@ -7,7 +7,7 @@
 //             at all: [applied] alone
 #pragma once
 
-#include "core/cql/partition_work.h"
+#include "core/cql/plan/partition_work.h"
 #include "core/query/result.h"
 
 namespace ringlet {

@@ -1,7 +1,7 @@
 // What now(), uuid() and their family see during one statement, and the memory that its values are made in.
 #pragma once
 
-#include "core/cql/terms.h"
+#include "core/cql/expr/terms.h"
 #include "core/env/request_context.h"
 #include "core/env/rng.h"
 #include "core/shard/stamps.h"

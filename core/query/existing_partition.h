@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/cluster/fragment_page.h"
-#include "core/cql/partition_work.h"
+#include "core/cql/plan/partition_work.h"
 
 namespace ringlet {
 

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "core/cql/modify_operations.h"
-#include "core/cql/multi_cell.h"
-#include "core/cql/restriction.h"
+#include "core/cql/expr/multi_cell.h"
+#include "core/cql/plan/modify_operations.h"
+#include "core/cql/plan/restriction.h"
 #include "core/query/batch_size.h"
-#include "core/query/system_tables.h"
+#include "core/query/system/system_tables.h"
 
 namespace ringlet {
 namespace {

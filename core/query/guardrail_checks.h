@@ -1,10 +1,10 @@
 // Where guardrails are asked: of changes to the schema, of reads and of writes. Pure. Errc::invalid refuses; warnings are appended.
 #pragma once
 
-#include "core/cluster/guardrails.h"
-#include "core/cql/modify_plan.h"
-#include "core/cql/select_plan.h"
-#include "core/query/schema_statements.h"
+#include "core/cql/plan/modify_plan.h"
+#include "core/cql/plan/select_plan.h"
+#include "core/query/ddl/schema_statements.h"
+#include "core/ring/guardrails.h"
 
 namespace ringlet {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

@@ -2,7 +2,7 @@
 //
 //   lock    the partitions that must be read first (conditions, list elements, counters), in one order for all requests
 //   read    their rows through the coordinator
-//   judge   conditions, and build every mutation: pure, in core/cql/partition_work.h
+//   judge   conditions, and build every mutation: pure, in core/cql/plan/partition_work.h
 //   apply   all of it; a logged batch over several partitions is written to the log as one record first
 // So a refusal at any step changes nothing, and after a crash all of a logged batch is there or none.
 // What is read and built may be many times the request's size: it counts against the memory for requests until the write has ended.
@@ -10,9 +10,9 @@
 
 #include "core/base/limits.h"
 #include "core/cluster/coordinator.h"
-#include "core/cluster/node_info.h"
-#include "core/cql/partition_work.h"
+#include "core/cql/plan/partition_work.h"
 #include "core/query/result.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

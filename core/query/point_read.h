@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/cluster/coordinator.h"
-#include "core/cql/select_plan.h"
+#include "core/cql/plan/select_plan.h"
 #include "core/query/live_rows.h"
 #include "core/query/result.h"
 

@@ -14,9 +14,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/cql/ast.h"
-#include "core/cql/modify_plan.h"
-#include "core/cql/select_plan.h"
+#include "core/cql/plan/modify_plan.h"
+#include "core/cql/plan/select_plan.h"
+#include "core/cql/syntax/ast.h"
 #include "core/meta/access.h"
 #include "core/query/point_read.h"
 #include "core/query/result.h"

@@ -7,15 +7,15 @@
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/cluster/replicas.h"
-#include "core/cql/hide_passwords.h"
+#include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/query/authorization.h"
-#include "core/query/describe.h"
+#include "core/query/ddl/describe.h"
+#include "core/query/ddl/role_statements.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
-#include "core/query/role_statements.h"
 
 namespace ringlet {
 

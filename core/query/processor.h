@@ -23,13 +23,13 @@
 #include "core/access/logins.h"
 #include "core/cluster/coordinator.h"
 #include "core/cluster/courier.h"
-#include "core/cluster/node_info.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"
 #include "core/meta/catalog.h"
 #include "core/query/result.h"
-#include "core/query/system_tables.h"
+#include "core/query/system/system_tables.h"
 #include "core/query/trace.h"
+#include "core/ring/node_info.h"
 #include "core/shard/client_clock.h"
 
 namespace ringlet {

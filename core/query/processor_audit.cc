@@ -1,7 +1,7 @@
 // The audit log: who changed the schema or the roles, from where, and who tried. Reads and writes of data are not in it.
 #include <algorithm>
 
-#include "core/cql/hide_passwords.h"
+#include "core/cql/syntax/hide_passwords.h"
 #include "core/query/processor_impl.h"
 
 namespace ringlet {

@@ -1,13 +1,13 @@
 // The processor's parts, private to processor*.cc: planning with its caches, and carrying out.
 #pragma once
 
-#include "core/cql/parser.h"
+#include "core/cql/syntax/parser.h"
+#include "core/query/ddl/schema_statements.h"
 #include "core/query/disk_usage.h"
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
-#include "core/query/schema_statements.h"
 #include "core/query/select.h"
-#include "core/query/system_tables.h"
+#include "core/query/system/system_tables.h"
 #include "core/query/trouble_log.h"
 #include "core/shard/statement_run.h"
 

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "core/base/limits.h"
-#include "core/cql/modify_usings.h"
+#include "core/cql/plan/modify_usings.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/query/processor_impl.h"

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "core/cluster/replicas.h"
-#include "core/cql/hide_passwords.h"
-#include "core/cql/modify_usings.h"
+#include "core/cql/plan/modify_usings.h"
+#include "core/cql/syntax/hide_passwords.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/modify.h"

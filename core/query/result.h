@@ -12,9 +12,9 @@
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/base/uuid.h"
-#include "core/cluster/consistency.h"
-#include "core/cql/bound_value.h"
-#include "core/cql/result_columns.h"
+#include "core/cql/expr/bound_value.h"
+#include "core/cql/expr/result_columns.h"
+#include "core/ring/consistency.h"
 
 namespace ringlet {
 

@@ -7,10 +7,10 @@
 //   - an answer's memory is taken before it is filled: where there is none, a page ends early, or the read waits
 #pragma once
 
-#include "core/cluster/node_info.h"
-#include "core/cql/select_plan.h"
+#include "core/cql/plan/select_plan.h"
 #include "core/query/read_source.h"
 #include "core/query/result.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "core/base/result.h"
-#include "core/cluster/node_info.h"
 #include "core/env/clock.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

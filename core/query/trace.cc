@@ -6,7 +6,7 @@
 #include "core/base/limits.h"
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
-#include "core/query/system_rows.h"
+#include "core/query/system/system_rows.h"
 
 namespace ringlet {
 namespace {

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/node_info.h"
 #include "core/data/mutation.h"
 #include "core/data/schema.h"
 #include "core/env/env.h"
 #include "core/env/request_context.h"
+#include "core/ring/node_info.h"
 
 namespace ringlet {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/base/numbers.h"
-#include "core/cluster/quorum.h"
-#include "core/cql/hide_passwords.h"
+#include "core/cql/syntax/hide_passwords.h"
+#include "core/ring/quorum.h"
 
 namespace ringlet {
 namespace {

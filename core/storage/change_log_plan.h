@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "core/data/change_log.h"
-#include "core/storage/compaction_plan.h"
+#include "core/storage/compaction/compaction_plan.h"
 
 namespace ringlet {
 

@@ -12,8 +12,8 @@
 #include "core/data/shard_of.h"
 #include "core/env/run_on.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/flushed_positions.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/log/flushed_positions.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 

@@ -31,21 +31,21 @@
 #include "core/env/event.h"
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
-#include "core/storage/batch_record.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/commit_log.h"
-#include "core/storage/compaction_budget.h"
-#include "core/storage/fragment.h"
-#include "core/storage/memtable.h"
-#include "core/storage/purge_clock.h"
+#include "core/storage/compaction/compaction_budget.h"
+#include "core/storage/compaction/purge_clock.h"
+#include "core/storage/compaction/storage_task.h"
+#include "core/storage/log/batch_record.h"
+#include "core/storage/log/commit_log.h"
+#include "core/storage/memtable/memtable.h"
 #include "core/storage/read_turns.h"
-#include "core/storage/sstable.h"
-#include "core/storage/storage_task.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable.h"
+#include "core/storage/stream/fragment.h"
 #include "core/storage/write_group.h"
 
 namespace ringlet {
 
-// Gives the files that flushes make a second name, for incremental backups (core/node/backups.h).
+// Gives the files that flushes make a second name, for incremental backups (core/backup/backups.h).
 class FlushedFileKeeper {
  public:
   virtual ~FlushedFileKeeper() = default;
@@ -249,7 +249,7 @@ class Engine {
   Task<Result<std::unique_ptr<EngineRead>>> read_in_turn(TableId table, const ReadRange& range,
                                                          const RequestContext& context);
 
-  // --- tables that other nodes hold, too (core/node/repairs.h) -------------------------------------------------------------
+  // --- tables that other nodes hold, too (core/membership/repairs.h) -------------------------------------------------------------
   // How far each of them is repaired: younger deletions stay. A table that is not in it is this node's alone.
   using RepairedThrough = std::map<TableId, Seconds>;
   void set_repaired(std::shared_ptr<const RepairedThrough> repaired) {

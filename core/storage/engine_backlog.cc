@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/storage/compaction_plan.h"
+#include "core/storage/compaction/compaction_plan.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_state.h"
 

@@ -4,9 +4,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/planted.h"
-#include "core/storage/batch_record.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_state.h"
+#include "core/storage/log/batch_record.h"
 
 namespace ringlet {
 

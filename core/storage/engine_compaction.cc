@@ -8,13 +8,13 @@
 #include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/storage/change_log_plan.h"
-#include "core/storage/compaction_plan.h"
-#include "core/storage/compaction_run.h"
+#include "core/storage/compaction/compaction_plan.h"
+#include "core/storage/compaction/compaction_run.h"
+#include "core/storage/compaction/tombstone_gc.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/table_settings.h"
-#include "core/storage/tombstone_gc.h"
+#include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "core/storage/engine.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/flushed_positions.h"
+#include "core/storage/log/flushed_positions.h"
 
 namespace ringlet {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "core/env/run_on.h"
-#include "core/storage/compaction_plan.h"
-#include "core/storage/compaction_run.h"
+#include "core/storage/compaction/compaction_plan.h"
+#include "core/storage/compaction/compaction_run.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/stray_files.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 namespace {
@@ -182,7 +182,7 @@ Task<Status> Engine::open_again(StoreRef store, std::set<FileId> ids) {
 }
 
 // Rewrites the table's files one by one. Files of another shard count are passed over: they are split in the background
-// (core/node/foreign_files.h).
+// (core/recovery/foreign_files.h).
 Task<Result<FileWorkReport>> Engine::rewrite_files(StoreRef store, FileWork what,
                                                    std::optional<std::vector<TokenSpan>> owned) {
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));

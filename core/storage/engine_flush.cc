@@ -9,11 +9,11 @@
 #include "core/data/shard_of.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/filter_slices.h"
-#include "core/storage/flushed_positions.h"
-#include "core/storage/merge_stream.h"
-#include "core/storage/sstable_unreadable.h"
-#include "core/storage/table_settings.h"
+#include "core/storage/index/filter_slices.h"
+#include "core/storage/log/flushed_positions.h"
+#include "core/storage/sstable/sstable_unreadable.h"
+#include "core/storage/stream/merge_stream.h"
+#include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
 namespace {

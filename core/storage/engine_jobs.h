@@ -5,11 +5,11 @@
 #include <optional>
 #include <vector>
 
-#include "core/storage/compaction_plan.h"
-#include "core/storage/compaction_run.h"
+#include "core/storage/compaction/compaction_plan.h"
+#include "core/storage/compaction/compaction_run.h"
+#include "core/storage/compaction/storage_task.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/sstable_salvage.h"
-#include "core/storage/storage_task.h"
+#include "core/storage/sstable/sstable_salvage.h"
 
 namespace ringlet {
 

@@ -10,7 +10,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"
-#include "core/storage/stray_files.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 namespace {

@@ -1,8 +1,8 @@
 // Merges that reads ask for: when the engine plans them, and what must not be in their way.
 #include <algorithm>
 
-#include "core/storage/compaction_plan.h"
-#include "core/storage/compaction_reads.h"
+#include "core/storage/compaction/compaction_plan.h"
+#include "core/storage/compaction/compaction_reads.h"
 #include "core/storage/engine.h"
 #include "core/storage/engine_jobs.h"
 #include "core/storage/engine_state.h"

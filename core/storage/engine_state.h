@@ -9,12 +9,12 @@
 
 #include "core/storage/change_feed.h"
 #include "core/storage/change_rows.h"
-#include "core/storage/compaction_reads.h"
+#include "core/storage/compaction/compaction_reads.h"
+#include "core/storage/compaction/merge_backlog.h"
 #include "core/storage/engine.h"
-#include "core/storage/files_by_token.h"
-#include "core/storage/hidden_columns.h"
-#include "core/storage/merge_backlog.h"
 #include "core/storage/row_cache.h"
+#include "core/storage/sstable/files_by_token.h"
+#include "core/storage/stream/hidden_columns.h"
 
 namespace ringlet {
 

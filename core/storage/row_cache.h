@@ -13,8 +13,8 @@
 #include <memory>
 
 #include "core/data/schema.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/fragment.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/data/mutation.h"
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 
 namespace ringlet {
 

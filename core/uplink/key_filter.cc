@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "core/cql/literals.h"
-#include "core/cql/parser.h"
-#include "core/cql/plan_context.h"
+#include "core/cql/expr/literals.h"
+#include "core/cql/expr/plan_context.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
 

@@ -12,7 +12,7 @@
 #include <deque>
 #include <vector>
 
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 #include "core/uplink/records.h"
 
 namespace ringlet {

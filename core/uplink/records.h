@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 #include "core/uplink/route.h"
 
 namespace ringlet {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "core/base/murmur3.h"
-#include "core/cql/modify_plan.h"
-#include "core/cql/parser.h"
-#include "core/cql/plan_context.h"
+#include "core/cql/expr/plan_context.h"
+#include "core/cql/plan/modify_plan.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
 #include "core/data/mutation.h"

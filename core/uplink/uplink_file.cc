@@ -6,7 +6,7 @@
 #include "core/env/read_file.h"
 #include "core/env/remove_tree.h"
 #include "core/storage/change_feed.h"
-#include "core/storage/stray_files.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 

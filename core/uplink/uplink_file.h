@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 #include "core/uplink/lane.h"
 #include "core/uplink/route.h"
 

@@ -16,7 +16,7 @@ BOOT_SIZE = 32 * MIB
 SLOT_SIZE = 96 * MIB
 MARK_AT, MARK = 440, b"RING"  # the disk's signature, by which the initrd knows it
 BLANK = b"RINGLET-BLANK"      # a data partition that begins so is made by the next start (root/etc/start)
-STATE_AT, STATE = (0x7000 * SECTOR, 0x7008 * SECTOR), b"slot=a\0tries=9\0spare=no".ljust(4092, b"\0")  # cli/firmware/slot_state.h
+STATE_AT, STATE = (0x7000 * SECTOR, 0x7008 * SECTOR), b"slot=a\0tries=9\0spare=no".ljust(4092, b"\0")  # cli/gateway/slot_state.h
 FAT, LINUX = 0x0C, 0x83
 
 

@@ -75,7 +75,7 @@ ErrorReply error_reply(const Error& error, const ErrorContext& context) {
     reply.received = number(error, 1, 0);
     reply.required = number(error, 2, context.required);
     reply.data_present = reply.received > 0;
-    constexpr size_t kBrokenReplicas = 6;  // core/cluster/quorum.h
+    constexpr size_t kBrokenReplicas = 6;  // core/ring/quorum.h
     for (size_t i = kBrokenReplicas; i < error.arguments.size(); ++i)
       reply.failures.push_back({address_bytes(error.arguments[i]), FailureReason::unknown});
     if (!reply.failures.empty())

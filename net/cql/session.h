@@ -25,7 +25,7 @@
 
 #include "core/env/event.h"
 #include "core/env/task_group.h"
-#include "core/node/ring_event.h"
+#include "core/membership/ring_event.h"
 #include "core/query/processor.h"
 #include "net/cql/error_reply.h"
 #include "net/cql/frame_reader.h"

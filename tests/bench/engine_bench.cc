@@ -37,10 +37,10 @@
 #include "core/os/os_rng.h"
 #include "core/os/run_and_wait.h"
 #include "core/os/worker_executor.h"
-#include "core/storage/bloom.h"
-#include "core/storage/commit_log.h"
 #include "core/storage/engine.h"
-#include "core/storage/flushed_positions.h"
+#include "core/storage/log/commit_log.h"
+#include "core/storage/log/flushed_positions.h"
+#include "core/storage/sstable/bloom.h"
 #include "net/loop/loop_executor.h"
 #include "tests/bench/histogram.h"
 

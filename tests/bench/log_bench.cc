@@ -21,7 +21,7 @@
 #include "core/os/os_rng.h"
 #include "core/os/run_and_wait.h"
 #include "core/os/worker_executor.h"
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 #include "net/loop/loop_executor.h"
 
 using namespace ringlet;

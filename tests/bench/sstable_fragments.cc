@@ -11,9 +11,9 @@
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/os/os_disk.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/merge_stream.h"
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable.h"
+#include "core/storage/stream/merge_stream.h"
 
 using namespace ringlet;
 

@@ -3,7 +3,7 @@
 
 #include "core/base/json.h"
 #include "core/health/health_monitor.h"
-#include "net/http/health_requests.h"
+#include "net/admin/health_requests.h"
 #include "tests/cql/with_node.h"
 
 using namespace ringlet;

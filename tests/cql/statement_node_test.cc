@@ -1,7 +1,7 @@
 #include "tests/cql/statement_node.h"
 
-#include "core/cql/parser.h"
-#include "core/cql/terms.h"
+#include "core/cql/expr/terms.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/value.h"
 
 namespace ringlet::cqltest {

@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/base/json.h"
-#include "net/http/trace_requests.h"
+#include "net/admin/trace_requests.h"
 #include "tests/cql/with_node.h"
 
 using namespace ringlet;

@@ -10,7 +10,7 @@
 #include "core/base/must.h"
 #include "core/cassandra/data_stream.h"
 #include "core/cassandra/statements.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/stream/merge_stream.h"
 #include "tests/fuzz/read_only_disk.h"
 
 using namespace ringlet;

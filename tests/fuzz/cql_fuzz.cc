@@ -7,8 +7,8 @@
 
 #include "core/base/must.h"
 #include "core/base/utf8.h"
-#include "core/cql/parser.h"
-#include "core/cql/render.h"
+#include "core/cql/syntax/parser.h"
+#include "core/cql/syntax/render.h"
 
 using namespace ringlet;
 using namespace ringlet::cql;

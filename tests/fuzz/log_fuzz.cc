@@ -14,8 +14,8 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/storage/log_group_format.h"
-#include "core/storage/log_replay.h"
+#include "core/storage/log/log_group_format.h"
+#include "core/storage/log/log_replay.h"
 
 using namespace ringlet;
 using namespace ringlet::log_format;

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/meta/raft.h"
+#include "core/raft/raft.h"
 
 using namespace ringlet;
 using namespace ringlet::raft;

@@ -2,8 +2,8 @@
 // that names the file. What `ringlet config` writes of the settings is read again, and says the same.
 #include <cstdint>
 
-#include "cli/sample_config.h"
-#include "cli/serve_settings.h"
+#include "cli/serve/sample_config.h"
+#include "cli/serve/serve_settings.h"
 #include "core/base/must.h"
 #include "core/base/utf8.h"
 

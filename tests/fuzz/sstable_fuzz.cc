@@ -10,10 +10,10 @@
 
 #include "core/base/must.h"
 #include "core/env/task_group.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/sstable.h"
-#include "core/storage/sstable_format.h"
-#include "core/storage/sstable_salvage.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable.h"
+#include "core/storage/sstable/sstable_format.h"
+#include "core/storage/sstable/sstable_salvage.h"
 #include "tests/fuzz/read_only_disk.h"
 #include "tests/unit/shard/set_clock.h"
 

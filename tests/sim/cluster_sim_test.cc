@@ -2,9 +2,9 @@
 // all of its ways. And the same with something left out that the answers depend on: then the oracle has to notice.
 #include <doctest/doctest.h>
 
-#include "core/cluster/quorum.h"
 #include "core/data/value_index.h"
-#include "core/node/repairs.h"
+#include "core/membership/repairs.h"
+#include "core/ring/quorum.h"
 #include "tests/sim/cluster_trouble.h"
 #include "tests/sim/register_oracle.h"
 #include "tests/sim/row_help.h"

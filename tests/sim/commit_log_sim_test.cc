@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/storage/commit_log_format.h"
-#include "core/storage/log_segments.h"
+#include "core/storage/log/commit_log_format.h"
+#include "core/storage/log/log_segments.h"
 #include "tests/sim/log_node.h"
 
 namespace ringlet::sim {

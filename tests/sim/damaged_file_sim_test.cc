@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "core/data/keys.h"
-#include "core/storage/sstable_adopt.h"
+#include "core/storage/sstable/sstable_adopt.h"
 #include "tests/sim/file_work_scene.h"
 
 namespace ringlet::sim {

@@ -4,8 +4,8 @@
 #include "core/access/sha256.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
-#include "core/node/data_set_writer.h"
-#include "core/node/data_sets.h"
+#include "core/dataset/data_set_writer.h"
+#include "core/dataset/data_sets.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/snapshot_scene.h"
 

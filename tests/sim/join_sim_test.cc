@@ -2,7 +2,7 @@
 // to the next is missed.
 #include <doctest/doctest.h>
 
-#include "core/node/invitations.h"
+#include "core/membership/invitations.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"

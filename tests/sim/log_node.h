@@ -10,7 +10,7 @@
 
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 #include "tests/sim/sim_world.h"
 
 namespace ringlet::sim {

@@ -1,8 +1,8 @@
 // A node that has begun anew where a ring misses one of its nodes.
 #include <doctest/doctest.h>
 
-#include "core/node/invitations.h"
-#include "core/node/missed_node.h"
+#include "core/membership/invitations.h"
+#include "core/membership/missed_node.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {

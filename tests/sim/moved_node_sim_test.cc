@@ -1,7 +1,7 @@
 // Nodes that come back at other addresses than those that they had.
 #include <doctest/doctest.h>
 
-#include "core/node/ring_keeper.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

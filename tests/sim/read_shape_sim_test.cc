@@ -1,7 +1,7 @@
 // Tables that are read and not written to any more: reads end up with one file, whatever happens on the way, and answer the same.
 #include <doctest/doctest.h>
 
-#include "core/storage/sstable_format.h"
+#include "core/storage/sstable/sstable_format.h"
 #include "tests/sim/node_driver.h"
 #include "tests/sim/random_range.h"
 

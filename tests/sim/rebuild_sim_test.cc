@@ -1,7 +1,7 @@
 // metadata.db lost or damaged: what the other files bring back, and what they must not.
 #include <doctest/doctest.h>
 
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {

@@ -1,8 +1,8 @@
 // Rings whose replicas differ in their rows, their clocks or their pace: one case each of what storms (storm.h) meet by chance.
 #include <doctest/doctest.h>
 
-#include "core/node/cleanups.h"
-#include "core/node/ring_keeper.h"
+#include "core/membership/cleanups.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"

@@ -4,7 +4,7 @@
 
 #include "core/base/murmur3.h"
 #include "core/cluster/paxos_turns.h"
-#include "core/node/ring_keeper.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

@@ -1,8 +1,8 @@
 // Rings that lose more than a moment of one node: two nodes at once, a coordinator's hints, the work of a transfer or a repair.
 #include <doctest/doctest.h>
 
-#include "core/node/repairs.h"
-#include "core/node/ring_keeper.h"
+#include "core/membership/repairs.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/statement_scene.h"
 
 namespace ringlet::sim {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/node/ring_keeper.h"
+#include "core/membership/ring_keeper.h"
 
 namespace ringlet::sim {
 

@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "core/node/invitations.h"
-#include "core/node/ring_keeper.h"
+#include "core/membership/invitations.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/replay_note.h"
 

@@ -1,5 +1,5 @@
 // What an operator does to a ring in a storm. A command that fails is given again, as a person would.
-#include "core/node/repairs.h"
+#include "core/membership/repairs.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/storm.h"

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/node/uplinks.h"
 #include "core/query/live_rows.h"
+#include "core/uplink/uplinks.h"
 #include "tests/sim/site.h"
 
 namespace ringlet::sim {

@@ -52,8 +52,8 @@ endif()
 function(embed_web target)
   file(GLOB files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/web/*.html ${CMAKE_SOURCE_DIR}/web/*.js ${CMAKE_SOURCE_DIR}/web/*.css
        ${CMAKE_SOURCE_DIR}/web/*.svg ${CMAKE_SOURCE_DIR}/web/*.txt ${CMAKE_SOURCE_DIR}/web/*.woff2)
-  set(out ${CMAKE_BINARY_DIR}/generated/net/http/web_files.inc)
-  file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/generated/net/http)
+  set(out ${CMAKE_BINARY_DIR}/generated/net/admin/web_files.inc)
+  file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/generated/net/admin)
   list(JOIN files " " joined)
   add_custom_command(OUTPUT ${out} DEPENDS ${files} ${CMAKE_SOURCE_DIR}/toolchains/cmake/web.cmake
     COMMAND ${CMAKE_COMMAND} "-DFILES=${joined}" -DOUT=${out} -P ${CMAKE_SOURCE_DIR}/toolchains/cmake/web.cmake VERBATIM)

@@ -15,7 +15,7 @@ import zlib
 from machine import PASSWORD, WAIT_SECONDS, Gateway
 from suite import BINARY, ROOT, Outcome
 
-STATE_AT = (0x7000 * 512, 0x7008 * 512)  # cli/firmware/slot_state.h
+STATE_AT = (0x7000 * 512, 0x7008 * 512)  # cli/gateway/slot_state.h
 BLANK = b"RINGLET-BLANK"  # firmware/image/disk.py
 
 

@@ -15,8 +15,8 @@ LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing
 # Header-only libraries: the folders whose work they are. cli/ and tests/ assemble and may include all of them. JSON's is included by way
 # of a header of ours, which is then as heavy.
 JSON = "core/base/json.h"
-HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/http",), "nlohmann/": (JSON,),
-               JSON: ("net/http", "core/query", "core/data", "core/base/json"), "toml++/": (), "doctest/": ()}
+HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/admin",), "nlohmann/": (JSON,),
+               JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (), "doctest/": ()}
 
 ASSEMBLERS = ("cli/", "tests/")
 
@@ -113,7 +113,7 @@ def check_thread_tests(tree):
 
 RULES = [
     Rule("a folder includes only folders that CMakeLists.txt links it to", check_directions,
-         [{"core/base/planted.h": '// x\n#include "core/storage/sstable.h"\n'},
+         [{"core/base/planted.h": '// x\n#include "core/storage/sstable/sstable.h"\n'},
           {"core/storage/planted.cc": '#include "cli/version.h"\n'},
           {"core/nowhere/planted.cc": "int x;\n"}],
          {"core/storage/planted.cc": '#include "core/base/bytes.h"\n#include <vector>\n'}),

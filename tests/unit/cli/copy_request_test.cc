@@ -1,4 +1,4 @@
-#include "cli/client/copy_request.h"
+#include "cli/transfer/copy_request.h"
 
 #include <doctest/doctest.h>
 

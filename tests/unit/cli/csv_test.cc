@@ -1,4 +1,4 @@
-#include "cli/client/csv.h"
+#include "cli/transfer/csv.h"
 
 #include <doctest/doctest.h>
 

@@ -3,12 +3,12 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cli/dataset/builder.h"
-#include "cli/dataset/row_sorter.h"
+#include "cli/transfer/dataset/builder.h"
+#include "cli/transfer/dataset/row_sorter.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
 #include "core/os/os_disk.h"
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 #include "tests/unit/storage/memory_disk.h"
 
 namespace ringlet::cli {

@@ -1,5 +1,5 @@
 // Dates and numbers as spreadsheets of other countries write them.
-#include "cli/client/foreign_forms.h"
+#include "cli/transfer/foreign_forms.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // What a gateway decides by itself: when a hanging node is killed, and whom it believes the time.
 #include <doctest/doctest.h>
 
-#include "cli/firmware/progress_watch.h"
-#include "cli/firmware/time_answer.h"
+#include "cli/gateway/progress_watch.h"
+#include "cli/gateway/time_answer.h"
 
 namespace ringlet::cli {
 namespace {

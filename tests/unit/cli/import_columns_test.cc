@@ -1,5 +1,5 @@
 // Which column a file's fields go to: headers as people and programs write them.
-#include "cli/client/import_columns.h"
+#include "cli/transfer/import_columns.h"
 
 #include <doctest/doctest.h>
 

@@ -1,11 +1,11 @@
 // The editor's pure parts: keys, the text they change, and how it lies on a terminal.
 #include <doctest/doctest.h>
 
-#include "cli/terminal/edit_buffer.h"
-#include "cli/terminal/history.h"
-#include "cli/terminal/keys.h"
-#include "cli/terminal/screen_rows.h"
-#include "cli/terminal/text_width.h"
+#include "cli/shell/terminal/edit_buffer.h"
+#include "cli/shell/terminal/history.h"
+#include "cli/shell/terminal/keys.h"
+#include "cli/shell/terminal/screen_rows.h"
+#include "cli/shell/terminal/text_width.h"
 
 namespace ringlet::cli {
 namespace {

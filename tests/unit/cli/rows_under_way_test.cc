@@ -1,4 +1,4 @@
-#include "cli/client/rows_under_way.h"
+#include "cli/transfer/rows_under_way.h"
 
 #include <doctest/doctest.h>
 

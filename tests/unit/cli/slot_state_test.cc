@@ -1,4 +1,4 @@
-#include "cli/firmware/slot_state.h"
+#include "cli/gateway/slot_state.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/client/statement_splitter.h"
+#include "cli/shell/statement_splitter.h"
 
 #include <doctest/doctest.h>
 

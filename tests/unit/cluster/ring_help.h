@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/placement.h"
+#include "core/ring/placement.h"
 
 namespace ringlet {
 

@@ -1,5 +1,5 @@
 // What is logged and traced of a statement that holds a password.
-#include "core/cql/hide_passwords.h"
+#include "core/cql/syntax/hide_passwords.h"
 
 #include <doctest/doctest.h>
 

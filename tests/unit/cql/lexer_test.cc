@@ -1,4 +1,4 @@
-#include "core/cql/lexer.h"
+#include "core/cql/syntax/lexer.h"
 
 #include <doctest/doctest.h>
 

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <map>
 
-#include "core/cql/modify_plan.h"
-#include "core/cql/multi_cell.h"
-#include "core/cql/parser.h"
-#include "core/cql/type_resolver.h"
+#include "core/cql/expr/multi_cell.h"
+#include "core/cql/expr/type_resolver.h"
+#include "core/cql/plan/modify_plan.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/counter.h"
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"

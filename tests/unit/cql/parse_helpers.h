@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/cql/parser.h"
-#include "core/cql/render.h"
+#include "core/cql/syntax/parser.h"
+#include "core/cql/syntax/render.h"
 
 namespace ringlet::cql {
 

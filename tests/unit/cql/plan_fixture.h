@@ -4,9 +4,9 @@
 #include <map>
 
 #include "core/base/must.h"
-#include "core/cql/parser.h"
-#include "core/cql/select_plan.h"
-#include "core/cql/type_resolver.h"
+#include "core/cql/expr/type_resolver.h"
+#include "core/cql/plan/select_plan.h"
+#include "core/cql/syntax/parser.h"
 #include "core/data/value.h"
 
 namespace ringlet::cql::testing {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/cql/multi_cell.h"
+#include "core/cql/expr/multi_cell.h"
 #include "core/data/keys.h"
 #include "core/data/text_value.h"
 #include "tests/unit/cql/plan_fixture.h"

@@ -1,4 +1,4 @@
-#include "core/cql/terms.h"
+#include "core/cql/expr/terms.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/cql/text.h"
+#include "core/cql/syntax/text.h"
 
 #include <doctest/doctest.h>
 

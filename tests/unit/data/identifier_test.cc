@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-#include "core/cql/keywords.h"
+#include "core/cql/syntax/keywords.h"
 
 using namespace ringlet;
 

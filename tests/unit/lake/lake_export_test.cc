@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
+#include "core/backup/snapshot_folder.h"
 #include "core/data/json.h"
-#include "core/node/snapshot_folder.h"
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 #include "tests/unit/storage/fragment_kit.h"
 #include "tests/unit/storage/memory_disk.h"
 

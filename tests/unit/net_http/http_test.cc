@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "core/base/limits.h"
+#include "net/admin/routes.h"
 #include "net/http/limits.h"
-#include "net/http/routes.h"
 
 namespace ringlet::http {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "cli/machine.h"
+#include "cli/serve/machine.h"
 #include "core/base/murmur3.h"
 #include "core/node/node.h"
 #include "core/os/run_and_wait.h"

@@ -1,6 +1,6 @@
-#include "core/query/describe.h"
+#include "core/query/ddl/describe.h"
 
-#include "core/query/system_tables.h"
+#include "core/query/system/system_tables.h"
 #include "tests/unit/query/schema_help.h"
 
 using namespace ringlet;

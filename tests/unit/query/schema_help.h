@@ -3,9 +3,9 @@
 
 #include <doctest/doctest.h>
 
-#include "core/cql/parser.h"
+#include "core/cql/syntax/parser.h"
 #include "core/env/seeded_rng.h"
-#include "core/query/schema_statements.h"
+#include "core/query/ddl/schema_statements.h"
 
 namespace ringlet::testing {
 

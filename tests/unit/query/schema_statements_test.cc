@@ -1,4 +1,4 @@
-#include "core/query/schema_statements.h"
+#include "core/query/ddl/schema_statements.h"
 
 #include "core/base/limits.h"
 #include "tests/unit/query/schema_help.h"

@@ -1,4 +1,4 @@
-#include "core/storage/batch_record.h"
+#include "core/storage/log/batch_record.h"
 
 #include <doctest/doctest.h>
 

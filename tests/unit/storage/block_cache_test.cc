@@ -1,4 +1,4 @@
-#include "core/storage/block_cache.h"
+#include "core/storage/sstable/block_cache.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/storage/bloom.h"
+#include "core/storage/sstable/bloom.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
-#include "core/storage/commit_log_format.h"
+#include "core/storage/log/commit_log_format.h"
 
 #include <doctest/doctest.h>
 
 #include "core/base/checksum.h"
-#include "core/storage/log_replay.h"
+#include "core/storage/log/log_replay.h"
 
 namespace ringlet {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/storage/commit_log.h"
+#include "core/storage/log/commit_log.h"
 
 #include <doctest/doctest.h>
 
@@ -8,8 +8,8 @@
 
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
-#include "core/storage/commit_log_format.h"
-#include "core/storage/log_segments.h"
+#include "core/storage/log/commit_log_format.h"
+#include "core/storage/log/log_segments.h"
 #include "tests/unit/os_world.h"
 
 namespace ringlet {

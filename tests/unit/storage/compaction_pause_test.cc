@@ -1,4 +1,4 @@
-#include "core/storage/compaction_pause.h"
+#include "core/storage/compaction/compaction_pause.h"
 
 #include <doctest/doctest.h>
 

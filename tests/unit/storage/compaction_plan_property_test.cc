@@ -7,7 +7,7 @@
 #include <random>
 #include <set>
 
-#include "core/storage/compaction_levels.h"
+#include "core/storage/compaction/compaction_levels.h"
 
 namespace ringlet::testing {
 namespace {

@@ -1,11 +1,11 @@
-#include "core/storage/compaction_plan.h"
+#include "core/storage/compaction/compaction_plan.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 
 #include "core/base/limits.h"
-#include "core/storage/compaction_levels.h"
+#include "core/storage/compaction/compaction_levels.h"
 
 namespace ringlet::testing {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/storage/compaction_reads.h"
+#include "core/storage/compaction/compaction_reads.h"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 #include <bit>
 #include <random>
 
-#include "core/storage/compaction_levels.h"
+#include "core/storage/compaction/compaction_levels.h"
 
 namespace ringlet::testing {
 namespace {

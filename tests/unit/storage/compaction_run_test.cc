@@ -1,4 +1,4 @@
-#include "core/storage/compaction_run.h"
+#include "core/storage/compaction/compaction_run.h"
 
 #include <doctest/doctest.h>
 
@@ -7,10 +7,10 @@
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
-#include "core/storage/compaction_input.h"
-#include "core/storage/compaction_levels.h"
-#include "core/storage/merge_stream.h"
-#include "core/storage/tombstone_gc.h"
+#include "core/storage/compaction/compaction_input.h"
+#include "core/storage/compaction/compaction_levels.h"
+#include "core/storage/compaction/tombstone_gc.h"
+#include "core/storage/stream/merge_stream.h"
 #include "tests/unit/storage/fragment_kit.h"
 #include "tests/unit/storage/memory_disk.h"
 

@@ -1,11 +1,11 @@
-#include "core/storage/files_by_token.h"
+#include "core/storage/sstable/files_by_token.h"
 
 #include <doctest/doctest.h>
 
 #include <random>
 
 #include "core/data/keys.h"
-#include "core/storage/sstable_unreadable.h"
+#include "core/storage/sstable/sstable_unreadable.h"
 
 namespace ringlet {
 namespace {

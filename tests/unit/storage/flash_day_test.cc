@@ -1,4 +1,4 @@
-#include "core/storage/flash_day.h"
+#include "core/storage/compaction/flash_day.h"
 
 #include <doctest/doctest.h>
 

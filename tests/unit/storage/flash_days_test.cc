@@ -1,4 +1,4 @@
-#include "core/storage/flash_days.h"
+#include "core/storage/compaction/flash_days.h"
 
 #include <doctest/doctest.h>
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/data/read_range.h"
-#include "core/storage/fragment.h"
+#include "core/storage/stream/fragment.h"
 
 namespace ringlet::testing {
 

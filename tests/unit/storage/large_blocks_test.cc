@@ -1,4 +1,4 @@
-#include "core/storage/large_blocks.h"
+#include "core/storage/sstable/large_blocks.h"
 
 #include <doctest/doctest.h>
 

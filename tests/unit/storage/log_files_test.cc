@@ -1,4 +1,4 @@
-#include "core/storage/log_files.h"
+#include "core/storage/log/log_files.h"
 
 #include <doctest/doctest.h>
 

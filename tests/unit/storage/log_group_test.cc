@@ -1,12 +1,12 @@
-#include "core/storage/log_group.h"
+#include "core/storage/log/log_group.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <random>
 
-#include "core/storage/log_replay.h"
-#include "core/storage/log_tail.h"
+#include "core/storage/log/log_replay.h"
+#include "core/storage/log/log_tail.h"
 #include "tests/unit/os_world.h"
 
 namespace ringlet {

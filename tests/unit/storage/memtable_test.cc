@@ -1,4 +1,4 @@
-#include "core/storage/memtable.h"
+#include "core/storage/memtable/memtable.h"
 
 #include <doctest/doctest.h>
 

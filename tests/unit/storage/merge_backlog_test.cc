@@ -1,4 +1,4 @@
-#include "core/storage/merge_backlog.h"
+#include "core/storage/compaction/merge_backlog.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/storage/merge_stream.h"
+#include "core/storage/stream/merge_stream.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/storage/purge_clock.h"
+#include "core/storage/compaction/purge_clock.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/storage/range_list.h"
+#include "core/storage/stream/range_list.h"
 
 #include <doctest/doctest.h>
 

@@ -1,10 +1,10 @@
-#include "core/storage/skip_list.h"
+#include "core/storage/memtable/skip_list.h"
 
 #include <doctest/doctest.h>
 
 #include <map>
 
-#include "core/storage/token_directory.h"
+#include "core/storage/memtable/token_directory.h"
 #include "tests/unit/data/random_rows.h"
 
 namespace ringlet {

@@ -1,4 +1,4 @@
-#include "core/storage/sstable_block.h"
+#include "core/storage/sstable/sstable_block.h"
 
 #include <doctest/doctest.h>
 

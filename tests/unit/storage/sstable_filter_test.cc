@@ -3,8 +3,8 @@
 
 #include "core/base/checksum.h"
 #include "core/data/keys.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable.h"
 #include "tests/unit/storage/fragment_kit.h"
 #include "tests/unit/storage/memory_disk.h"
 

@@ -1,13 +1,13 @@
-#include "core/storage/sstable_salvage.h"
+#include "core/storage/sstable/sstable_salvage.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 
 #include "core/data/keys.h"
-#include "core/storage/block_search.h"
-#include "core/storage/compaction_run.h"
-#include "core/storage/merge_stream.h"
+#include "core/storage/compaction/compaction_run.h"
+#include "core/storage/sstable/block_search.h"
+#include "core/storage/stream/merge_stream.h"
 #include "tests/unit/storage/fragment_kit.h"
 #include "tests/unit/storage/memory_disk.h"
 

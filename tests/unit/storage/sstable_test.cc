@@ -1,4 +1,4 @@
-#include "core/storage/sstable.h"
+#include "core/storage/sstable/sstable.h"
 
 #include <doctest/doctest.h>
 
@@ -7,8 +7,8 @@
 #include "core/base/checksum.h"
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
-#include "core/storage/block_cache.h"
-#include "core/storage/sstable_format.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable_format.h"
 #include "tests/unit/storage/fragment_kit.h"
 #include "tests/unit/storage/memory_disk.h"
 

@@ -1,4 +1,4 @@
-#include "core/storage/value_search.h"
+#include "core/storage/index/value_search.h"
 
 #include <doctest/doctest.h>
 

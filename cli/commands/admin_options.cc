@@ -1,0 +1,24 @@
+// The password is read from its file once all flags are known, and before the verb runs: a bad one is wrong usage (exit code 2).
+#include "cli/commands/admin_options.h"
+
+#include "cli/commands/tls_options.h"
+
+namespace ringlet::cli {
+
+void add_admin_options(Verb& command, AdminOptions& options) {
+  command.add_option("--host", &options.address.host, "the node: an address or a name, with or without :PORT")
+      ->type_name("HOST");
+  command.add_option("--http-port", &options.address.port, "its admin port")->type_name("PORT");
+  add_login_flags(command, options.login);
+  add_tls_options(command, options.address.tls);
+  command.add_flag("--json", options.json, "print the node's answer as JSON");
+  command.checks([&options]() -> Status {
+    auto password = password_of(options.login);
+    if (!password) return fail(Errc::config, password.error().detail);
+    options.address.user = options.login.user;
+    options.address.password = *std::move(password);
+    return {};
+  });
+}
+
+}  // namespace ringlet::cli

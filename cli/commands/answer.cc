@@ -1,0 +1,49 @@
+// Where the answer lacks what `print` takes from it, the process ends with a sentence and exit code 1: the JSON library cannot throw.
+#include "cli/commands/answer.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "core/base/json.h"
+
+namespace ringlet::cli {
+
+int print_answer(const Result<std::string>& answer, bool as_json, const std::function<void(const Json&)>& print) {
+  if (!answer) return fail_with(answer.error());
+  if (as_json) {
+    std::fputs(answer->c_str(), stdout);
+    return kDone;
+  }
+  json_misfit = [] {
+    std::exit(fail_with({Errc::protocol, "the node's answer is not what this version understands; use --json", {}}));
+  };
+  print(Json::parse(*answer));
+  json_misfit = nullptr;
+  return kDone;
+}
+
+std::pair<std::string, std::string> split_name(const std::string& full) {
+  const size_t dot = full.find('.');
+  if (dot == std::string::npos) return {full, {}};
+  return {full.substr(0, dot), full.substr(dot + 1)};
+}
+
+std::vector<std::string> split_list(const std::string& list, char between) {
+  std::vector<std::string> parts;
+  for (size_t at = 0; at < list.size();) {
+    const size_t end = std::min(list.find(between, at), list.size());
+    parts.push_back(list.substr(at, end - at));
+    at = end + 1;
+  }
+  return parts;
+}
+
+Status whole_name(const std::string& full) {
+  if (!full.starts_with('.') && !full.ends_with('.')) return {};
+  return fail(Errc::invalid, "'" + printable(full) + "' is no name: write KEYSPACE.TABLE or KEYSPACE");
+}
+
+}  // namespace ringlet::cli

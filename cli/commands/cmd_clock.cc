@@ -1,0 +1,63 @@
+// ringlet clock: what the node knows of the time, an operator's word for it, and data from a future that was none.
+#include <cstdio>
+
+#include "cli/commands/answer.h"
+#include "cli/commands/snapshot_watch.h"
+#include "cli/commands/table_work.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct ClockWork {
+  AdminOptions admin;
+  std::string action;
+};
+
+void print_clock(const Json& json) {
+  const bool trusted = json.at("trusted").get<bool>();
+  std::printf("the node's clock says %s\n", utc_time(json.at("now_ms").get<int64_t>()).c_str());
+  if (json.at("vouched").get<bool>())
+    std::puts("it is trusted: an operator said so");
+  else
+    std::puts(trusted ? "it is trusted: the kernel keeps it synchronised" : "nothing says that it is right");
+  if (json.at("behind_data").get<bool>())
+    std::printf(
+        "THE CLOCK OR THE DATA IS WRONG: there are writes from %s. New ones count on from there. Set the clock; or, "
+        "where it "
+        "is right, `ringlet clock trust` and then `ringlet clock repair`\n",
+        utc_time(json.at("newest_write_ms").get<int64_t>()).c_str());
+  if (const auto files = json.at("future_sstables").get<uint64_t>(); files > 0)
+    std::printf(
+        "%s with timestamps from the future, which newer writes do not win over: `ringlet clock repair` brings them "
+        "down to now\n",
+        counted(files, "sstable").c_str());
+}
+
+int run(const ClockWork& work) {
+  if (work.action == "repair")
+    return work_on_tables(work.admin, {"timestamps", "looked for timestamps from the future in"});
+  const auto& to = work.admin.address;
+  const auto answer = work.action.empty()
+                          ? ask_admin(to, "GET", "/api/v1/clock")
+                          : ask_admin(to, "POST", "/api/v1/clock", Json{{"trusted", work.action == "trust"}}.dump());
+  return print_answer(answer, work.admin.json, print_clock);
+}
+
+}  // namespace
+
+void add_clock(CommandLine& line) {
+  Verb* command = line.add_verb("clock", "what the node knows of the time; vouch for it; repair data from the future");
+  auto work = std::make_shared<ClockWork>();
+  command
+      ->add_option(
+          "action", &work->action,
+          "trust: the node's clock is right, whatever else says so; distrust: take that back; repair: bring timestamps "
+          "from the future down to now, so that newer writes win")
+      ->one_of({"trust", "distrust", "repair"});
+  add_admin_options(*command, work->admin);
+  command->runs([work] { return run(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,92 @@
+// ringlet compare: do two clusters hold the same rows of a table?
+#include <cstdio>
+
+#include "cli/client/table_facts.h"
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/answer.h"
+#include "cli/commands/cql_options.h"
+#include "cli/transfer/table_comparison.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct CompareCommand {
+  std::string table, columns;
+  CqlFlags here, there = {.host = "", .login = {}, .tls = {}};
+  std::string name_there;
+  uint32_t timeout_seconds = 30;
+  bool json = false;
+};
+
+void print_found(const std::string& table, const Comparison& found) {
+  if (found.is_equal()) {
+    std::printf("%s of %s, the same in both (%s)\n", counted(found.rows, "row").c_str(), table.c_str(),
+                time_span(found.seconds).c_str());
+    return;
+  }
+  std::printf("%s of %s, the same in both; %s only here, %s only there, %s different:\n",
+              counted(found.rows, "row").c_str(), table.c_str(), grouped(found.only_here).c_str(),
+              grouped(found.only_there).c_str(), grouped(found.different).c_str());
+  for (const std::string& example : found.examples) std::printf("  %s\n", printable(example).c_str());
+}
+
+int run_compare(const CompareCommand& command) {
+  ComparisonOptions options;
+  options.here.name = command.table;
+  options.there.name = command.name_there.empty() ? command.table : command.name_there;
+  for (const std::string& name : {options.here.name, options.there.name})
+    if (!TableName::parse(name)) return wrong_usage("name the table as KEYSPACE.TABLE, not '" + name + "'");
+  options.columns = split_list(command.columns);
+  options.quiet = command.json;
+  options.silent_seconds_max = static_cast<int>(std::min<uint32_t>(command.timeout_seconds, INT32_MAX));
+  auto here = target_of(command.here), there = target_of(command.there);
+  if (!here || !there) return fail_with(here ? there.error() : here.error());
+  options.here.target = *std::move(here);
+  options.there.target = *std::move(there);
+  const auto found = compare_tables(options);
+  if (!found) return fail_with(found.error());
+  if (command.json)
+    std::printf("%s\n", Json{{"rows", found->rows},
+                             {"only_here", found->only_here},
+                             {"only_there", found->only_there},
+                             {"different", found->different},
+                             {"examples", found->examples}}
+                            .dump()
+                            .c_str());
+  else
+    print_found(command.table, *found);
+  return found->is_equal() ? kDone : kFailed;
+}
+
+}  // namespace
+
+void add_compare(CommandLine& line) {
+  Verb* command = line.add_verb("compare", "do two clusters hold the same rows of a table?");
+  auto work = std::make_shared<CompareCommand>();
+  command->add_option("table", &work->table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
+  command->add_option("--with", &work->there.host, "a node of the other cluster: Ringlet, Cassandra or ScyllaDB")
+      ->required()
+      ->type_name("HOST:PORT");
+  command->add_option("--as", &work->name_there, "the table's name there, where it has another")->type_name("TABLE");
+  command->add_option("--columns", &work->columns, "only these beside the key, with commas between")
+      ->type_name("COLUMN");
+  command->add_option("--with-user", &work->there.login.user, "who logs in there")->type_name("NAME");
+  command->add_option("--with-password-file", &work->there.login.password_file, "file that holds the password for that")
+      ->type_name("FILE");
+  command->add_flag("--with-tls", work->there.tls.wanted, "speak TLS there");
+  command->add_option("--with-ca", &work->there.tls.ca_file, "speak TLS there, and trust this authority, a PEM file")
+      ->type_name("FILE");
+  command->add_option("--timeout", &work->timeout_seconds, "give up on a node that is silent for so long; 0: never")
+      ->type_name("SECONDS")
+      ->preset("30");
+  command->add_flag("--json", work->json, "print what was found as JSON");
+  add_cql_flags(*command, work->here);
+  command->add_examples({{"ringlet compare telemetry.readings --with db.example.com",
+                          "after an uplink or a move: exit code 1, and where they differ"}});
+  command->runs([work] { return run_compare(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,201 @@
+// ringlet cql: a shell for CQL; statements from a person, a file, a pipe or the command line.
+//
+// On a terminal an error ends the statement; elsewhere it ends the run, with exit code 1.
+#include <dirent.h>
+#include <signal.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+
+#include "cli/client/interrupt.h"
+#include "cli/client/whole_file.h"
+#include "cli/command.h"
+#include "cli/commands/cql_options.h"
+#include "cli/shell/cql_completion.h"
+#include "cli/shell/error_spot.h"
+#include "cli/shell/shell.h"
+#include "cli/shell/statement_splitter.h"
+#include "cli/shell/terminal/line_editor.h"
+#include "cli/shell/terminal/terminal.h"
+#include "core/data/identifier.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr int kPatienceMs = 10000;  // with a node that restarts, while a person waits
+constexpr std::chrono::seconds kNamesAge{30};
+
+struct CqlCommand {
+  CqlFlags flags;
+  std::string address, statement, file, keyspace, format = "table";
+  bool json = false;
+};
+
+bool is_whole(const std::string& text) {
+  if (text.starts_with('\\') || text.starts_with('?')) return true;  // of another shell: told at once
+  StatementSplitter splitter;
+  splitter.feed(text + "\n");
+  while (splitter.next()) {
+  }
+  return !splitter.in_statement();
+}
+
+int report(Shell& shell, const Error& error, const std::string& statement) {
+  Error shown = error;
+  shown.detail = readable_error(error.detail);
+  if (complains_of_name(error.detail)) shown.detail += name_meant(error.detail, names_of_schema(shell.session()));
+  const int code = fail_with(shown);
+  if (const auto spot = error_spot(error.detail, statement))
+    std::fputs(point_at(*spot, statement, terminal_width()).c_str(), stderr);
+  return code;
+}
+
+// Statements of a pipe or a file are run as they come, however many there are.
+int run_script(Shell& shell, Result<Script> script) {
+  if (!script) return fail_with(script.error());
+  while (!shell.has_ended()) {
+    const auto more = script->next();
+    if (!more) return fail_with(more.error());
+    if (!*more) break;
+    if (const Status done = shell.run(*script); !done) return report(shell, done.error(), script->statement());
+  }
+  return kDone;
+}
+
+int run_statements(Shell& shell, const std::string& text) {
+  StatementSplitter splitter;
+  splitter.feed(text);
+  while (!shell.has_ended()) {
+    auto statement = splitter.next();
+    if (!statement) statement = splitter.rest();
+    if (statement->empty()) break;
+    if (const Status done = shell.run(*statement); !done) return report(shell, done.error(), *statement);
+  }
+  return kDone;
+}
+
+// Paths that begin so; folders end with a slash.
+std::vector<std::string> files_named(const std::string& typed) {
+  const size_t name_begins = typed.rfind('/') + 1;
+  const std::string folder = typed.substr(0, name_begins), name = typed.substr(name_begins);
+  std::vector<std::string> found;
+  DIR* open = ::opendir(folder.empty() ? "." : with_home(folder).c_str());
+  while (const dirent* entry = open != nullptr ? ::readdir(open) : nullptr) {
+    const std::string one = entry->d_name;
+    if (!one.starts_with(name) || (one.starts_with(".") && !name.starts_with("."))) continue;
+    found.push_back(folder + one + (entry->d_type == DT_DIR ? "/" : ""));
+  }
+  if (open != nullptr) ::closedir(open);
+  std::ranges::sort(found);
+  return found;
+}
+
+// The schema's names, asked for when a person first completes, and anew when they may have changed.
+class Completer {
+ public:
+  Completion operator()(Shell& shell, const std::string& text, size_t cursor) {
+    if (const auto begin = name_of_file_at(text, cursor))
+      return {*begin, files_named(text.substr(*begin, cursor - *begin))};
+    const InterruptWatch watch;
+    const auto now = std::chrono::steady_clock::now();
+    if (shell.take_schema_changed() || !asked_ || now - *asked_ > kNamesAge) {
+      names_ = names_of_schema(shell.session());
+      asked_ = now;
+    }
+    return complete_cql(text, cursor, names_, shell.session().keyspace());
+  }
+
+ private:
+  SchemaNames names_;
+  std::optional<std::chrono::steady_clock::time_point> asked_;
+};
+
+void run_typed(Shell& shell, const std::string& text) {
+  StatementSplitter splitter;
+  splitter.feed(text + "\n");
+  while (const auto statement = splitter.next()) {
+    const InterruptWatch watch;
+    const Status done = shell.run(*statement);
+    std::fflush(stdout);
+    if (!done) report(shell, done.error(), *statement);
+    if (!done || shell.has_ended()) return;  // what was pasted behind it may depend on it
+  }
+}
+
+int run_interactive(CqlSession session, const CqlCommand& command) {
+  signal(SIGINT, SIG_IGN);  // between the editor and a statement: ctrl-c never ends the session
+  std::printf("Connected to %s. HELP tells more, EXIT leaves.\n",
+              join_host_port(session.target().host, session.target().port).c_str());
+  std::fflush(stdout);
+  std::unique_ptr<Shell> shell;
+  Completer completer;
+  LineEditor editor(History(history_path()), is_whole,
+                    [&](const std::string& text, size_t cursor) { return completer(*shell, text, cursor); });
+  ShellTerminal terminal;
+  terminal.more = [&editor] {
+    std::fflush(stdout);
+    const Key key = editor.read_key("--- more: any key, q: enough --- ");
+    return key.text != "q" && key.kind != KeyKind::interrupt && key.kind != KeyKind::escape;
+  };
+  terminal.ask_secret = ask_secret;
+  terminal.history = [&editor] { return editor.history().entries(); };
+  terminal.width = terminal_width;
+  terminal.lend = [&editor](bool lent) { lent ? editor.lend_terminal() : editor.take_terminal_back(); };
+  shell = std::make_unique<Shell>(std::move(session), *result_format_named(command.format), std::move(terminal));
+  while (!shell->has_ended()) {
+    const std::string& keyspace = shell->session().keyspace();
+    const auto text = editor.read("ringlet" + (keyspace.empty() ? "" : ":" + keyspace) + "> ");
+    if (!text) return kDone;
+    run_typed(*shell, *text);
+  }
+  return kDone;
+}
+
+int run_cql(CqlCommand command) {
+  if (!command.address.empty()) command.flags.host = command.address;
+  if (command.json) command.format = "json";
+  const auto format = result_format_named(command.format);
+  if (!format) return wrong_usage("--format is table, csv or json, not '" + command.format + "'");
+  auto target = target_of(command.flags);
+  if (!target) return fail_with(target.error());
+  const bool interactive = command.statement.empty() && command.file.empty() && can_edit();
+  auto session = CqlSession::open(*std::move(target), interactive ? kPatienceMs : 0);
+  if (!session) return fail_with(session.error());
+  if (!command.keyspace.empty()) {
+    const auto used = session->query("USE " + quote_if_needed(command.keyspace), {});
+    if (!used) return fail_with(used.error());
+    if (const auto* error = std::get_if<CqlError>(&used->body)) return fail_with(as_error(*error));
+  }
+  if (interactive) return run_interactive(*std::move(session), command);
+  Shell shell(*std::move(session), *format, {});
+  const int code = command.statement.empty()
+                       ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file))
+                       : run_statements(shell, command.statement);
+  return code == kDone && shell.has_left_rows_out() ? kFailed : code;
+}
+
+}  // namespace
+
+void add_cql(CommandLine& line) {
+  Verb* command = line.add_verb("cql", "a shell for CQL; reads statements from a pipe too");
+  auto work = std::make_shared<CqlCommand>();
+  command->add_option("address", &work->address, "the node: HOST, HOST:PORT or [v6]:PORT");
+  command->add_option("cql_port", &work->flags.port, "its CQL port");
+  auto* statement =
+      command->add_option("-e,--execute", &work->statement, "run these statements, then leave")->type_name("CQL");
+  command->add_option("-f,--file", &work->file, "run the statements of this file, then leave")
+      ->excludes(statement)
+      ->type_name("FILE");
+  command->add_option("-k,--keyspace", &work->keyspace, "USE this keyspace first")->type_name("KEYSPACE");
+  command->add_option("--format", &work->format, "how rows are printed")->type_name("table|csv|json");
+  command->add_flag("--json", work->json, "each row as a JSON object on a line of its own, as --format json");
+  add_cql_flags(*command, work->flags);
+  command->add_examples({{"ringlet cql", "talk to the node on this machine"},
+                         {"ringlet cql gateway.local -u admin", "to another one, which asks for a password"},
+                         {"ringlet cql -e \"SELECT * FROM telemetry.latest\" --json", "for a program"},
+                         {"ringlet cql -f schema.cql", "a file; an error names its line"}});
+  command->runs([work] { return run_cql(*work); });
+}
+
+}  // namespace ringlet::cli

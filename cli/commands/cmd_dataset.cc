@@ -1,0 +1,271 @@
+// ringlet dataset: tables that are built elsewhere, and replaced as a whole while they are read.
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <thread>
+
+#include "cli/client/progress.h"
+#include "cli/client/table_facts.h"
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "cli/sizes.h"
+#include "cli/transfer/dataset/builder.h"
+#include "cli/transfer/dataset/places.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+#include "core/data/data_set.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct DatasetCommand {
+  AdminOptions admin;
+  std::string action, what, where;
+  std::string sha256, rate = "0";
+  std::vector<std::string> without;
+  bool then_switch = false;
+  BuildOptions build;
+  std::string memory = "256M", part = "1/1", delimiter, encoding = "utf-8", written = "0";
+};
+
+std::string counts_of(const DataSetManifest& manifest) {
+  return counted(manifest.rows, "row") + " in " + counted(manifest.partitions, "partition") + ", " +
+         counted(manifest.files.size(), "file") + ", " + byte_size(manifest.bytes());
+}
+
+int print_sealed(const Result<SealedDataSet>& sealed, bool json) {
+  if (!sealed) return fail_with(sealed.error());
+  const std::string name = set_name(sealed->id());
+  if (json)
+    std::printf(
+        "{\"name\": \"%s\", \"sha256\": \"%s\", \"rows\": %llu, \"partitions\": %llu, \"files\": %zu, \"bytes\": "
+        "%llu}\n",
+        name.c_str(), sealed->sha256.c_str(), static_cast<unsigned long long>(sealed->manifest.rows),
+        static_cast<unsigned long long>(sealed->manifest.partitions), sealed->manifest.files.size(),
+        static_cast<unsigned long long>(sealed->manifest.bytes()));
+  else
+    std::printf("data set %s: %s\nsha256 %s\n", name.c_str(), counts_of(sealed->manifest).c_str(),
+                sealed->sha256.c_str());
+  return kDone;
+}
+
+int build(DatasetCommand& command) {
+  BuildOptions& options = command.build;
+  options.table = command.what;
+  options.quiet = command.admin.json;
+  if (options.schema_file.empty() || options.from.empty() || options.out.empty())
+    return wrong_usage("dataset build needs --schema FILE.cql, --from FILE and --out DIR");
+  const auto part = parse_part(command.part);
+  if (!part) return fail_with(part.error());
+  options.part = part->part;
+  options.parts = part->parts;
+  const auto memory = parse_size(command.memory);
+  if (!memory) return fail_with(memory.error());
+  options.memory_bytes = *memory;
+  const char* end = command.written.data() + command.written.size();
+  if (const auto at = std::from_chars(command.written.data(), end, options.written.raw);
+      at.ec != std::errc{} || at.ptr != end)
+    return wrong_usage("--timestamp is a number of microseconds, not '" + command.written + "'");
+  options.file.delimiter = delimiter_named(command.delimiter);
+  if (!command.delimiter.empty() && !options.file.delimiter)
+    return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+  const auto encoding = encoding_named(command.encoding);
+  if (!encoding) return wrong_usage("--encoding is utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
+  options.file.encoding = *encoding;
+  const auto built = build_data_set(options);
+  if (!built) return fail_with(built.error());
+  if (built->replaced > 0)
+    std::fprintf(stderr, "dataset build: %s had the key of a later one, which counts\n",
+                 counted(built->replaced, "row").c_str());
+  if (built->refused > 0) std::fprintf(stderr, "dataset build: %s refused\n", counted(built->refused, "row").c_str());
+  if (options.parts == 1) return print_sealed(seal_data_set(options.out), command.admin.json);
+  if (!command.admin.json)
+    std::printf("part %u of %u: %s\n", options.part, options.parts, counts_of(built->manifest).c_str());
+  return kDone;
+}
+
+int publish(const DatasetCommand& command) {
+  if (command.where.empty()) return wrong_usage("dataset publish needs a folder, or an address like https://HOST/PATH");
+  const Status published = publish_data_set(command.what, command.where, command.admin.json);
+  return published ? print_sealed(seal_data_set(command.what), command.admin.json) : fail_with(published.error());
+}
+
+// --- what a node does with them -----------------------------------------------------------------------------------------
+
+constexpr const char* kPath = "/api/v1/datasets";
+
+Json body_of(const DatasetCommand& command) {
+  const auto [keyspace, table] = split_name(command.what);
+  return {{"keyspace", keyspace}, {"table", table}};
+}
+
+std::string text(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
+
+void print_sets(const Json& answer, const std::string& wanted) {
+  std::vector<std::vector<std::string>> rows;
+  std::string problems;
+  for (const Json& set : answer.at("sets")) {
+    const std::string table = text(set, "keyspace") + "." + text(set, "table");
+    if (!wanted.empty() && table != wanted) continue;
+    std::string state = text(set, "state");
+    const auto bytes = set.at("bytes").get<uint64_t>(), done = set.at("bytes_done").get<uint64_t>();
+    if (state == "loading" && bytes > 0) state += " " + std::to_string(done * 100 / bytes) + " %";
+    std::string behind;
+    for (const Json& node : set.at("behind"))
+      behind += (behind.empty() ? "" : ", ") + printable(node.get<std::string>());
+    rows.push_back({table, text(set, "name"), state, behind, text(set, "source")});
+    if (const std::string problem = text(set, "problem"); !problem.empty() && !behind.empty())
+      problems += text(set, "name") + ": " + problem + "; it is tried again\n";
+  }
+  std::fputs(text_table({"table", "data set", "state", "waits for", "source"}, rows).c_str(), stdout);
+  std::fputs(problems.c_str(), stderr);
+}
+
+int ask(const DatasetCommand& command, const char* method, const std::string& path, const Json& body,
+        const char* done) {
+  return print_answer(
+      ask_admin(command.admin.address, method, path, body.dump()), command.admin.json,
+      [&](const Json& answer) { std::printf(done, command.what.c_str(), text(answer, "name").c_str()); });
+}
+
+// Looks until the node has all of it. Ends with the first problem: the node goes on by itself.
+Status wait_until_ready(const DatasetCommand& command, const std::string& name) {
+  Progress progress("dataset load", command.admin.json);
+  while (true) {
+    const auto answer = ask_admin(command.admin.address, "GET", kPath);
+    progress.clear();
+    if (!answer) return fail(answer.error());
+    const Json json = Json::parse(*answer, nullptr, false);
+    const Json* found = nullptr;
+    for (const Json& set : json.at("sets"))
+      if (set.at("name") == name) found = &set;
+    if (found == nullptr) return fail(Errc::invalid, "the data set " + name + " was removed meanwhile");
+    const auto is_named = [&](const Json& node) {
+      return std::ranges::count(command.without, node.get<std::string>()) > 0;
+    };
+    if (found->at("state") != "loading" ||
+        std::all_of(found->at("behind").begin(), found->at("behind").end(), is_named))
+      return {};
+    if (const std::string problem = text(*found, "problem"); !problem.empty())
+      return fail(Errc::io, problem + "; the node tries again: see `ringlet dataset status`");
+    progress.update(found->at("bytes_done").get<uint64_t>(), found->at("bytes").get<uint64_t>(), 0);
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+int switch_to(const DatasetCommand& command, const std::string& name) {
+  Json body = body_of(command);
+  body["name"] = name;
+  body["without"] = command.without;
+  return ask(command, "POST", std::string(kPath) + "/switch", body, "%s is now the data set %s\n");
+}
+
+int load(const DatasetCommand& command) {
+  if (command.where.empty()) return wrong_usage("dataset load needs the data set's folder or address");
+  const auto rate = parse_rate(command.rate);
+  if (!rate) return fail_with(rate.error());
+  Json body = body_of(command);
+  char* whole = command.where.find("://") == std::string::npos ? realpath(command.where.c_str(), nullptr) : nullptr;
+  body["source"] = whole != nullptr ? whole : command.where;
+  std::free(whole);
+  body["sha256"] = command.sha256;
+  body["bytes_per_second"] = *rate;
+  const auto answer = ask_admin(command.admin.address, "POST", kPath, body.dump());
+  if (!answer) return fail_with(answer.error());
+  const std::string name = Json::parse(*answer, nullptr, false).at("name").get<std::string>();
+  if (const Status ready = wait_until_ready(command, name); !ready) return fail_with(ready.error());
+  if (command.then_switch) return switch_to(command, name);
+  return print_answer(answer, command.admin.json, [&](const Json&) {
+    std::printf("the data set %s is ready: ringlet dataset switch %s\n", name.c_str(), command.what.c_str());
+  });
+}
+
+int run(DatasetCommand& command) {
+  const std::string& action = command.action;
+  if (action == "status" || action == "list")
+    return print_answer(ask_admin(command.admin.address, "GET", kPath), command.admin.json,
+                        [&](const Json& answer) { print_sets(answer, command.what); });
+  const bool is_local = action == "seal" || action == "publish";
+  if (command.what.empty())
+    return wrong_usage("dataset " + action + " needs " + (is_local ? "the folder of the data set" : "KEYSPACE.TABLE"));
+  if (action == "seal") return print_sealed(seal_data_set(command.what), command.admin.json);
+  if (action == "publish") return publish(command);
+  if (!TableName::parse(command.what))
+    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + command.what + "'");
+  if (action == "build") return build(command);
+  if (action == "load") return load(command);
+  if (action == "switch") return switch_to(command, command.where);
+  if (action == "rollback")
+    return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command), "%s is again the data set %s\n");
+  Json body = body_of(command);
+  body["name"] = command.where;
+  return ask(command, "DELETE", kPath, body, "%s: removed the data set %s\n");
+}
+
+}  // namespace
+
+void add_dataset(CommandLine& line) {
+  Verb* command = line.add_verb("dataset", "build tables that are only read, and replace them as a whole");
+  auto work = std::make_shared<DatasetCommand>();
+  command
+      ->add_option(
+          "action", &work->action,
+          "build: make one of CSV, JSON lines or Parquet, on any machine; seal: all parts are there; publish: copy it "
+          "to a "
+          "folder or a web server; load: have the nodes fetch it; switch: put it in the table's place; rollback: "
+          "go back to the one before; remove: forget one; status or list: which there are")
+      ->one_of({"build", "seal", "publish", "load", "switch", "rollback", "remove", "status", "list"})
+      ->required();
+  command->add_option("what", &work->what, "KEYSPACE.TABLE; seal and publish: the data set's folder")
+      ->type_name("NAME");
+  command
+      ->add_option(
+          "where", &work->where,
+          "publish and load: a folder, or an address like https://HOST/PATH; switch and remove: the data set's "
+          "name, or its beginning")
+      ->type_name("PLACE");
+  command->add_option("--sha256", &work->sha256, "load: what `seal` printed, so that nobody can put another one there");
+  command->add_option("--rate", &work->rate, "load: bytes a second that each node fetches; 0: no bound");
+  command
+      ->add_option("--without", &work->without,
+                   "load and switch: nodes that are not waited for; no read asks them until they have caught up")
+      ->type_name("ADDRESS");
+  command->add_flag("--switch", work->then_switch, "load: and switch, once it is ready");
+  command->add_option("--schema", &work->build.schema_file, "build: file with the table's CREATE TABLE")
+      ->type_name("FILE");
+  command
+      ->add_option("--from", &work->build.from,
+                   "build: CSV with a header, JSON lines or Parquet; several files with commas between them, or a "
+                   "folder of them")
+      ->type_name("FILE");
+  command->add_option("--out", &work->build.out, "build: the folder that the data set goes into")->type_name("DIR");
+  command->add_option("--part", &work->part, "build: 2/3 makes the second of three parts, each on a machine of its own")
+      ->type_name("I/N");
+  command->add_option("--memory", &work->memory, "build: how much it may use");
+  command->add_option("--temp", &work->build.temp, "build: where rows wait that memory does not hold; by default --out")
+      ->type_name("DIR");
+  command->add_option("--timestamp", &work->written, "build: what writetime() tells of the rows, in microseconds");
+  command->add_option("--max-errors", &work->build.errors_max, "build: rows that may be refused before it stops");
+  command->add_option("--columns", &work->build.file.columns,
+                      "build: NAME,... of CSV without a header row; of Parquet, the columns to take");
+  command->add_option("--delimiter", &work->delimiter,
+                      "build: of CSV, a character or tab; by default what the first row has");
+  command->add_option("--null", &work->build.file.null, "build: a text that is null too, as \\N or NULL");
+  command->add_option("--encoding", &work->encoding, "build: of CSV, utf-8, utf-16 or windows-1252");
+  command->add_option("--date-format", &work->build.file.forms.dates,
+                      "build: how CSV writes dates, as `ringlet import` has it");
+  add_admin_options(*command, work->admin);
+  command->add_examples(
+      {{"ringlet dataset build shop.prices --schema shop.cql --from prices.csv --out prices-monday", "made here"},
+       {"ringlet dataset build shop.prices --schema shop.cql --from prices/ --out /share/monday --part 1/4",
+        "a quarter, beside three other machines; then ringlet dataset seal /share/monday"},
+       {"ringlet dataset load shop.prices /share/monday --switch", "readers go on, and see all of it at once"},
+       {"ringlet dataset rollback shop.prices", "back to what was there before"}});
+  command->runs([work] { return run(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,62 @@
+// ringlet export: a table into a CSV file; what import reads back as the same data.
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/client/table_facts.h"
+#include "cli/command.h"
+#include "cli/commands/cql_options.h"
+#include "cli/transfer/csv.h"
+#include "cli/transfer/exporter.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct ExportCommand {
+  ExportOptions options;
+  std::string delimiter = ",";
+  CqlFlags flags;
+  bool json = false;
+};
+
+int run_export(ExportCommand command) {
+  ExportOptions& options = command.options;
+  const auto delimiter = delimiter_named(command.delimiter);
+  if (!delimiter) return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+  if (!TableName::parse(options.table))
+    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  auto target = target_of(command.flags);
+  if (!target) return fail_with(target.error());
+  options.target = *std::move(target);
+  options.format.delimiter = *delimiter;
+  options.quiet = command.json;
+  const auto done = export_table(options);
+  if (!done) return fail_with(done.error());
+  std::FILE* out = options.path == "-" ? stderr : stdout;  // the summary stays out of the data
+  if (command.json) {
+    std::fprintf(out, "{\"rows\": %llu, \"seconds\": %.3f}\n", static_cast<unsigned long long>(done->rows),
+                 done->seconds);
+    return kDone;
+  }
+  const double rate = static_cast<double>(done->rows) / std::max(0.001, done->seconds);
+  std::fprintf(out, "exported %s of %s in %s (%s rows/s)\n", counted(done->rows, "row").c_str(), options.table.c_str(),
+               time_span(done->seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str());
+  return kDone;
+}
+
+}  // namespace
+
+void add_export(CommandLine& line) {
+  Verb* command = line.add_verb("export", "write a table as CSV, as import reads it");
+  auto work = std::make_shared<ExportCommand>();
+  command->add_option("table", &work->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
+  command->add_option("file", &work->options.path, "CSV file, or - for stdout")->required()->type_name("FILE");
+  command->add_option("--delimiter", &work->delimiter, "a character, or tab");
+  command->add_flag("--json", work->json, "print the summary as JSON");
+  add_cql_flags(*command, work->flags);
+  command->add_examples({{"ringlet export shop.orders orders.csv", "all rows, with a header"},
+                         {"ringlet export shop.orders - | gzip > orders.csv.gz", "packed while they come"}});
+  command->runs([work] { return run_export(*work); });
+}
+
+}  // namespace ringlet::cli

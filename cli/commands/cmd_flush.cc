@@ -1,0 +1,8 @@
+// ringlet flush: memtables to sstables.
+#include "cli/commands/table_work.h"
+
+namespace ringlet::cli {
+
+void add_flush(CommandLine& line) { add_table_work(line, {"flush", "flushed", "write what is in memory to sstables"}); }
+
+}  // namespace ringlet::cli

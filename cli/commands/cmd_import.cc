@@ -1,0 +1,97 @@
+// ringlet import: a CSV file, or what another program writes, into a table.
+#include <cstdio>
+
+#include "cli/command.h"
+#include "cli/commands/cql_options.h"
+#include "cli/transfer/importer.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct ImportCommand {
+  ImportOptions options;
+  std::string delimiter, encoding = "utf-8";
+  CqlFlags flags;
+  bool json = false;
+};
+
+void print_json(const ImportSummary& summary) {
+  std::printf("{\"rows\": %llu, \"refused\": %llu, \"resumed_at_row\": %llu, \"seconds\": %.3f}\n",
+              static_cast<unsigned long long>(summary.rows), static_cast<unsigned long long>(summary.refused),
+              static_cast<unsigned long long>(summary.resumed_at_row), summary.seconds);
+}
+
+int run_import(ImportCommand command) {
+  ImportOptions& options = command.options;
+  options.file.delimiter = delimiter_named(command.delimiter);
+  if (!command.delimiter.empty() && !options.file.delimiter)
+    return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+  const auto encoding = encoding_named(command.encoding);
+  if (!encoding) return wrong_usage("--encoding is utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
+  options.file.encoding = *encoding;
+  options.quiet = command.json;
+  if (!TableName::parse(options.table))
+    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  auto target = target_of(command.flags);
+  if (!target) return fail_with(target.error());
+  options.target = *std::move(target);
+  const auto summary = Importer::run(options);
+  if (!summary) return fail_with(summary.error());
+  if (command.json) {
+    print_json(*summary);
+    return kDone;
+  }
+  const double rate = static_cast<double>(summary->rows) / std::max(0.001, summary->seconds);
+  std::printf("imported %s into %s in %s (%s rows/s)", counted(summary->rows, "row").c_str(), options.table.c_str(),
+              time_span(summary->seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str());
+  if (summary->resumed_at_row > 0)
+    std::printf(", after %s of an earlier run", counted(summary->resumed_at_row, "row").c_str());
+  if (summary->refused > 0)
+    std::printf("; %s %s refused", counted(summary->refused, "row").c_str(), summary->refused == 1 ? "was" : "were");
+  std::printf("\n");
+  return kDone;
+}
+
+}  // namespace
+
+void add_import(CommandLine& line) {
+  Verb* command = line.add_verb("import", "load a CSV file into a table; goes on where it was interrupted");
+  auto import = std::make_shared<ImportCommand>();
+  command->add_option("table", &import->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
+  command
+      ->add_option("file", &import->options.file.path,
+                   "CSV file, or - for stdin; an empty field is null, \"\" an empty text")
+      ->required()
+      ->type_name("FILE");
+  command->add_option("--columns", &import->options.file.columns,
+                      "NAME,... of a file without a header row; a field without a name is passed over");
+  command->add_option("--delimiter", &import->delimiter,
+                      "a character, or tab; by default what the first row has: , ; tab or |");
+  command->add_option("--null", &import->options.file.null, "a text that is null too, as \\N or NULL");
+  command->add_flag("--cqlsh", import->options.file.of_cqlsh, "the file was written by cqlsh's COPY TO");
+  command->add_option("--encoding", &import->encoding,
+                      "utf-8, utf-16 or windows-1252, where no byte order mark tells it");
+  command->add_option(
+      "--date-format", &import->options.file.forms.dates,
+      "how dates are written, as date(1) has it: %d.%m.%Y %H:%M, or %s for seconds since 1970; several with | "
+      "between them");
+  command->add_flag("--decimal-comma", import->options.file.forms.decimal_comma, "numbers are written as 1.234,5");
+  command->add_option("--skip-rows", &import->options.file.rows_skipped,
+                      "rows to pass over at the beginning, besides the header");
+  command->add_option("--ttl", &import->options.ttl_seconds,
+                      "seconds after which the rows are gone; by default the table's own");
+  command->add_option("--max-errors", &import->options.errors_max, "rows that may be refused before the import stops");
+  command->add_option("--errors-file", &import->options.errors_file, "gets the refused rows, to be mended and imported")
+      ->type_name("FILE");
+  command->add_option("--connections", &import->options.connections)->between(1, 64);
+  command->add_option("--in-flight", &import->options.window, "rows in flight on each connection")->between(1, 1000);
+  command->add_flag("--restart", import->options.restart, "begin at the first row, whatever an earlier run did");
+  command->add_flag("--json", import->json, "print the summary as JSON");
+  add_cql_flags(*command, import->flags);
+  command->add_examples({{"ringlet import shop.orders orders.csv", "its header names the columns"},
+                         {"ringlet import shop.orders - --columns id,total < rows.csv", "a stream without a header"}});
+  command->runs([import] { return run_import(*import); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,87 @@
+// ringlet rollup: tables that hold a row for each window of time of another.
+#include <cstdio>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/answer.h"
+#include "cli/commands/snapshot_watch.h"
+#include "cli/shell/terminal/terminal.h"
+#include "cli/sizes.h"
+#include "cli/words/usage.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct RollupWork {
+  AdminOptions admin;
+  std::string action = "list", table, every = "60s", keep = "avg,min,max,last", columns;
+};
+
+Result<std::string> ask(const RollupWork& work) {
+  constexpr const char* kPath = "/api/v1/rollups";
+  if (work.action == "list") return ask_admin(work.admin.address, "GET", kPath);
+  const auto [keyspace, table] = split_name(work.table);
+  Json body = {{"keyspace", keyspace}, {"table", table}};
+  if (work.action == "remove") return ask_admin(work.admin.address, "DELETE", kPath, body.dump());
+  TRY(body["every_seconds"], parse_seconds(work.every));
+  body["keep"] = split_list(work.keep);
+  body["columns"] = split_list(work.columns);
+  return ask_admin(work.admin.address, "POST", kPath, body.dump());
+}
+
+void print_rollups(const Json& json) {
+  std::vector<std::vector<std::string>> rows;
+  std::string troubles;
+  for (const Json& one : json.at("rollups")) {
+    const auto text = [&one](const char* of) { return printable(one.at(of).get<std::string>()); };
+    const auto count = [&one](const char* of) { return grouped(one.at(of).get<uint64_t>()); };
+    const std::string name = text("keyspace") + "." + text("into");
+    rows.push_back({name, text("table"), text("state"), count("written_windows"), count("open_windows")});
+    if (one.contains("trouble")) troubles += wrapped(name + ": " + text("trouble"), terminal_width(), 2, 0) + "\n";
+  }
+  const std::string table =
+      rows.empty() ? "there is no roll-up\n" : text_table({"roll-up", "of", "", "windows written", "open"}, rows);
+  std::fputs((table + troubles).c_str(), stdout);
+}
+
+Status check(const RollupWork& work) {
+  const auto [keyspace, table] = split_name(work.table);
+  if (work.action != "list" && (keyspace.empty() || table.empty()))
+    return fail(Errc::config, "which table? Name it as KEYSPACE.TABLE");
+  if (const auto every = parse_seconds(work.every); !every)
+    return fail(Errc::config, "--every: " + every.error().detail);
+  return {};
+}
+
+}  // namespace
+
+void add_rollup(CommandLine& line) {
+  Verb* command = line.add_verb("rollup", "tables that hold a row for each minute, or hour, of another");
+  auto work = std::make_shared<RollupWork>();
+  command
+      ->add_option("action", &work->action,
+                   "list; add: TABLE_60s is filled from TABLE, which gets a change log for that; remove: that table is "
+                   "filled no more, and stays, as does the change log")
+      ->preset("list")
+      ->one_of({"list", "add", "remove"});
+  command->add_option("table", &work->table, "add: the table with the rows; remove: the table that is filled")
+      ->type_name("KEYSPACE.TABLE");
+  command->add_option("--every", &work->every, "add: how long a window is, from 1s to 1d")
+      ->type_name("TIME")
+      ->preset("60s");
+  command->add_option("--keep", &work->keep, "add: some of avg, sum, min, max and last, with commas between")
+      ->type_name("WHAT")
+      ->preset("avg,min,max,last");
+  command->add_option("--columns", &work->columns, "add: only of these columns, with commas between")
+      ->type_name("COLUMN");
+  add_admin_options(*command, work->admin);
+  command->add_examples({{"ringlet rollup add telemetry.readings --every 60s --keep avg,min,max,last",
+                          "telemetry.readings_60s gets a row a minute, for an uplink to send"},
+                         {"ringlet rollup", "which there are, and how far they are"}});
+  command->checks([work] { return check(*work); });
+  command->runs([work] { return print_answer(ask(*work), work->admin.json, print_rollups); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,149 @@
+// ringlet sstable: Cassandra's own files into a table, and a table into such files.
+#include <cstdio>
+
+#include "cli/client/admin_client.h"
+#include "cli/command.h"
+#include "cli/commands/answer.h"
+#include "cli/commands/cql_options.h"
+#include "cli/transfer/sstable_exporter.h"
+#include "cli/transfer/sstable_importer.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct SstableWork {
+  std::string action, table, out, data;
+  std::vector<std::string> sources;
+  uint32_t connections = 4;
+  uint16_t http_port = 8080;
+  CqlFlags flags;
+  bool json = false;
+};
+
+int import_files(const SstableWork& work) {
+  SstableImportOptions options;
+  options.folders = work.sources;
+  options.table = work.table;
+  options.connections = work.connections;
+  options.quiet = work.json;
+  auto target = target_of(work.flags);
+  if (!target) return fail_with(target.error());
+  options.target = *std::move(target);
+  const auto done = import_sstables(options);
+  if (!done) return fail_with(done.error());
+  if (work.json) {
+    const Json summary = {{"table", done->table}, {"sstables", done->sstables},     {"partitions", done->partitions},
+                          {"rows", done->rows},   {"statements", done->statements}, {"seconds", done->seconds}};
+    std::printf("%s\n", summary.dump().c_str());
+    return kDone;
+  }
+  std::printf("imported %s of %s from %s into %s in %s\n", counted(done->rows, "row").c_str(),
+              counted(done->partitions, "partition").c_str(), counted(done->sstables, "sstable").c_str(),
+              done->table.c_str(), time_span(done->seconds).c_str());
+  return kDone;
+}
+
+void print_exported(const ExportedTable& table) {
+  const std::string name = table.keyspace + "." + table.table;
+  if (table.folder.empty()) {
+    std::printf("%s is empty\n", name.c_str());
+    return;
+  }
+  std::printf("exported %s of %s of %s, %s: nodetool import %s %s %s\n", counted(table.written.rows, "row").c_str(),
+              counted(table.written.partitions, "partition").c_str(), name.c_str(),
+              byte_size(table.written.bytes).c_str(), table.keyspace.c_str(), table.table.c_str(),
+              table.folder.c_str());
+  if (table.written.capped > 0)
+    std::printf("  %s to expire after 2038-01-19 will do so then: the files know no later time\n",
+                counted(table.written.capped, "value").c_str());
+}
+
+int export_snapshot(const SstableWork& work, const std::string& snapshot, const std::string& table) {
+  SstableExportOptions options;
+  options.snapshot = snapshot;
+  options.out = work.out;
+  options.quiet = work.json;
+  std::tie(options.keyspace, options.table) = split_name(table);
+  const auto done = export_sstables(options);
+  if (!done) return fail_with(done.error());
+  Json tables = Json::array();
+  for (const ExportedTable& table_done : *done) {
+    if (!work.json) print_exported(table_done);
+    tables.push_back({{"keyspace", table_done.keyspace},
+                      {"table", table_done.table},
+                      {"folder", table_done.folder},
+                      {"partitions", table_done.written.partitions},
+                      {"rows", table_done.written.rows},
+                      {"bytes", table_done.written.bytes},
+                      {"expiries_capped", table_done.written.capped}});
+  }
+  if (work.json) std::printf("%s\n", Json{{"tables", tables}}.dump().c_str());
+  return kDone;
+}
+
+// A node's table as it is now: by way of a snapshot, which goes again.
+int export_live(const SstableWork& work, const std::string& table) {
+  if (work.data.empty())
+    return wrong_usage("name the node's data directory with --data DIR: a table's files are read there");
+  const auto target = target_of(work.flags);
+  if (!target) return fail_with(target.error());
+  const AdminAddress node{target->host, work.http_port, target->tls, target->user, target->password};
+  const auto [keyspace, name] = split_name(table);
+  const auto taken =
+      ask_admin(node, "POST", "/api/v1/snapshots", Json{{"name", ""}, {"keyspace", keyspace}, {"table", name}}.dump());
+  if (!taken) return fail_with(taken.error());
+  const Json answer = Json::parse(*taken, nullptr, false);
+  const Json snapshot = answer.is_object() && answer.contains("snapshot") ? answer["snapshot"] : Json::object();
+  const std::string snapshot_name = snapshot.value("name", "");
+  const int exit_code = export_snapshot(work, work.data + "/snapshots/" + snapshot_name, table);
+  const auto gone = ask_admin(node, "DELETE", "/api/v1/snapshots", Json{{"name", snapshot_name}}.dump());
+  return gone || exit_code != kDone ? exit_code : fail_with(gone.error());
+}
+
+int run(const SstableWork& work) {
+  if (work.action == "import") return import_files(work);
+  if (work.out.empty()) return wrong_usage("say with --out DIR where the files are to lie");
+  if (work.sources.size() != 1) return wrong_usage("sstable export takes one snapshot or table");
+  const std::string& source = work.sources.front();
+  const bool is_table = !source.contains('/') && source.contains('.');
+  return is_table ? export_live(work, source) : export_snapshot(work, source, work.table);
+}
+
+}  // namespace
+
+void add_sstable(CommandLine& line) {
+  Verb* command = line.add_verb("sstable", "take over Cassandra's and ScyllaDB's own files, or write such files");
+  auto work = std::make_shared<SstableWork>();
+  command
+      ->add_option(
+          "action", &work->action,
+          "import: the files of a table's snapshot into a table that is there, with their timestamps, times to "
+          "live and deletions; export: a snapshot or table into files for nodetool import")
+      ->one_of({"import", "export"})
+      ->required();
+  command
+      ->add_option(
+          "source...", &work->sources,
+          "import: folders with Data.db files of one table, of one node or several; export: DATA/snapshots/NAME "
+          "or KEYSPACE.TABLE")
+      ->required();
+  command
+      ->add_option("--table", &work->table, "KEYSPACE.TABLE, where a folder's path does not say it, or for one of many")
+      ->type_name("TABLE");
+  command->add_option("--out", &work->out, "export: where the files are to lie, in KEYSPACE/TABLE")->type_name("DIR");
+  command->add_option("--data", &work->data, "export KEYSPACE.TABLE: the node's data directory")->type_name("DIR");
+  command->add_option("--http-port", &work->http_port, "export KEYSPACE.TABLE: the node's admin port")
+      ->type_name("PORT");
+  command->add_option("--connections", &work->connections)->between(1, 64);
+  command->add_flag("--json", work->json, "print the summary as JSON");
+  add_cql_flags(*command, work->flags);
+  command->add_examples(
+      {{"ringlet sstable import data/shop/orders-5a1c.../snapshots/monday", "into the table shop.orders"},
+       {"ringlet sstable export mydata/snapshots/monday --out files", "every table of a snapshot"},
+       {"ringlet sstable export shop.orders --data mydata --out files", "a table as it is now"}});
+  command->runs([work] { return run(*work); });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,131 @@
+// ringlet status: the node as a whole. Exit code 0: it is healthy; 1: it is not, or could not be asked.
+#include <cstdio>
+
+#include "cli/client/task_lines.h"
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+void line(const char* name, const std::string& value) { std::printf("%-12s %s\n", name, printable(value).c_str()); }
+
+uint64_t number(const Json& json, const char* name) { return json.value(name, uint64_t{0}); }
+
+// What it writes to flash for what users wrote, and how that stands to the daily budget.
+void print_flash(const Json& flash) {
+  const Json &each = flash.at("per_user_byte"), &day = flash.at("last_day");
+  const uint64_t budget = number(flash, "write_budget"), held = number(flash, "compactions_held");
+  std::string text = byte_size(number(day, "total")) + " written in the last day";
+  if (budget > 0) {
+    text += " of " + byte_size(budget);
+    if (flash.at("over_budget").get<bool>()) text += ": over budget";
+    if (held > 0) text += ", compaction of " + counted(held, "table") + " waits";
+  }
+  line("flash", text);
+  if (number(flash, "user_bytes") < 1u << 20) return;  // a share of next to nothing says nothing
+  text.clear();
+  for (const auto& [cause, value] : each.items()) {
+    char share[32];
+    std::snprintf(share, sizeof share, " %.2f", value.get<double>());
+    text += (text.empty() ? "" : ", ") + cause + share;
+  }
+  line("  per byte", text + " (written for each byte that clients wrote)");
+}
+
+void print_storage(const Json& status) {
+  const Json& memory = status.at("memory");
+  line("memory", byte_size(number(memory, "resident_bytes")) + " of " + byte_size(number(memory, "limit_bytes")) +
+                     " (memtables " + byte_size(number(memory, "memtable_bytes")) + ", block cache " +
+                     byte_size(number(memory, "cache_bytes")) + ")");
+  const Json& log = status.at("log");
+  line("commit log", byte_size(number(log, "live_bytes")) + " in " + counted(number(log, "segments"), "segment") +
+                         ", " + counted(number(log, "records"), "record") + ", " +
+                         counted(number(log, "syncs"), "sync"));
+  const Json& engine = status.at("engine");
+  line("engine", counted(number(engine, "writes"), "write") + ", " + counted(number(engine, "reads"), "read") + ", " +
+                     grouped(number(engine, "flushes")) + " flushed, " +
+                     counted(number(engine, "compactions"), "compaction") + " (" +
+                     grouped(number(engine, "pending_compactions")) + " waiting)");
+  print_flash(status.at("flash"));
+  const Json& disk = status.at("disk");
+  line("disk", disk.contains("error")
+                   ? disk.at("error").get<std::string>()
+                   : byte_size(number(disk, "free_bytes")) + " free of " + byte_size(number(disk, "total_bytes")));
+}
+
+// The verdict first: it is what most people ask for.
+void print_health(const Json& health) {
+  const Json& findings = health.at("findings");
+  const auto text = [](const Json& finding, const char* name) {
+    return printable(finding.at(name).get<std::string>());
+  };
+  if (findings.empty() || findings.front().at("level") == "note") std::printf("All is well.\n");
+  for (const Json& finding : findings)
+    std::printf("%s\n  %s\n  %s\n", text(finding, "title").c_str(), text(finding, "means").c_str(),
+                text(finding, "todo").c_str());
+  std::printf("\n");
+}
+
+void print_work(const Json& work) {
+  if (work.is_null()) return;
+  line("at work", printable(work.at("what").get<std::string>()) + ", " + grouped(number(work, "tables_done")) + " of " +
+                      grouped(number(work, "tables")) + " tables done");
+}
+
+void print_compaction(const CompactionView& view) {
+  const uint64_t rate = view.bytes_per_second;
+  line("compaction", rate == 0 ? "as fast as it can" : "at most " + byte_size(rate) + " a second");
+  for (const std::string& task : view.tasks) line("  now", task);
+}
+
+void print_status(const Json& status) {
+  print_health(status.at("health"));
+  const Json& node = status.at("node");
+  line("node", node.at("name").get<std::string>() + " (" + node.at("host_id").get<std::string>() + ")");
+  line("cluster", node.at("cluster").get<std::string>() + ", " + node.at("data_center").get<std::string>() + "/" +
+                      node.at("rack").get<std::string>());
+  line("version", status.at("version").get<std::string>());
+  line("up", time_span(static_cast<double>(number(status, "uptime_seconds"))));
+  line("shards", grouped(number(status, "shards")));
+  line("tables", grouped(number(status, "tables")));
+  line("clients", grouped(number(status.at("clients"), "connections")) + " connected, " +
+                      grouped(number(status.at("clients"), "requests")) + " requests");
+  print_storage(status);
+  print_work(status.at("work"));
+}
+
+// What was asked for was told, and yet the command fails where the node is not healthy: so that scripts need no more than this.
+int judged(const Result<std::string>& status, int told) {
+  const Json json = told == kDone ? Json::parse(*status, nullptr, false) : Json();
+  const bool sick = json.is_object() && json.contains("health") && !json["health"].value("healthy", true);
+  return sick ? kFailed : told;
+}
+
+int run_status(const AdminOptions& options) {
+  const auto status = ask_admin(options.address, "GET", "/api/v1/status");
+  if (!status || options.json) return judged(status, print_answer(status, options.json, print_status));
+  const auto compaction = ask_admin(options.address, "GET", "/api/v1/compaction");
+  if (!compaction) return fail_with(compaction.error());
+  const int told = print_answer(status, false, [&](const Json& json) {
+    print_status(json);
+    if (const auto view = read_compaction(*compaction)) print_compaction(*view);
+  });
+  return judged(status, told);
+}
+
+}  // namespace
+
+void add_status(CommandLine& line) {
+  Verb* command = line.add_verb("status", "show how a node is; exit code 1 where it is not healthy");
+  auto options = std::make_shared<AdminOptions>();
+  command->add_option("node", &options->address.host, "the node, as --host names it")->type_name("HOST");
+  add_admin_options(*command, *options);
+  command->runs([options] { return run_status(*options); });
+}
+
+}  // namespace ringlet::cli

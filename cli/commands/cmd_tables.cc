@@ -1,0 +1,66 @@
+// ringlet tables: what each table holds.
+#include <cstdio>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct TablesCommand {
+  AdminOptions admin;
+  bool names = false;
+};
+
+std::string one_decimal(double number) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.1f", number);
+  return text;
+}
+
+std::vector<std::string> row_of(const Json& table) {
+  const auto number = [&table](const char* name) { return table.value(name, uint64_t{0}); };
+  return {printable(table.at("keyspace").get<std::string>()),
+          printable(table.at("table").get<std::string>()),
+          byte_size(number("memtable_bytes")),
+          grouped(number("sstables")),
+          byte_size(number("sstable_bytes")),
+          grouped(number("rows_stored")),
+          grouped(number("tombstones")),
+          one_decimal(table.value("write_amplification", 1.0))};
+}
+
+void print_tables(const Json& json) {
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& table : json.at("tables")) rows.push_back(row_of(table));
+  const std::string text = text_table(
+      {"keyspace", "table", "memtable", "files", "on disk", "rows in files", "tombstones", "write amp."}, rows);
+  std::fputs(text.c_str(), stdout);
+}
+
+void print_names(const Json& json) {
+  for (const Json& table : json.at("tables"))
+    std::printf("%s.%s\n", printable(table.at("keyspace").get<std::string>()).c_str(),
+                printable(table.at("table").get<std::string>()).c_str());
+}
+
+int run_tables(const TablesCommand& command) {
+  return print_answer(ask_admin(command.admin.address, "GET", "/api/v1/tables"), command.admin.json,
+                      command.names ? print_names : print_tables);
+}
+
+}  // namespace
+
+void add_tables(CommandLine& line) {
+  Verb* command = line.add_verb("tables", "show what each table of a node holds");
+  auto options = std::make_shared<TablesCommand>();
+  command->add_flag("--names", options->names, "their names alone, one a line");
+  add_admin_options(*command, options->admin);
+  command->runs([options] { return run_tables(*options); });
+}
+
+}  // namespace ringlet::cli

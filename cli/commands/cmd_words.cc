@@ -1,0 +1,61 @@
+// ringlet help, version, completion, man, config: what the program says of itself.
+#include <cstdio>
+
+#include "cli/command.h"
+#include "cli/serve/sample_config.h"
+#include "cli/serve/serve_settings.h"
+#include "cli/version.h"
+#include "cli/words/completion.h"
+
+namespace ringlet::cli {
+namespace {
+
+int print(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+  return kDone;
+}
+
+int help(const CommandLine& line, const std::string& name) {
+  if (name.empty()) return print(help_text(usage_of(line), help_width()));
+  const Verb* verb = line.find(name);
+  return verb == nullptr ? no_such_command(line, name) : print(help_text(verb->usage(), help_width()));
+}
+
+}  // namespace
+
+std::string version_text() {
+  const BuildInfo info = build_info();
+  std::string text = "ringlet ";
+  text.append(info.version).append("\ncommit ").append(info.commit).append("\ntarget ").append(info.target);
+  return text.append("\ncompiler ").append(info.compiler);
+}
+
+void add_words(CommandLine& line) {
+  auto verb = std::make_shared<std::string>(), shell = std::make_shared<std::string>();
+  Verb* command = line.add_verb("help", "tell what a command does, its flags and examples");
+  command->add_option("command", verb.get(), "one of the commands; all when left out")->type_name("COMMAND");
+  command->runs([&line, verb] { return help(line, *verb); });
+
+  command = line.add_verb("version", "tell version, commit, target and compiler");
+  command->runs([] { return print(version_text() + "\n"); });
+
+  command = line.add_verb("completion", "print what makes a shell complete commands, flags and tables");
+  command->add_option("shell", shell.get(), "the shell")->required()->one_of({"bash", "zsh", "fish"});
+  command->add_examples({{"source <(ringlet completion bash)", "completion in this shell, now"},
+                         {"ringlet completion fish > ~/.config/fish/completions/ringlet.fish", "in each new fish"}});
+  command->runs([&line, shell] { return print(completion_script(usage_of(line), *shell)); });
+
+  command = line.add_verb("man", "print the man page");
+  command->add_examples({{"ringlet man | man -l -", "read it"},
+                         {"ringlet man > /usr/local/share/man/man1/ringlet.1", "have `man ringlet` find it"}});
+  command->runs([&line] { return print(man_page(usage_of(line))); });
+
+  auto config = std::make_shared<ServeConfig>();
+  command = line.add_verb("config", "print a configuration file with every setting explained");
+  add_serve_flags(*command, *config);
+  command->add_examples({{"ringlet config > ringlet.toml", "to edit, and for ringlet serve --config ringlet.toml"},
+                         {"ringlet config --data /srv/ringlet --memory 64M", "with these two set"}});
+  command->runs([config] { return print(sample_config(*config)); });
+}
+
+}  // namespace ringlet::cli

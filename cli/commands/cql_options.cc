@@ -1,0 +1,22 @@
+// A port that stands in the address counts more than --port.
+#include "cli/commands/cql_options.h"
+
+#include "cli/commands/tls_options.h"
+
+namespace ringlet::cli {
+
+void add_cql_flags(Verb& command, CqlFlags& flags) {
+  command.add_option("--host", &flags.host, "the node: an address or a name, with or without :PORT")->type_name("HOST");
+  command.add_option("--port", &flags.port, "its CQL port")->type_name("PORT");
+  add_login_flags(command, flags.login);
+  add_tls_options(command, flags.tls);
+}
+
+Result<CqlTarget> target_of(const CqlFlags& flags) {
+  TRY(HostPort address, parse_host_port(flags.host));
+  TRY(std::string password, password_of(flags.login));
+  return CqlTarget{std::move(address.host), address.port.value_or(flags.port), flags.login.user, std::move(password),
+                   flags.tls};
+}
+
+}  // namespace ringlet::cli

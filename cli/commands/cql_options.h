@@ -1,0 +1,23 @@
+// What every verb that speaks CQL takes: where the node is, and who asks.
+#pragma once
+
+#include <string>
+
+#include "cli/client/node_address.h"
+#include "cli/commands/login_options.h"
+#include "cli/words/command_line.h"
+
+namespace ringlet::cli {
+
+struct CqlFlags {
+  std::string host = "127.0.0.1";
+  uint16_t port = 9042;
+  LoginFlags login = {};
+  ClientTls tls = {};
+};
+void add_cql_flags(Verb& command, CqlFlags& flags);
+
+// --host may name the port, too.
+Result<CqlTarget> target_of(const CqlFlags& flags);
+
+}  // namespace ringlet::cli

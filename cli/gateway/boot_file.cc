@@ -1,0 +1,77 @@
+// Each file is judged by the code that will read it later.
+#include "cli/gateway/boot_file.h"
+
+#include "cli/client/text_input.h"
+#include "cli/commands/password_file.h"
+#include "cli/gateway/device.h"
+#include "cli/gateway/stored_settings.h"
+#include "cli/serve/serve_settings.h"
+#include "core/os/os_host_probe.h"
+#include "net/admin/network_settings.h"
+#include "net/transport/certificate.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr size_t kTextBytesMax = 64 << 10;
+
+Result<std::string> read_text(const std::string& path) {
+  TRY(const auto input, TextInput::open(path, Encoding::utf8));
+  for (std::string text; text.size() <= kTextBytesMax;) {
+    TRY(const Bytes piece, input->read());
+    std::erase(text += piece, '\r');
+    if (piece.empty()) return text;
+  }
+  return fail(Errc::invalid, "it is too long");
+}
+
+Status check_network_text(std::string_view text) {
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
+    if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
+    if (http::read_network_text(line) == http::NetworkSettings{})
+      return fail(Errc::invalid, "the line '" + std::string(line) + "' is none of name, address, router, dns and time");
+  }
+  return http::check_network(http::read_network_text(text));
+}
+
+Status check_settings(const std::string& text, const std::string& name) {
+  ServeConfig config{.data = "/data/ringlet", .memory = "64M"};
+  TRY_STATUS(read_settings(text, name, config));
+  // An address may change, and the self-test asks on loopback.
+  for (const std::string& address : {config.listen, http_address(config)})
+    if (address != "0.0.0.0" && address != "::" && address != "127.0.0.1")
+      return fail(Errc::invalid, "a gateway listens on 0.0.0.0, :: or 127.0.0.1, not on " + address +
+                                     ": network.txt sets its address");
+  for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca}) {
+    if (file.starts_with("/boot/")) return fail(Errc::invalid, "the database cannot read the boot partition: " + file);
+    if (!file.empty()) TRY_STATUS(read_text(file));
+  }
+  TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
+  TRY(const NodeOptions options, node_options(config));
+  return {};
+}
+
+}  // namespace
+
+Status take_boot_file(const std::string& path, const std::string& name) {
+  TRY(std::string text, read_text(path));
+  if (name == "network.txt") {
+    TRY_STATUS(check_network_text(text));
+    text = http::network_text(http::read_network_text(text));
+  } else if (name == "ringlet.toml") {
+    TRY_STATUS(check_settings(text, name));
+  } else if (name == "admin-password.txt") {
+    TRY(text, password_in(text, name));
+  } else if (!text.empty() && !read_certificate(text)) {
+    return fail(Errc::invalid, "there is no certificate in it (PEM)");
+  }
+  if (name != "admin-password.txt") return store_setting(name, text);
+  TRY_STATUS(replace_file("/data/" + name, text));
+  sync();
+  return {};
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,116 @@
+// An order is taken away before its work begins: what was cut short is told at the next start, and never begins by itself.
+#include "cli/gateway/orders.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+
+#include "cli/client/whole_file.h"
+#include "cli/gateway/device.h"
+#include "cli/gateway/network_trial.h"
+#include "core/base/json.h"
+#include "net/admin/firmware_requests.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr unsigned kLookEverySeconds = 1;
+constexpr unsigned kNetworkTakesSeconds = 5;  // until nobody is answered by the old settings any more
+
+std::string path_of(const char* name) { return std::string("/data/ringlet/") + name; }
+
+struct Order {
+  std::string action, text;  // the text is what stood behind the action's line
+};
+
+bool is_ordered() { return access(path_of(http::kFirmwareOrder).c_str(), F_OK) == 0; }
+
+// Takes an order away. Where there is none that can be read it has no action.
+Order take_order() {
+  const std::string path = path_of(http::kFirmwareOrder);
+  const auto read = read_whole_file(path, http::kFirmwareOrderBytesMax);
+  unlink(path.c_str());
+  const std::string text = read.value_or("");
+  const size_t end = std::min(text.find('\n'), text.size());
+  return {text.substr(0, end), text.substr(std::min(end + 1, text.size()))};
+}
+
+// Whoever can ask for it has reached the gateway by its new settings. Any other order ends the trial, and is not done.
+Status change_network(const Firmware& firmware, const std::string& settings) {
+  TRY_STATUS(try_network(settings));
+  sleep(kNetworkTakesSeconds);
+  TRY_STATUS(tell(firmware, "trying other settings of the network"));
+  for (uint32_t waited_s = 0; waited_s < kNetworkTrialSeconds; waited_s += kLookEverySeconds) {
+    sleep(kLookEverySeconds);
+    const Order order = take_order();
+    if (order.action == "keep") return keep_tried_network();
+    if (!order.action.empty()) break;
+  }
+  return fail(Errc::timeout, "nobody kept the network's new settings: those from before hold again");
+}
+
+Status install_update(const Firmware& firmware) {
+  uint64_t told = 0;
+  const Status done = install(firmware, path_of(http::kFirmwareUpdate), [&](uint64_t written, uint64_t total) {
+    const uint64_t percent = written * 100 / total;
+    if (percent == told) return;
+    told = percent;
+    (void)tell(firmware, "installing the update: " + std::to_string(percent) + "%");
+  });
+  unlink(path_of(http::kFirmwareUpdate).c_str());
+  return done;
+}
+
+Status carry_out(const Order& order, const Firmware& firmware) {
+  if (order.action == "install") return install_update(firmware);
+  if (order.action == "rollback") return roll_back(firmware);
+  if (order.action == "reset") return reset();
+  if (order.action == "network") return change_network(firmware, order.text);
+  if (order.action == "keep") return fail(Errc::invalid, "no settings of the network are on trial any more");
+  return fail(Errc::invalid,
+              "nobody here knows such an order");  // whose words may come from any file that it was a link to
+}
+
+void restart_machine() {
+  kill(1, SIGTERM);      // so busybox's init is asked for it
+  while (true) pause();  // until it ends this
+}
+
+}  // namespace
+
+Status tell(const Firmware& firmware, const std::string& doing, const std::string& trouble) {
+  constexpr const char* kSpareWords[] = {"none", "whole", "failed"};
+  const nlohmann::ordered_json json = {{"version", firmware.version},
+                                       {"board", firmware.board},
+                                       {"built_s", firmware.built_s},
+                                       {"slot", std::string(1, firmware.running_slot)},
+                                       {"next", std::string(1, firmware.state.slot)},
+                                       {"spare", kSpareWords[static_cast<size_t>(firmware.state.spare)]},
+                                       {"doing", doing},
+                                       {"trouble", trouble},
+                                       {"network", http::network_json(network_in_use())},
+                                       {"network_on_trial", is_network_on_trial()}};
+  return replace_file(path_of(http::kFirmwareStatus),
+                      json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+}
+
+Status obey_orders() {
+  end_network_trial();  // of one that was cut short
+  while (true) {
+    while (!is_ordered()) sleep(kLookEverySeconds);
+    TRY(const Firmware firmware, read_firmware());
+    TRY_STATUS(tell(firmware, "beginning"));
+    const Order order = take_order();
+    const Status done = carry_out(order, firmware);
+    if (!done) std::fprintf(stderr, "Ringlet: %s\n", done.error().detail.c_str());  // the console
+    end_network_trial();  // kept or not: none outlasts its order
+    const bool starts_anew = done && order.action != "network";
+    TRY(const Firmware after, read_firmware());
+    (void)tell(after, starts_anew ? "starting again" : "", done ? "" : done.error().detail);
+    if (starts_anew) restart_machine();
+  }
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,102 @@
+// The signature is checked before a word of the text is believed.
+#include "cli/gateway/update_file.h"
+
+#include <mbedtls/pk.h>
+#include <mbedtls/sha256.h>
+
+#include <array>
+#include <charconv>
+
+#include "core/recovery/data_format.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct PublicKey : mbedtls_pk_context {
+  PublicKey() { mbedtls_pk_init(this); }
+  ~PublicKey() { mbedtls_pk_free(this); }
+  PublicKey(const PublicKey&) = delete;
+};
+
+const unsigned char* raw(BytesView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
+
+bool is_signed(BytesView text, BytesView signature, const std::string& trusted_key) {
+  PublicKey key;
+  if (mbedtls_pk_parse_public_key(&key, raw(trusted_key), trusted_key.size() + 1) != 0)
+    return false;  // with the zero behind it
+  std::array<unsigned char, 32> digest;
+  if (mbedtls_sha256(raw(text), text.size(), digest.data(), 0) != 0) return false;
+  const size_t bytes =
+      std::min(signature.size(), size_t{2} + static_cast<uint8_t>(signature[1]));  // what DER says of itself
+  return mbedtls_pk_verify(&key, MBEDTLS_MD_SHA256, digest.data(), digest.size(), raw(signature), bytes) == 0;
+}
+
+// Takes the first word off `line`.
+std::string_view next_word(std::string_view& line) {
+  const size_t end = std::min(line.find(' '), line.size());
+  const std::string_view word = line.substr(0, end);
+  line.remove_prefix(std::min(end + 1, line.size()));
+  return word;
+}
+
+bool read_number(std::string_view word, uint64_t& number) {
+  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
+  return error == std::errc() && end == word.data() + word.size();
+}
+
+bool read_part(std::string_view line, UpdatePart& part) {
+  if (!read_number(next_word(line), part.offset_bytes) || !read_number(next_word(line), part.bytes)) return false;
+  part.sha256 = next_word(line);
+  return part.sha256.size() == 64 && part.offset_bytes <= kSlotBytes && part.bytes <= kSlotBytes - part.offset_bytes;
+}
+
+bool read_line(std::string_view line, UpdateManifest& update) {
+  const std::string_view name = next_word(line);
+  if (name == "board")
+    update.board = line;
+  else if (name == "version")
+    update.version = line;
+  else if (name == "built")
+    return read_number(line, update.built_s);
+  else if (name == "data-formats")
+    return read_number(next_word(line), update.oldest_format_read) &&
+           read_number(next_word(line), update.format_written);
+  else if (name == "part")
+    return read_part(line, update.parts.emplace_back());
+  return true;  // lines of later versions change nothing for this one
+}
+
+}  // namespace
+
+Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key) {
+  constexpr std::string_view kBegins = "ringlet-firmware 1\n";
+  if (head.size() != kUpdateHeadBytes || !head.starts_with(kBegins))
+    return fail(Errc::corrupt, "this is no firmware update");
+  BytesView text = head.substr(0, kUpdateTextBytes);
+  if (!is_signed(text, head.substr(kUpdateTextBytes), trusted_key))
+    return fail(Errc::unauthorized,
+                "the update is not signed by whom this gateway trusts (/etc/signed-by.pem), or it is damaged");
+  text = text.substr(0, text.find('\0'));
+  UpdateManifest update;
+  for (text.remove_prefix(kBegins.size()); !text.empty();) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    if (!read_line(text.substr(0, end), update)) return fail(Errc::corrupt, "the update's description makes no sense");
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  if (update.parts.empty()) return fail(Errc::corrupt, "the update has no parts");
+  return update;
+}
+
+Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s) {
+  if (update.board != board) return fail(Errc::invalid, "the update is for " + update.board + ", and this is " + board);
+  if (update.built_s < running_built_s)
+    return fail(Errc::invalid,
+                "the update is older than what runs: ringlet firmware rollback goes back to the other slot");
+  if (update.format_written > kDataFormats.newest_read || update.oldest_format_read > kDataFormats.written)
+    return fail(Errc::invalid,
+                "the update writes data format " + std::to_string(update.format_written) +
+                    ", from which there would be no way back to what runs: install a release in between first");
+  return {};
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,45 @@
+// UpdateFile: the head of a firmware update, and whether it may be installed here.
+//
+// An update is a text of 4,096 bytes (padded with zeros), a signature of 512 (DER, padded), then the parts one behind the other. The text:
+//   ringlet-firmware 1
+//   board qemu-arm64
+//   version 0.1.0
+//   built 1798000000                  seconds since 1970, of the commit: never goes back on a gateway
+//   data-formats 1 1                  the oldest that it reads, and the one that it writes (core/recovery/data_format.h)
+//   part OFFSET BYTES SHA256          where in a slot; one line for each part
+// The signature is ECDSA over P-256 and the SHA-256 of those 4,096 bytes. firmware/update.py writes what this reads.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/result.h"
+
+namespace ringlet::cli {
+
+struct UpdatePart {
+  uint64_t offset_bytes = 0, bytes = 0;
+  std::string sha256;  // hexadecimal
+
+  bool operator==(const UpdatePart&) const = default;
+};
+
+struct UpdateManifest {
+  std::string board, version;
+  uint64_t built_s = 0;
+  uint64_t oldest_format_read = 1, format_written = 1;
+  std::vector<UpdatePart> parts;
+};
+
+inline constexpr size_t kUpdateTextBytes = 4096, kUpdateHeadBytes = kUpdateTextBytes + 512;
+inline constexpr uint64_t kSlotBytes = 96 << 20;
+
+// Errc::corrupt: no update, or a damaged one. Errc::unauthorized: not signed with the key whose public half (PEM) is `trusted_key`.
+Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key);
+
+// Errc::invalid, with why: for another board, older than what runs, or so far ahead that one of the two could not read the other's data.
+Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s);
+
+}  // namespace ringlet::cli

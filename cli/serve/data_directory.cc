@@ -1,0 +1,94 @@
+// This looks, and takes write access away from strangers; it makes nothing. Every refusal says what to do.
+#include "cli/serve/data_directory.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+namespace ringlet::cli {
+namespace {
+
+std::string parent_of(std::string path) {
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  const size_t slash = path.rfind('/');
+  if (slash == std::string::npos) return ".";
+  return slash == 0 ? "/" : path.substr(0, slash);
+}
+
+bool has(const std::string& path, const char* name) { return access((path + "/" + name).c_str(), F_OK) == 0; }
+
+// Other programs have a folder of that name, too.
+bool has_log(const std::string& path) {
+  DIR* const directory = opendir((path + "/commitlog").c_str());
+  bool found = false;
+  while (const dirent* entry = directory != nullptr && !found ? readdir(directory) : nullptr) {
+    const std::string_view name = entry->d_name;
+    found = name.front() >= '0' && name.front() <= '9' && name.ends_with(".log");
+  }
+  if (directory != nullptr) closedir(directory);
+  return found;
+}
+
+// A node begins in a directory of its own. Beside a few files of others it works all the same, and says so.
+Result<std::string> look_at_others(const std::string& path) {
+  if (has(path, "data") && has(path, "commitlog") && !has(path, "metadata.db"))
+    return fail(Errc::exists, path + " holds what Apache Cassandra stores: give this node a directory of its own");
+  std::string names;
+  size_t others = 0;
+  DIR* const directory = holds_node(path) ? nullptr : opendir(path.c_str());
+  while (const dirent* entry = directory != nullptr ? readdir(directory) : nullptr) {
+    const std::string_view name = entry->d_name;
+    if (name == "." || name == ".." || name == "lost+found" || name == "LOCK" || name == "firmware") continue;
+    if (++others <= 3) names += (names.empty() ? "" : ", ") + std::string(name);
+  }
+  if (directory != nullptr) closedir(directory);
+  if (others == 0) return "";
+  return "a new node begins in " + path + ", where there is something else: " + names + (others > 3 ? ", ..." : "");
+}
+
+bool anybody_writes(const struct stat& about) { return (about.st_mode & S_IWOTH) != 0; }
+
+Result<std::string> shut_out_others(const std::string& path, struct stat about) {
+  if (!anybody_writes(about)) return "";
+  if ((about.st_mode & S_ISVTX) != 0)
+    return fail(Errc::unauthorized, "everybody keeps files in " + path + ": give the node a directory of its own");
+  if (chmod(path.c_str(), about.st_mode & 07777 & ~(S_IWGRP | S_IWOTH)) != 0 || stat(path.c_str(), &about) != 0 ||
+      anybody_writes(about))
+    return fail(Errc::unauthorized, "anybody may write to " + path +
+                                        ", and this program may not change that: `chmod go-w` it as its owner, or name "
+                                        "another directory");
+  return "anybody could write to " + path + ": now only its owner can";
+}
+
+}  // namespace
+
+// Whatever a start writes first, or a rebuild begins from.
+bool holds_node(const std::string& path) {
+  constexpr const char* kNames[] = {"metadata.db", "schema.log", "sstables"};
+  return has_log(path) || std::ranges::any_of(kNames, [&path](const char* name) { return has(path, name); });
+}
+
+Result<std::string> look_at_data_directory(const std::string& path, bool must_exist) {
+  struct stat about{};
+  const bool there = stat(path.c_str(), &about) == 0;
+  if (!there && errno != ENOENT) return fail(Errc::io, "cannot look at " + path + ": " + std::strerror(errno));
+  if (must_exist && !(there && holds_node(path)))
+    return fail(Errc::not_found, "there is no node in " + path +
+                                     ": is its disk mounted? Only without --must-exist a new one is made there");
+  if (there) {
+    TRY(const std::string changed, shut_out_others(path, about));
+    TRY(const std::string others, look_at_others(path));
+    return changed + (changed.empty() || others.empty() ? "" : "; ") + others;
+  }
+  const std::string parent = parent_of(path);
+  if (access(parent.c_str(), F_OK) != 0)
+    return fail(Errc::not_found, "cannot make " + path + ", since " + parent +
+                                     " is missing: mount its disk, or make it with `mkdir -p " + parent + "`");
+  return "";
+}
+
+}  // namespace ringlet::cli

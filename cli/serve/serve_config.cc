@@ -1,0 +1,147 @@
+// Texts become numbers, addresses and options; whatever contradicts itself is refused before anything is opened, by the name of its flag.
+#include "cli/serve/serve_config.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "cli/client/node_address.h"
+#include "cli/commands/password_file.h"
+#include "cli/serve/serve_settings.h"
+#include "cli/sizes.h"
+#include "cli/version.h"
+#include "core/base/numbers.h"
+#include "core/meta/admission.h"
+#include "core/node/memory_plan.h"
+#include "core/os/resolver.h"
+
+namespace ringlet::cli {
+
+bool is_loopback(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+
+// The admin port can delete and restore: opening the CQL port to others does not open it.
+std::string http_address(const ServeConfig& config) {
+  if (!config.http_listen.empty()) return config.http_listen;
+  return is_loopback(config.listen) ? config.listen : "127.0.0.1";
+}
+
+std::vector<std::string> host_names(const ServeConfig& config) {
+  std::vector<std::string> names;
+  if (!config.advertise.empty()) names.push_back(config.advertise);
+  for (std::string_view rest = config.host_names; !rest.empty();) {
+    const size_t end = std::min(rest.find_first_of(", "), rest.size());
+    if (end != 0) names.emplace_back(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  return names;
+}
+
+Status resolve_addresses(ServeConfig& config) {
+  for (std::string* address : {&config.listen, &config.advertise, &config.http_listen}) {
+    if (address->empty()) continue;
+    TRY(const HostPort named, parse_host_port(*address));
+    TRY(const auto found, resolve_host(named.host));
+    if (found.front() != named.host) config.host_names += "," + named.host;
+    *address = found.front();
+    if (named.port && address == &config.listen) config.cql_port = *named.port;
+    if (named.port && address == &config.http_listen) config.http_port = *named.port;
+  }
+  return {};
+}
+
+bool is_guarded(const ServeConfig& config) {
+  return !(is_loopback(config.listen) && is_loopback(http_address(config))) && config.insecure_listen != kAcceptRisk;
+}
+
+static Status check_ports(const ServeConfig& config) {
+  const struct Port {
+    const char* flag;
+    std::string host;
+    uint16_t number;
+  } ports[] = {{"--cql-port", config.listen, config.cql_port},
+               {"--http-port", http_address(config), config.http_port},
+               {"--peer-port", config.listen, config.peer_port}};
+  const auto is_every = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
+  for (const Port& one : ports)
+    for (const Port& other : ports) {
+      if (&one >= &other || one.number == 0 || one.number != other.number) continue;
+      if (one.host == other.host || is_every(one.host) || is_every(other.host))
+        return fail(Errc::config, std::string(one.flag) + " and " + other.flag + " are both " +
+                                      std::to_string(one.number) + ": each needs a port of its own");
+    }
+  return {};
+}
+
+Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes) {
+  if (config.data.empty())
+    return fail(Errc::config, "--data is missing: name the directory that holds the node's data");
+  TRY_STATUS(check_texts(config));
+  TRY_STATUS(check_ports(config));
+  if (config.shards > kShardsMax) return fail(Errc::config, "--shards: at most " + std::to_string(kShardsMax));
+  if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)
+    return fail(Errc::config, "--tombstone-failure-threshold must be at least 1 and --tombstone-warn-threshold");
+  TRY(const size_t memory_bytes, parse_size(config.memory));
+  if (host_memory_bytes && memory_bytes > *host_memory_bytes)
+    return fail(Errc::config, "--memory " + config.memory + " is more than the " + byte_size(*host_memory_bytes) +
+                                  " that this machine has");
+  TRY_STATUS(plan_memory(memory_bytes, shard_count(config)));
+  return {};
+}
+
+uint16_t shard_count(const ServeConfig& config) {
+  if (config.shards != 0) return config.shards;
+  const int spare_cores = std::clamp(static_cast<int>(std::thread::hardware_concurrency()) - 1, 1, 64);
+  return shards_within(parse_size(config.memory).value_or(0), static_cast<uint16_t>(spare_cores));
+}
+
+constexpr uint16_t kPeerPort = 7000;
+
+Result<NodeOptions> node_options(const ServeConfig& config) {
+  NodeOptions options;
+  TRY(options.memory_bytes, parse_size(config.memory));
+  options.log.mode = config.log_mode == "periodic" ? LogMode::periodic : LogMode::group;
+  options.log.period = millis(config.log_period_ms);
+  options.log.window = micros(config.log_window_us);
+  options.compaction = config.compaction;
+  TRY(options.compaction_bytes_per_second, parse_rate(config.compaction_rate));
+  TRY(options.flash_write_budget, parse_rate(config.flash_write_budget));
+  options.auto_snapshot_hours = config.auto_snapshot_hours;
+  options.slow_request = millis(config.slow_query_ms);
+  if (!config.incremental_backups.empty()) options.incremental_backups = config.incremental_backups == "on";
+  // Who accepts the risk of a listener for everybody accepts it without passwords, too: unless the node has roles.
+  options.login_required = is_guarded(config);
+  if (!config.admin_password_file.empty()) {
+    TRY(options.admin_password, read_password_file(config.admin_password_file));
+  }
+  NodeInfo& info = options.info;
+  info.name = config.name.empty() ? "ringlet" : config.name;
+  info.cluster_name = config.cluster_name;
+  info.data_center = config.dc;
+  info.rack = config.rack;
+  info.address = !config.advertise.empty()      ? config.advertise
+                 : config.listen == "localhost" ? "127.0.0.1"
+                                                : config.listen;
+  if (info.address == "0.0.0.0" || info.address == "::")
+    return fail(Errc::config, "--listen " + config.listen +
+                                  " is every address: say with --advertise which one clients reach this node by");
+  info.timestamp_ahead_seconds_max = int64_t{config.timestamp_ahead_hours_max} * 3600;
+  info.tombstones = {config.tombstone_warn_threshold, config.tombstone_failure_threshold};
+  TRY(info.batches.warn_bytes, parse_rate(config.batch_size_warn_threshold));
+  TRY(info.batches.fail_bytes, parse_rate(config.batch_size_fail_threshold));
+  TRY(info.transfer_bytes_per_second, parse_rate(config.transfer_rate));
+  info.guardrails = config.guardrails;
+  info.batches.warn_partitions = config.unlogged_batch_partitions_warn_threshold;
+  info.cql_port = config.cql_port;
+  info.http_port = config.http_port;
+  info.peer_port = config.peer_port;
+  if (!config.join.empty()) {
+    TRY(const HostPort ring, parse_host_port(config.join));
+    options.join.through = join_host_port(ring.host, ring.port.value_or(kPeerPort));
+    options.join.token = config.token;
+    if (!config.token.empty()) TRY_STATUS(parse_join_token(config.token));
+  }
+  info.version = build_info().version;
+  info.built = Timestamp{build_info().commit_time * 1000000};
+  return options;
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,25 @@
+// Gives each uplink the loop, the resolver and the TLS context that its connections need.
+#include "cli/serve/uplink_dialer.h"
+
+#include "cli/client/client_tls.h"
+#include "core/os/resolver.h"
+#include "net/client/cql_uplink.h"
+
+namespace ringlet::cli {
+
+// Without an authority of its own a target is known by those that this system trusts.
+static Result<std::shared_ptr<const TlsContext>> trust(const UplinkSettings& settings) {
+  if (settings.authority.empty()) return client_context({.wanted = true});
+  return TlsContext::make(TlsContext::Client{settings.authority, {}});
+}
+
+UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id) {
+  return [&machine, host_id](const UplinkSettings& settings, ShardId shard) {
+    const auto find = [](const std::string& host) { return resolve_host(host); };
+    client::CqlUplink::Means means{
+        *machine.loops()[shard.raw], machine.names(), machine.handshakes(), host_id, find, trust};
+    return std::make_unique<client::CqlUplink>(std::move(means), settings);
+  };
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,147 @@
+// Whatever could be read in two ways is refused: a wrong date that goes in unnoticed costs more than a row that does not go in.
+#include "cli/transfer/foreign_forms.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstdio>
+#include <ctime>
+
+#include "core/base/ascii.h"
+#include "core/data/time_text.h"
+
+namespace ringlet::cli {
+namespace {
+
+bool is_number(TypeKind kind) {
+  constexpr TypeKind kNumbers[] = {TypeKind::tinyint, TypeKind::smallint, TypeKind::int_,
+                                   TypeKind::bigint,  TypeKind::varint,   TypeKind::counter,
+                                   TypeKind::float_,  TypeKind::double_,  TypeKind::decimal};
+  return std::ranges::find(kNumbers, kind) != std::end(kNumbers);
+}
+
+// timegm() makes the 3rd of March of a 31st of February. A year of other than four digits comes of %Y where the file has two, or of
+// %s where it has milliseconds.
+bool is_a_day(const tm& parts) {
+  if (parts.tm_year < 1000 - 1900 || parts.tm_year > 9999 - 1900) return false;
+  tm day{};
+  day.tm_year = parts.tm_year;
+  day.tm_mon = parts.tm_mon;
+  day.tm_mday = parts.tm_mday;
+  (void)::timegm(&day);
+  return day.tm_mday == parts.tm_mday;
+}
+
+Result<std::string> date_of(const std::string& formats, const std::string& text, bool with_time) {
+  bool any = false;
+  for (size_t at = 0; at <= formats.size();) {
+    const size_t end = std::min(formats.find('|', at), formats.size());
+    const std::string format = formats.substr(at, end - at);
+    at = end + 1;
+    tm parts{};
+    parts.tm_mday = 1;
+    const char* rest = ::strptime(text.c_str(), format.c_str(), &parts);
+    if (rest == nullptr || *rest != '\0') continue;
+    any = true;
+    if (!is_a_day(parts)) continue;
+    const long east = parts.tm_gmtoff;  // timegm() forgets it
+    const int64_t ms = (static_cast<int64_t>(::timegm(&parts)) - east) * 1000;
+    return timestamp_text(ms, 'T').substr(0, with_time ? std::string::npos : std::string_view("2026-12-31").size());
+  }
+  if (any) return fail(Errc::invalid, "'" + text + "' is no date: there is no such day, or its year is not meant");
+  return fail(Errc::invalid, "'" + text + "' is not written as --date-format says: " + formats);
+}
+
+// A mark between thousands has up to three digits before the first and three behind each, and there is one decimal mark at most: where
+// that is a comma, 1.5 and 1,234.5 are numbers of another country, and would be others here.
+Result<std::string> as_number(const ForeignForms& forms, const std::string& text) {
+  const char decimal = forms.decimal_comma ? ',' : '.';
+  const std::string marks = forms.thousands != '\0' ? std::string(1, forms.thousands) : ". '";
+  const auto is_mark = [&marks](char c) { return marks.contains(c); };
+  const size_t begin = std::min(text.find_first_not_of(' '), text.size()), end = text.find_last_not_of(' ') + 1;
+  const size_t comma = std::min(text.find(decimal, begin), end);
+  std::string plain;
+  char mark = '\0';
+  size_t digits = 0;
+  bool fits = true;
+  for (size_t at = begin; at < comma; ++at) {
+    if (!is_mark(text[at])) {
+      plain += text[at];
+      digits += text[at] >= '0' && text[at] <= '9' ? 1 : 0;
+      continue;
+    }
+    fits = fits && (mark == '\0' ? digits >= 1 && digits <= 3 : digits == 3 && text[at] == mark);
+    mark = text[at];
+    digits = 0;
+  }
+  const std::string fraction = text.substr(comma, end - comma);
+  fits = fits && (mark == '\0' || digits == 3) && fraction.find_first_of(marks + decimal, 1) == fraction.npos;
+  if (!fits) {
+    const char* rule = forms.thousands == '\0' ? "--decimal-comma says: 1" : "the marks in its numbers were named: 1";
+    return fail(Errc::invalid, "'" + text + "' is not written as " + rule + marks[0] + "234" + decimal + "5");
+  }
+  return fraction.empty() ? plain : plain + "." + fraction.substr(1);
+}
+
+Result<std::string> as_truth(const ForeignForms& forms, const std::string& text) {
+  if (equal_ignoring_case(text, forms.yes)) return "true";
+  if (equal_ignoring_case(text, forms.no)) return "false";
+  return fail(Errc::invalid, "'" + text + "' is neither " + forms.yes + " nor " + forms.no);
+}
+
+// As strftime() has it, and %f for milliseconds.
+std::string formatted_time(std::string format, int64_t ms) {
+  const time_t seconds = static_cast<time_t>(ms / 1000 - (ms % 1000 < 0 ? 1 : 0));
+  const std::string fraction = std::to_string(1000 + (ms - int64_t{seconds} * 1000)).substr(1);
+  if (const size_t at = format.find("%f"); at != format.npos) format.replace(at, 2, fraction);
+  tm parts{};
+  ::gmtime_r(&seconds, &parts);
+  char text[200];
+  return {text, ::strftime(text, sizeof text, format.c_str(), &parts)};
+}
+
+std::string with_marks(const ForeignForms& forms, const std::string& number) {
+  const size_t begin = number.starts_with('-') ? 1 : 0;
+  const size_t end = std::min(number.find_first_not_of("0123456789", begin), number.size());
+  if (end == begin) return number;  // NaN
+  std::string text = number.substr(0, begin);
+  for (size_t at = begin; at < end; ++at) {
+    if (at > begin && (end - at) % 3 == 0 && forms.thousands != '\0') text += forms.thousands;
+    text += number[at];
+  }
+  const bool has_fraction = end < number.size() && number[end] == '.';
+  if (has_fraction) text += forms.decimal_comma ? ',' : '.';
+  return text + number.substr(has_fraction ? end + 1 : end);
+}
+
+std::string rounded(double value, int digits) {
+  char text[400];
+  return {text, static_cast<size_t>(std::snprintf(text, sizeof text, "%.*g", digits, value))};
+}
+
+}  // namespace
+
+std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text) {
+  const std::string format = forms.dates.substr(0, forms.dates.find('|'));
+  if (type.kind == TypeKind::timestamp && !format.empty() && bytes.size() == 8)
+    return formatted_time(format, load_big<int64_t>(bytes.data()));
+  if (type.kind == TypeKind::boolean && !forms.yes.empty()) return text == "true" ? forms.yes : forms.no;
+  if (!is_number(type.kind)) return text;
+  if (type.kind == TypeKind::float_ && forms.float_digits >= 0 && bytes.size() == 4)
+    text = rounded(std::bit_cast<float>(load_big<uint32_t>(bytes.data())), forms.float_digits);
+  if (type.kind == TypeKind::double_ && forms.double_digits >= 0 && bytes.size() == 8)
+    text = rounded(std::bit_cast<double>(load_big<uint64_t>(bytes.data())), forms.double_digits);
+  return with_marks(forms, text);
+}
+
+std::string ForeignForms::as_text() const { return dates + (decimal_comma ? "," : ".") + thousands + yes + "," + no; }
+
+Result<std::string> as_cql_writes(const ForeignForms& forms, const Type& type, std::string text) {
+  const bool is_date = type.kind == TypeKind::date;
+  if (!forms.dates.empty() && (is_date || type.kind == TypeKind::timestamp))
+    return date_of(forms.dates, text, !is_date);
+  if ((forms.decimal_comma || forms.thousands != '\0') && is_number(type.kind)) return as_number(forms, text);
+  if (!forms.yes.empty() && type.kind == TypeKind::boolean) return as_truth(forms, text);
+  return text;
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,119 @@
+// Names are compared as they are first: "Id" and "id" may both be columns.
+#include "cli/transfer/import_columns.h"
+
+#include <algorithm>
+
+#include "core/base/ascii.h"
+
+namespace ringlet::cli {
+namespace {
+
+std::string folded(std::string_view name) {
+  const size_t begin = name.find_first_not_of(' ');
+  if (begin == name.npos) return {};
+  std::string text = lower_case(name.substr(begin, name.find_last_not_of(' ') + 1 - begin));
+  std::ranges::replace_if(text, [](char c) { return c == ' ' || c == '-'; }, '_');
+  return text;
+}
+
+std::optional<size_t> find_column(std::string_view name, std::span<const TableColumn> columns) {
+  const auto exact = std::ranges::find(columns, name, &TableColumn::name);
+  if (exact != columns.end()) return exact - columns.begin();
+  std::optional<size_t> found;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (folded(columns[i].name) != folded(name)) continue;
+    if (found) return std::nullopt;  // two columns differ in case alone: the file has to say which
+    found = i;
+  }
+  return found;
+}
+
+std::string names_of(std::span<const TableColumn> columns) {
+  std::string names;
+  for (const TableColumn& column : columns) names += (names.empty() ? "" : ", ") + column.name;
+  return names;
+}
+
+Status add_column(const std::string& name, std::span<const TableColumn> columns, std::vector<FileField>& fields) {
+  const auto column = find_column(name, columns);
+  if (!column) return fail(Errc::invalid, "'" + name + "' is none of its columns (" + names_of(columns) + ")");
+  if (std::ranges::find(fields, column, &FileField::column) != fields.end())
+    return fail(Errc::invalid, "two fields are column " + columns[*column].name);
+  fields.push_back({column, false});
+  return {};
+}
+
+}  // namespace
+
+Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns) {
+  std::vector<FileField> fields;
+  for (const auto& name : header.fields) {
+    if (name && !name->empty())
+      TRY_STATUS(add_column(*name, columns, fields));
+    else
+      fields.push_back({std::nullopt, fields.empty()});
+  }
+  return fields;
+}
+
+Result<std::vector<FileField>> fields_of_list(const std::string& names, std::span<const TableColumn> columns) {
+  std::vector<FileField> fields;
+  for (size_t begin = 0; begin <= names.size();) {
+    const size_t end = std::min(names.find(',', begin), names.size());
+    const std::string name = names.substr(begin, end - begin);
+    if (folded(name).empty())
+      fields.push_back({std::nullopt, true});
+    else
+      TRY_STATUS(add_column(name, columns, fields));
+    begin = end + 1;
+  }
+  return fields;
+}
+
+bool is_header_of(const CsvRecord& record, std::span<const FileField> fields, std::span<const TableColumn> columns) {
+  if (record.fields.size() != fields.size()) return false;
+  for (size_t i = 0; i < fields.size(); ++i)
+    if (fields[i].column && (!record.fields[i] || find_column(*record.fields[i], columns) != fields[i].column))
+      return false;
+  return true;
+}
+
+size_t columns_named(const CsvRecord& record, std::span<const TableColumn> columns) {
+  return static_cast<size_t>(
+      std::ranges::count_if(record.fields, [&](const auto& name) { return name && find_column(*name, columns); }));
+}
+
+std::optional<CsvRecord> first_record(CsvFormat format, BytesView text, bool is_all) {
+  CsvReader reader(format);
+  reader.feed(text);
+  if (is_all) reader.finish();
+  const CsvReader::Next next = reader.next();
+  if (next == CsvReader::Next::more_bytes) return std::nullopt;
+  return next == CsvReader::Next::record ? reader.record() : CsvRecord{};
+}
+
+bool has_blanks_after(char delimiter, BytesView text) {
+  const BytesView row = text.substr(0, text.find('\n'));
+  size_t at = row.find(delimiter);
+  if (at == row.npos) return false;
+  for (; at != row.npos; at = row.find(delimiter, at + 1))
+    if (at + 1 == row.size() || row[at + 1] != ' ') return false;
+  return true;
+}
+
+char delimiter_of(CsvFormat format, BytesView text, std::span<const TableColumn> columns, size_t expected) {
+  if (text.starts_with("sep=") && text.size() > 4) return text[4];
+  char best = ',';
+  size_t most = 0;
+  for (const char delimiter : {',', ';', '\t', '|'}) {
+    format.delimiter = delimiter;
+    const auto record = first_record(format, text, true);
+    const size_t fitting = expected != 0 ? record->fields.size() == expected : columns_named(*record, columns);
+    if (fitting <= most) continue;
+    most = fitting;
+    best = delimiter;
+  }
+  return best;
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,327 @@
+// A row that cannot be sent is refused with its line and column; more of them than --max-errors end the run, and its mark stays.
+#include "cli/transfer/importer.h"
+
+#include <poll.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "cli/client/cell_text.h"
+#include "cli/client/interrupt.h"
+#include "cli/client/text_table.h"
+#include "core/base/numbers.h"
+#include "core/data/identifier.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr uint64_t kProblemsShown = 10;
+// A node whose log syncs periodically may lose what it acknowledged less than a period (of 1 s, by default) before it died.
+constexpr auto kTrustAfter = std::chrono::seconds(3);
+constexpr auto kMarkEvery = std::chrono::milliseconds(500);
+
+bool is_same_file(const std::string& one, const std::string& other) {
+  struct stat first{}, second{};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
+         first.st_ino == second.st_ino;
+}
+
+}  // namespace
+
+Result<ImportSummary> Importer::run(const ImportOptions& options) {
+  const auto table = TableName::parse(options.table);
+  if (!table) return fail(Errc::invalid, "name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  TRY(ImportSource source, ImportSource::open(options.file));
+  Importer importer(options, *table, std::move(source));
+  TRY_STATUS(importer.prepare());
+  const uint64_t resumed_at = importer.next_row_;
+  Status sent = importer.send_rows();
+  if (sent) sent = importer.drain();
+  importer.progress_.clear();
+  const Status kept = importer.refused_rows_->finish();
+  if (!sent) return fail(importer.interrupted(sent.error()).error());
+  TRY_STATUS(kept);
+  if (options.keeps_marks && importer.source_.input().can_go_on()) remove_mark(mark_path(options.file.path));
+  return ImportSummary{importer.acknowledged_, importer.refused_, resumed_at, importer.progress_.seconds()};
+}
+
+void Importer::tell(const std::string& text) {
+  progress_.clear();
+  std::fprintf(stderr, "import: %s\n", (options_.worded != nullptr ? options_.worded(text) : text).c_str());
+}
+
+Status Importer::prepare() {
+  if (is_same_file(options_.errors_file, options_.file.path))
+    return fail(Errc::invalid, "refused rows cannot go into " + options_.errors_file + ", which is being imported");
+  TRY(CqlClient client, CqlClient::connect(options_.target));
+  TRY(const TableFacts facts, facts_of(client, table_));
+  TRY_STATUS(source_.find_columns(options_.file, facts.columns));
+  for (const FileField& field : source_.fields())
+    if (field.column) file_.columns.push_back(facts.columns[*field.column]);
+  parts_ = parts_of(file_.columns, facts.is_dense);
+  // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
+  keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on();
+  mark_.table = options_.table;
+  mark_.table_id = facts.id;
+  mark_.read_as = options_.file.as_text();
+  mark_.file_bytes = source_.input().bytes();
+  mark_.file_changed_ns = source_.input().changed_ns();
+  mark_.offset = source_.reader().offset();
+  mark_.line = source_.reader().line();
+  TRY_STATUS(choose_start(client));
+  if (std::ranges::none_of(facts.columns, &TableColumn::is_counter)) return prepare_rows(client);
+  if (options_.ttl_seconds) return fail(Errc::invalid, "counters have no time to live: import them without one");
+  TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
+  file_.types = counters_->types();
+  return {};
+}
+
+Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vector<size_t>& values) const {
+  std::string names, markers;
+  for (const size_t value : values) {
+    names += (names.empty() ? "" : ", ") + quote_if_needed(file_.columns[value].name);
+    markers += markers.empty() ? "?" : ", ?";
+  }
+  std::string usings = goes_on_ ? " USING TIMESTAMP ?" : "";
+  if (options_.ttl_seconds) usings += (goes_on_ ? " AND TTL " : " USING TTL ") + std::to_string(*options_.ttl_seconds);
+  auto prepared = client.prepare("INSERT INTO " + table_.cql() + " (" + names + ") VALUES (" + markers + ")" + usings);
+  if (!prepared)
+    return fail(prepared.error().code,
+                source_.input().name() + " does not fit " + options_.table + ": " + prepared.error().detail);
+  if (prepared->binds.size() != values.size() + (goes_on_ ? 1 : 0))
+    return fail(Errc::protocol, "the node counts other columns than the file");
+  return prepared;
+}
+
+Status Importer::prepare_rows(CqlClient& client) {
+  for (size_t i = 0; i < file_.columns.size(); ++i) {
+    if (file_.columns[i].role == ColumnRole::partition_key) partition_values_.push_back(i);
+    if (file_.columns[i].is_key()) key_values_.push_back(i);
+  }
+  std::vector<Bytes> statements;
+  for (const RecordPart& part : parts_) {
+    TRY(CqlPrepared insert, prepare_insert(client, part.values));
+    if (statements.empty())
+      for (const size_t value : part.values) file_.types.push_back(insert.binds[value].type);
+    statements.push_back(std::move(insert.id));
+  }
+  const auto done = [this](const CqlPipeline::Row& sent, const CqlError* error) { acknowledge(sent.number, error); };
+  TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
+  pipeline_->use(std::move(statements), options_.cql);
+  return {};
+}
+
+Status Importer::choose_start(CqlClient& client) {
+  TRY(const CqlRows now, rows_of(client.query("SELECT now() FROM system.local")));
+  if (now.rows.empty() || !now.rows[0][0] || now.rows[0][0]->size() != 16)
+    return fail(Errc::protocol, "the node does not say what time it is");
+  mark_.first_timestamp = time_uuid_unix_micros(uuid_from_bytes(*now.rows[0][0]));
+  const auto kept = options_.restart || !keeps_marks_ ? std::nullopt : read_mark(mark_path(options_.file.path));
+  goes_on_ = kept && kept->is_of_same_import(mark_);
+  refused_rows_.emplace(options_.errors_file, goes_on_ || options_.errors_file_goes_on);
+  if (!goes_on_) return {};
+  mark_ = *kept;
+  next_row_ = mark_.rows;
+  refused_ = mark_.refused;
+  TRY_STATUS(source_.go_on_at(mark_.offset, mark_.line));
+  if (!options_.quiet)
+    std::fprintf(stderr, "import: going on at line %llu of %s\n", static_cast<unsigned long long>(mark_.line),
+                 source_.input().name().c_str());
+  return {};
+}
+
+Status Importer::send_rows() {
+  while (next_row_ < options_.rows_max) {
+    TRY(const CsvReader::Next next, source_.next());
+    if (next == CsvReader::Next::end) return {};
+    const CsvReader& reader = source_.reader();
+    pending_.push_back({reader.record().line, reader.offset(), reader.line()});
+    if (refused_rows_->are_kept()) pending_.back().text = reader.text();
+    if (next == CsvReader::Next::record) {
+      TRY_STATUS(send(reader.record()));
+    } else {
+      refuse(pending_.back(), reader.problem());
+      ++next_row_;
+    }
+    advance();
+    TRY_STATUS(check_errors());
+    TRY_STATUS(keep_rate());
+  }
+  return {};
+}
+
+Status Importer::send(const CsvRecord& record) {
+  const uint64_t row = next_row_++;
+  if (looks_at_times_) look_at_times(record);
+  auto values = values_of(record, source_.fields(), file_, options_.file);
+  const auto part = values ? part_of(*values, file_.columns, parts_) : Result<size_t>(fail(values.error()));
+  if (!part) {
+    refuse(pending_.back(), part.error().detail);
+    return {};
+  }
+  if (counters_) {
+    TRY_STATUS(send_counters(row, *values, *part));
+  } else {
+    std::vector<PlaceWritten> written = places_of(*values, parts_[*part]);
+    while (std::ranges::any_of(written, [this](const PlaceWritten& one) { return under_way_.must_wait(one); }))
+      TRY_STATUS(turn(100));
+    if (const std::vector<size_t>& named = parts_[*part].values; named.size() < values->size()) {
+      CqlValues of_part;
+      for (const size_t value : named) of_part.push_back(std::move((*values)[value]));
+      *values = std::move(of_part);
+    }
+    const uint64_t lane = written.back().place;  // of the partition, where rows have static columns
+    while (!pipeline_->has_room(lane)) TRY_STATUS(turn(100));
+    for (const PlaceWritten& one : written) under_way_.add(one);
+    pending_.back().written = std::move(written);
+    const int64_t at = mark_.first_timestamp + static_cast<int64_t>(row);
+    std::optional<int64_t> by_default = at;
+    if (goes_on_) {  // the node takes a USING TIMESTAMP that says the same as the default for none
+      ByteWriter(values->emplace_back(Bytes()).value()).big(at);
+      by_default.reset();
+    }
+    pipeline_->push({row, *part, std::move(*values), by_default, lane});
+    if (row % 32 == 0) TRY_STATUS(turn(0));
+  }
+  if (row % 256 == 0) {
+    TRY_STATUS(keep_mark());
+    progress_.update(source_.input().bytes_read(), source_.input().bytes(), acknowledged_);
+  }
+  return {};
+}
+
+std::vector<PlaceWritten> Importer::places_of(const CqlValues& values, const RecordPart& part) const {
+  std::vector<PlaceWritten> places;
+  if (part.is_row) places.push_back({hash_of(values, key_values_), hash_of(values, part.values)});
+  if (const RecordPart& statics = parts_.back(); !statics.is_row)
+    places.push_back({hash_of(values, partition_values_), hash_of(values, statics.values)});
+  return places;
+}
+
+// Says once that numbers are not read as whoever wrote the file may have meant them.
+void Importer::look_at_times(const CsvRecord& record) {
+  looks_at_times_ = options_.file.forms.dates.empty() && std::ranges::any_of(file_.types, [](const TypeRef& type) {
+                      return type->kind == TypeKind::timestamp;
+                    });
+  const std::vector<FileField>& fields = source_.fields();
+  for (size_t i = 0, value = 0; looks_at_times_ && i < std::min(fields.size(), record.fields.size()); ++i) {
+    if (!fields[i].column) continue;
+    const Type& type = *file_.types[value];
+    const TableColumn& column = file_.columns[value++];
+    if (!record.fields[i] || !is_doubtful_time(type, *record.fields[i])) continue;
+    looks_at_times_ = false;
+    tell(
+        "line " + std::to_string(record.line) + ": column " + column.name + ": " + *record.fields[i] +
+        " is taken for milliseconds, which is a time in 1970. If these are seconds, import them with --date-format %s");
+  }
+}
+
+Status Importer::send_counters(uint64_t row, const CqlValues& values, size_t part) {
+  if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
+  const Status written = counters_->write(values, part);
+  if (written) {
+    acknowledge(row, nullptr);
+    return {};
+  }
+  if (written.error().code != Errc::invalid) return written;
+  ++refused_by_node_;
+  refuse(pending_.back(), written.error().detail);
+  return {};
+}
+
+Status Importer::turn(int wait_ms) {
+  if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
+  if (pipeline_) return pipeline_->turn(wait_ms);
+  ::poll(nullptr, 0, wait_ms);
+  return {};
+}
+
+Status Importer::keep_rate() {
+  if (options_.rows_per_second_max == UINT64_MAX) return {};
+  const auto is_ahead = [this] {
+    return static_cast<double>(next_row_) > progress_.seconds() * static_cast<double>(options_.rows_per_second_max);
+  };
+  while (is_ahead()) TRY_STATUS(turn(10));
+  return {};
+}
+
+Status Importer::drain() {
+  while (pipeline_ && pipeline_->in_flight() > 0) {
+    TRY_STATUS(turn(100));
+    advance();
+    progress_.update(source_.input().bytes_read(), source_.input().bytes(), acknowledged_);
+    TRY_STATUS(keep_mark());
+  }
+  return check_errors();
+}
+
+void Importer::acknowledge(uint64_t row, const CqlError* error) {
+  Pending& pending = pending_[row - mark_.rows];
+  for (const PlaceWritten& one : pending.written) under_way_.remove(one);
+  if (error != nullptr) {
+    ++refused_by_node_;
+    return refuse(pending, error->message);
+  }
+  pending.done = true;
+  pending.text = {};
+  ++acknowledged_;
+}
+
+void Importer::refuse(Pending& pending, const std::string& problem) {
+  ++refused_;
+  pending.done = pending.refused = true;
+  refused_rows_->add(std::exchange(pending.text, {}));
+  const std::string text = "line " + std::to_string(pending.line) + ": " + printable(problem);
+  if (first_problem_.empty()) first_problem_ = text;
+  const bool goes_on = check_errors().has_value();  // else the run's error tells it
+  if (goes_on && refused_ <= kProblemsShown) tell(source_.input().name() + ": " + text);
+}
+
+void Importer::advance() {
+  while (!pending_.empty() && pending_.front().done) {
+    mark_.offset = pending_.front().end_offset;
+    mark_.line = pending_.front().end_line;
+    mark_.refused += pending_.front().refused ? 1 : 0;
+    ++mark_.rows;
+    pending_.pop_front();
+  }
+}
+
+Status Importer::keep_mark() {
+  if (!keeps_marks_) return {};
+  const auto time = std::chrono::steady_clock::now();
+  if (!settled_.empty() && time - settled_.back().at < kMarkEvery) return {};
+  settled_.push_back({time, mark_});
+  std::optional<ImportMark> trusted;
+  while (!settled_.empty() && time - settled_.front().at >= kTrustAfter) {
+    trusted = settled_.front().mark;
+    settled_.pop_front();
+  }
+  if (!trusted) return {};
+  const Status kept = write_mark(mark_path(options_.file.path), *trusted);
+  if (kept) return {};
+  keeps_marks_ = false;  // a folder that may not be written is no reason to stop: a later run begins anew
+  progress_.clear();
+  std::fprintf(stderr, "import: %s; an interrupted import will begin anew\n", kept.error().detail.c_str());
+  return {};
+}
+
+Status Importer::check_errors() const {
+  const std::string& file = source_.input().name();
+  const uint64_t unreadable = options_.unreadable_max ? refused_ - refused_by_node_ : 0;
+  const uint64_t unreadable_max = options_.unreadable_max.value_or(0);
+  if (unreadable <= unreadable_max && refused_ - unreadable <= options_.errors_max) return {};
+  const uint64_t bound = unreadable > unreadable_max ? unreadable_max : options_.errors_max;
+  if (bound == 0) return fail(Errc::invalid, file + ": " + first_problem_ + " (--max-errors N lets N rows be refused)");
+  return fail(Errc::invalid,
+              file + ": more than " + counted(bound, "row") + " had to be refused, the first at " + first_problem_);
+}
+
+// Rows are on their way that nobody has answered for: what is kept is what is certain.
+Status Importer::interrupted(const Error& error) {
+  if (error.code == Errc::invalid) return fail(error);
+  return fail(error.code, error.detail + "; " + std::to_string(mark_.rows - mark_.refused) + " rows are in" +
+                              (keeps_marks_ ? ", run the same command again to go on" : ""));
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,106 @@
+// Importer: a CSV file into a table, many executes in flight, going on where an interrupted run of the same file ended.
+//
+// Row n of the file has the node's time at the first attempt's start and n microseconds. The first attempt writes it as a client's default,
+// which the node moves where that is not newer than what was there. An attempt that goes on writes it USING TIMESTAMP, which nobody moves:
+// what others have written since the first one stays. The last of several rows with one key wins: those rows follow each other on one
+// connection (rows_under_way.h).
+// Counters have no timestamps: counter_writer.h.
+#pragma once
+
+#include <deque>
+#include <string>
+
+#include "cli/client/cql_pipeline.h"
+#include "cli/client/progress.h"
+#include "cli/transfer/counter_writer.h"
+#include "cli/transfer/import_mark.h"
+#include "cli/transfer/import_source.h"
+#include "cli/transfer/import_values.h"
+#include "cli/transfer/refused_rows.h"
+#include "cli/transfer/rows_under_way.h"
+
+namespace ringlet::cli {
+
+struct ImportOptions {
+  CqlTarget target;
+  std::string table;  // "ks.t"
+  FileOptions file;
+  uint64_t errors_max = 0;                 // rows that may be refused
+  std::optional<uint64_t> unreadable_max;  // those that never reach the node have a bound of their own then
+  uint64_t rows_max = UINT64_MAX;          // of the file
+  uint64_t rows_per_second_max = UINT64_MAX;
+  std::string errors_file;              // gets the rows that were refused, as the file has them; empty: none
+  bool errors_file_goes_on = false;     // it has those of another file
+  std::optional<uint32_t> ttl_seconds;  // of what is written; the table's own otherwise
+  CqlOptions cql;                       // the consistency of what is written
+  size_t connections = 4, window = 256;
+  bool restart = false, quiet = false;
+  bool keeps_marks = true;                            // an interrupted run can be gone on with
+  std::string (*worded)(std::string text) = nullptr;  // how problems are told where it is not by the flags of `import`
+};
+
+struct ImportSummary {
+  uint64_t rows = 0, refused = 0, resumed_at_row = 0;
+  double seconds = 0;
+};
+
+class Importer {
+ public:
+  static Result<ImportSummary> run(const ImportOptions& options);
+
+ private:
+  struct Pending {  // a row of the file that has been sent, or refused before
+    uint64_t line = 0, end_offset = 0, end_line = 0;
+    std::string text = {};  // as the file has it, until its fate is known; only where refused rows are kept
+    bool done = false, refused = false;
+    std::vector<PlaceWritten> written = {};
+  };
+  struct Settled {
+    std::chrono::steady_clock::time_point at;
+    ImportMark mark;
+  };
+
+  Importer(const ImportOptions& options, TableName table, ImportSource source)
+      : options_(options), table_(std::move(table)), source_(std::move(source)), progress_("import", options.quiet) {}
+  void tell(const std::string& text);
+  Status prepare();
+  Status prepare_rows(CqlClient& client);
+  Result<CqlPrepared> prepare_insert(CqlClient& client, const std::vector<size_t>& values) const;
+  Status choose_start(CqlClient& client);
+  Status send_rows();
+  Status send(const CsvRecord& record);
+  std::vector<PlaceWritten> places_of(const CqlValues& values, const RecordPart& part) const;
+  Status send_counters(uint64_t row, const CqlValues& values, size_t part);
+  void look_at_times(const CsvRecord& record);
+  Status turn(int wait_ms);
+  Status keep_rate();
+  Status drain();
+  void acknowledge(uint64_t row, const CqlError* error);
+  void refuse(Pending& pending, const std::string& problem);
+  void advance();
+  Status keep_mark();
+  Status check_errors() const;
+  Status interrupted(const Error& error);
+
+  const ImportOptions& options_;
+  const TableName table_;
+  ImportSource source_;
+  FileColumns file_;
+  std::vector<RecordPart> parts_;
+  std::vector<size_t> partition_values_, key_values_;
+  std::unique_ptr<CqlPipeline> pipeline_;  // its statements are those of parts_
+  std::optional<CounterWriter> counters_;  // instead of the pipeline
+  ImportMark mark_;                        // low-water: every row before it has been acknowledged or refused
+  std::deque<Pending> pending_;            // from row mark_.rows on
+  std::deque<Settled> settled_;            // marks that are still too young to be trusted
+  RowsUnderWay under_way_;
+  uint64_t next_row_ = 0, acknowledged_ = 0;  // this run's
+  uint64_t refused_ = 0, refused_by_node_ = 0;
+  bool goes_on_ = false;  // where an earlier attempt was interrupted
+  bool keeps_marks_ = true, looks_at_times_ = true;
+  std::string first_problem_;
+  std::optional<RefusedRows> refused_rows_;
+  Progress progress_;
+};
+
+}  // namespace ringlet::cli

@@ -1,0 +1,240 @@
+// Two readers side by side, of which the one that is behind goes on.
+#include "cli/transfer/table_comparison.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "cli/client/progress.h"
+#include "cli/client/table_facts.h"
+#include "core/base/murmur3.h"
+#include "core/data/identifier.h"
+#include "core/data/keys.h"
+#include "core/data/value.h"
+#include "net/client/type_match.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr int32_t kPageRows = 1000;
+constexpr size_t kLookedAtAgainMax = 1000, kExamplesMax = 10;
+constexpr int kLooks = 5;  // a second apart
+constexpr uint16_t kLocalQuorum = 6;
+
+// What both sides are asked for: columns of the key first, in the key's order.
+struct Question {
+  Table key;  // its columns of the key, with types and order
+  std::string columns, where;
+  size_t key_columns() const { return key.partition_key.size() + key.clustering.size(); }
+  const Column& key_column(size_t i) const {
+    const size_t of_partition = key.partition_key.size();
+    return i < of_partition ? key.partition_key[i] : key.clustering[i - of_partition];
+  }
+};
+
+// Elements of these have a timestamp each, which no function tells of.
+bool has_one_timestamp(const Type& type) {
+  return type.kind != TypeKind::list && type.kind != TypeKind::set && type.kind != TypeKind::map &&
+         type.kind != TypeKind::user && type.kind != TypeKind::counter;
+}
+
+Result<Question> question_about(CqlClient& client, const ComparisonOptions& options) {
+  const auto name = TableName::parse(options.here.name);
+  TRY(const TableFacts facts, facts_of(client, *name));
+  TRY(const CqlPrepared all, client.prepare("SELECT * FROM " + name->cql()));
+  for (const std::string& wanted : options.columns)
+    if (std::ranges::find(all.columns, wanted, &CqlColumn::name) == all.columns.end())
+      return fail(Errc::invalid, options.here.name + " has no column " + wanted);
+  Question question;
+  std::vector<std::string> further;
+  for (const CqlColumn& column : all.columns) {  // those of the key come first, in its order
+    const auto fact = std::ranges::find(facts.columns, column.name, &TableColumn::name);
+    const ColumnRole role = fact == facts.columns.end() ? ColumnRole::regular : fact->role;
+    const std::string quoted = quote_if_needed(column.name);
+    if (role == ColumnRole::partition_key || role == ColumnRole::clustering) {
+      auto& of_key = role == ColumnRole::clustering ? question.key.clustering : question.key.partition_key;
+      of_key.push_back({.name = column.name, .type = column.type, .descending = fact->is_descending});
+      question.where += (question.where.empty() ? "" : " AND ") + quoted + " = ?";
+      question.columns += (question.columns.empty() ? "" : ", ") + quoted;
+      continue;
+    }
+    if (!options.columns.empty() && std::ranges::find(options.columns, column.name) == options.columns.end()) continue;
+    further.push_back(quoted);
+    if (has_one_timestamp(*column.type)) further.push_back("writetime(" + quoted + ")");
+  }
+  for (const std::string& one : further) question.columns += ", " + one;
+  return question;
+}
+
+using Row = std::vector<std::optional<Bytes>>;
+
+// The table in one of the clusters.
+class Side {
+ public:
+  static Result<Side> open(const ComparedTable& table, const Question& question, int silent_seconds_max) {
+    TRY(CqlClient client, CqlClient::connect(table.target, silent_seconds_max));
+    Side side(std::move(client), question);
+    const std::string select = "SELECT " + question.columns + " FROM " + TableName::parse(table.name)->cql();
+    TRY(side.all_, side.client_.prepare(select));
+    TRY(side.one_, side.client_.prepare(select + " WHERE " + question.where + " LIMIT 1"));
+    side.asked_.page_size = kPageRows;
+    side.asked_.consistency = kLocalQuorum;
+    return side;
+  }
+
+  const std::vector<CqlColumn>& columns() const { return all_.columns; }
+  bool at_end() const { return at_end_; }
+  const Row& row() const { return page_.rows[at_]; }
+  const Bytes& place() const { return place_; }  // as the order of places is that of rows
+
+  Status begin() { return go_on(); }
+  Status next() {
+    ++at_;
+    return go_on();
+  }
+
+  // The row of that key, or nothing.
+  Result<Row> find(const Row& key) {
+    CqlOptions asked;
+    asked.consistency = kLocalQuorum;
+    TRY(CqlRows found, rows_of(client_.execute(one_.id, key, asked)));
+    return found.rows.empty() ? Row{} : std::move(found.rows.front());
+  }
+
+ private:
+  Side(CqlClient client, const Question& question) : client_(std::move(client)), question_(&question) {}
+
+  Status go_on() {
+    while (at_ == page_.rows.size()) {
+      if (began_ && !page_.paging_state) {
+        at_end_ = true;
+        return {};
+      }
+      began_ = true;
+      asked_.paging_state = std::move(page_.paging_state);
+      TRY(page_, rows_of(client_.execute(all_.id, {}, asked_)));
+      at_ = 0;
+    }
+    return find_place();
+  }
+
+  // Of a partition that has nothing but static columns, the one row has no clustering.
+  Status find_place() {
+    const Table& key = question_->key;
+    const size_t of_partition = key.partition_key.size();
+    std::vector<BytesView> partition, clustering;
+    for (size_t i = 0; i < question_->key_columns(); ++i)
+      if (const auto& value = row()[i]) (i < of_partition ? partition : clustering).push_back(*value);
+    if (partition.size() != of_partition) return fail(Errc::protocol, "a row without its partition key");
+    TRY(const Bytes partition_key, make_partition_key(key, partition));
+    place_.clear();
+    append_partition_prefix(token_of(partition_key), partition_key, place_);
+    append_position(key, clustering, place_);
+    return {};
+  }
+
+  CqlClient client_;
+  const Question* question_;
+  CqlPrepared all_, one_;
+  CqlOptions asked_;
+  CqlRows page_;
+  size_t at_ = 0;
+  bool began_ = false, at_end_ = false;
+  Bytes place_;
+};
+
+class Comparer {
+ public:
+  Comparer(const Question& question, Side& here, Side& there) : question_(question), here_(here), there_(there) {}
+
+  Result<Comparison> run(Progress& progress) {
+    while (!here_.at_end() || !there_.at_end()) {
+      const bool is_here = there_.at_end() || (!here_.at_end() && here_.place() <= there_.place());
+      const bool is_there = here_.at_end() || (!there_.at_end() && there_.place() <= here_.place());
+      if (is_here && is_there && here_.row() == there_.row())
+        ++found_.rows;
+      else
+        note(is_here ? here_.row() : there_.row(), is_here, is_there);
+      if (is_here) TRY_STATUS(here_.next());
+      if (is_there) TRY_STATUS(there_.next());
+      if (found_.rows % kPageRows == 0) progress.update(0, 0, found_.rows);
+    }
+    for (int look = 0; look < kLooks && !differing_.empty(); ++look) {
+      if (look > 0) ::sleep(1);
+      TRY_STATUS(look_again());
+    }
+    for (const Row& key : differing_) {
+      TRY_STATUS(count(key));
+      if (found_.examples.size() < kExamplesMax) found_.examples.push_back(text_of(key));
+    }
+    return found_;
+  }
+
+ private:
+  // Keys that can be asked for again; the others count as they are.
+  void note(const Row& row, bool is_here, bool is_there) {
+    Row key(row.begin(), row.begin() + static_cast<ptrdiff_t>(question_.key_columns()));
+    const bool is_whole = std::ranges::all_of(key, [](const auto& value) { return value.has_value(); });
+    if (is_whole && differing_.size() < kLookedAtAgainMax)
+      differing_.push_back(std::move(key));
+    else
+      count(is_here, is_there);
+  }
+  void count(bool is_here, bool is_there) {
+    ++(is_here && is_there ? found_.different : is_here ? found_.only_here : found_.only_there);
+  }
+
+  Status look_again() {
+    std::vector<Row> still;
+    for (Row& key : differing_) {
+      TRY(const Row here, here_.find(key));
+      TRY(const Row there, there_.find(key));
+      if (here != there)
+        still.push_back(std::move(key));
+      else if (!here.empty())
+        ++found_.rows;
+    }
+    differing_ = std::move(still);
+    return {};
+  }
+  Status count(const Row& key) {
+    TRY(const Row here, here_.find(key));
+    TRY(const Row there, there_.find(key));
+    count(!here.empty(), !there.empty());
+    return {};
+  }
+
+  std::string text_of(const Row& key) const {
+    std::string text;
+    for (size_t i = 0; i < key.size(); ++i)
+      text += (i == 0 ? "" : " AND ") + quote_if_needed(question_.key_column(i).name) + " = " +
+              to_literal(*question_.key_column(i).type, *key[i]);
+    return text;
+  }
+
+  const Question& question_;
+  Side &here_, &there_;
+  std::vector<Row> differing_;  // by their keys
+  Comparison found_;
+};
+
+}  // namespace
+
+Result<Comparison> compare_tables(const ComparisonOptions& options) {
+  Progress progress("compare", options.quiet);
+  TRY(CqlClient client, CqlClient::connect(options.here.target, options.silent_seconds_max));
+  TRY(const Question question, question_about(client, options));
+  TRY(Side here, Side::open(options.here, question, options.silent_seconds_max));
+  TRY(Side there, Side::open(options.there, question, options.silent_seconds_max));
+  for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
+    if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
+      return fail(Errc::invalid, same.error().detail);
+  TRY_STATUS(here.begin());
+  TRY_STATUS(there.begin());
+  Result<Comparison> found = Comparer(question, here, there).run(progress);
+  progress.clear();
+  if (found) found->seconds = progress.seconds();
+  return found;
+}
+
+}  // namespace ringlet::cli

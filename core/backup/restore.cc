@@ -1,0 +1,560 @@
+// The steps of a restore: plan, check every file, copy, commit, and count what stays hidden. Nobody sees a row before the
+// commit, and an error before it removes the copies.
+#include "core/backup/restore.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/backup/auto_snapshots.h"
+#include "core/backup/backup_plan.h"
+#include "core/backup/hidden_rows.h"
+#include "core/backup/snapshot_folder.h"
+#include "core/base/numbers.h"
+#include "core/env/run_on.h"
+#include "core/storage/compaction/compaction_run.h"
+#include "core/storage/sstable/sstable_adopt.h"
+#include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/stream/table_settings.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kLookUpAfter = millis(100);  // is the node stopping?
+constexpr int kSchemaTriesMax = 16;             // other changes of the schema that may come first
+
+}  // namespace
+
+Task<Result<RestoreReport>> Restore::run() {
+  Env& env = parts_.env;
+  CO_TRY_STATUS(co_await plan());
+  all_.work_->told.step = "check";
+  const auto check = [&]() -> Task<Status> {
+    CO_TRY_STATUS(co_await check_all());
+    co_return make_room();
+  };
+  CO_TRY_STATUS(co_await run_on(env.asked, check));
+
+  if (!copies_.empty()) {
+    CO_TRY(const uint64_t first, co_await parts_.local.take_ids("sstable", copies_.size()));
+    for (size_t i = 0; i < copies_.size(); ++i) copies_[i].id = FileId{first + i};
+  }
+  all_.work_->told.step = "copy";
+  const auto copy = [&]() -> Task<Status> {
+    Status copied = co_await copy_all();
+    if (!copied) remove_copies();
+    co_return copied;
+  };
+  CO_TRY_STATUS(co_await run_on(env.asked, copy));
+
+  Status status = co_await refuse_to_empty();
+  if (status) status = co_await keep_what_goes();
+  if (status && before_commit_) {
+    all_.work_->told.step = "wait";
+    status = co_await before_commit_();
+  }
+  if (!status) {
+    co_await give_up_copies();
+    co_return fail(std::move(status).error());
+  }
+  all_.work_->told.step = "commit";
+  status = request_.replace ? co_await commit() : co_await commit_beside();
+  if (!status) co_return fail(std::move(status).error());
+  co_return report();
+}
+
+Task<Status> Restore::plan() {
+  const auto read_there = [&] { return read(); };
+  CO_TRY_STATUS(co_await run_on(parts_.env.background, read_there));
+  const auto dice = parts_.env.rng.stream("restore");
+  const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
+  const SchemaRef schema = parts_.catalog.schema();
+  CO_TRY(targets_, plan_restore(snapshot_, request_, *schema, new_id));
+  CO_TRY_STATUS(restore_schema(snapshot_, targets_, *schema));
+  uint64_t bytes = 0;
+  for (const RestoreTarget& target : targets_)
+    for (const SnapshotFile& file : target.files) {
+      copies_.push_back({.target = &target, .file = &file});
+      bytes += file.bytes;
+    }
+  all_.work_->files = copies_.size();
+  all_.work_->bytes_total = 2 * bytes;
+  co_return Status{};
+}
+
+Status Restore::read() {
+  TRY(snapshot_, read_snapshot(parts_.env.disk, request_.snapshot));
+  if (!request_.backups) return {};
+  TRY_STATUS(read_backups());
+  TRY_STATUS(check_places());
+  backups_lack_ = !told_.missing.empty();
+  if (!backups_lack_ || request_.incomplete) return {};
+  std::string lack;
+  for (size_t i = 0; i < std::min<size_t>(told_.missing.size(), 3); ++i)
+    lack += (i == 0 ? "" : "; ") + told_.missing[i];
+  return fail(Errc::invalid,
+              "the backups since the snapshot " + request_.snapshot + " lack " + lack +
+                  ". Nothing was restored: restore what there is with --incomplete, or the snapshot alone");
+}
+
+// Reads the backups that were copied here beside the snapshot, else this node's own, and merges them into the
+// snapshot's manifest.
+Status Restore::read_backups() {
+  Disk& disk = parts_.env.disk;
+  const std::string beside = snapshot_folder(request_.snapshot) + "/" + std::string(kBackupsFolder);
+  TRY(const bool copied, disk.exists(beside));
+  backups_ = copied ? beside : std::string(kBackupsFolder);
+  std::map<uint64_t, BackupRun> runs;
+  TRY(const auto numbers, backup_run_numbers(disk, backups_));
+  std::vector<std::string> damage;
+  for (const uint64_t number : numbers) {
+    if (number < snapshot_.backups.number) continue;
+    if (auto run = read_backup_run(disk, backups_, number))
+      runs[number] = *std::move(run);
+    else
+      damage.push_back("a run of them: " + run.error().detail);
+  }
+  // Where the last log ends in no whole record, a crash cut that off, or it was damaged since. A file that no record
+  // names tells that it was damaged.
+  if (!runs.empty() && runs.rbegin()->second.torn_bytes > 0) {
+    const uint64_t last = runs.rbegin()->first;
+    TRY(const auto there, files_in_backup_run(disk, backups_, last));
+    for (const auto& [id, path] : there)
+      if (!runs.at(last).tells_of(id)) damage.push_back("the record of " + path + ": the log beside it lost its end");
+  }
+  BackupPlan plan = plan_backups(snapshot_, runs, request_.undo_losses);
+  snapshot_ = std::move(plan.merged);
+  told_.missing = std::move(plan.missing);
+  told_.missing.insert(told_.missing.end(), damage.begin(), damage.end());
+  told_.left_out = std::move(plan.left_out);
+  told_.through = plan.through;
+  return {};
+}
+
+// A file that the logs tell of and that is not there is missing.
+Status Restore::check_places() {
+  std::erase_if(snapshot_.files, [this](const SnapshotFile& file) {
+    if (file.run == 0) return false;
+    const auto there = parts_.env.disk.exists(path_of(file));
+    if (!there || *there) return false;
+    told_.missing.push_back("the file " + path_of(file));
+    return true;
+  });
+  return {};
+}
+
+std::string Restore::path_of(const SnapshotFile& file) const {
+  return file.run == 0 ? snapshot_file_path(request_.snapshot, file.table, file.id)
+                       : backup_file_path(backups_, file.run, file.table, file.id);
+}
+
+// --- on Env::asked ----------------------------------------------------------------------------------------------------
+
+Task<void> Restore::pace(uint64_t bytes) {
+  all_.work_->bytes_done += bytes;
+  const Clock& clock = parts_.env.clock;
+  Executor& executor = *Executor::current();
+  const Instant when = parts_.budget.take(bytes, clock.now());
+  for (Instant now = clock.now(); now + millis(1) < when && all_.going_on(); now = clock.now())
+    co_await executor.sleep_until(std::min(when, now + kLookUpAfter));
+  co_await executor.yield_if_due();
+}
+
+Task<Status> Restore::check_all() {
+  for (Copy& copy : copies_) {
+    const Status checked = co_await check(*copy.file);
+    if (checked) continue;
+    const Errc why = checked.error().code;
+    if (why != Errc::corrupt && why != Errc::not_found && why != Errc::io) co_return checked;
+    copy.damage = checked.error().detail;
+  }
+  co_return request_.incomplete ? Status{} : refuse_damage();
+}
+
+Status Restore::refuse_damage() const {
+  const auto first = std::ranges::find_if(copies_, [](const Copy& copy) { return !copy.damage.empty(); });
+  if (first == copies_.end()) return {};
+  const auto count = std::ranges::count_if(first, copies_.end(), [](const Copy& copy) { return !copy.damage.empty(); });
+  return fail(Errc::corrupt,
+              first->damage + (count == 1 ? "" : "; and " + counted(count - 1, "more file") + " cannot be read whole") +
+                  ". Nothing was restored: with --incomplete, all that can be read is");
+}
+
+Task<Status> Restore::check(const SnapshotFile& file) {
+  const std::string path = path_of(file);
+  CO_TRY(const uint64_t hash, read_footer_hash(parts_.env.disk, path, file.bytes));
+  if (hash != file.footer_hash) co_return fail(Errc::corrupt, path + ": not the file that the snapshot was made of");
+  CO_TRY(const auto reader, SstableReader::open_at(parts_.env.disk, path, file.id));
+  made_by_.insert(reader->manifest());
+  CO_TRY(const auto whole, reader->check());
+  uint64_t counted = 0;
+  for (bool more = true; more;) {
+    CO_TRY_STATUS(all_.going_on());
+    CO_TRY(more, whole->step());
+    const uint64_t done = more ? std::min(whole->bytes_done(), file.bytes) : file.bytes;
+    co_await pace(done - std::exchange(counted, done));
+  }
+  co_return Status{};
+}
+
+Status Restore::make_room() const {
+  uint64_t wanted = 0;
+  for (const Copy& copy : copies_) wanted += copy.file->bytes;
+  TRY(const DiskSpace space, parts_.env.disk.space());
+  if (request_.replace && parts_.keeps_lost() && is_short_of_space(space))
+    return fail(
+        Errc::no_space,
+        "less than an eighth of the disk is free: no snapshot can keep what the restore would replace. Make room, or "
+        "TRUNCATE the tables and restore into them");
+  if (wanted < space.free_bytes) return {};
+  return fail(Errc::no_space, "the restore needs " + std::to_string(wanted) + " bytes, and " +
+                                  std::to_string(space.free_bytes) + " are free on the disk of the data directory");
+}
+
+Task<Status> Restore::copy_all() {
+  for (Copy& one : copies_) {
+    CO_TRY_STATUS(one.damage.empty() ? co_await copy(one) : co_await save(one));
+    ++all_.work_->files_done;
+  }
+  co_return Status{};
+}
+
+Task<Status> Restore::copy(Copy& copy) {
+  const SnapshotFile& file = *copy.file;
+  const std::string from = path_of(file);
+  CO_TRY(const auto adoption,
+         SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest}));
+  uint64_t counted = 0;
+  for (bool more = true; more;) {
+    CO_TRY_STATUS(all_.going_on());
+    CO_TRY(more, adoption->step());
+    const uint64_t done = more ? std::min(adoption->bytes_done(), file.bytes) : file.bytes;
+    co_await pace(done - std::exchange(counted, done));
+  }
+  copy.made = true;
+  all_.written_bytes_ += file.bytes;
+  co_return Status{};
+}
+
+Task<Status> Restore::save(Copy& copy) {
+  const SnapshotFile& file = *copy.file;
+  SalvageReport salvage;
+  salvage.all_lost = is_another(file);
+  if (!salvage.all_lost) CO_TRY_STATUS(co_await save_rows(copy, salvage));
+  all_.work_->bytes_done += file.bytes;
+  const TableRef& from = copy.target->from;
+  if (salvage.all_lost || salvage.damaged())  // a damaged filter costs no row
+    told_.missing.push_back("rows of " + from->keyspace + "." + from->name + ": " + copy.damage + "; " +
+                            loss_of(salvage));
+  co_return Status{};
+}
+
+// A whole sstable that is not the one that the snapshot was made of.
+bool Restore::is_another(const SnapshotFile& file) const {
+  const std::string path = path_of(file);
+  const auto hash = read_footer_hash(parts_.env.disk, path, file.bytes);
+  if (hash && *hash == file.footer_hash) return false;
+  return SstableReader::open_at(parts_.env.disk, path, file.id).has_value();
+}
+
+// Writes anew what can still be read of a damaged file.
+Task<Status> Restore::save_rows(Copy& copy, SalvageReport& salvage) {
+  const SnapshotFile& file = *copy.file;
+  CompactionWork work;
+  work.table = copy.target->to;
+  work.inputs = {file.id};
+  work.salvage = &salvage;
+  work.salvage_from = path_of(file);
+  work.salvage_made_by.assign(made_by_.begin(), made_by_.end());
+  work.output.manifest = parts_.manifest;
+  work.output.shard = ShardId{file.shard};
+  work.output.shard_count = file.shard_count;
+  work.output.compress = table_compresses(*work.table);
+  work.output.filter_fp_chance = work.table->options.bloom_filter_fp_chance;
+  work.output_ids = {copy.id};
+  work.now = to_seconds(parts_.env.clock.wall());
+  work.gc_before = Seconds{INT64_MIN};
+  work.budget = &parts_.budget;
+  work.cancelled = &all_.stopping_;
+  CO_TRY(const CompactionResult saved, co_await run_compaction(parts_.env.disk, parts_.env.clock, std::move(work)));
+  copy.made = !saved.outputs.empty();
+  all_.written_bytes_ += saved.bytes_written;
+  co_return Status{};
+}
+
+// Removes what was copied. A copy that stays is stamped with this manifest's id and not committed: the next start
+// removes it.
+void Restore::remove_copies() {
+  for (const Copy& copy : copies_)
+    if (copy.made) (void)parts_.env.disk.remove(sstable_path(copy.target->to->id, copy.id));
+  for (const RestoreTarget& target : targets_)
+    if (target.is_new) (void)parts_.env.disk.remove(sstable_folder(target.to->id));
+}
+
+Task<void> Restore::give_up_copies() {
+  const auto remove = [&] { remove_copies(); };
+  co_await run_on(parts_.env.background, remove);
+}
+
+// Every shard opens what it will read of: its own files, and all that were written under another number of shards.
+Status Restore::open_copies(std::vector<ManifestFile>& added) {
+  const uint16_t shards = parts_.shards.count();
+  for (const Copy& copy : copies_) {
+    if (!copy.made) continue;  // nothing of it could be read
+    const TableId table = copy.target->to->id;
+    const bool native = copy.file->shard_count == shards;
+    for (uint16_t s = native ? copy.file->shard : 0; s < (native ? copy.file->shard + 1 : shards); ++s) {
+      TRY(auto reader, parts_.shards[ShardId{s}].engine.open_file(table, copy.id));
+      if (s == (native ? copy.file->shard : 0)) added.push_back(manifest_file(table, *reader));
+      shares_[s][static_cast<size_t>(copy.target - targets_.data())].files.push_back(std::move(reader));
+    }
+  }
+  return {};
+}
+
+// --- what the tables held --------------------------------------------------------------------------------------------
+
+// Null: nothing. In a ring the table goes with the schema's change, else it is emptied here.
+TableRef Restore::replaced_by(const RestoreTarget& target) const {
+  if (!request_.replace) return nullptr;
+  if (request_.of_ring) return target.instead_of;
+  return target.is_new ? nullptr : target.to;
+}
+
+// A table of which nothing could be read is not replaced by nothing.
+Task<Status> Restore::refuse_to_empty() {
+  for (const RestoreTarget& target : targets_) {
+    bool any = false, lacks = backups_lack_;
+    for (const Copy& copy : copies_) {
+      if (copy.target != &target) continue;
+      any = any || copy.made;
+      lacks = lacks || !copy.damage.empty();
+    }
+    const std::vector<TableRef> table = {replaced_by(target)};
+    if (any || !lacks || !table.front() || !co_await all_.hold_anything(table)) continue;
+    const std::string name = target.to->keyspace + "." + target.to->name;
+    co_return fail(Errc::corrupt, "nothing of " + name + " could be read, and --replace would leave the table empty. " +
+                                      "Nothing was restored: where that is meant, TRUNCATE " + name + " first");
+  }
+  co_return Status{};
+}
+
+Task<Status> Restore::keep_what_goes() {
+  if (!request_.replace || !parts_.keeps_lost()) co_return Status{};
+  std::vector<TableRef> tables;
+  for (const RestoreTarget& target : targets_)
+    if (const TableRef table = replaced_by(target)) tables.push_back(table);
+  if (!co_await all_.hold_anything(tables)) co_return Status{};
+  const std::string of = tables.size() == 1 ? tables.front()->name : request_.snapshot;
+  auto kept = request_.of_ring ? co_await all_.take_tables(request_.kept_as, tables, false)
+                               : co_await all_.take_own("replaced", of, tables);
+  if (!kept && kept.error().code == Errc::exists && request_.of_ring) kept = SnapshotSummary{.name = request_.kept_as};
+  if (kept && request_.of_ring)
+    for (const TableRef& table : tables) parts_.is_kept(table->id);
+  if (!kept)
+    co_return fail(kept.error().code,
+                   "nothing was restored: the snapshot of what it would replace failed: " + kept.error().detail);
+  told_.kept = kept->name;
+  co_return Status{};
+}
+
+// Nothing that is compared at the end is unlinked before.
+Task<Status> Restore::commit_beside() {
+  co_await all_.keep_names(true);
+  co_await list_held();
+  Status status = co_await commit();
+  if (status) co_await count_hidden();
+  co_await all_.keep_names(false);
+  co_return status;
+}
+
+// A table whose files cannot be listed is not compared.
+Task<void> Restore::list_held() {
+  held_.resize(targets_.size());
+  for (size_t t = 0; t < targets_.size(); ++t) {
+    if (targets_[t].is_new) continue;
+    std::set<FileId> found;
+    auto ask = [&](Shard& shard) -> Task<Status> {
+      CO_TRY(const auto files, co_await shard.engine.flushed_files(targets_[t].to->id));
+      for (const ManifestFile& file : files) found.insert(file.id);
+      co_return Status{};
+    };
+    if (co_await parts_.shards.run_on_all(ask)) held_[t] = {found.begin(), found.end()};
+  }
+}
+
+// The restore is done: where counting fails, nothing is said.
+Task<void> Restore::count_hidden() {
+  all_.work_->told.step = "compare";
+  hidden_rows_.resize(targets_.size());
+  for (size_t t = 0; t < targets_.size(); ++t) {
+    HiddenRowsWork work{.table = targets_[t].to->id, .held = held_[t], .going_on = [this] { return all_.going_on(); }};
+    for (const Copy& copy : copies_)
+      if (copy.made && copy.target == &targets_[t]) work.brought.push_back(copy.id);
+    const auto counted = co_await count_hidden_rows(parts_.env, std::move(work));
+    if (counted) hidden_rows_[t] = *counted;
+  }
+}
+
+// --- committing -------------------------------------------------------------------------------------------------------
+
+Task<Status> Restore::commit() {
+  Status status = co_await make_schema();
+  if (status) status = co_await hold_tables();
+  std::vector<ManifestFile> added;
+  const auto open = [&] {
+    if (status) status = open_copies(added);
+    if (!status) remove_copies();
+  };
+  co_await run_on(parts_.env.background, open);
+  if (status && (!added.empty() || request_.replace)) {
+    ManifestEdit edit = edit_of(added);
+    const BackupPlace kept = co_await parts_.backups.keep_restored(added, edit.settings);
+    // A failed commit may turn out to have happened: the files stay. If not, the next start unlinks them.
+    status = co_await parts_.local.edit_manifest(std::move(edit));
+    if (status) co_await show_files();
+    if (status) co_await clear_replaced();
+    const bool undecided = !status && status.error().code == Errc::io;  // then a start finds out
+    if (!undecided) (void)co_await parts_.backups.restored(kept, status.has_value());
+  }
+  co_await let_go();
+  std::erase_if(added, [this](const ManifestFile& file) { return file.shard_count == parts_.shards.count(); });
+  if (status && !added.empty()) parts_.split(std::move(added));
+  co_return status;
+}
+
+Task<Status> Restore::make_schema() {
+  for (int tries = 1;; ++tries) {
+    const SchemaRef schema = parts_.catalog.schema();
+    CO_TRY(auto command, restore_schema(snapshot_, targets_, *schema));
+    if (command.changes.empty()) co_return co_await wait_until_in_force(schema->version);
+    const std::vector<CatalogChange> changes = command.changes;
+    const auto done = co_await parts_.catalog.propose(std::move(command));
+    if (!done && (done.error().code != Errc::busy || tries == kSchemaTriesMax)) co_return fail(done.error());
+    if (!done) continue;
+    for (const CatalogChange& change : changes) {
+      if (const auto* keyspace = std::get_if<PutKeyspace>(&change))
+        parts_.announce({"CREATED", "KEYSPACE", keyspace->name, {}, {}});
+      if (const auto* type = std::get_if<PutType>(&change))
+        parts_.announce({"CREATED", "TYPE", type->keyspace, type->name, {}});
+      if (const auto* put = std::get_if<PutTable>(&change);
+          put != nullptr && !schema->table(put->table->keyspace, put->table->name))
+        parts_.announce({"CREATED", "TABLE", put->table->keyspace, put->table->name, {}});
+    }
+    co_return Status{};
+  }
+}
+
+// Another node of the ring may have made the tables just now.
+Task<Status> Restore::wait_until_in_force(SchemaVersion version) {
+  constexpr Duration kBetweenLooks = millis(5);
+  while (true) {
+    bool everywhere = true;
+    auto look = [&](Shard& shard) -> Task<void> {
+      everywhere = everywhere && shard.schema->version >= version;
+      co_return;
+    };
+    co_await parts_.shards.visit_all(look);
+    if (everywhere) co_return Status{};
+    CO_TRY_STATUS(all_.going_on());
+    co_await Executor::current()->sleep_until(parts_.env.clock.now() + kBetweenLooks);
+  }
+}
+
+// Hops without Shards::run_on(): a full mailbox must not keep a hold from being released.
+Task<Status> Restore::hold_tables() {
+  Executor& home = *Executor::current();
+  Status status;
+  shares_.resize(parts_.shards.count());
+  for (auto& shares : shares_) shares.resize(targets_.size());
+  for (uint16_t s = 0; s < parts_.shards.count() && status; ++s) {
+    Shard& shard = parts_.shards[ShardId{s}];
+    co_await shard.executor.hop();
+    for (size_t t = 0; t < targets_.size() && status; ++t) {
+      const TableId table = targets_[t].to->id;
+      if (replaced_by(targets_[t]) && !request_.of_ring) {
+        auto emptying = co_await shard.engine.begin_emptying(table);
+        if (emptying) shares_[s][t].emptying = *std::move(emptying);
+        if (!emptying) status = fail(emptying.error());
+        continue;
+      }
+      auto held = co_await shard.engine.begin_adding(table);
+      if (held) shares_[s][t].hold = *std::move(held);
+      if (!held) status = fail(held.error());
+    }
+    co_await home.hop();
+  }
+  co_return status;
+}
+
+ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
+  ManifestEdit edit;
+  edit.added = added;
+  for (const auto& shares : shares_)
+    for (const Share& share : shares) {
+      if (!share.emptying) continue;
+      const ManifestEdit& goes = share.emptying->edit;
+      edit.removed.insert(edit.removed.end(), goes.removed.begin(), goes.removed.end());
+      edit.flushed.insert(edit.flushed.end(), goes.flushed.begin(), goes.flushed.end());
+      edit.outlives = true;
+    }
+  return edit;
+}
+
+// Makes the files visible to reads, in each shard for all tables at once.
+Task<void> Restore::show_files() {
+  Executor& home = *Executor::current();
+  for (uint16_t s = 0; s < shares_.size(); ++s) {
+    Shard& shard = parts_.shards[ShardId{s}];
+    co_await shard.executor.hop();
+    for (const Share& share : shares_[s]) {
+      if (share.emptying)
+        shard.engine.show_emptied(*share.emptying, share.files);
+      else
+        shard.engine.add_files(share.hold, share.files);
+    }
+  }
+  co_await home.hop();
+}
+
+// What goes wrong here costs nothing: a start unlinks what is left, and backups tell of their gap.
+Task<void> Restore::clear_replaced() {
+  Executor& home = *Executor::current();
+  for (uint16_t s = 0; s < shares_.size(); ++s) {
+    Shard& shard = parts_.shards[ShardId{s}];
+    co_await shard.executor.hop();
+    for (const Share& share : shares_[s])
+      if (share.emptying) (void)co_await shard.engine.clear_emptied(*share.emptying);
+  }
+  co_await home.hop();
+}
+
+Task<void> Restore::let_go() {
+  Executor& home = *Executor::current();
+  for (uint16_t s = 0; s < shares_.size(); ++s) {
+    Shard& shard = parts_.shards[ShardId{s}];
+    co_await shard.executor.hop();
+    for (Share& share : shares_[s]) {
+      if (share.hold) shard.engine.end_adding(share.hold);
+      if (share.emptying) shard.engine.end_emptying(*share.emptying);
+    }
+    shares_[s].clear();  // destroyed on its shard's thread
+  }
+  co_await home.hop();
+}
+
+RestoreReport Restore::report() const {
+  RestoreReport told = told_;
+  for (const RestoreTarget& target : targets_) {
+    SnapshotTable line{target.to->keyspace, target.to->name, target.to->id};
+    if (!hidden_rows_.empty()) line.hidden_rows = hidden_rows_[static_cast<size_t>(&target - targets_.data())];
+    for (const Copy& copy : copies_) {
+      if (copy.target != &target || !copy.made) continue;
+      ++line.files;
+      line.bytes += copy.file->bytes;
+    }
+    told.tables.push_back(std::move(line));
+  }
+  return told;
+}
+
+}  // namespace ringlet

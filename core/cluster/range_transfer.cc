@@ -1,0 +1,211 @@
+// Table by table, range by range; for each kind of replication, what its tables' acceptors know comes last.
+#include "core/cluster/range_transfer.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/cluster/copy_writes.h"
+#include "core/cluster/page_merge.h"
+#include "core/cluster/quorum_page.h"
+#include "core/data/change_log.h"
+#include "core/data/keys.h"
+#include "core/data/token_range.h"
+#include "core/meta/data_set_note.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint32_t kRowsAtOnce = 4096;
+constexpr Duration kPatience = seconds(5);    // for one page, and for its writes: a stop waits behind it
+constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a transfer
+constexpr const char* kMarksSetting = "transfer-marks";
+
+bool is_dead(const Placement& placement, NodeIndex node) {
+  return placement.ring().node(node).state == RingNode::State::dead;
+}
+
+// So many that no write which was acknowledged by most of them is missed.
+Consistency majority_of(size_t owners) {
+  constexpr Consistency kLevels[] = {Consistency::one, Consistency::one,   Consistency::two,
+                                     Consistency::two, Consistency::three, Consistency::three};
+  return owners < std::size(kLevels) ? kLevels[owners] : Consistency::quorum;
+}
+
+PageCommand pages_of(const TableId& table, Token first, Token last) {
+  if (PLANTED(last_token_not_brought)) --last.raw;
+  return {table, range_of_tokens(first, last), kRowsAtOnce, false, Traffic::bulk};
+}
+
+Task<void> teach(Replicas& replicas, const RingNode& node, const ReplicatedRequest& lesson, Instant deadline,
+                 Status& first_problem) {
+  const auto learned = co_await replicas.ask(node, lesson, deadline);
+  if (!learned && first_problem) first_problem = fail(learned.error());
+}
+
+}  // namespace
+
+Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, RingRef ring, SchemaRef schema) {
+  if (local_ == nullptr) {
+    CO_TRY(const auto stored, co_await local.setting(kMarksSetting));
+    marks_ = decode_transfer_marks(stored.value_or(Bytes()));
+    local_ = &local;
+  }
+  if (marks_.ring != ring->version()) marks_ = {ring->version()};
+  store_at_ = replicas.now() + kStoreEvery;
+  wanted_ = brought_ = 0;
+  of_next_ = 0;
+  for (const auto& [name, keyspace] : schema->keyspaces) wanted_ += keyspace->tables.size();
+  for (const auto& [name, keyspace] : schema->keyspaces) {
+    const auto placement = std::make_shared<const Placement>(ring, keyspace->replication);
+    for (const auto& [table_name, table] : keyspace->tables) {
+      // Rows that pass no log may have gone with a restart: their mark counts for this run alone.
+      const auto run = static_cast<uint64_t>(table->durable_writes ? 0 : replicas.member().info.started.raw);
+      TransferMark& mark = marks_.of_tables[transfer_key(keyspace->replication, table->id) ^ run];
+      if (!mark.done && !is_waiting(*table) && !is_change_log(table->id)) {
+        CO_TRY_STATUS(co_await bring_table(replicas, placement, table->id, mark));
+        mark.done = true;
+      }
+      ++brought_;
+      of_next_ = 0;
+    }
+    TransferMark& agreements = marks_.of_tables[transfer_key(keyspace->replication, paxos_table()->id)];
+    if (PLANTED(agreements_not_brought) || agreements.done) continue;
+    CO_TRY_STATUS(co_await bring_agreements(replicas, placement, schema));
+    agreements.done = true;
+  }
+  co_return Status{};
+}
+
+// What this node has fetched is on its medium first. Where storing fails, a restart repeats more.
+Task<void> RangeTransfer::store_marks(Replicas& replicas) {
+  store_at_ = replicas.now() + kStoreEvery;
+  CommitLog* const unsynced = replicas.member().paxos.unsynced;
+  if (unsynced != nullptr && !co_await unsynced->sync()) co_return;
+  (void)co_await local_->set_setting(kMarksSetting, encode_transfer_marks(marks_));
+}
+
+Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placement, TableId table, TransferMark& mark) {
+  Token first = mark.next;
+  for (const Placement::Range& tokens : placement->ranges()) {
+    if (tokens.last < first) continue;
+    PageCommand command = pages_of(table, first, tokens.last);
+    of_next_ = (static_cast<double>(first.raw) + 0x1p63) / 0x1p64;
+    if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
+    const ReplicaNodes nodes = placement->replicas_of(tokens);
+    if (nodes.joining.empty()) continue;
+    const auto lives = [&](NodeIndex node) { return !is_dead(*placement, node); };
+    const auto owners = static_cast<size_t>(std::ranges::count_if(nodes.owners, lives));
+    if (owners == 0) {
+      has_lost_ |=
+          !nodes.owners.empty() || placement->ring().node(nodes.joining.front()).state == RingNode::State::replacing;
+      continue;
+    }
+    const Range range{placement, nodes, majority_of(owners)};
+    CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command), &mark));
+    mark.next = first;
+  }
+  co_return Status{};
+}
+
+Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table,
+                                      const std::map<std::string, std::string>* former) {
+  const PlacementRef placement = replicas.placement_of(table);
+  if (!placement) co_return Status{};
+  const PlacementRef before = former ? std::make_shared<const Placement>(replicas.ring(), *former) : nullptr;
+  const auto is_self = [&](NodeIndex node) { return replicas.is_self(placement->ring().node(node)); };
+  std::vector<NodeIndex> self;
+  for (uint16_t node = 0; node < placement->ring().nodes().size(); ++node)
+    if (is_self(NodeIndex{node})) self.push_back(NodeIndex{node});
+  Token first{INT64_MIN};
+  for (const Placement::Range& tokens : placement->ranges()) {
+    PageCommand command = pages_of(table, first, tokens.last);
+    if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
+    const ReplicaNodes nodes = placement->replicas_of(tokens);
+    if (std::ranges::any_of(nodes.owners, is_self)) continue;
+    if (before && std::ranges::none_of(before->replicas_of(tokens.last).owners, is_self)) continue;
+    const Range range{placement, {.owners = self, .joining = nodes.owners}, Consistency::one};
+    CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command)));
+  }
+  co_return Status{};
+}
+
+// Each of them says something else: one of a majority has accepted whatever was decided.
+Task<Status> RangeTransfer::bring_agreements(Replicas& replicas, PlacementRef placement, SchemaRef schema) {
+  Token first{INT64_MIN};
+  for (const Placement::Range& tokens : placement->ranges()) {
+    const PageCommand command = pages_of(paxos_table()->id, first, tokens.last);
+    if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
+    const ReplicaNodes nodes = placement->replicas_of(tokens);
+    if (nodes.joining.empty()) continue;
+    std::vector<NodeIndex> owners = replicas.in_order(placement->ring(), nodes.owners);
+    std::erase_if(owners, [&](NodeIndex node) { return is_dead(*placement, node); });
+    size_t missing = owners.empty() ? 0 : owners.size() / 2 + 1;
+    Status problem;
+    for (const NodeIndex from : owners) {
+      if (missing == 0) break;
+      const Status taught = co_await teach_from(replicas, *placement, from, nodes.joining, *schema, command);
+      if (taught) --missing;
+      if (!taught && problem) problem = taught;
+    }
+    if (missing > 0) co_return problem;
+  }
+  co_return Status{};
+}
+
+Task<Status> RangeTransfer::teach_from(Replicas& replicas, const Placement& placement, NodeIndex from,
+                                       std::span<const NodeIndex> pupils, const Schema& schema, PageCommand command) {
+  const auto concerns = [&](const paxos::Request& lesson) {
+    const TableRef table = schema.table(lesson.proposal.update.table);
+    return table && schema.keyspace(table->keyspace)->replication == placement.replication();
+  };
+  while (true) {
+    if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+    const Instant deadline = replicas.now() + kPatience;
+    CO_TRY(const ReplicaAnswer answer, co_await replicas.read(placement.ring().node(from), command, deadline));
+    const auto& page = std::get<ReplicaPage>(answer);
+    CO_TRY(std::vector<paxos::Request> lessons, lessons_of(page.fragments, replicas.paxos_now()));
+    std::vector<ReplicatedRequest> prepared;
+    for (paxos::Request& lesson : lessons)
+      if (concerns(lesson)) prepared.push_back(replicas.prepare(std::move(lesson), placement.ring()));
+    Status problem;
+    TaskGroup under_way;
+    for (const ReplicatedRequest& lesson : prepared)
+      for (const NodeIndex pupil : pupils)
+        under_way.spawn(teach(replicas, placement.ring().node(pupil), lesson, deadline, problem));
+    co_await under_way.join();
+    CO_TRY_STATUS(std::move(problem));
+    if (!page.end || !resume_after(command.range, *page.end)) co_return Status{};
+  }
+}
+
+// A stop, or a newer ring, ends the pause.
+Task<void> RangeTransfer::keep_rate(Replicas& replicas, const Placement& placement, Instant began, uint64_t bytes) {
+  constexpr Duration kBetweenLooks = millis(100);
+  const uint64_t bytes_per_second = replicas.member().info.transfer_bytes_per_second;
+  if (bytes_per_second == 0) co_return;
+  const Instant end = began + micros(static_cast<int64_t>(bytes * 1'000'000 / bytes_per_second));
+  while (!stopping_ && replicas.is_current(placement) && replicas.now() < end)
+    co_await Executor::current()->sleep_until(std::min(end, replicas.now() + kBetweenLooks));
+}
+
+Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, PageCommand command,
+                                        TransferMark* mark) {
+  while (true) {
+    if (mark != nullptr && (stopping_ || replicas.now() >= store_at_)) co_await store_marks(replicas);
+    if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+    const Instant began = replicas.now();
+    const RequestContext context = replicas.context_until(began + kPatience);
+    CO_TRY(const ReplicaPage page,
+           co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context));
+    if (!replicas.is_current(*range.placement)) co_return fail(Errc::busy, "the ring has changed");
+    CopyWrites writes(replicas, replicas.now() + kPatience, Traffic::bulk);
+    for (const NodeIndex node : range.nodes.joining)
+      co_await writes.send(range.placement->ring().node(node), writes_of(page.fragments, command.table));
+    CO_TRY_STATUS(co_await writes.finish());
+    if (mark != nullptr && page.end) mark->next = token_of_prefix(page.end->prefix);
+    co_await keep_rate(replicas, *range.placement, began, page.fragments.bytes() * range.nodes.joining.size());
+    if (!page.end || !resume_after(command.range, *page.end)) co_return Status{};
+  }
+}
+
+}  // namespace ringlet

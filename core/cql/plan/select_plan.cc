@@ -1,0 +1,135 @@
+// Plans a SELECT clause by clause, and binds its values to ranges and limits.
+#include "core/cql/plan/select_plan.h"
+
+#include <algorithm>
+
+#include "core/cql/plan/modify_usings.h"
+#include "core/cql/plan/select_checks.h"
+#include "core/data/keys.h"
+
+namespace ringlet::cql {
+namespace {
+
+std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
+
+// At least one static column, and nothing of single rows.
+bool only_statics(const Select& select, const Selection& selection) {
+  if (select.items.empty()) return false;
+  bool any = false;
+  for (const Column* column : selection.columns()) {
+    if (column->kind == ColumnKind::clustering || column->kind == ColumnKind::regular) return false;
+    any |= column->kind == ColumnKind::static_;
+  }
+  return any;
+}
+
+Result<TermRef> prepare_limit(const std::optional<Term>& term, const char* name, const Table& table,
+                              TermContext& context) {
+  if (!term) return TermRef{};
+  return prepare_term(*term, Receiver{table.keyspace, table.name, name, native_type(TypeKind::int_)}, context);
+}
+
+Result<uint64_t> bind_limit(const TermRef& term, const Evaluation& evaluation) {  // of either kind
+  constexpr uint64_t kNone = std::numeric_limits<uint64_t>::max();
+  if (!term) return kNone;
+  TRY(const TermValue value, term->evaluate(evaluation));
+  if (value.is_unset()) return kNone;
+  if (value.is_null() || value.bytes().size() != 4) return invalid("Invalid null value of limit");
+  const auto limit = load_big<int32_t>(value.bytes().data());
+  if (limit <= 0) return invalid("LIMIT must be strictly positive");
+  return static_cast<uint64_t>(limit);
+}
+
+}  // namespace
+
+Result<SelectPlan> SelectPlan::prepare(const Select& select, size_t marker_count, const PlanContext& context) {
+  SelectPlan plan;
+  TRY(plan.table_, find_table(context, select.table));
+  const Table& table = *plan.table_;
+  plan.shape_ = std::make_shared<RowShape>(plan.table_);
+  BindMarkers binds(marker_count);
+  TermContext terms{.plan = context, .binds = binds, .table = &table, .keyspace = table.keyspace};
+  TRY(plan.selection_, Selection::prepare(select, plan.table_, *plan.shape_, terms));
+  TRY(plan.nearness_, Nearness::prepare(select, table, *plan.shape_, terms));
+  if (plan.nearness_ && (plan.selection_.aggregates() || plan.selection_.groups()))
+    return invalid("Top-K queries can not be run with aggregation");
+  if (plan.nearness_ && select.distinct)
+    return invalid(
+        "SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.");
+  const RestrictionRules rules{.kind = StatementKind::select,
+                               .only_statics = only_statics(select, plan.selection_),
+                               .allow_filtering = select.allow_filtering,
+                               .distinct = select.distinct,
+                               .nearest = plan.nearness_.has_value()};
+  TRY(plan.restrictions_, Restrictions::prepare(select.where, rules, plan.table_, *plan.shape_, terms));
+  TRY_STATUS(check_group_by(select, plan.restrictions_, table));
+  if (select.distinct) TRY_STATUS(check_distinct(select, plan.selection_, plan.restrictions_, table));
+  TRY(plan.order_, order_of(select, plan.restrictions_, table));
+  plan.distinct_ = select.distinct;
+  plan.says_allow_filtering_ = select.allow_filtering;
+
+  TRY(plan.per_partition_limit_, prepare_limit(select.per_partition_limit, "[per_partition_limit]", table, terms));
+  TRY(plan.limit_, prepare_limit(select.limit, "[limit]", table, terms));
+  if (select.usings.timeout) {
+    TRY(plan.timeout_, prepare_timeout(*select.usings.timeout, terms));
+  }
+  if (plan.per_partition_limit_ && select.distinct)
+    return invalid("PER PARTITION LIMIT is not allowed with SELECT DISTINCT queries");
+  if (plan.per_partition_limit_ && plan.selection_.aggregates() && !plan.selection_.groups())
+    return invalid("PER PARTITION LIMIT is not allowed with aggregate queries.");
+
+  plan.static_only_rows_ = !table.statics.empty() && !plan.restrictions_.clustering_is_restricted();
+  plan.reads_statics_ = plan.shape_->wants_statics() || plan.static_only_rows_;
+  if (plan.selection_.aggregates() || plan.selection_.groups()) {
+    if (!plan.restrictions_.partition_key_is_restricted())
+      plan.warnings_.push_back("Aggregation query used without partition key");
+    else if (plan.restrictions_.partition_key_is_in())
+      plan.warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
+  }
+  plan.names_one_row_ = plan.restrictions_.is_plain() && plan.restrictions_.clustering_is_full() &&
+                        plan.selection_.plain() && !plan.distinct_ && !plan.limit_ && !plan.per_partition_limit_ &&
+                        !plan.timeout_ && !table.is_virtual;
+  plan.binds_ = std::move(binds).take();
+  return plan;
+}
+
+Result<BoundSelect> SelectPlan::bind(const Evaluation& evaluation, int32_t page_size) const {
+  BoundSelect bound;
+  bound.plan = this;
+  TRY(bound.where, restrictions_.bind(evaluation));
+  TRY(bound.limit, bind_limit(limit_, evaluation));
+  TRY(bound.per_partition_limit, bind_limit(per_partition_limit_, evaluation));
+  TRY(bound.timeout_ns, evaluate_timeout_ns(timeout_, evaluation));
+  if (nearness_) {
+    const bool limited = bound.limit != std::numeric_limits<uint64_t>::max();
+    TRY(bound.nearest, nearness_->bind(evaluation, limited ? std::optional(bound.limit) : std::nullopt));
+  }
+  const bool sorts = order_.columns > 0 && restrictions_.partition_key_is_in();
+  const bool folds = selection_.aggregates() || selection_.groups();
+  if (sorts && page_size > 0 && (folds || !bound.where.nothing))
+    return invalid(
+        "Cannot page queries with both ORDER BY and a IN restriction on the partition key; you must either remove the "
+        "ORDER BY "
+        "or the IN and sort client side, or disable paging for this query");
+  const bool one_row = selection_.aggregates() && !selection_.groups();
+  bound.merge_partitions = sorts && !one_row && bound.where.partitions.size() > 1;
+  return bound;
+}
+
+ReadRange BoundSelect::read_range(size_t i) const {
+  ReadRange range;
+  if (where.by_key) {
+    append_partition_prefix(where.partitions[i].token, where.partitions[i].key, range.first_prefix);
+    range.one_partition = true;
+  } else {
+    range.first_prefix = where.ranges[i].first;
+    range.last_prefix = where.ranges[i].last;
+  }
+  range.values = where.values;
+  range.slices = where.slices;
+  range.static_row = plan->reads_statics();
+  range.reversed = plan->reversed();
+  return range;
+}
+
+}  // namespace ringlet::cql

@@ -1,0 +1,147 @@
+// The setting: vint n, n times: sized secret, vint seconds since 1970, vint uses, vint m, m nodes of 16 bytes. For 0 uses stands one, in the
+// place of the node whose 16 bytes follow.
+#include "core/membership/invitations.h"
+
+#include <algorithm>
+
+#include "core/access/password_hash.h"
+#include "core/data/time_text.h"
+#include "core/env/run_on.h"
+#include "core/membership/missed_node.h"
+#include "core/membership/ring_keeper.h"
+#include "core/shard/client_clock.h"
+
+namespace ringlet {
+namespace {
+
+constexpr const char* kSetting = "invitations";
+constexpr size_t kInvitationsMax = 64;  // open at a time
+
+// Over more than kClocksApartMicros the later write does not win any more. A clock from before this release was made has never been set:
+// two of those differ by how long their machines have run, and neither is better.
+Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
+  const bool is_near = guest.raw >= own.raw - kClocksApartMicros && guest.raw <= own.raw + kClocksApartMicros;
+  if (is_near || std::max(guest, own) < info.built) return {};
+  const auto text = [](Timestamp at) { return timestamp_text(at.raw / 1000).substr(0, 16) + " UTC"; };
+  return fail(Errc::unauthorized, "this machine's clock says " + text(guest) + ", that of node " + info.address + " " +
+                                      text(own) +
+                                      ", and they may differ by an hour at most: set the wrong one, best by an NTP "
+                                      "client, and start again with the same token");
+}
+
+}  // namespace
+
+Task<Result<std::vector<Invitations::Invitation>>> Invitations::load() {
+  CO_TRY(const auto stored, co_await local_.setting(kSetting));
+  std::vector<Invitation> all;
+  if (!stored) co_return all;
+  ByteReader in(*stored);
+  for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
+    Invitation invitation{
+        Bytes(in.sized_bytes()), Seconds{static_cast<int64_t>(in.unsigned_vint())}, in.unsigned_vint(), {}, {}};
+    if (invitation.uses == 0) {
+      invitation.uses = 1;
+      if (const BytesView id = in.bytes(16); !in.bad()) invitation.replaced = uuid_from_bytes(id);
+    }
+    for (uint64_t m = in.unsigned_vint(); m > 0 && !in.bad(); --m)
+      if (const BytesView id = in.bytes(16); !in.bad()) invitation.used_by.insert(uuid_from_bytes(id));
+    if (invitation.until > to_seconds(env_.clock.wall())) all.push_back(std::move(invitation));
+  }
+  if (in.bad() || !in.done()) co_return fail(Errc::corrupt, "metadata.db: the open invitations make no sense");
+  co_return all;
+}
+
+Task<Status> Invitations::store(const std::vector<Invitation>& invitations) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.unsigned_vint(invitations.size());
+  for (const Invitation& invitation : invitations) {
+    out.sized_bytes(invitation.secret);
+    out.unsigned_vint(static_cast<uint64_t>(invitation.until.raw));
+    out.unsigned_vint(invitation.replaced ? 0 : invitation.uses);
+    if (invitation.replaced) out.bytes(invitation.replaced->bytes());
+    out.unsigned_vint(invitation.used_by.size());
+    for (const NodeId& node : invitation.used_by) out.bytes(node.bytes());
+  }
+  co_return co_await local_.set_setting(kSetting, std::move(bytes));
+}
+
+Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std::string replaced) {
+  if (authority_.fingerprint.empty())
+    co_return fail(Errc::unavailable,
+                   "no other node can reach this one: its log says why its port for peers is not open");
+  const auto dice = env_.rng.stream("invitation");
+  Invitation invitation{{}, Seconds{to_seconds(env_.clock.wall()).raw + int64_t{hours} * 3600}, uses, {}, {}};
+  if (!replaced.empty()) {
+    CO_TRY(invitation.replaced, co_await keeper_.find_lost(std::move(replaced)));
+  }
+  ByteWriter secret(invitation.secret);
+  secret.big(dice->next());
+  secret.big(dice->next());
+  static_assert(kInvitationSecretBytes == 2 * sizeof(uint64_t));
+  std::string token = join_token_text(authority_.fingerprint, invitation.secret);
+  co_await turn_.acquire();
+  auto all = co_await load();
+  Status stored = all ? Status{} : fail(all.error());
+  if (all && all->size() >= kInvitationsMax) all->erase(all->begin());
+  if (all) {
+    all->push_back(std::move(invitation));
+    stored = co_await store(*all);
+  }
+  turn_.release();
+  if (!stored) co_return fail(stored.error());
+  co_return token;
+}
+
+Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
+  const NodeId& node = entry.node.id;
+  CO_TRY(std::vector<Invitation> all, co_await load());
+  const auto found =
+      std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, entry.secret); });
+  if (found == all.end())
+    co_return fail(Errc::unauthorized,
+                   "this node knows no such token: name the one that `ringlet invite` printed there with --token; it "
+                   "counts for some hours");
+  const std::optional<NodeId> replaced = found->replaced;
+  if (found->used_by.contains(node)) co_return replaced;
+  if (found->used_by.size() >= found->uses)
+    co_return fail(Errc::unauthorized, "this token has been used by another node");
+  CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
+  found->used_by.insert(node);
+  CO_TRY_STATUS(co_await store(all));
+  co_return replaced;
+}
+
+Task<Bytes> Invitations::answer(PeerRequest question) {
+  auto asked = decode_question(question.bytes);
+  if (!asked) co_return encode_answer(asked.error());
+  const auto decide = [&] { return answer_here(*std::move(asked)); };
+  const AdmissionAnswer answer = co_await run_on(home_, decide);
+  co_return encode_answer(answer);
+}
+
+Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
+  if (auto* missed = std::get_if<TellMissed>(&question); missed != nullptr && keeper_.is_alone())
+    co_await missed_.hear(std::move(*missed));
+  if (std::holds_alternative<AskTime>(question)) {
+    if (env_.clock.trusted() && !(is_second_hand_ && is_second_hand_())) co_return env_.clock.wall();
+    co_return Error{Errc::unavailable, "this node's clock is not trusted"};
+  }
+  const auto* entry = std::get_if<AskEntry>(&question);
+  if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
+  co_await turn_.acquire();
+  const auto replaced = co_await use(*entry);
+  turn_.release();
+  Result<RingRef> ring = replaced ? co_await keeper_.let_in(entry->node, *replaced) : fail(replaced.error());
+  if (!ring) {
+    ring.error().detail += keeper_.note_refused(entry->node);
+    co_return ring.error();
+  }
+  Admission admission{authority_.certificate, authority_.key, info_.cluster_name, {}};
+  ByteWriter out(admission.ring);
+  (*ring)->encode(out);
+  env_.log.info("ring", "node " + to_string(entry->node.id) + " at " + entry->node.address + " was let in");
+  co_return admission;
+}
+
+}  // namespace ringlet

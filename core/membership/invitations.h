@@ -1,0 +1,68 @@
+// Invitations: the secrets that this node has given out, and its answers to strangers who bring one (core/meta/admission.h).
+//
+// Always holds
+//   - a secret lets in as many nodes as it was made for, until its time is over. Who comes again with it is let in again: an answer that
+//     got lost costs nothing
+//   - nobody is let in whose clock is over an hour from this node's, unless neither clock was ever set. The secret is not used up then
+//   - they are kept in metadata.db, and known to this node alone
+// On shard 0's executor, but for answer().
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/env/env.h"
+#include "core/env/event.h"
+#include "core/local/local_store.h"
+#include "core/meta/admission.h"
+#include "core/ring/node_info.h"
+
+namespace ringlet {
+
+class MissedNode;
+class RingKeeper;
+
+struct RingAuthority {
+  std::string certificate, key;  // PEM
+  std::string fingerprint;       // SHA-256 of the certificate, in hexadecimal digits
+};
+
+class Invitations final : public PeerService {
+ public:
+  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed, const NodeInfo& info)
+      : env_(env), local_(local), keeper_(keeper), missed_(missed), info_(info), home_(*Executor::current()) {}
+
+  void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
+  // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
+  void keep_time_while(std::function<bool()> is_second_hand) { is_second_hand_ = std::move(is_second_hand); }
+  // A token. `replaced`: address or id of a node that has lost its data, whose place the guest takes; empty: a place of its own.
+  Task<Result<std::string>> invite(uint32_t uses, uint32_t hours, std::string replaced = {});
+  Task<Bytes> answer(PeerRequest question) override;  // from any executor
+
+ private:
+  struct Invitation {
+    Bytes secret;
+    Seconds until;
+    uint64_t uses = 0;
+    std::set<NodeId> used_by;
+    std::optional<NodeId> replaced{};  // then it has one use
+  };
+  Task<Result<std::vector<Invitation>>> load();  // those that still count
+  Task<Status> store(const std::vector<Invitation>& invitations);
+  Task<AdmissionAnswer> answer_here(AdmissionQuestion question);
+  Task<Result<std::optional<NodeId>>> use(const AskEntry& entry);  // whom it replaces
+
+  Env& env_;
+  LocalStore& local_;
+  RingKeeper& keeper_;
+  MissedNode& missed_;
+  const NodeInfo& info_;
+  Executor& home_;
+  RingAuthority authority_;
+  std::function<bool()> is_second_hand_;
+  Semaphore turn_{1};  // one change at a time
+};
+
+}  // namespace ringlet

@@ -1,0 +1,63 @@
+// The setting holds what was said, as it was said.
+#include "core/membership/missed_node.h"
+
+#include <algorithm>
+
+#include "core/query/system/system_tables.h"
+
+namespace ringlet {
+namespace {
+
+constexpr const char* kSetting = "missed-node";
+constexpr Duration kNewFor = seconds(3600);
+
+}  // namespace
+
+Task<Status> MissedNode::load() {
+  CO_TRY(const auto stored, co_await local_.setting(kSetting));
+  if (!stored) co_return Status{};
+  const auto told = decode_question(*stored);  // where another version wrote it, the ring says it again
+  if (const auto* missed = told ? std::get_if<TellMissed>(&*told) : nullptr) told_ = *missed;
+  closed_ = told_.has_value();
+  co_return Status{};
+}
+
+bool MissedNode::has_little_to_lose() const {
+  if (is_new_ && env_.clock.now() < began_ + kNewFor) return true;
+  return std::ranges::all_of(catalog_.schema()->keyspaces,
+                             [](const auto& keyspace) { return is_own_telemetry(*keyspace.second); });
+}
+
+Task<void> MissedNode::hear(TellMissed told) {
+  const bool is_news = !told_;
+  told_ = std::move(told);
+  if (!is_news) co_return;
+  closed_ = has_little_to_lose();
+  tell();
+  if (!closed_) co_return;
+  if (close_) close_();
+  (void)co_await local_.set_setting(kSetting,
+                                    encode_question(*told_));  // where that fails, it hears the same after a start
+}
+
+void MissedNode::tell() const {
+  env_.log.error("ring", "the nodes of a ring look at " + told_->address + " for one of theirs. " + what_it_means() +
+                             " " + what_to_do());
+}
+
+std::string MissedNode::what_it_means() const {
+  return std::string("This node has begun anew: its data directory is lost or not mounted. ") +
+         (closed_ ? "Its port for CQL is closed, so that no client takes it for the one that was here."
+                  : "What is written here will not be found there.");
+}
+
+std::string MissedNode::what_to_do() const {
+  const std::string &address = told_->address, &there = told_->there;
+  return "Stop this node. Where its disk is only not mounted, mount it, and start again. Where the data is lost, start "
+         "with an empty --data, --join " +
+         there + " and the --token that `ringlet invite --replace " + address +
+         "` prints there. To have a node of its own here: `ringlet decommission " + address +
+         "` there, and then begin with an empty --data.";
+}
+
+}  // namespace ringlet

@@ -1,0 +1,97 @@
+// Every shard knows a new version of the ring before the network does.
+#include "core/membership/peers.h"
+
+#include <algorithm>
+
+#include "core/backup/ring_snapshots.h"
+#include "core/base/ring_limits.h"
+
+namespace ringlet {
+
+// After a start a machine has enough to do, and after a power cut all nodes ask at about the same time, which makes one repair.
+constexpr Duration kRepairAfterCrash = seconds(300);
+
+void Peers::suspect_missed_writes() {
+  ask_for_repairs_at_ = std::min(ask_for_repairs_at_, env_.clock.now() + kRepairAfterCrash);
+}
+
+Task<void> Peers::ask_for_repairs() {
+  ask_for_repairs_at_ = kNever;
+  const RingRef ring = ring_;
+  for (const RingNode& node : ring->nodes())
+    if (node.id != member_.info.host_id) co_await member_.hints.suspect_lost(node.id);
+  if (!co_await repairs_->want_all()) member_.owes_repair = true;
+}
+
+Task<Status> Peers::take_part(RingRef ring) {
+  MUST(ring->find(member_.info.host_id));
+  if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
+  if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
+  if (!sender_) CO_TRY_STATUS(co_await cleanups_.open());
+  // The hints that a node has kept for the others go with that node.
+  const auto has_gone = [&](const RingNode& node) { return !node.tokens.empty() && !ring->find(node.id); };
+  if (ring_ && std::ranges::any_of(ring_->nodes(), has_gone)) suspect_missed_writes();
+  ring_ = ring;
+  member_.newest_ring = ring->version().raw;
+  auto tell = [&](Shard& shard) -> Task<void> {
+    coordinators_[shard.id.raw]->take_part(env_, member_, ring);
+    // A batch's other holder may be the node that goes: all are due now.
+    member_.work[shard.id.raw].leave_overdue(shard, env_.clock.now() + seconds(kBatchHeldSeconds));
+    co_return;
+  };
+  co_await shards_.visit_all(tell);
+  member_.places.set_ring(*ring, member_.info.host_id);
+  cleanups_.ring_changed(ring);
+  if (sender_) co_return Status{};
+  sender_ = std::make_unique<HintSender>(member_.hints, *coordinators_.front()->replicas());
+  repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
+  CO_TRY_STATUS(co_await repairs_->open());
+  env_.net.serve(member_.info.host_id, *this);
+  behind_.spawn(repairs_->keep());
+  cleanups_.begin(*repairs_);
+  behind_.spawn(sender_->keep());
+  behind_.spawn(watch());
+  co_return Status{};
+}
+
+Task<void> Peers::stop() {
+  if (!sender_) co_return;
+  sender_->stop();
+  repairs_->stop();
+  cleanups_.stop();
+  stopping_ = true;
+  stopped_.notify_all();
+  co_await env_.net.stop();
+  co_await behind_.join();
+  if (ask_for_repairs_at_ != kNever) co_await ask_for_repairs();
+  auto settle = [this](Shard& shard) { return coordinators_[shard.id.raw]->replicas()->stop(); };
+  co_await shards_.visit_all(settle);
+  co_await member_.hints.stop();
+}
+
+// For batches that their coordinators have forgotten. And for space: who has none gets no writes that would look for it.
+Task<void> Peers::watch() {
+  auto look = [this](Shard& shard) -> Task<void> {
+    member_.work[shard.id.raw].leave_overdue(shard, env_.clock.now());
+    member_.work[shard.id.raw].turns.forget_overdue(env_.clock.now());
+    co_return;
+  };
+  while (!stopping_)
+    if (!co_await stopped_.wait_until(env_.clock.now() + seconds(1))) {
+      co_await shards_.visit_all(look);
+      if (member_.space.full()) co_await local_.look_for_space(env_);
+      if (env_.clock.now() >= ask_for_repairs_at_) co_await ask_for_repairs();
+      if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
+      co_await member_.generations.keep_up(local_);
+    }
+}
+
+Task<Bytes> Peers::answer(PeerRequest request) {
+  if (request.traffic == Traffic::control) return catalog_.hear(std::move(request));
+  if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
+  uint16_t here = 0;
+  while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
+  return coordinators_[here]->replicas()->answer(std::move(request));
+}
+
+}  // namespace ringlet

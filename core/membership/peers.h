@@ -1,0 +1,65 @@
+// Peers: this node as a part of a ring of several. Hears the others' requests, brings them what they have missed, and goes on with what
+// one of them has left half done.
+//
+// Made when the node first takes part, on shard 0's executor, as all calls of this. A request of a peer is answered by the coordinator of the
+// shard that it arrives on; what is Traffic::control goes to the catalog, and questions about snapshots to ring_snapshots.h.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "core/cluster/coordinator.h"
+#include "core/cluster/hint_sender.h"
+#include "core/cluster/ring_member.h"
+#include "core/membership/cleanups.h"
+#include "core/membership/repairs.h"
+#include "core/meta/catalog.h"
+
+namespace ringlet {
+
+class Peers final : public PeerService {
+ public:
+  using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
+  Peers(Env& env, Shards& shards, const Coordinators& coordinators, Catalog& catalog, LocalStore& local,
+        RingSnapshots& snapshots, const NodeInfo& own, PaxosMedium paxos)
+      : env_(env),
+        shards_(shards),
+        coordinators_(coordinators),
+        catalog_(catalog),
+        local_(local),
+        snapshots_(snapshots),
+        member_(env, own, paxos, local.reserve()),
+        cleanups_(env, local, catalog, shards, snapshots, member_) {}
+
+  Task<Status> take_part(RingRef ring);  // or in a newer version of it. REQUIRES: this node is in it
+  // The last run did not end in order: hints that were not on the medium yet are lost, and writes that the node's own copy had not taken.
+  void suspect_missed_writes();
+  Task<void> stop();  // no request of a client is under way any more
+  const Hints& hints() const { return member_.hints; }
+  Repairs* repairs() { return repairs_.get(); }  // null: not yet taking part
+  Cleanups& cleanups() { return cleanups_; }
+
+  Task<Bytes> answer(PeerRequest request) override;
+
+ private:
+  Task<void> watch();
+  Task<void> ask_for_repairs();
+
+  Env& env_;
+  Shards& shards_;
+  const Coordinators& coordinators_;
+  Catalog& catalog_;
+  LocalStore& local_;
+  RingSnapshots& snapshots_;
+  RingMember member_;
+  Cleanups cleanups_;
+  std::unique_ptr<Repairs> repairs_;
+  std::unique_ptr<HintSender> sender_;  // null: not yet taking part
+  RingRef ring_;
+  Instant ask_for_repairs_at_ = kNever;
+  bool stopping_ = false;
+  Event stopped_;
+  TaskGroup behind_;
+};
+
+}  // namespace ringlet

@@ -1,0 +1,320 @@
+// A table's ranges are gone through by token, in parts of about kPartBytes, so that each is compared soon.
+#include "core/membership/repairs.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/base/ring_limits.h"
+#include "core/data/data_set.h"
+#include "core/data/token_range.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kLookEvery = seconds(60), kLookSoon = seconds(5);  // soon: writes under way have arrived
+constexpr uint64_t kPartBytes = 4u << 20;
+constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a repair, and a part
+constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints may bring late is taken off every mark
+static_assert(kClockStepSeconds < kHintSecondsMax);
+
+bool is_shared_here(const Placement& placement, Token token, const Replicas& replicas) {
+  return placement.replicas_of(token).owners.size() > 1 && replicas.is_owner(placement, token);
+}
+
+}  // namespace
+
+Task<Status> Repairs::open() {
+  CO_TRY(const auto stored, co_await local_.setting("repair-marks"));
+  if (stored) marks_ = decode_repair_marks(*stored);
+  CO_TRY(const auto replications, co_await local_.setting("repair-replications"));
+  if (replications) replications_ = decode_replications(*replications);
+  if (std::ranges::any_of(replications_, [](const auto& known) { return known.second.size() > 1; })) look_soon();
+  co_await tell_engines();
+  if (std::ranges::any_of(marks_, [](const auto& known) { return known.second.began.raw != 0; })) look_soon();
+  co_return Status{};
+}
+
+void Repairs::stop() {
+  stopping_ = true;
+  transfer_.stop();
+  stopped_.notify_all();
+}
+
+void Repairs::cancel() {
+  cancelled_ = task_.has_value();
+  for (const TableId& table : std::exchange(expected_, {}))
+    if (const auto mark = marks_.find(table); mark != marks_.end()) mark->second.began = {};
+  stopped_.notify_all();
+}
+
+void Repairs::look_soon() {
+  next_look_ = std::min(next_look_, env_.clock.now() + kLookSoon);
+  stopped_.notify_all();
+}
+
+void Repairs::want(const TableId& table) {
+  marks_[table] = {};
+  wanted_again_ |= task_ && task_->table == table;
+  look_soon();
+}
+
+Task<Status> Repairs::want_all() {
+  expected_.clear();
+  for (auto& [table, mark] : marks_) {
+    mark.again = mark.next.raw != INT64_MIN || (task_ && task_->table == table);
+    if (!mark.again) mark = {.through = mark.through, .began = now()};
+  }
+  look_soon();
+  return store();
+}
+
+Task<void> Repairs::expect(std::vector<TableRef> tables) {
+  for (const TableRef& table : tables)
+    if (const auto mark = marks_.find(table->id); mark != marks_.end() && mark->second.began.raw == 0) {
+      mark->second.began = now();
+      expected_.insert(table->id);
+    }
+  (void)co_await store_marks();
+}
+
+// Old writes may bring rows back whose deletions are forgotten. While a range moves, its deletions have yet to reach who takes it over.
+Task<std::string> Repairs::find_old_writes() {
+  const RingRef ring = replicas_.ring();
+  if (member_.holds_old_writes(ring->version())) co_return member_.info.address;
+  for (const RingNode& node : ring->nodes()) {
+    if (node.is_moving()) co_return node.address;
+    if (replicas_.is_self(node) || node.tokens.empty()) continue;
+    if (stopping_ || replicas_.health().is_silent(node.id)) co_return node.address;
+    const auto known = co_await replicas_.greet(node.id);
+    if (!known || known->ring != ring->version() || replicas_.health().may_hold_old_writes(node.id))
+      co_return node.address;
+  }
+  co_return std::string();
+}
+
+Task<void> Repairs::ask_for_old_writes() {
+  const Seconds asked = now();
+  const std::string holder = co_await find_old_writes();
+  if (holder.empty()) no_old_writes_at_ = asked;
+  const bool warns = !holder.empty() && env_.clock.now() >= warn_of_old_writes_at_;
+  if (warns)
+    env_.log.warning("ring",
+                     "no deletion has been forgotten for a day, since node " + holder +
+                         " is away, is coming or going, owes a cleanup, or holds a logged batch that it cannot write");
+  if (holder.empty() || warns || warn_of_old_writes_at_ == kNever)
+    warn_of_old_writes_at_ = env_.clock.now() + seconds(86400);
+}
+
+// The marks first: after a power cut in between, a change of a replication is noticed once more.
+Task<Status> Repairs::store() {
+  CO_TRY_STATUS(co_await store_marks());
+  co_return co_await local_.set_setting("repair-replications", encode_replications(replications_));
+}
+
+Task<void> Repairs::keep() {
+  while (!stopping_) {
+    next_look_ = std::min(next_look_, env_.clock.now() + kLookEvery);
+    if (co_await stopped_.wait_until(next_look_)) continue;
+    next_look_ = kNever;
+    co_await look();
+  }
+}
+
+// Ends at the first error, since a replica that is away fails all tables alike.
+Task<void> Repairs::look() {
+  co_await ask_for_old_writes();
+  co_await tell_engines();
+  if (task_) co_return;
+  co_await turn_.acquire();
+  for (const auto& [keyspace, all] : Replications(replications_)) (void)co_await hand_over(keyspace);
+  turn_.release();
+  for (const TableId& id : due_tables()) {
+    if (stopping_) break;
+    const TableRef table = replicas_.table(id);
+    failed_.erase(id);
+    if (!table || co_await repair(table)) continue;
+    failed_[id] = env_.clock.now();
+    break;
+  }
+}
+
+// The most overdue first, but those last that have failed.
+std::vector<TableId> Repairs::due_tables() const {
+  const Seconds today = now();
+  std::multimap<std::pair<Instant, Seconds>, TableId> in_order;
+  for (const auto& [table, mark] : marks_)
+    if (mark.began.raw != 0 || mark.through.raw + kRepairSecondsMax <= today.raw)
+      in_order.emplace(std::pair(failed_.contains(table) ? failed_.at(table) : Instant{}, mark.through), table);
+  std::vector<TableId> due;
+  for (const auto& [rank, table] : in_order) due.push_back(table);
+  return due;
+}
+
+// True: there is something new to store.
+bool Repairs::note_replications(const Schema& schema) {
+  bool changed = std::erase_if(replications_, [&](const auto& known) { return !schema.keyspace(known.first); }) > 0;
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    auto& all = replications_[name];
+    if (!all.empty() && all.back() == keyspace->replication) continue;
+    if (!all.empty())
+      for (const auto& [table_name, table] : keyspace->tables) want(table->id);
+    std::erase(all, keyspace->replication);
+    all.push_back(keyspace->replication);
+    changed = true;
+  }
+  return changed;
+}
+
+bool Repairs::has_to_hand_over(const Keyspace& keyspace) const {
+  const auto known = replications_.find(keyspace.name);
+  return known != replications_.end() && known->second != std::vector{keyspace.replication};
+}
+
+// REQUIRES: turn_ is held.
+Task<Status> Repairs::hand_over(std::string name) {
+  const KeyspaceRef keyspace = shards_[ShardId{0}].schema->keyspace(name);
+  if (!keyspace || !replications_.contains(name) || replications_[name].size() == 1) co_return Status{};
+  const auto all = replications_[name];
+  for (const auto& former : std::span(all).first(all.size() - 1))
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (!is_data_set(table->id)) CO_TRY_STATUS(co_await transfer_.give_away(replicas_, table->id, &former));
+  if (!replications_.contains(name) || replications_[name] != all) co_return Status{};  // it has changed again
+  replications_[name] = {all.back()};
+  co_return co_await store();
+}
+
+bool Repairs::is_shared(const Table& table) const {
+  const PlacementRef placement = replicas_.placement_of(table.id);
+  return placement && std::ranges::any_of(placement->ranges(), [&](const Placement::Range& range) {
+           return is_shared_here(*placement, range.last, replicas_);
+         });
+}
+
+// Finds out which tables there are to repair, too. A repair made in a time to come was timed by a wrong clock: it says nothing of what is
+// deleted until then.
+Task<void> Repairs::tell_engines() {
+  RepairMarks marks;
+  const Seconds latest{now().raw + kClockStepSeconds};
+  const SchemaRef schema = shards_[ShardId{0}].schema;
+  const bool has_news = note_replications(*schema);
+  for (const auto& [name, keyspace] : schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (!is_data_set(table->id) && is_shared(*table)) {
+        RepairMark& mark = marks[table->id] = marks_[table->id];
+        if (std::max(mark.through, mark.began) > latest) mark = {};
+      }
+  marks_ = std::move(marks);
+  std::erase_if(failed_, [this](const auto& failed) { return !marks_.contains(failed.first); });
+  auto repaired = std::make_shared<Engine::RepairedThrough>();
+  if (no_old_writes_at_ > latest) no_old_writes_at_ = {};
+  for (const auto& [table, mark] : marks_) {
+    const bool waits = !PLANTED(old_writes_not_waited_for) && !PLANTED(repaired_without_all);
+    const Seconds through = waits ? std::min(mark.through, no_old_writes_at_) : mark.through;
+    repaired->emplace(table, Seconds{through.raw - kHintSecondsMax});
+  }
+  auto tell = [&repaired](Shard& shard) -> Task<void> {
+    shard.engine.set_repaired(repaired);
+    co_return;
+  };
+  co_await shards_.visit_all(tell);
+  if (has_news) (void)co_await store();  // or the next start notices the same
+}
+
+Task<Result<RepairReport>> Repairs::repair(TableRef table) {
+  RepairReport report;
+  co_await turn_.acquire();
+  Status done = co_await hand_over(table->keyspace);
+  if (done && is_shared(*table)) done = co_await repair_in_turn(std::move(table), report);
+  turn_.release();
+  if (!done) co_return fail(done.error());
+  co_return report;
+}
+
+Task<Status> Repairs::repair_in_turn(TableRef table, RepairReport& report) {
+  task_ = StorageTask{.id = time_uuid(ticks_of(env_.clock.wall()), replicas_.new_id()),
+                      .table = table->id,
+                      .kind = "repair",
+                      .began = env_.clock.now()};
+  cancelled_ = wanted_again_ = false;
+  expected_.erase(table->id);
+  store_at_ = env_.clock.now() + kStoreEvery;
+  Status done = co_await run(table, report);
+  task_.reset();
+  shards_[ShardId{0}].engine.show_repair({});
+  if (done || report.parts > 0) (void)co_await store_marks();  // where that fails, a start repeats some of the work
+  if (done) co_await ask_for_old_writes();
+  co_await tell_engines();
+  co_return done;
+}
+
+void Repairs::show(Token next) {
+  const double share = (static_cast<double>(next.raw) + 0x1p63) / 0x1p64;
+  task_->bytes_done = static_cast<uint64_t>(share * static_cast<double>(task_->bytes_total));
+  shards_[ShardId{0}].engine.show_repair(task_);
+}
+
+Task<Status> Repairs::run(TableRef table, RepairReport& report) {
+  const PlacementRef placement = replicas_.placement_of(table->id);
+  if (!placement) co_return fail(Errc::invalid, "the table is gone");
+  RepairMark mark = marks_[table->id];
+  if (mark.next.raw == INT64_MIN || mark.ring != placement->ring().version())
+    marks_[table->id] = mark = {mark.through, now(), Token{INT64_MIN}, placement->ring().version()};
+  task_->bytes_total = co_await bytes_of(table->id);
+  width_ = UINT64_MAX / (task_->bytes_total / kPartBytes + 1);
+  for (const Placement::Range& range : placement->ranges()) {
+    if (range.last < mark.next) continue;
+    if (is_shared_here(*placement, range.last, replicas_)) {
+      const Status done = co_await repair_up_to(range.last, placement, mark, report);
+      if (!done && !PLANTED(repaired_without_all)) co_return done;
+    }
+    if (range.last.raw != INT64_MAX) mark.next = Token{range.last.raw + 1};
+  }
+  if (wanted_again_) co_return Status{};
+  RepairMark& kept = marks_[table->id];
+  if (kept.again) look_soon();
+  kept = {.through = mark.began, .began = kept.again ? now() : Seconds{0}};
+  co_return Status{};
+}
+
+Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
+  const std::function<Status()> may_go_on = [this]() -> Status {
+    if (!stopping_ && !cancelled_) return {};
+    return fail(Errc::cancelled, "the repair was ended: the next one goes on from there");
+  };
+  for (bool done = false; !done;) {
+    CO_TRY_STATUS(may_go_on());
+    const Token end = end_of_part(mark.next, last, width_);
+    const Instant began = env_.clock.now();
+    const ReplicaNodes nodes = placement->replicas_of(end);
+    CO_TRY(const RangeRepaired part, co_await repair_range(replicas_, placement, nodes, task_->table,
+                                                           range_of_tokens(mark.next, end), may_go_on));
+    report.differed += part.differed ? 1 : 0;
+    report.writes += part.writes;
+    done = end == last;
+    if (end.raw != INT64_MAX) mark.next = Token{end.raw + 1};
+    if (!wanted_again_) marks_[task_->table].next = mark.next;
+    show(mark.next);
+    ++report.parts;
+    const Instant ended = env_.clock.now();
+    if (ended >= store_at_) {
+      store_at_ = ended + kStoreEvery;
+      (void)co_await store_marks();
+    }
+    if (may_go_on()) (void)co_await stopped_.wait_until(ended + (ended - began));
+  }
+  co_return Status{};
+}
+
+Task<uint64_t> Repairs::bytes_of(TableId table) {
+  uint64_t bytes = 0;
+  auto count = [&](Shard& shard) -> Task<void> {
+    const auto counts = shard.engine.table_counts();
+    if (const auto found = counts.find(table); found != counts.end())
+      bytes += found->second.sstable_bytes + found->second.memtable_bytes;
+    co_return;
+  };
+  co_await shards_.visit_all(count);
+  co_return bytes;
+}
+
+}  // namespace ringlet

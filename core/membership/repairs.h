@@ -1,0 +1,94 @@
+// Repairs: keeps the replicas of this node's ranges equal (core/cluster/range_repair.h), by itself and when asked.
+//
+//   by itself   each table within kRepairSecondsMax of its last repair; soon where a peer says that this node has missed writes which
+//               nobody keeps for it, and where a keyspace's replication has changed
+//   asked       `ringlet repair`, answered when done
+// Always holds
+//   - rows that this node owned under a former replication, and owns no more, go to their owners first
+//   - a table that cannot be repaired keeps no other one waiting
+//   - one part of a range at a time, and a pause after each as long as it took
+//   - a repair goes on where it was: by itself after a stop or a power cut, and when a replica was away
+//   - a table counts as repaired when all of its ranges here are, as of the repair's beginning; only what was deleted before, and before
+//     what hints may still bring, may be forgotten (Engine::set_repaired)
+//   - nor is such a deletion forgotten before every node of the ring, replica or not, has said since that it holds no old writes (ring_member.h)
+// On shard 0's executor.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "core/cluster/range_repair.h"
+#include "core/cluster/range_transfer.h"
+#include "core/cluster/repair_marks.h"
+#include "core/local/local_store.h"
+
+namespace ringlet {
+
+inline constexpr int64_t kRepairSecondsMax = 3 * 86400;
+
+struct RepairReport {
+  uint64_t parts = 0, differed = 0, writes = 0;  // of ranges; that replicas lacked
+};
+
+class Repairs {
+ public:
+  Repairs(Env& env, LocalStore& local, Shards& shards, Replicas& replicas, RingMember& member)
+      : env_(env), local_(local), shards_(shards), replicas_(replicas), member_(member) {}
+
+  Task<Status> open();
+  Task<void> keep();  // until stop(); spawned by who made this
+  void stop();
+
+  // Waits for its turn. Errc::unavailable, timeout: a replica is away, and the next repair goes on from there.
+  Task<Result<RepairReport>> repair(TableRef table);
+  void cancel();                    // the running one, at its next part
+  void want(const TableId& table);  // soon, all of it
+  Task<Status>
+  want_all();  // soon, and stored; a repair that has begun is finished first, and what earlier ones have shown still counts
+  Task<void> expect(
+      std::vector<TableRef> tables);  // that repair() is called for each: after a kill the node does so by itself
+  bool has_to_hand_over(const Keyspace& keyspace) const;  // rows of a former replication, perhaps
+  // How far each table is: after every change of the schema, too, before anything of a new table can be forgotten.
+  Task<void> tell_engines();
+
+ private:
+  Seconds now() const { return member_.paxos.clock->now(env_.clock); }
+  bool is_shared(const Table& table) const;
+  Task<void> look();
+  void look_soon();
+  Task<void> ask_for_old_writes();
+  Task<std::string> find_old_writes();  // the address of a node that may hold some; empty: none does
+  std::vector<TableId> due_tables() const;
+  bool note_replications(const Schema& schema);
+  Task<Status> hand_over(std::string keyspace);
+  Task<Status> store();
+  Task<Status> repair_in_turn(TableRef table, RepairReport& report);
+  Task<Status> run(TableRef table, RepairReport& report);
+  Task<Status> repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report);
+  Task<uint64_t> bytes_of(TableId table);
+  void show(Token next);
+  Task<Status> store_marks() { return local_.set_setting("repair-marks", encode_repair_marks(marks_)); }
+
+  Env& env_;
+  LocalStore& local_;
+  Shards& shards_;
+  Replicas& replicas_;
+  RingMember& member_;
+  RepairMarks marks_;  // of tables that other nodes hold, too
+  Replications replications_;
+  std::map<TableId, Instant> failed_;  // when their last repair did
+  RangeTransfer transfer_;
+  Seconds no_old_writes_at_{0};  // on any node of the ring
+  Instant warn_of_old_writes_at_ = kNever;
+  std::set<TableId> expected_;  // and not begun yet
+  Instant next_look_ = kNever;
+  Instant store_at_;                 // how far task_ is
+  std::optional<StorageTask> task_;  // what runs
+  uint64_t width_ = 0;               // of its parts, in tokens
+  bool stopping_ = false, cancelled_ = false;
+  bool wanted_again_ = false;  // the table of task_, whose marks count for nothing then
+  Event stopped_;              // or cancelled, or next_look_ is earlier
+  Semaphore turn_{1};
+};
+
+}  // namespace ringlet

@@ -1,0 +1,56 @@
+// The setting: through, token, cluster name and ring, each vint length and bytes.
+#include "core/membership/ring_entry.h"
+
+namespace ringlet {
+
+constexpr const char* kSetting = "ring-entry";
+
+static Result<RingEntry> decode(BytesView bytes) {
+  ByteReader in(bytes);
+  RingEntry entry;
+  for (auto* part : {&entry.through, &entry.token, &entry.cluster_name, &entry.ring}) *part = in.sized_bytes();
+  if (in.bad() || !in.done())
+    return fail(Errc::corrupt, "metadata.db: how this node came into its ring makes no sense");
+  return entry;
+}
+
+Task<Status> store_ring_entry(LocalStore& local, const RingEntry& entry) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const auto* part : {&entry.through, &entry.token, &entry.cluster_name, &entry.ring}) out.sized_bytes(*part);
+  co_return co_await local.set_setting(kSetting, std::move(bytes));
+}
+
+Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {
+  CO_TRY(const auto stored, co_await local.setting(kSetting));
+  RingEntry known;
+  if (stored) {
+    CO_TRY(known, decode(*stored));
+  }
+  if (known.is_let_in() && !asked.through.empty() && asked.through != known.through) {
+    known.through = std::move(asked.through);
+    CO_TRY_STATUS(co_await store_ring_entry(local, known));
+  }
+  if (known.is_let_in() || asked.through.empty()) co_return known;
+  if (!stored) {
+    CO_TRY(const auto is_in_ring, co_await local.setting("in-ring"));
+    if (is_in_ring && asked.token.empty()) co_return known;  // the node that began the ring looks for the others
+    if (is_in_ring)
+      co_return fail(Errc::config,
+                     "--token: this node has begun a ring of several, and has its data. To look for the others at a "
+                     "new address, --join alone will do");
+    CO_TRY(const LocalStore::RaftLog log, co_await local.raft_log());
+    CO_TRY(const LocalStore::Catalog catalog, co_await local.catalog());
+    if (!log.raft.empty() || catalog.snapshot || !catalog.commands.empty())
+      co_return fail(
+          Errc::config,
+          "--join: this node has a ring of its own, with data: a node joins another one with an empty --data");
+  }
+  if (asked.token.empty()) asked.token = known.token;
+  if (asked.token.empty())
+    co_return fail(Errc::config, "--join wants --token as well: `ringlet invite` prints one on a node of that ring");
+  CO_TRY_STATUS(co_await store_ring_entry(local, asked));
+  co_return asked;
+}
+
+}  // namespace ringlet

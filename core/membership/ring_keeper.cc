@@ -1,0 +1,481 @@
+// One look a second, and one more after each step. Each change is proposed against the version of the catalog that it was decided on, so
+// that of two who decide at a time one has to look again.
+#include "core/membership/ring_keeper.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
+#include "core/meta/admission.h"
+#include "core/ring/ring_plan.h"
+
+namespace ringlet {
+namespace {
+
+using State = RingNode::State;
+constexpr Duration kLookEvery = seconds(1), kLookSoon = millis(100);  // soon: where a change of votes is on its way
+
+std::string how_to_replace(const std::string& address) {
+  return "`ringlet invite --replace " + address +
+         "` on a node of the ring prints a token, with which a node with an empty --data takes its place";
+}
+
+// A keyspace of which no quorum could answer any more, in all or in the data centre of the node that leaves.
+Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving) {
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
+    const uint32_t copies = factors.in(leaving.data_center);
+    const auto stays = [&](const RingNode& node) {
+      return node.id != leaving.id && node.state == State::normal &&
+             (!factors.by_data_center || node.data_center == leaving.data_center);
+    };
+    const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
+    if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
+    return fail(Errc::invalid, "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
+                                   (factors.by_data_center ? " in " + leaving.data_center : "") + ", and " +
+                                   std::to_string(staying) +
+                                   " nodes would stay there, too few for a quorum: let another node join first, or "
+                                   "change that by ALTER KEYSPACE");
+  }
+  return {};
+}
+
+const RingNode* find_node(const Ring& ring, const std::string& which) {
+  const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
+  const auto found = std::ranges::find_if(ring.nodes(), is_meant);
+  return found == ring.nodes().end() ? nullptr : &*found;
+}
+
+std::string news_of(const CatalogChange& change, const Ring& ring, const PeerHealth& health) {
+  if (const auto* drop = std::get_if<DropNode>(&change))
+    return "node " + ring.node(*ring.find(drop->node)).address + " has left the ring";
+  const RingNode& node = std::get<PutNode>(change).node;
+  return "node " + node.address +
+         (node.state == State::normal ? " has joined the ring"
+          : !node.tokens.empty()      ? " gets its place in the ring"
+          : health.is_full(node.id)   ? " has a full disk, and no write waits for it: it joins anew when there is room"
+                                      : " does not answer: it joins anew when it is back");
+}
+
+}  // namespace
+
+RingNode RingKeeper::own_entry() const {
+  return {info_.host_id,     info_.address, info_.peer_port, info_.cql_port,
+          info_.data_center, info_.rack,    info_.tokens,    State::normal};
+}
+
+Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, std::optional<NodeId> replaced) {
+  while (true) {
+    guest.state = State::joining;
+    guest.tokens.clear();
+    const SchemaVersion base = catalog_.schema()->version;
+    RingRef ring = co_await catalog_.ring();
+    if (ring && ring->find(guest.id)) co_return ring;
+    if (ring)
+      for (const RingNode& node : ring->nodes())
+        if (node.address == guest.address && node.peer_port == guest.peer_port && node.id != replaced)
+          co_return fail(Errc::invalid, "each node of a ring needs an address of its own");
+    CatalogCommand command{base, {}};
+    if (!ring) command.changes.emplace_back(PutNode{own_entry()});
+    if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
+    command.changes.emplace_back(PutNode{guest});
+    const auto done = co_await catalog_.propose(std::move(command));
+    if (!done && done.error().code != Errc::busy) co_return fail(done.error());
+  }
+}
+
+// With the same tokens in the same rack nothing moves: `guest` only has to fetch what `lost` had.
+Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const {
+  const auto at = ring ? ring->find(lost) : std::nullopt;
+  if (!at)
+    return fail(Errc::invalid,
+                "the node that was to be replaced is in the ring no more: join with a token of `ringlet invite`");
+  const RingNode& node = ring->node(*at);
+  if (!replicas_->health().is_down(lost))
+    return fail(Errc::invalid, "node " + node.address + " answers: only who does not can be replaced");
+  command.changes.emplace_back(DropNode{lost});
+  if (node.state == State::joining) return {};  // it had nothing yet
+  if (node.state != State::normal && node.state != State::replacing)
+    return fail(Errc::invalid,
+                "node " + node.address + " is just coming or going: join with a token of `ringlet invite`");
+  if (node.data_center != guest.data_center || node.rack != guest.rack)
+    return fail(Errc::invalid, "who replaces node " + node.address + " has to be where that one was: --dc " +
+                                   node.data_center + " --rack " + node.rack);
+  guest.state = State::replacing;
+  guest.tokens = node.tokens;
+  return make_way(*ring, node, command);
+}
+
+Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
+  const RingRef ring = co_await catalog_.ring();
+  const RingNode* lost = ring ? find_node(*ring, which) : nullptr;
+  if (lost == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
+  if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
+    co_return fail(Errc::invalid, "node " + lost->address + " answers: only who does not can be replaced");
+  co_return lost->id;
+}
+
+std::string RingKeeper::note_refused(const RingNode& guest) {
+  const RingNode* there = ring_ ? find_node(*ring_, guest.address) : nullptr;
+  if (there == nullptr || there->id == guest.id || there->peer_port != guest.peer_port) return {};
+  if (!replicas_->health().is_down(there->id))
+    return "; a node of the ring is at " + guest.address + " already, and answers";
+  note_lost(*there);
+  return "; a node of the ring was at " + guest.address +
+         " and does not answer: if this is that one, its data directory is lost or not mounted, and " +
+         how_to_replace(guest.address);
+}
+
+// Told once, until it answers.
+void RingKeeper::note_lost(const RingNode& node) {
+  if (std::exchange(sights_[node.id].has_lost_data, true)) return;
+  env_.log.error("ring", "node " + node.address + " has lost its data, it seems: another node is at its address. " +
+                             how_to_replace(node.address));
+}
+
+// It closes its port for clients then (missed_node.h). Now and then again, for it may have begun anew once more.
+Task<void> RingKeeper::tell_stranger(const RingNode& missed) {
+  constexpr Duration kTellEvery = seconds(20);
+  Instant& again = tell_again_[missed.id];
+  if (!ask_stranger_ || env_.clock.now() < again) co_return;
+  const TellMissed told{missed.address, peer_address(info_.address, info_.peer_port)};
+  const Instant deadline = env_.clock.now() + kLookEvery;
+  const auto heard =
+      co_await ask_stranger_(peer_address(missed.address, missed.peer_port), encode_question(told), deadline);
+  if (heard) tell_again_[missed.id] = env_.clock.now() + kTellEvery;
+}
+
+void RingKeeper::tell(RingEvent::What what, const RingNode& node) {
+  if (node.id != info_.host_id) listener_({what, node.address, node.cql_port});
+}
+
+static bool has_place(const RingRef& ring, const NodeId& id) {
+  const auto at = ring->find(id);
+  return at && ring->node(*at).state != State::joining && !ring->node(*at).tokens.empty();
+}
+
+// Drivers know nodes by their addresses: one that has another one has left, and come. Who left is told first, since its address may be that
+// of who came.
+void RingKeeper::tell_of_changes(const RingRef& before) {
+  const auto is_new = [](const RingNode& node, const RingRef& other) {
+    if (!has_place(other, node.id)) return true;
+    const RingNode& there = other->node(*other->find(node.id));
+    return there.address != node.address || there.cql_port != node.cql_port;
+  };
+  for (const RingNode& node : before->nodes())
+    if (has_place(before, node.id) && is_new(node, ring_)) tell(RingEvent::What::left, node);
+  for (const RingNode& node : ring_->nodes()) {
+    if (!has_place(ring_, node.id) || !is_new(node, before)) continue;
+    if (has_place(before, node.id))
+      env_.log.info("ring", "node " + to_string(node.id) + " is at " + node.address + " now");
+    told_[node.id] = Told::nothing;
+  }
+}
+
+void RingKeeper::tell_of_service(const RingNode& node, bool serves) {
+  Told& told = told_[node.id];
+  if (serves == (told == Told::up)) return;
+  if (told == Told::nothing) tell(RingEvent::What::came, node);
+  told = serves ? Told::up : Told::down;
+  tell(serves ? RingEvent::What::up : RingEvent::What::down, node);
+}
+
+void RingKeeper::set_serves_clients(bool serves) {
+  serves_clients_ = serves;
+  if (replicas_ != nullptr) replicas_->member().serves_clients = serves;
+}
+
+void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
+  const RingRef before = std::exchange(ring_, std::move(ring));
+  if (before) {
+    tell_of_changes(before);
+    const auto was = before->find(info_.host_id), is = ring_->find(info_.host_id);
+    if (was && is && before->node(*was).is_moving() && ring_->node(*is).state == State::joining &&
+        ring_->node(*is).tokens.empty())
+      env_.log.warning("ring",
+                       "the ring goes on without this node, which did not answer or has a full disk: it joins anew "
+                       "as soon as it can");
+    if (was && is && before->node(*was).state == State::leaving && ring_->node(*is).state == State::normal)
+      env_.log.warning("ring",
+                       "this node stays, since a dead one is let go first: `ringlet decommission` again afterwards");
+  }
+  if (replicas_ == nullptr) {
+    replicas_ = &replicas;
+    replicas.member().serves_clients = serves_clients_;
+    running_.spawn(keep());
+  }
+  show_disks();
+  news_.notify_all();
+}
+
+void RingKeeper::stop() {
+  stopping_ = true;
+  transfer_.stop();
+  news_.notify_all();
+}
+
+Task<void> RingKeeper::keep() {
+  co_await Executor::current()->yield();  // whoever told of the ring goes on first
+  while (!stopping_) {
+    const RingRef ring = ring_;
+    replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
+    co_await greet_all(*ring);
+    const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
+    if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
+      running_.spawn(bring(ring));
+    if (auto moved = find_moved(*ring); moved && !placing_ && !stopping_ && !was_let_go())
+      running_.spawn(tell_place(ring, *std::move(moved)));
+    if (!placing_ && !stopping_ && !was_let_go() && replicas_->member().generations.has_to_fetch())
+      running_.spawn(replace_self(ring));
+    if (pause > Duration{} && !stopping_) (void)co_await news_.wait_until(env_.clock.now() + pause);
+  }
+}
+
+Task<void> RingKeeper::greet_all(const Ring& ring) {
+  TaskGroup greeted;
+  for (const RingNode& node : ring.nodes())
+    if (node.id != info_.host_id) greeted.spawn(greet(node.id));
+  co_await greeted.join();
+  if (info_.guardrails.bounds(Guardrail::data_disk_usage_percentage) && disk_usage_.is_old(env_.clock.now())) {
+    co_await disk_usage_.look(env_);
+    replicas_->member().own_disk = disk_level(info_.guardrails, disk_usage_.percent());
+  }
+  show_disks();
+  look_elsewhere(ring);
+}
+
+// To all shards. Call it after greetings, and whenever the ring has changed.
+void RingKeeper::show_disks() {
+  RingMember& member = replicas_->member();
+  size_t index = 0;
+  for (const RingNode& node : ring_->nodes())
+    member.disks[index++] = node.id == info_.host_id ? member.own_disk.load() : replicas_->health().disk(node.id);
+}
+
+// Where the ring cannot do that now: at the next look.
+Task<void> RingKeeper::replace_self(RingRef ring) {
+  const auto at = ring->find(info_.host_id);
+  if (!at || ring->node(*at).state != State::normal) co_return;
+  placing_ = true;
+  RingNode own = ring->node(*at);
+  own.state = State::replacing;
+  CatalogCommand command{catalog_.schema()->version, {PutNode{std::move(own)}}};
+  const bool is_newest = co_await catalog_.ring() == ring;
+  if (is_newest && make_way(*ring, ring->node(*at), command) && co_await catalog_.propose(std::move(command))) {
+    env_.log.warning("ring",
+                     "this node was started from an older copy of its data directory: it fetches what the others hold");
+    replicas_->member().generations.is_fetching();
+    replicas_->member().owes_repair = true;
+  }
+  placing_ = false;
+}
+
+// --- who answers -----------------------------------------------------------------------------------------------------
+
+Task<void> RingKeeper::greet(NodeId node) {
+  (void)co_await replicas_->greet(node);
+  const PeerHealth& health = replicas_->health();
+  const bool answers = !health.is_down(node);
+  if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
+      serves.has_value() && has_place(ring_, node))
+    tell_of_service(ring_->node(*ring_->find(node)), *serves);
+  if (const auto at = ring_->find(node); at && health.is_stranger(node) && !replicas_->places().has_moved(node)) {
+    const RingNode missed = ring_->node(*at);
+    if (!answers) note_lost(missed);
+    co_await tell_stranger(missed);
+  }
+  Sight& sight = sights_[node];
+  sight.clock_ahead_s = health.clock_ahead_s(node);
+  sight.is_full = health.is_full(node);
+  // A node that has all of its data says 0, perhaps before this one has heard of its next step.
+  const auto at = ring_->find(node);
+  sight.progress = at && ring_->node(*at).is_moving() ? std::max(sight.progress, health.thousandths(node) / 1000.0) : 0;
+  if (answers) sight.has_lost_data = false;
+  if (std::exchange(sight.answers, answers) == answers) co_return;
+  sight.since = env_.clock.wall();
+  if (!has_place(ring_, node)) co_return;
+  const RingNode& entry = ring_->node(*ring_->find(node));
+  const std::string what = "node " + entry.address + (answers ? " answers again" : " does not answer any more");
+  env_.log.write(answers ? LogLevel::info : LogLevel::warning, "ring", what);
+}
+
+RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {
+  const auto found = sights_.find(node);
+  Sight sight = found == sights_.end() ? Sight{} : found->second;
+  // Requests may have found out since the last look.
+  if (replicas_ != nullptr) sight.answers &= !replicas_->health().is_down(node);
+  return sight;
+}
+
+// One answer in vain keeps a node from moving, two end its move.
+NodeSet RingKeeper::who_answers(const Ring& ring) const {
+  NodeSet answering;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode& node = ring.nodes()[i];
+    answering[i] = !(node.is_moving() ? replicas_->health().is_down(node.id) : replicas_->health().is_silent(node.id));
+  }
+  return answering;
+}
+
+// A replacement tells by itself that it has its place. By then the lost node's vote must have passed on, or the next loss ends the majority.
+bool RingKeeper::waits_for_votes(const Ring& ring) const {
+  const auto own = ring.find(info_.host_id);
+  return own && ring.node(*own).state == State::replacing &&
+         next_members(ring, catalog_.members(), info_.host_id, who_answers(ring));
+}
+
+Task<Duration> RingKeeper::lead(RingRef ring) {
+  const raft::Members& members = catalog_.members();
+  const bool is_only_voter = members.voters == std::set<NodeId>{info_.host_id};
+  if (!catalog_.leads() && !is_only_voter) co_return kLookEvery;
+  NodeSet answering = who_answers(*ring);
+  auto next_vote = next_members(*ring, members, info_.host_id, answering);
+  const bool votes_are_settled = !next_vote;
+  const Duration pause = votes_are_settled ? kLookEvery : kLookSoon;
+  if (next_vote) (void)co_await catalog_.change_members(*std::move(next_vote));  // or at the next look
+  for (size_t i = 0; i < ring->nodes().size(); ++i)
+    if (replicas_->health().is_full(ring->nodes()[i].id)) answering.reset(i);
+  const SchemaVersion base = catalog_.schema()->version;
+  const bool is_newest = co_await catalog_.ring() == ring;
+  const auto is_settled = [](const RingNode& node) { return node.state == State::normal; };
+  if (!is_newest || std::ranges::all_of(ring->nodes(), is_settled)) co_return pause;
+  const auto choose = [&] { return next_place(*ring, answering, dice_->next()); };
+  auto next = co_await run_on(env_.asked, choose);  // tokens take some thought
+  if (!next) co_return pause;
+  const auto* placed = std::get_if<PutNode>(&*next);
+  const bool comes_to_rest = placed == nullptr || placed->node.state == State::normal;
+  if (comes_to_rest && !votes_are_settled) co_return pause;
+  if (placed == nullptr && !co_await has_heard(std::get<DropNode>(*next).node, *ring)) co_return pause;
+  env_.log.info("ring", news_of(*next, *ring, replicas_->health()));
+  const auto done = co_await catalog_.propose({base, {*std::move(next)}});
+  co_return done || done.error().code == Errc::busy ? Duration{} : pause;
+}
+
+// True as well for who does not answer.
+Task<bool> RingKeeper::has_heard(NodeId node, const Ring& ring) {
+  if (node == info_.host_id) co_return true;
+  const auto known = co_await replicas_->greet(node);
+  co_return !known || known->ring >= ring.version();
+}
+
+// Whose data is on its way: who moves brings it; for a dead node, whoever leads.
+bool RingKeeper::has_to_bring(const Ring& ring) const {
+  const auto moving = std::ranges::find_if(ring.nodes(), &RingNode::is_moving);
+  if (moving == ring.nodes().end()) return false;
+  if (moving->id == info_.host_id)
+    return moving->state == State::joining || moving->state == State::leaving || moving->state == State::replacing;
+  return moving->state == State::dead && catalog_.leads();
+}
+
+Task<void> RingKeeper::bring(RingRef ring) {
+  bringing_ = true;
+  RingNode moving = *std::ranges::find_if(ring->nodes(), &RingNode::is_moving);
+  const SchemaRef schema = catalog_.schema();
+  Status brought = fail(Errc::busy, "the ring has changed");
+  if (co_await catalog_.ring() == ring) brought = co_await transfer_.bring_all(*replicas_, local_, ring, schema);
+  if (brought) {
+    moving.state = moving.state == State::joining     ? State::joined
+                   : moving.state == State::replacing ? State::normal
+                                                      : State::left;
+    CatalogCommand command{schema->version, {}};
+    for (RingNode node : ring->nodes()) {
+      if (!node.is_moving()) continue;
+      node.state = moving.state;
+      command.changes.emplace_back(PutNode{std::move(node)});
+    }
+    const auto done = co_await catalog_.propose(std::move(command));
+    if (!done) brought = fail(done.error());
+  }
+  if (brought && transfer_.has_lost())
+    env_.log.warning(
+        "ring", "rows whose only copy was on " +
+                    (moving.state == State::normal ? "the node that this one replaces" : "node " + moving.address) +
+                    " are lost");
+  if (brought && moving.state == State::normal)
+    env_.log.info("ring", "this node has fetched what its place held before");
+  if (!brought && brought.error().code != Errc::busy && !stopping_) {
+    const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
+    env_.log.warning("ring", "not all data is where it belongs yet, its transfer goes on: " + brought.error().detail +
+                                 (may_be_stuck ? ". If another node is dead for good, stop this one, let both go by "
+                                                 "`ringlet decommission ADDRESS`, and let new ones join"
+                                               : ""));
+  }
+  bringing_ = false;
+  if (brought) news_.notify_all();
+}
+
+// Another node that joins waits: it may need what only this one had, and begins again once that is settled. A leave cannot end while a node
+// is dead that is to take over, and so is called off.
+Status RingKeeper::make_way(const Ring& ring, const RingNode& changing, CatalogCommand& command) const {
+  const bool is_dead = changing.state == State::dead;
+  for (RingNode other : ring.nodes()) {
+    if (other.id == changing.id || !other.is_moving() || (is_dead && other.state == State::dead)) continue;
+    if (other.state == State::joining)
+      other.tokens.clear();
+    else if (is_dead && other.state == State::leaving)
+      other.state = State::normal;
+    else if (other.state == State::dead)
+      return fail(Errc::invalid, "node " + other.address +
+                                     " is just being let go: wait until `ringlet ring` says that it is done. If node " +
+                                     changing.address + " is dead as well, let it go, too");
+    else if (other.state == State::replacing && is_dead)
+      return fail(Errc::invalid, "node " + other.address + " is fetching its data: if that cannot end without node " +
+                                     changing.address + ", stop it and let it go first");
+    else
+      return fail(Errc::invalid,
+                  "node " + other.address + " is just coming or going: wait until `ringlet ring` says that it is done");
+    command.changes.emplace_back(PutNode{std::move(other)});
+  }
+  return {};
+}
+
+bool RingKeeper::is_another_down(const Ring& ring, const NodeId& beside) const {
+  return std::ranges::any_of(ring.nodes(), [&](const RingNode& node) {
+    return node.id != beside && node.state == State::normal && replicas_->health().is_down(node.id);
+  });
+}
+
+Task<Status> RingKeeper::let_go(std::string which) {
+  const Instant patience = env_.clock.now() + seconds(kCatalogSecondsMax);
+  while (true) {
+    const SchemaVersion base = catalog_.schema()->version;
+    const RingRef ring = co_await catalog_.ring();
+    if (!ring || replicas_ == nullptr) co_return fail(Errc::invalid, "this node is alone: there is no ring to leave");
+    const RingNode* found = find_node(*ring, which.empty() ? to_string(info_.host_id) : which);
+    if (found == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
+    const auto has_its_place = [](const RingNode& node) { return node.state == State::normal; };
+    if (has_its_place(*found) && std::ranges::count_if(ring->nodes(), has_its_place) == 1)
+      co_return fail(Errc::invalid, "it is the last node that has its place: nobody could take its data");
+    if (found->id != info_.host_id && !replicas_->health().is_down(found->id))
+      co_return fail(Errc::invalid,
+                     "node " + found->address + " answers: have it leave by itself, with --host " + found->address);
+    const bool is_self = found->id == info_.host_id;
+    const bool cannot_fetch = found->state == State::replacing && !is_self && is_another_down(*ring, found->id);
+    if (found->state == State::replacing && !cannot_fetch)
+      co_return fail(Errc::invalid,
+                     "node " + found->address +
+                         " has not fetched all of its data yet. Wait until it has; if it does not come back, " +
+                         how_to_replace(found->address));
+    if (found->state == State::joined) {  // it gets its vote now, and its place then
+      if (stopping_ || env_.clock.now() >= patience)
+        co_return fail(Errc::busy, "node " + found->address + " is just getting its place: ask again in a moment");
+      (void)co_await news_.wait_until(env_.clock.now() + kLookSoon);
+      continue;
+    }
+    const bool died_moving = cannot_fetch || (!is_self && found->state == State::leaving);
+    const bool is_joining = found->state == State::joining;                         // nothing is read from it yet
+    if (!has_its_place(*found) && !died_moving && !is_joining) co_return Status{};  // it is on its way
+    if (is_self && !is_joining) CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found));
+    RingNode leaving = *found;
+    leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
+    if (is_joining) leaving.tokens.clear();
+    CatalogCommand command{base, {PutNode{leaving}}};
+    if (!is_joining) CO_TRY_STATUS(make_way(*ring, leaving, command));
+    const auto done = co_await catalog_.propose(std::move(command));
+    if (done) co_return Status{};
+    if (done.error().code != Errc::busy) co_return fail(done.error());
+  }
+}
+
+}  // namespace ringlet

@@ -1,0 +1,126 @@
+// RingKeeper: this node's part in changes of its ring. Whoever was invited is let in here; the node that leads the catalog takes the next
+// step for who comes or leaves (core/ring/ring_plan.h); and where that is this node, or a dead one that this node acts for, it brings the
+// data to those who will own it (range_transfer.h).
+//
+// Always holds
+//   - all that a change needs to go on is in the catalog: whoever leads after a crash goes on with it
+//   - a change counts as done only when the votes have followed it
+//   - each second every other node is greeted, so that all know who answers
+//   - drivers hear that a node has come or is up only when that node has just said that it serves clients
+//   - the ring has each node where that says it is: who was started at another address changes its own entry, and where that node
+//     cannot reach the leader, a node that has its word does
+//   - who was started from an older copy of its data directory (core/cluster/generations.h) replaces itself: nobody reads there until the
+//     node has fetched what the others hold
+// On shard 0's executor, which owns the catalog. A node that is alone does nothing of it until it lets somebody in.
+#pragma once
+
+#include "core/cluster/range_transfer.h"
+#include "core/membership/ring_event.h"
+#include "core/meta/catalog.h"
+#include "core/query/disk_usage.h"
+#include "core/ring/node_info.h"
+
+namespace ringlet {
+
+class RingKeeper {
+ public:
+  // `through`: where this node once came into the ring, or has to look for it now that it finds nobody; may be empty.
+  RingKeeper(Env& env, LocalStore& local, Catalog& catalog, const NodeInfo& info, std::string through,
+             RingListener listener)
+      : env_(env),
+        local_(local),
+        catalog_(catalog),
+        info_(info),
+        through_(std::move(through)),
+        listener_(std::move(listener)),
+        dice_(env.rng.stream("ring")) {}
+
+  // A node that was invited: in the ring from now on, though without tokens yet, or in the place of `replaced`, which has lost its data. The
+  // ring as it is then.
+  Task<Result<RingRef>> let_in(RingNode guest, std::optional<NodeId> replaced);
+  // Whose place an invitation may promise, by address or id: it is in the ring, and does not answer.
+  Task<Result<NodeId>> find_lost(std::string which);
+  // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
+  std::string note_refused(const RingNode& guest);
+
+  // How a node is asked that is not of this ring; set before the node takes part.
+  using AskStranger = std::function<Task<Result<Bytes>>(std::string address, Bytes question, Instant deadline)>;
+  void reach_strangers(AskStranger ask) { ask_stranger_ = std::move(ask); }
+
+  void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
+
+  // This node begins to leave; or another one, by its address or id, which does not answer any more. Dead nodes go together:
+  // the data of one may have to be read from another, or brought there.
+  Task<Status> let_go(std::string which);
+
+  // This node takes part in the catalog's ring, or in a newer version of it.
+  void ring_changed(RingRef ring, Replicas& replicas);
+  void stop();
+  Task<void> join() { return running_.join(); }  // once the catalog has stopped, which ends what waits for it
+
+  const RangeTransfer& transfer() const { return transfer_; }
+  struct Sight {
+    bool answers = true;
+    Timestamp since{0};          // 0: since this node runs
+    bool has_lost_data = false;  // another node is at its address, or asks there to be let in
+    int64_t clock_ahead_s = 0;   // of this node's
+    bool is_full = false;        // its disk: it cannot write
+    double progress = 0;         // of its transfer, 0 to 1
+  };
+  Sight sight_of(const NodeId& node) const;
+  const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone
+  bool is_alone() const { return replicas_ == nullptr; }
+  bool was_let_go() const { return replicas_ != nullptr && replicas_->was_let_go(); }
+
+ private:
+  Task<void> keep();
+  Task<void> greet_all(const Ring& ring);
+  void show_disks();
+  NodeSet who_answers(const Ring& ring) const;
+  bool waits_for_votes(const Ring& ring) const;
+  void look_elsewhere(const Ring& ring);
+  void look_where_told(const Ring& ring, const NodeId& missed);
+  std::optional<RingNode> find_moved(const Ring& ring) const;
+  Result<CatalogCommand> put_in_place(const Ring& ring, const RingNode& moved);
+  Task<void> tell_place(RingRef ring, RingNode moved);
+  Task<void> replace_self(RingRef ring);
+  void tell_of_changes(const RingRef& before);
+  Task<Duration> lead(RingRef ring);                    // returns when to look again
+  Task<bool> has_heard(NodeId node, const Ring& ring);  // of this version
+  bool has_to_bring(const Ring& ring) const;
+  Task<void> bring(RingRef ring);
+  Task<void> greet(NodeId node);
+  void note_lost(const RingNode& node);
+  Task<void> tell_stranger(const RingNode& missed);
+  Status replace(const RingRef& ring, const NodeId& lost, RingNode& guest, CatalogCommand& command) const;
+  Status make_way(const Ring& ring, const RingNode& changing, CatalogCommand& command) const;
+  bool is_another_down(const Ring& ring, const NodeId& beside) const;
+  void tell(RingEvent::What what, const RingNode& node);
+  void tell_of_service(const RingNode& node, bool serves);
+  RingNode own_entry() const;
+
+  Env& env_;
+  LocalStore& local_;
+  Catalog& catalog_;
+  const NodeInfo& info_;
+  const std::string through_;
+  const RingListener listener_;
+  RangeTransfer transfer_;
+  const std::unique_ptr<Rng> dice_;
+  Replicas* replicas_ = nullptr;  // null: this node is alone
+  RingRef ring_;                  // the newest that is in force here
+  std::map<NodeId, Sight> sights_;
+  enum class Told : uint8_t { up, down, nothing };
+  std::map<NodeId, Told> told_;  // what drivers know of nodes that have their place; at a start: up
+  bool serves_clients_ = false;
+  DiskUsage disk_usage_;
+  AskStranger ask_stranger_;
+  std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
+  bool bringing_ = false, stopping_ = false;
+  bool placing_ = false, told_of_conflict_ = false;  // of an entry
+  std::optional<Instant> alone_since_;               // no majority answers
+  Event news_;
+  TaskGroup running_;
+};
+
+}  // namespace ringlet

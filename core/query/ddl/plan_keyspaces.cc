@@ -1,0 +1,175 @@
+// CREATE, ALTER and DROP KEYSPACE.
+#include <algorithm>
+#include <charconv>
+
+#include "core/base/limits.h"
+#include "core/query/ddl/schema_plan.h"
+#include "core/query/ddl/statement_properties.h"
+#include "core/query/system/system_tables.h"
+
+namespace ringlet {
+namespace {
+
+using Map = StatementProperties::Map;
+constexpr std::string_view kLocator = "org.apache.cassandra.locator.";
+constexpr const char* kFactor = "replication_factor";
+
+std::unexpected<Error> config(std::string detail) { return fail(Errc::config, std::move(detail)); }
+
+Status check_factor(const std::string& factor) {
+  int number = -1;
+  const auto [end, error] = std::from_chars(factor.data(), factor.data() + factor.size(), number);
+  if (error == std::errc() && end == factor.data() + factor.size() && number >= 0) return {};
+  return config("Replication factor must be numeric and not negative; found " + factor);
+}
+
+struct Replication {
+  const std::string& keyspace;
+  const DataCenters& data_centers;
+  std::vector<std::string>& warnings;
+
+  Result<Map> stored(Map given, const Map& previous) const {
+    const auto named = given.extract("class");
+    if (named.empty() || named.mapped().empty()) return config("Missing replication strategy class");
+    std::string name = named.mapped();
+    if (name.find('.') == name.npos) name = std::string(kLocator) + name;
+    const std::string simple = name.starts_with(kLocator) ? name.substr(kLocator.size()) : "";
+    if (simple == "LocalStrategy")
+      return fail(Errc::invalid, "Unable to use given strategy class: LocalStrategy is reserved for internal use.");
+    if (simple != "SimpleStrategy" && simple != "NetworkTopologyStrategy")
+      return config("Unable to find replication strategy class '" + name + "'");
+    TRY(Map options, simple == "SimpleStrategy" ? simple_options(std::move(given), previous)
+                                                : network_options(std::move(given), previous));
+    for (const auto& [key, factor] : options) warn_above_nodes(key, factor);
+    options["class"] = name;
+    return options;
+  }
+
+ private:
+  // Without a factor: the one that the keyspace had, else one copy.
+  Result<Map> simple_options(Map given, const Map& previous) const {
+    const auto before = previous.find(kFactor);
+    given.emplace(kFactor, before == previous.end() ? "1" : before->second);
+    if (given.size() > 1) return unrecognized(given, "SimpleStrategy");
+    TRY_STATUS(check_factor(given[kFactor]));
+    return given;
+  }
+
+  // replication_factor stands for every data center that is not named; an ALTER never changes those that were. Nothing at all:
+  // what the keyspace had, else one copy in each.
+  Result<Map> network_options(Map given, const Map& previous) const {
+    std::optional<std::string> factor;
+    if (const auto named = given.extract(kFactor)) {
+      factor = named.mapped();
+    } else if (given.empty()) {
+      const auto before = previous.find(kFactor);
+      factor = before == previous.end() ? "1" : before->second;
+    }
+    if (factor) {
+      for (const auto& [key, value] : previous)
+        if (key != "class" && key != kFactor) given.emplace(key, value);
+      for (const auto& [name, nodes] : data_centers) given.emplace(name, *factor);
+    }
+    for (const auto& [key, value] : given) {
+      if (!data_centers.contains(key)) return unrecognized(given, "NetworkTopologyStrategy");
+      TRY_STATUS(check_factor(value));
+    }
+    std::erase_if(given, [](const auto& entry) { return entry.second == "0"; });
+    return given;
+  }
+
+  std::unexpected<Error> unrecognized(const Map& given, const std::string& strategy) const {
+    const bool is_simple = strategy == "SimpleStrategy";
+    std::string strange, known;
+    for (const auto& [key, value] : given)
+      if (is_simple ? key != kFactor : !data_centers.contains(key)) strange += (strange.empty() ? "" : ", ") + key;
+    for (const auto& [name, nodes] : data_centers) known += (known.empty() ? "" : ", ") + name;
+    return config("Unrecognized strategy option {" + strange + "} passed to " + strategy + " for keyspace " + keyspace +
+                  (is_simple ? "" : ": the data centres there are: " + known));
+  }
+
+  void warn_above_nodes(const std::string& where, const std::string& factor) const {
+    uint32_t nodes = 0, wanted = 0;
+    for (const auto& [name, count] : data_centers)
+      if (where == kFactor || where == name) nodes += count;
+    std::from_chars(factor.data(), factor.data() + factor.size(), wanted);
+    if (wanted <= nodes) return;
+    warnings.push_back("Your replication factor " + factor + " for keyspace " + keyspace +
+                       " is higher than the number of nodes " + std::to_string(nodes) +
+                       (where == kFactor ? "" : " for datacenter " + where));
+  }
+};
+
+// Applies the properties of CREATE or ALTER to `put`, which comes with the values that hold where a property is not
+// written.
+Result<std::vector<std::string>> apply_properties(const cql::PropertyMap& written, const SchemaPlanning& planning,
+                                                  PutKeyspace& put) {
+  std::vector<std::string> warnings;
+  TRY(StatementProperties properties, StatementProperties::of(written));
+  TRY(auto replication, properties.map("replication"));
+  TRY(const auto durable, properties.boolean("durable_writes"));
+  for (const char* ignored : {"tablets", "storage"})
+    if (properties.ignore(ignored)) warnings.push_back(std::string("Property '") + ignored + "' has no effect here");
+  TRY_STATUS(properties.nothing_left());
+  if (!replication && put.replication.empty()) return fail(Errc::invalid, "Missing mandatory option 'replication'");
+  if (replication) {
+    TRY(put.replication,
+        Replication(put.name, planning.data_centers, warnings).stored(std::move(*replication), put.replication));
+  }
+  put.durable_writes = durable.value_or(put.durable_writes);
+  return warnings;
+}
+
+}  // namespace
+
+SchemaPlan plan_create_keyspace(const cql::CreateKeyspace& create, const Schema& schema,
+                                const SchemaPlanning& planning) {
+  // Unlike all other DDL on system keyspaces, CREATE is refused as invalid, not as unauthorized: nobody has rights on
+  // what is yet to be made.
+  const bool replicated_system = replicated_system_keyspace(create.name) != nullptr;
+  if (is_system_keyspace(create.name) && !replicated_system)
+    return fail(Errc::invalid, "System keyspace '" + create.name + "' is not user-modifiable");
+  TRY_STATUS(check_keyspace_name(create.name));
+  PutKeyspace put{create.name, {}, true};
+  TRY(auto warnings, apply_properties(create.properties, planning, put));
+  const KeyspaceRef known = schema.keyspace(create.name);
+  if (replicated_system || (known && !is_own_telemetry(*known))) {
+    if (create.if_not_exists) return std::nullopt;
+    return fail(Errc::already_exists, "Cannot add existing keyspace \"" + create.name + "\"", {create.name, ""});
+  }
+  if (!known && schema.keyspaces.size() >= kKeyspacesMax)
+    return fail(Errc::invalid, "there may be at most " + std::to_string(kKeyspacesMax) + " keyspaces: drop one first");
+  auto plan = schema_plan(schema, std::move(put), "CREATED", "KEYSPACE", create.name);
+  plan.warnings = std::move(warnings);
+  return plan;
+}
+
+SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& schema, const SchemaPlanning& planning) {
+  KeyspaceRef keyspace = schema.keyspace(alter.name);
+  if (!keyspace) keyspace = replicated_system_keyspace(alter.name);
+  if (!keyspace) {
+    TRY_STATUS(check_user_keyspace(alter.name));
+    if (alter.if_exists) return std::nullopt;
+    TRY(keyspace, existing_keyspace(schema, alter.name));
+  }
+  PutKeyspace put{alter.name, keyspace->replication, keyspace->durable_writes};
+  TRY(auto warnings, apply_properties(alter.properties, planning, put));
+  uint32_t nodes = 0;
+  for (const auto& [name, count] : planning.data_centers) nodes += count;
+  if (nodes > 1 && !keyspace->tables.empty() && put.replication != keyspace->replication)
+    warnings.push_back("The nodes now bring the rows of " + alter.name +
+                       " to their new replicas, and reads may miss rows meanwhile: `ringlet repair " + alter.name +
+                       "` on every node returns when that is done");
+  auto plan = schema_plan(schema, std::move(put), "UPDATED", "KEYSPACE", alter.name);
+  plan.warnings = std::move(warnings);
+  return plan;
+}
+
+SchemaPlan plan_drop_keyspace(const cql::DropKeyspace& drop, const Schema& schema, const SchemaPlanning&) {
+  TRY_STATUS(check_user_keyspace(drop.name));
+  if (drop.if_exists && !schema.keyspace(drop.name)) return std::nullopt;
+  TRY(const KeyspaceRef keyspace, existing_keyspace(schema, drop.name));
+  return schema_plan(schema, DropKeyspace{keyspace->name}, "DROPPED", "KEYSPACE", keyspace->name);
+}
+
+}  // namespace ringlet

@@ -1,0 +1,161 @@
+// Counts by sets of nodes: a part is met when enough of it answered, and impossible when too many of it failed.
+#include "core/ring/quorum.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+
+namespace ringlet {
+namespace {
+
+NodeSet set_of(std::span<const NodeIndex> nodes) {
+  NodeSet set;
+  for (const NodeIndex node : nodes) set.set(node.raw);
+  return set;
+}
+
+uint32_t count(const NodeSet& set) { return static_cast<uint32_t>(set.count()); }
+
+bool is_local(Consistency level) {
+  return level == Consistency::local_one || level == Consistency::local_quorum || level == Consistency::local_serial;
+}
+
+}  // namespace
+
+Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes& replicas, const std::string& own)
+    : level_(level) {
+  const ReplicationFactors& factors = placement.factors();
+  const NodeSet all = set_of(replicas.owners) | set_of(replicas.joining);
+  if (level == Consistency::each_quorum && factors.by_data_center) {
+    for (const auto& [center, factor] : factors.of_center)
+      parts_.push_back({all & placement.ring().in_data_center(center), replicas_needed(level, factor), center});
+  } else if (is_local(level)) {
+    parts_.push_back({all & placement.ring().in_data_center(own), replicas_needed(level, factors.in(own)), {}});
+  } else {
+    parts_.push_back({all, replicas_needed(level, factors.total), {}});
+  }
+}
+
+Quorum Quorum::of_read(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
+                       const std::string& own_data_center) {
+  if (PLANTED(quorum_read_from_one)) level = Consistency::one;
+  return Quorum(level, placement, {replicas.owners, {}}, own_data_center);
+}
+
+static bool is_replaced(const Placement& placement, const ReplicaNodes& replicas) {
+  return !replicas.joining.empty() &&
+         placement.ring().node(replicas.joining.front()).state == RingNode::State::replacing;
+}
+
+Quorum Quorum::of_acceptors(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
+                            const std::string& own_data_center) {
+  return is_replaced(placement, replicas) ? Quorum(level, placement, {replicas.owners, {}}, own_data_center)
+                                          : of_write(level, placement, replicas, own_data_center);
+}
+
+Quorum Quorum::of_write(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
+                        const std::string& own_data_center) {
+  Quorum quorum(level, placement, replicas, own_data_center);
+  if (level == Consistency::any || replicas.joining.empty() || is_replaced(placement, replicas)) return quorum;
+  if (PLANTED(newcomer_not_waited_for)) return quorum;
+  const NodeSet joining = set_of(replicas.joining);
+  for (Part& part : quorum.parts_) part.needed += count(part.replicas & joining);
+  return quorum;
+}
+
+Status Quorum::check_alive(const NodeSet& alive) const {
+  if (level_ == Consistency::any) return {};
+  for (const Part& part : parts_) {
+    const uint32_t there = count(part.replicas & alive);
+    if (there < part.needed) return unavailable(level_, part.needed, there, part.data_center);
+  }
+  return {};
+}
+
+void Quorum::put_needed_first(std::vector<NodeIndex>& replicas) const {
+  if (parts_.size() == 1) return;
+  std::vector<NodeIndex> needed;
+  for (const Part& part : parts_) {
+    uint32_t left = part.needed;
+    for (const NodeIndex replica : replicas)
+      if (left > 0 && part.replicas.test(replica.raw)) {
+        needed.push_back(replica);
+        --left;
+      }
+  }
+  const auto is_needed = [&needed](NodeIndex replica) { return std::ranges::find(needed, replica) != needed.end(); };
+  std::erase_if(replicas, is_needed);
+  replicas.insert(replicas.begin(), needed.begin(), needed.end());
+}
+
+bool Quorum::counts(NodeIndex replica) const {
+  return std::ranges::any_of(parts_, [&](const Part& part) { return part.replicas.test(replica.raw); });
+}
+
+Quorum::Verdict Quorum::answered(NodeIndex replica) {
+  answered_.set(replica.raw);
+  return verdict();
+}
+
+Quorum::Verdict Quorum::failed(NodeIndex replica, Errc why) {
+  failed_.set(replica.raw);
+  if (why != Errc::timeout && why != Errc::unavailable) refused_.set(replica.raw);
+  if (why == Errc::no_space || why == Errc::io || why == Errc::corrupt) broken_.set(replica.raw);
+  return verdict();
+}
+
+Quorum::Verdict Quorum::hinted(NodeIndex replica) {
+  return level_ == Consistency::any ? answered(replica) : failed(replica);
+}
+
+Quorum::Verdict Quorum::verdict() const {
+  Verdict worst = Verdict::done;
+  for (const Part& part : parts_) {
+    if (count(part.replicas & answered_) >= part.needed) continue;
+    const NodeSet hopeful = part.replicas & (answered_ | ~failed_);
+    if (count(hopeful) < part.needed) return Verdict::impossible;
+    worst = Verdict::wait;
+  }
+  return worst;
+}
+
+uint32_t Quorum::required() const {
+  uint32_t sum = 0;
+  for (const Part& part : parts_) sum += part.needed;
+  return sum;
+}
+
+uint32_t Quorum::received() const {
+  uint32_t sum = 0;
+  for (const Part& part : parts_) sum += std::min(part.needed, count(part.replicas & answered_));
+  return sum;
+}
+
+constexpr size_t kLateNodes = 5;  // among a timeout's arguments, behind those that the protocol wants
+
+std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, const std::string& problem) const {
+  std::string late;
+  const NodeSet waited_for = verdict() == Verdict::impossible ? failed_ : asked_;  // the others have had no time yet
+  for (size_t i = 0; i < ring.nodes().size(); ++i)
+    if ((waited_for & ~answered_ & ~refused_).test(i)) late += (late.empty() ? "" : ", ") + ring.nodes()[i].address;
+  const std::string why = late.empty() ? problem : "no answer in time from " + late;
+  auto error = ringlet::timed_out(received(), required(), what + (why.empty() ? "" : ": " + why));
+  blame(error.error(), std::move(late));
+  const auto is_lost = [this](const Part& part) { return count(part.replicas & (answered_ | ~broken_)) < part.needed; };
+  if (std::ranges::any_of(parts_, is_lost))
+    for (size_t i = 0; i < ring.nodes().size(); ++i)
+      if ((broken_ & ~answered_).test(i)) error.error().arguments.push_back(ring.nodes()[i].address);
+  return error;
+}
+
+void blame(Error& timeout, std::string nodes) {
+  timeout.arguments.resize(kLateNodes + 1);
+  timeout.arguments[kLateNodes] = std::move(nodes);
+}
+
+std::string late_nodes(const Error& error) {
+  return error.code == Errc::timeout && error.arguments.size() > kLateNodes ? error.arguments[kLateNodes]
+                                                                            : std::string();
+}
+
+}  // namespace ringlet

@@ -1,0 +1,87 @@
+// One difference between what is and what should be, at a time.
+#include "core/ring/ring_plan.h"
+
+#include <algorithm>
+
+#include "core/ring/token_allocator.h"
+
+namespace ringlet {
+namespace {
+
+constexpr size_t kVotersMax = 7;      // more make no ring safer, and each change slower
+constexpr uint32_t kUsualCopies = 3;  // tokens are placed so that such keyspaces are even
+
+bool stays(const RingNode& node) {
+  return node.state == RingNode::State::normal || node.state == RingNode::State::joined ||
+         node.state == RingNode::State::replacing;
+}
+
+}  // namespace
+
+std::optional<raft::Members> next_members(const Ring& ring, const raft::Members& members, const NodeId& leader,
+                                          const NodeSet& answering) {
+  raft::Members next = members;
+  for (std::set<NodeId>* some : {&next.learners, &next.voters})
+    for (const NodeId& id : *some)
+      if (!ring.find(id)) {
+        some->erase(NodeId(id));
+        return next;
+      }
+  size_t staying = 0, votes = 0;  // of those who stay
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode& node = ring.nodes()[i];
+    staying += stays(node);
+    votes += stays(node) && members.voters.contains(node.id);
+    if (members.contains(node.id) || !answering.test(i)) continue;
+    next.learners.insert(node.id);
+    return next;
+  }
+  const size_t wanted = std::min(kVotersMax, staying - (staying % 2 == 0 && staying > 0 ? 1 : 0));
+  if (votes < wanted)
+    for (size_t i = 0; i < ring.nodes().size(); ++i)
+      if (const RingNode& node = ring.nodes()[i];
+          stays(node) && answering.test(i) && next.learners.erase(node.id) > 0) {
+        next.voters.insert(node.id);
+        return next;
+      }
+  // Who leaves or is dead takes no vote along; the leader gives up its own last, and another one leads then.
+  const auto without_vote_of = [&](bool staying_ones, bool leading_one) {
+    const auto is_meant = [&](const RingNode& node) {
+      return members.voters.contains(node.id) && stays(node) == staying_ones && (node.id == leader) == leading_one;
+    };
+    const auto found = std::ranges::find_if(ring.nodes(), is_meant);
+    if (found == ring.nodes().end()) return false;
+    next.voters.erase(found->id);
+    next.learners.insert(found->id);
+    return true;
+  };
+  if (votes > 0 && without_vote_of(false, false)) return next;
+  if (votes > wanted && without_vote_of(true, false)) return next;
+  if (votes > 0 && without_vote_of(false, true)) return next;
+  return std::nullopt;
+}
+
+std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering, uint64_t seed) {
+  const auto nodes = ring.nodes();
+  const auto answers = [&](const RingNode& node) { return answering.test(static_cast<size_t>(&node - nodes.data())); };
+  if (const auto left = std::ranges::find(nodes, RingNode::State::left, &RingNode::state); left != nodes.end())
+    return DropNode{left->id};
+  if (const auto moving = std::ranges::find_if(nodes, &RingNode::is_moving); moving != nodes.end()) {
+    RingNode next = *moving;
+    if (next.state == RingNode::State::joined) {
+      next.state = RingNode::State::normal;
+      return PutNode{next};
+    }
+    if (next.state != RingNode::State::joining || answers(*moving)) return std::nullopt;
+    next.tokens.clear();
+    return PutNode{next};
+  }
+  const auto waits = [&](const RingNode& node) { return node.state == RingNode::State::joining && answers(node); };
+  const auto waiting = std::ranges::find_if(nodes, waits);
+  if (waiting == nodes.end()) return std::nullopt;
+  RingNode next = *waiting;
+  next.tokens = allocate_tokens(ring, next, kUsualCopies, kTokensPerNode, seed);
+  return PutNode{next};
+}
+
+}  // namespace ringlet

@@ -1,0 +1,336 @@
+// One loop for all roll-ups. A pass of one: the log's new changes, a part of the scan where one runs, then the windows that are due.
+#include "core/rollup/rollups.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/data/change_log.h"
+#include "core/node/node.h"
+
+namespace ringlet {
+namespace {
+
+constexpr std::string_view kComponent = "roll-up";
+constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
+constexpr int64_t kGraceMs = 2000;                  // for rows of a window's last moment
+constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
+constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
+constexpr Duration kStatementWithin = seconds(30);
+constexpr int32_t kPageRows = 500;
+constexpr int kScanPagesAtOnce = 100;
+constexpr int kPlansMax = 256;
+// Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
+constexpr size_t kMemoryParts = 64, kWindowBytes = 96;
+constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
+
+Bytes number_bytes(int64_t number) {
+  Bytes bytes;
+  ByteWriter(bytes).big(number);
+  return bytes;
+}
+int64_t number_in(const std::optional<Bytes>& cell) { return cell ? ByteReader(*cell).big<int64_t>() : 0; }
+int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
+int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
+
+}  // namespace
+
+// --- what people ask for ------------------------------------------------------------------------------------------------
+
+Task<Status> Rollups::add(RollupWish wish) {
+  CO_TRY(const auto statements, rollup_statements(*node_.catalog().schema(), wish));
+  const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
+  if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))
+    co_return fail(Errc::invalid, "there may be " + std::to_string(kRollupsMax) + " roll-ups at most");
+  for (const std::string& statement : statements) CO_TRY_STATUS(co_await run(statement));
+  CO_TRY_STATUS(co_await note(wish.keyspace, wish.target(), static_cast<uint32_t>(wish.every_seconds)));
+  if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
+    work->second.scans_again = true;
+    work->second.next_pass = {};
+  }
+  co_return Status{};
+}
+
+Task<Status> Rollups::remove(std::string keyspace, std::string target) {
+  const TableRef table = node_.catalog().schema()->table(keyspace, target);
+  if (!table || rollup_seconds(*table) == 0)
+    co_return fail(Errc::not_found, "no roll-up fills a table " + keyspace + "." + target);
+  co_return co_await note(std::move(keyspace), std::move(target), 0);
+}
+
+Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t every_seconds) {
+  for (int tries = 1;; ++tries) {
+    const SchemaRef schema = node_.catalog().schema();
+    const TableRef table = schema->table(keyspace, target);
+    if (!table) co_return fail(Errc::not_found, keyspace + "." + target + " was dropped meanwhile");
+    CatalogCommand command{schema->version, {PutTable{with_rollup_seconds(*table, every_seconds)}}};
+    const auto done = co_await node_.catalog().propose(std::move(command));
+    if (done) break;
+    if (done.error().code != Errc::busy || tries == kPlansMax) co_return fail(done.error());
+  }
+  is_woken_ = true;
+  changed_.notify_all();
+  co_return Status{};
+}
+
+std::vector<TableRef> Rollups::targets() const {
+  std::vector<TableRef> found;
+  for (const SchemaRef schema = node_.catalog().schema(); const auto& [name, keyspace] : schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (rollup_seconds(*table) != 0) found.push_back(table);
+  return found;
+}
+
+std::vector<RollupStatus> Rollups::status() const {
+  std::vector<RollupStatus> all;
+  for (const TableRef& target : targets()) {
+    RollupStatus& one =
+        all.emplace_back(target->keyspace, rollup_source(*target), target->name, rollup_seconds(*target), "filling");
+    const auto found = work_.find(target->id);
+    if (found == work_.end()) continue;
+    const Work& work = found->second;
+    if (work.has_passed && !work.scans && !work.scans_again) one.state = "up to date";
+    if (!work.trouble.empty()) one.state = "waiting";
+    one.written_windows = work.written;
+    one.open_windows = work.windows.size();
+    one.trouble = work.trouble;
+  }
+  return all;
+}
+
+// --- the loop -----------------------------------------------------------------------------------------------------------
+
+void Rollups::start() { running_.spawn(keep()); }
+
+Task<void> Rollups::stop() {
+  stopping_ = true;
+  changed_.notify_all();
+  co_await running_.join();
+}
+
+Task<void> Rollups::keep() {
+  const Clock& clock = node_.env().clock;
+  // Without cursors all is read again, and nothing is lost.
+  if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
+    if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
+  stored_at_ = clock.now();
+  while (!stopping_) {
+    is_woken_ = false;
+    const std::vector<TableRef> all = targets();
+    std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
+    Instant next = clock.now() + kPassEveryMost;
+    bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
+    for (const TableRef& target : all) {
+      const auto [at, is_new] = work_.try_emplace(target->id);
+      Work& work = at->second;
+      if (is_new && stored_.contains(target->id)) work.done = work.read = stored_[target->id];
+      if (work.next_pass <= clock.now()) {
+        const bool was_done = work.done.has_value();
+        const Status passed = co_await pass(target, work);
+        const std::string trouble = passed || stopping_ ? "" : passed.error().detail;
+        if (work.trouble.empty() && !trouble.empty())
+          node_.env().log.warning(kComponent, target->keyspace + "." + target->name + " is not filled: " + trouble);
+        work.trouble = trouble;
+        wants_store |= work.done.has_value() != was_done;
+        const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
+        const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+        work.next_pass = clock.now() + (passed && (work.scans || work.scans_again) ? Duration{} : pause);
+      }
+      next = std::min(next, work.next_pass);
+    }
+    if (wants_store) (void)co_await store();
+    if (!stopping_ && !is_woken_) co_await changed_.wait_until(next);
+  }
+  (void)co_await store();
+}
+
+Task<Status> Rollups::pass(const TableRef& target, Work& work) {
+  const Clock& clock = node_.env().clock;
+  CO_TRY(const Rollup rollup, Rollup::of(*node_.catalog().schema(), target));
+  CO_TRY_STATUS(co_await follow_log(rollup, work));
+  const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
+  const Instant written_through = clock.now();
+  CO_TRY_STATUS(co_await write_windows(rollup, work, false));
+  work.has_passed = true;
+  if (work.scans) co_return scanned;
+  if (work.settling && work.settled_at <= written_through) work.done = std::exchange(work.settling, {});
+  if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
+    work.done = work.read;
+    work.settling.reset();
+  } else if (!work.settling) {
+    work.settling = work.read;
+    work.settled_at = clock.now() + millis(rollup.every_ms + kGraceMs);
+  }
+  co_return Status{};
+}
+
+// A stream only ever loses its beginning: while it begins at or before a cursor, nothing behind the cursor is lost.
+Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
+  RollupCursors ends{.log = rollup.log->id};
+  const std::optional<Bytes> first_page;
+  CO_TRY(const Page streams, co_await run(rollup.select_streams, {}, first_page, true));
+  for (const Cells& stream : streams.rows) {
+    Cells values = {stream[0]};
+    CO_TRY(const Page end, co_await run(rollup.select_end, values, first_page, true));
+    if (end.rows.empty()) continue;
+    ends.positions[number_in(stream[0])] = number_in(end.rows[0][0]);
+    const auto cursor = work.read.positions.find(number_in(stream[0]));
+    if (cursor == work.read.positions.end()) continue;
+    values = {stream[0], number_bytes(cursor->second), end.rows[0][0]};
+    Page changes;
+    do {
+      CO_TRY(changes, co_await run(rollup.select_changes, values, changes.next, true));
+      std::erase_if(changes.rows, [](const Cells& row) {
+        return static_cast<ChangeOperation>(row.back()->front()) > ChangeOperation::insert;
+      });
+      CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
+    } while (changes.next);
+  }
+  CO_TRY(const Page beginnings, co_await run(rollup.select_streams, {}, first_page, true));
+  const auto is_followed = [&work](const Cells& stream) {
+    const auto cursor = work.read.positions.find(number_in(stream[0]));
+    return cursor != work.read.positions.end() && number_in(stream[1]) <= cursor->second;
+  };
+  const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
+  const bool is_whole =
+      ends.log == work.read.log && followed == work.read.positions.size() && followed == ends.positions.size();
+  if (std::exchange(work.scans_again, false) || !is_whole) {
+    work.scans = true;
+    work.scanned.reset();
+    work.settling.reset();
+    work.done.reset();
+  }
+  work.read = std::move(ends);
+  co_return Status{};
+}
+
+Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
+  for (int pages = 0; work.scans && pages < kScanPagesAtOnce; ++pages) {
+    CO_TRY(Page keys, co_await run(rollup.select_keys, {}, work.scanned));
+    CO_TRY_STATUS(co_await note_windows(rollup, work, keys.rows));
+    work.scans = keys.next.has_value();
+    work.scanned = std::move(keys.next);
+  }
+  co_return Status{};
+}
+
+// --- windows ------------------------------------------------------------------------------------------------------------
+
+Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
+  const size_t bytes_max = node_.info().memory_bytes / kMemoryParts / work_.size();
+  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, false));
+  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, true));
+  const Instant latest = node_.env().clock.now() + millis(rollup.every_ms + kGraceMs);
+  for (const Cells& row : rows) {
+    const std::optional<Bytes>& time = row[rollup.series_columns];  // a static row has none
+    const int64_t ms = number_in(time);
+    if (!time || time->empty() || ms > kTimeMsMax || ms < -kTimeMsMax) continue;
+    Bytes window;
+    ByteWriter out(window);
+    for (size_t i = 0; i < rollup.series_columns; ++i) out.sized_bytes(row[i].value_or(Bytes()));
+    out.big(floor_to(ms, rollup.every_ms));
+    if (work.windows.try_emplace(window, latest).second) work.windows_bytes += window.size() + kWindowBytes;
+  }
+  co_return Status{};
+}
+
+Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_ones_too) {
+  const Clock& clock = node_.env().clock;
+  // Rows that come from now on are in the log, and are noted by a later pass.
+  const int64_t over_before_ms = clock.wall().raw / 1000 - kGraceMs - rollup.every_ms;
+  const Instant now = clock.now();
+  for (auto at = work.windows.begin(); at != work.windows.end();) {
+    const auto& [window, latest] = *at;
+    if (!open_ones_too && beginning_of(window) > over_before_ms && latest > now) {
+      ++at;
+      continue;
+    }
+    const Result<bool> written = co_await write_window(rollup, window);
+    if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
+    if (!written)  // no later try would read it
+      node_.env().log.warning(kComponent,
+                              "a window of " + base_name_of(*rollup.log) + " is left out: " + written.error().detail);
+    work.written += written.value_or(false) ? 1 : 0;
+    work.windows_bytes -= window.size() + kWindowBytes;
+    at = work.windows.erase(at);
+  }
+  co_return Status{};
+}
+
+Task<Result<bool>> Rollups::write_window(const Rollup& rollup, BytesView window) {
+  Cells key;
+  ByteReader in(window);
+  for (size_t i = 0; i < rollup.series_columns; ++i) key.emplace_back(in.sized_bytes());
+  key.emplace_back(in.rest());
+  CO_TRY(Page before, co_await run(rollup.select_window, key));
+  Cells span = key;
+  span.emplace_back(number_bytes(beginning_of(window) + rollup.every_ms));
+  Rollup::Window sum(rollup);
+  Page page;
+  do {
+    CO_TRY(page, co_await run(rollup.select_rows, span, page.next));
+    for (const Cells& row : page.rows) sum.add(row);
+  } while (page.next);
+  if (sum.samples() == 0) co_return false;
+  const Cells result = sum.result();
+  int64_t timestamp = node_.shards()[ShardId{0}].stamps.next().raw;
+  if (!before.rows.empty()) {
+    Cells& old = before.rows.front();
+    timestamp = std::max(timestamp, std::min(number_in(old.back()), INT64_MAX - 1) + 1);  // by whatever clock that was
+    old.pop_back();
+    if (old == result || number_in(old.front()) > sum.samples()) co_return false;
+  }
+  key.insert(key.end(), result.begin(), result.end());
+  key.emplace_back(number_bytes(timestamp));
+  CO_TRY_STATUS(co_await run(rollup.insert_window, key));
+  co_return true;
+}
+
+// --- the node -----------------------------------------------------------------------------------------------------------
+
+// No cursor is on the medium before the windows that it stands for.
+Task<Status> Rollups::store() {
+  stored_at_ = node_.env().clock.now();
+  std::map<TableId, RollupCursors> done;
+  for (const auto& [target, work] : work_)
+    if (work.done) done[target] = *work.done;
+  if (done == stored_ || (stopping_ && work_.empty())) co_return Status{};
+  for (const TableRef& target : targets()) {
+    auto flush = [&target](Shard& shard) { return shard.engine.flush(target->id); };
+    if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
+  }
+  CO_TRY_STATUS(co_await node_.log().sync());
+  CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
+  stored_ = std::move(done);
+  co_return Status{};
+}
+
+Task<Result<Rollups::Page>> Rollups::run(const std::string& text, const Cells& values, const std::optional<Bytes>& page,
+                                         bool of_log) {
+  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+  const Clock& clock = node_.env().clock;
+  ClientState client;
+  client.identity = {kNodeItself, "ringlet", {}};
+  const RequestContext context{
+      .clock = clock, .deadline = clock.now() + kStatementWithin, .priority = Priority::background};
+  QueryOptions options;
+  options.consistency = of_log || node_.is_alone() ? Consistency::one : Consistency::local_quorum;
+  options.own_record = true;
+  options.page_size = kPageRows;
+  options.paging_state = page;
+  for (const std::optional<Bytes>& value : values)
+    options.values.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
+  co_await Executor::current()->yield();  // clients first
+  CO_TRY(QueryResult answer, co_await node_.processor(ShardId{0}).query(text, options, client, context));
+  Page found;
+  auto* rows = std::get_if<RowsResult>(&answer.body);
+  if (rows == nullptr) co_return found;
+  found.next = std::move(rows->paging_state);
+  found.rows.assign(rows->row_count, Cells(rows->metadata->columns.size()));
+  ByteReader cells(rows->cells);
+  for (Cells& row : found.rows)
+    for (std::optional<Bytes>& cell : row)
+      if (const auto bytes = cells.big<int32_t>(); bytes >= 0) cell.emplace(cells.bytes(static_cast<size_t>(bytes)));
+  co_return found;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,87 @@
+// Rollups: fills the tables of roll-ups (rollup_plan.h), as a client would: it reads in the source's change log which windows were written
+// to, and makes each of them anew from the source's rows once it is over.
+//
+// Always holds
+//   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
+//   - a window's row never gives way to one of fewer samples: a source may expire or be deleted, and its roll-up stays
+//   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
+//   - where the log may have lost changes that were not read, and at first, all of the source is read
+//   - what fails is tried again, and status() says why it failed
+// On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/env/clock.h"
+#include "core/env/event.h"
+#include "core/env/task_group.h"
+#include "core/rollup/rollup_plan.h"
+
+namespace ringlet {
+
+class Node;
+
+struct RollupStatus {
+  std::string keyspace, source, target;
+  uint32_t every_seconds = 0;
+  const char* state = "";        // filling, up to date, waiting
+  uint64_t written_windows = 0;  // since the start
+  uint64_t open_windows = 0;     // that have changes, and are not written yet
+  std::string trouble;
+};
+
+class Rollups {
+ public:
+  explicit Rollups(Node& node) : node_(node) {}  // which outlives it
+  void start();
+  Task<void> stop();  // before the node stops
+
+  // Of a roll-up that is there: adds columns, and reads all of the source again. Errc::invalid says what is wrong.
+  Task<Status> add(RollupWish wish);
+  Task<Status> remove(std::string keyspace,
+                      std::string target);  // its table stays, and so does the source's change log
+  std::vector<RollupStatus> status() const;
+
+ private:
+  struct Work {  // of one roll-up
+    RollupCursors read;
+    std::optional<RollupCursors> done, settling;  // `settling` is done once no window waits that was noted before it
+    Instant settled_at{}, next_pass{};
+    bool scans = false, scans_again = false, has_passed = false;
+    std::optional<Bytes> scanned;      // the scan's paging state
+    std::map<Bytes, Instant> windows;  // series and beginning, with when the window is written at the latest
+    size_t windows_bytes = 0;
+    uint64_t written = 0;
+    std::string trouble;
+  };
+  struct Page {
+    std::vector<Cells> rows;
+    std::optional<Bytes> next;
+  };
+
+  std::vector<TableRef> targets() const;
+  Task<Status> note(std::string keyspace, std::string target, uint32_t every_seconds);
+  Task<void> keep();
+  Task<Status> pass(const TableRef& target, Work& work);
+  Task<Status> follow_log(const Rollup& rollup, Work& work);
+  Task<Status> scan_some(const Rollup& rollup, Work& work);
+  Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
+  Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
+  Task<Result<bool>> write_window(const Rollup& rollup, BytesView window);  // false: its row stays as it is
+  Task<Status> store();
+  Task<Result<Page>> run(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
+                         bool of_log = false);
+
+  Node& node_;
+  std::map<TableId, Work> work_;  // by target; keep() alone adds and removes
+  std::map<TableId, RollupCursors> stored_;
+  Instant stored_at_{};
+  bool stopping_ = false, is_woken_ = false;
+  Event changed_;
+  TaskGroup running_;
+};
+
+}  // namespace ringlet

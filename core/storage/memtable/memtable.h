@@ -1,0 +1,138 @@
+// Memtable: what one shard has written to one table since its last flush: partition -> rows, in key order.
+//
+// Always holds
+//   - the shard's thread writes; once frozen nobody does, and the background executor may read it while the shard does
+//   - a reader at sequence s sees exactly the mutations numbered s and below: a row written while such a reader is about
+//     keeps its older version beside the new one, otherwise the new one is merged in place
+//   - what it says it needs of the commit log (uses) is given back by whoever flushed it
+//   - where the table has indexes, the entries of all values in it are in values(), a memtable of their own
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "core/data/mutation.h"
+#include "core/data/value_index.h"
+#include "core/storage/log/commit_log.h"
+#include "core/storage/memtable/arena.h"
+#include "core/storage/memtable/partition_index.h"
+#include "core/storage/memtable/skip_list.h"
+#include "core/storage/memtable/token_directory.h"
+#include "core/storage/stream/fragment.h"
+
+namespace ringlet {
+
+class Memtable {
+ public:
+  // Hashed tokens are spread evenly, which finds partitions quickly. `ordered`: they rise with the values of an index.
+  enum class Tokens : uint8_t { hashed, ordered };
+  explicit Memtable(TableRef table, Tokens tokens = Tokens::hashed);
+  Memtable(const Memtable&) = delete;
+
+  // `newest_pin`: the highest sequence that a reader now holds; 0 when there is none.
+  void apply(const Mutation& mutation, BytesView prefix, Sequence at, Sequence newest_pin);
+  void apply(MutationReader& mutation, BytesView prefix, Sequence at,
+             Sequence newest_pin);  // its ranges and rows unread
+  // Of a table that no client writes: the first row of a key stays.
+  void put_row(BytesView prefix, BytesView position, BytesView row, Sequence at);
+  // Of a table of entries: those of one row of the base table.
+  void put_entries(const ValueIndex& index, BytesView prefix, KeyTag tag, BytesView position, BytesView row,
+                   Sequence at);
+  void use_log(LogPosition end, uint64_t bytes);  // a mutation in it came from here
+
+  // A write of this partition comes soon: its first cache misses begin now, beside others' work. `near`: second step.
+  void expect(Token token, bool near) const { near ? index_.prefetch_node(token) : index_.prefetch_slot(token); }
+
+  // Never blocks. The range and the memtable must outlive the stream. Null: the one partition asked for is not here.
+  std::unique_ptr<FragmentStream> stream(const ReadRange& range, Sequence at) const;
+
+  // Filters that clients built, in the order of writing. A file has them on their side (filter_slices.h).
+  struct WrittenFilter {
+    Sequence at;
+    BytesView column_and_part, filter, place;  // place: of the row, as entries have it
+  };
+  const std::vector<WrittenFilter>& filters() const { return filters_; }
+
+  bool empty() const { return partitions_.size() == 0; }
+  size_t partitions() const { return partitions_.size(); }
+  // Frees a part of its memory; false: hardly any is left. REQUIRES: the caller is the last owner, and reads nothing
+  // from it any more.
+  bool free_some() { return arena_.free_chunk() || (values_ && values_->free_some()); }
+  size_t bytes() const {
+    return arena_.bytes() + index_.bytes() + directory_.bytes() + range_bytes_ +
+           filters_.capacity() * sizeof(WrittenFilter) + (values_ ? values_->bytes() : 0);
+  }
+  const Memtable* values() const { return values_.get(); }  // null: the table had no index when this was made
+  size_t largest_row_bytes() const {
+    return largest_row_bytes_;
+  }  // with all its versions; 0: none has kLargeBlockBytes
+  uint64_t mutations() const { return mutations_; }
+  Timestamp min_timestamp() const { return min_timestamp_; }  // of everything in it: purging elsewhere must respect it
+  Timestamp max_timestamp() const { return max_timestamp_; }
+  const TableRef& table() const { return table_; }
+  const std::vector<LogUse>& log_uses() const { return uses_; }
+  LogPosition log_through() const { return through_; }  // the highest position in it
+
+  // One version of one row: what mutation `at` made of it, together with everything older unless `older` is kept.
+  struct Version {
+    Sequence at;
+    Version* older;
+    uint32_t bytes, capacity;
+    const char* data() const { return reinterpret_cast<const char*>(this + 1); }
+    BytesView view() const { return {data(), bytes}; }
+  };
+  struct RowEntry {
+    Version* newest = nullptr;
+  };
+  using Rows = SkipList<RowEntry>;
+  struct NumberedRange {
+    Sequence at;
+    RangeWrite range;
+  };
+  struct NumberedDeletion {
+    Sequence at;
+    Deletion deletion;
+  };
+  struct Partition {
+    std::vector<NumberedDeletion>* deletions = nullptr;  // owned by the memtable's lists below
+    std::vector<NumberedRange>* ranges = nullptr;
+    Version* static_row = nullptr;
+    Version* bare_row = nullptr;  // the one row of a table without clustering
+    Rows* rows = nullptr;
+  };
+  using Partitions = SkipList<Partition>;
+
+ private:
+  const Partitions::Node* find(BytesView prefix) const;
+  BytesView keep(BytesView bytes);
+  Partition& partition_of(BytesView prefix);
+  void delete_partition(Partition& partition, const Deletion& deletion, Sequence at, Sequence newest_pin);
+  void delete_range(Partition& partition, const RangeWrite& range, Sequence at, Sequence newest_pin);
+  void write_row(Partition& partition, BytesView position, BytesView row, Sequence at, Sequence newest_pin);
+  void write_version(Version*& newest, BytesView row, Sequence at, Sequence newest_pin);
+  Version* make_version(BytesView row, Sequence at, Version* older);
+  void note_timestamp(Timestamp at);
+  void note_timestamps(BytesView row);
+
+  TableRef table_;
+  const Tokens tokens_;
+  Arena arena_;
+  Partitions partitions_;
+  PartitionIndex<Partitions::Node> index_;
+  TokenDirectory<Partitions::Node> directory_;
+  std::vector<std::unique_ptr<std::vector<NumberedDeletion>>> deletions_;
+  std::vector<std::unique_ptr<std::vector<NumberedRange>>> ranges_;
+  size_t range_bytes_ = 0, largest_row_bytes_ = 0;
+  uint64_t mutations_ = 0;
+  Timestamp min_timestamp_{INT64_MAX}, max_timestamp_{INT64_MIN};
+  std::vector<LogUse> uses_;
+  LogPosition through_{};
+  Sequence newest_{0};  // applied: mutations come in their order
+  Bytes merged_;        // scratch of apply
+  std::shared_ptr<const ValueIndex> value_index_;
+  std::unique_ptr<Memtable> values_;
+  std::vector<WrittenFilter> filters_;
+  std::vector<ValueIndex::Found> found_values_;  // scratch, too
+};
+
+}  // namespace ringlet

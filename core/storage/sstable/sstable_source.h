@@ -1,0 +1,82 @@
+// Where one stream's blocks come from. On a shard: the cache, then what the page cache holds, else blocked until load() has
+// read the medium. In the background: plain reads with read-ahead, past the cache. A large block comes by load() alone; a read of one
+// partition waits there until the node has room for the block (large_blocks.h).
+#pragma once
+
+#include <array>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/storage/sstable/large_blocks.h"
+#include "core/storage/sstable/sstable_index.h"
+
+namespace ringlet {
+
+// What every stream over one file shares.
+struct SstableFile {
+  std::string path;
+  std::unique_ptr<File> file;
+  Footer footer;
+  SstableAccess access = SstableAccess::shard;
+  BlockCache* cache = nullptr;
+  size_t window_bytes = 256u << 10;                // read at a time by background access
+  std::unique_ptr<TreeTop> index_top, filter_top;  // of shard access: built by the first read that finds all in memory
+  int filter_probes = 0;
+  uint32_t found_in_a_row = 0;          // partitions that were asked for and are there, up to kFoundWithoutFilter
+  std::array<size_t, 2> heads_bytes{};  // about what the heads of data and of index blocks take in memory, of late
+  bool damage_met = false;              // by a read
+  uint64_t blocks_end() const { return footer.file_bytes - kFooterBytes; }
+};
+
+// Of an open file, checked. Blocks its thread.
+Result<Footer> read_footer(File& file, const std::string& path, FileId id);
+
+class SstableSource final : public BlockSource {
+ public:
+  explicit SstableSource(SstableFile& file, size_t ahead_bytes_most = kAheadBytesMost, bool of_one_partition = false)
+      : file_(file), ahead_bytes_most_(ahead_bytes_most), of_one_partition_(of_one_partition) {}
+  Result<bool> get(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) override;
+  std::unexpected<Error> corrupt(const BlockPlace& place, std::string_view what) const override {
+    file_.damage_met = true;
+    return corrupt_sstable(file_.path, place.offset, what);
+  }
+  Task<Status> load(const RequestContext& context);  // the block that get() was blocked on
+  void moved_on() { loaded_.clear(); }               // frees the blocks that load() brought
+  void scanning(bool backwards);                     // one more block in a row: read ahead, more each time
+  void stop_scanning() { ahead_bytes_ = 0; }
+  uint64_t bytes_got() const { return bytes_got_; }  // on flash, of all blocks handed out
+
+ private:
+  BytesView in_window(const BlockPlace& place) const;
+  Result<SealedBlock> verify(BlockKind kind, const BlockPlace& place, BytesView stored) const;
+  Result<BlockCache::Handle> unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
+                                    BlockLayout& layout) const;
+  bool needs_share(BlockKind kind, size_t bytes) const;
+  bool blocked_on(BlockKind kind, const BlockPlace& place);  // false, for get() to return
+  void drop_large_window();
+  BlockCache::Handle memory_for(size_t bytes) const;
+  Result<bool> get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block);
+  void plan_window(const BlockPlace& place);
+  Status accept_window(const BlockPlace& place, const Result<size_t>& read);
+
+  SstableFile& file_;
+  const size_t ahead_bytes_most_;
+  const bool of_one_partition_;
+  struct Wanted {
+    BlockKind kind = BlockKind::data;
+    BlockPlace place;
+  };
+  Wanted wanted_;
+  LargeBlocks::Share large_;  // for the data block at large_offset_
+  uint64_t large_offset_ = 0;
+  // Loaded since the last fragment: kept, so that a cache that is too small cannot make a read go round for ever.
+  std::vector<std::pair<uint64_t, BlockCache::Handle>> loaded_;
+  Bytes window_;  // bytes of the file from window_at_
+  uint64_t window_at_ = 0;
+  size_t ahead_bytes_ = 0;
+  bool backwards_ = false;
+  uint64_t bytes_got_ = 0;
+};
+
+}  // namespace ringlet

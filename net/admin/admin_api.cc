@@ -1,0 +1,53 @@
+// Adds every group's routes.
+#include "net/admin/admin_api.h"
+
+#include "net/admin/audit.h"
+#include "net/admin/certificate_requests.h"
+#include "net/admin/clock_requests.h"
+#include "net/admin/data_set_requests.h"
+#include "net/admin/firmware_requests.h"
+#include "net/admin/health_requests.h"
+#include "net/admin/log_requests.h"
+#include "net/admin/query_requests.h"
+#include "net/admin/ring_requests.h"
+#include "net/admin/rollup_requests.h"
+#include "net/admin/session_requests.h"
+#include "net/admin/status_requests.h"
+#include "net/admin/table_requests.h"
+#include "net/admin/trace_requests.h"
+#include "net/admin/uplink_requests.h"
+#include "net/admin/web_page.h"
+
+namespace ringlet::http {
+
+AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
+                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups)
+    : reporter_(node, probe, health, rollups, std::move(cql)),
+      gate_(node),
+      commands_(reporter_, data_sets),
+      snapshots_(node),
+      routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); }) {
+  routes_.on_change([&log = node.env().log](const Request& request, const Identity& who, const Response& response) {
+    const std::string text = audit_text(request, who, response);
+    if (!text.empty()) log.write(response.status < 400 ? LogLevel::info : LogLevel::warning, "audit", text);
+  });
+  add_status_requests(routes_, reporter_, commands_);
+  add_health_requests(routes_, node, health);
+  commands_.add_to(routes_);
+  add_clock_requests(routes_, reporter_);
+  add_certificate_requests(routes_, certificates);
+  add_firmware_requests(routes_, node.env());
+  snapshots_.add_to(routes_);
+  add_data_set_requests(routes_, data_sets);
+  add_table_requests(routes_, reporter_);
+  add_ring_requests(routes_, node);
+  add_log_requests(routes_, node);
+  add_query_requests(routes_, node);
+  add_trace_requests(routes_, node);
+  add_uplink_requests(routes_, node);
+  add_rollup_requests(routes_, rollups);
+  add_session_requests(routes_, gate_);
+  add_web_page(routes_);
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,37 @@
+// The admin port: puts together what /api/v1, /metrics and the page at / answer. Each group of requests has a file of its own:
+// status_requests.h, health_requests.h, file_commands.h, clock_requests.h, snapshot_requests.h, web_page.h. A new one is added in admin_api.cc.
+//
+// Requests and answers are JSON; an error is {"error": "..."} with a status of 4xx or 5xx.
+#pragma once
+
+#include "core/dataset/data_sets.h"
+#include "core/health/health_monitor.h"
+#include "net/admin/file_commands.h"
+#include "net/admin/gate.h"
+#include "net/admin/node_report.h"
+#include "net/admin/routes.h"
+#include "net/admin/snapshot_requests.h"
+#include "net/transport/certificate_keeper.h"
+
+namespace ringlet::http {
+
+class AdminApi {
+ public:
+  // Everything outlives it. On shard 0's executor, as is all below.
+  AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
+           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups);
+
+  void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
+  Task<Response> handle(const Request& request) const { return routes_.handle(request); }
+  void stop() { commands_.stop(); }                // long work ends at its next step
+  Task<void> join() { return snapshots_.join(); }  // after the node has stopped
+
+ private:
+  Reporter reporter_;
+  Gate gate_;
+  FileCommands commands_;
+  SnapshotRequests snapshots_;
+  Routes routes_;
+};
+
+}  // namespace ringlet::http

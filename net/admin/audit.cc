@@ -1,0 +1,114 @@
+// Two tables have the words. A path or a member that is in neither is told as it was sent: nothing that is added to the API goes untold.
+#include "net/admin/audit.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr size_t kDetailBytesMax = 300;
+
+struct Words {
+  std::string_view method, path, what;
+};
+constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
+                            {"DELETE", "/api/v1/snapshots", "delete the snapshot"},
+                            {"POST", "/api/v1/restore", "restore the snapshot"},
+                            {"POST", "/api/v1/backups", "switch incremental backups"},
+                            {"DELETE", "/api/v1/backups", "clear incremental backups"},
+                            {"POST", "/api/v1/datasets", "load the data set"},
+                            {"POST", "/api/v1/datasets/switch", "switch to the data set"},
+                            {"POST", "/api/v1/datasets/rollback", "go back to the data set before"},
+                            {"DELETE", "/api/v1/datasets", "remove the data set"},
+                            {"POST", "/api/v1/compaction", "change compaction"},
+                            {"POST", "/api/v1/timestamps", "bring down timestamps from the future"},
+                            {"POST", "/api/v1/clock", "say whether the clock is right"},
+                            {"POST", "/api/v1/certificates", "change certificates"},
+                            {"POST", "/api/v1/firmware", "change the firmware"},
+                            {"POST", "/api/v1/invitations", "invite nodes into the ring"},
+                            {"POST", "/api/v1/ring", "let a node leave the ring"},
+                            {"POST", "/api/v1/rollups", "roll up"},
+                            {"DELETE", "/api/v1/rollups", "remove the roll-up"},
+                            {"POST", "/api/v1/uplinks", "change the uplink"},
+                            {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
+
+// Work on files, table by table: what tables hold stays as it is. And the pieces of an update: that is told once it is installed.
+constexpr std::string_view kUntold[] = {"/api/v1/flush",   "/api/v1/compact", "/api/v1/cleanup",
+                                        "/api/v1/upgrade", "/api/v1/verify",  "/api/v1/firmware/update"};
+
+// Members of a body. Where one is a flag, the words stand for it if it is set; else its value follows them.
+struct Member {
+  std::string_view name, words;
+};
+constexpr std::string_view kUnsaid[] = {"password", "authority", "wait"};  // or not worth a word
+constexpr Member kMembers[] = {{"replace", ", in place of what is there"},
+                               {"backups", ", with the backups since"},
+                               {"undo_losses", ", with what was dropped since"},
+                               {"incomplete", ", as far as it can be read"},
+                               {"cancel", ": end what runs"},
+                               {"trusted", ": it is"},
+                               {"on", " on"},
+                               {"before", " from before the snapshot "},
+                               {"action", ": "},
+                               {"leaves", ": "},
+                               {"auto_hours", ": hours to keep what DROP and TRUNCATE take away: "},
+                               {"bytes_per_second", ": bytes a second: "},
+                               {"flash_write_budget", ": bytes a day: "}};
+
+std::string what_of(const Request& request) {
+  const auto known = std::ranges::find_if(
+      kWords, [&request](const Words& words) { return words.method == request.method && words.path == request.path; });
+  if (known != std::end(kWords)) return std::string(known->what);
+  return request.path.substr(request.path.rfind('/') + 1);  // scrub, ...
+}
+
+std::string text_of(const Json& value) {
+  return value.is_string() ? value.get<std::string>() : value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string table_in(const Json& body) {
+  const std::string keyspace = text_of(body.value("keyspace", Json(""))),
+                    table = text_of(body.value("table", Json("")));
+  return table.empty() ? keyspace : keyspace + "." + table;
+}
+
+std::string words_of(const std::string& name, const Json& value) {
+  if (value.is_null() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
+  if (name == "as" && value.is_object()) return " as " + table_in(value);
+  const auto known = std::ranges::find(kMembers, name, &Member::name);
+  const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);
+  if (!value.is_boolean()) return words + text_of(value);
+  if (value.get<bool>()) return words;
+  return name == "on" ? " off" : name == "trusted" ? ": nobody knows" : "";
+}
+
+std::string details_of(const std::string& body) {
+  Json json = parse_json(body);
+  if (!json.is_object()) return "";
+  std::string text;
+  if (const std::string name = text_of(json.value("name", Json(""))); !name.empty()) text += " \"" + name + "\"";
+  if (const std::string table = table_in(json); !table.empty()) text += " of " + table;
+  for (const char* told : {"name", "keyspace", "table"}) json.erase(told);
+  for (const auto& [name, value] : json.items()) text += words_of(name, value);
+  return text.size() > kDetailBytesMax ? text.substr(0, kDetailBytesMax) + "..." : text;
+}
+
+}  // namespace
+
+std::string audit_text(const Request& request, const Identity& who, const Response& response) {
+  if (std::ranges::find(kUntold, request.path) != std::end(kUntold)) return "";
+  std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request) +
+                     (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
+  if (response.status < 400) return text;
+  const Json json = Json::parse(response.body, nullptr, false);
+  const bool says_why = json.is_object() && json.contains("error") && json["error"].is_string();
+  return text + ", which failed" + (says_why ? ": " + json["error"].get<std::string>() : "");
+}
+
+}  // namespace ringlet::http

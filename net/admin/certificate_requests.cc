@@ -1,0 +1,53 @@
+// Each request is a call of net/transport/certificate_keeper.h.
+#include "net/admin/certificate_requests.h"
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Json facts_json(const CertificateFacts& facts) {
+  return {{"subject", facts.subject},
+          {"hosts", facts.hosts},
+          {"valid_until", day_text(facts.valid_until)},
+          {"valid_until_ms", facts.valid_until.raw * 1000},
+          {"sha256", facts.fingerprint}};
+}
+
+Response show(const CertificateKeeper& keeper) {
+  const CertificateState& state = keeper.state();
+  Json json = {{"node", facts_json(state.node)}, {"authority", nullptr}};
+  if (!state.authority_text.empty()) {
+    json["authority"] = facts_json(state.authority);
+    json["authority"]["file"] = state.authority_file;
+    json["authority"]["pem"] = state.authority_text;
+  }
+  json["brought"] = state.brought;
+  json["file"] = state.file;
+  json["trouble"] = state.trouble;
+  return {.body = dump(json)};
+}
+
+Task<Response> answer_show(const CertificateKeeper& keeper) { co_return show(keeper); }
+
+Task<Response> act(const Request& request, CertificateKeeper& keeper) {
+  const Json json = parse_json(request.body);
+  const Json action = json.is_object() ? json.value("action", Json()) : Json();
+  if (action != "renew" && action != "reload")
+    co_return refuse(400, R"(the body must be {"action": "renew"} or {"action": "reload"})");
+  const Status done = action == "renew" ? co_await keeper.renew() : co_await keeper.reload();
+  if (!done) co_return refuse(done.error());
+  co_return show(keeper);
+}
+
+}  // namespace
+
+void add_certificate_requests(Routes& routes, CertificateKeeper& keeper) {
+  routes.add("GET", "/api/v1/certificates", [&keeper](const Request&) { return answer_show(keeper); });
+  routes.add("POST", "/api/v1/certificates", [&keeper](const Request& request) { return act(request, keeper); });
+}
+
+}  // namespace ringlet::http

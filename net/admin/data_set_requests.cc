@@ -1,0 +1,96 @@
+// What a body lacks is an empty text: the data sets say what is missing.
+#include "net/admin/data_set_requests.h"
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+// "" where it is missing, or no text: whoever needs it says so.
+std::string text_of(const Json& json, const char* name) {
+  const auto found = json.is_object() ? json.find(name) : json.end();
+  return found != json.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+Task<Response> list(DataSets& sets) {
+  const auto all = co_await sets.status();
+  Json lines = Json::array();
+  for (const DataSetStatus& set : all)
+    lines.push_back({{"keyspace", set.keyspace},
+                     {"table", set.table},
+                     {"name", set.name},
+                     {"state", set.state},
+                     {"source", set.source},
+                     {"files", set.files},
+                     {"files_done", set.files_done},
+                     {"bytes", set.bytes},
+                     {"bytes_done", set.bytes_done},
+                     {"problem", set.problem},
+                     {"behind", set.behind}});
+  co_return Response{.body = dump(Json{{"sets", std::move(lines)}})};
+}
+
+Response told(const Result<std::string>& name) {
+  if (!name) return refuse(name.error());
+  return {.body = dump(Json{{"name", *name}})};
+}
+
+Task<Response> load(Json json, DataSets& sets) {
+  DataSetWish wish{text_of(json, "keyspace"), text_of(json, "table"), text_of(json, "source"), {}, 0};
+  const std::string sha256 = text_of(json, "sha256");
+  if (!from_hex(sha256, wish.sha256) || (!sha256.empty() && wish.sha256.size() != 32))
+    co_return refuse(400, "\"sha256\" must be one, in hexadecimal");
+  const auto rate = json.is_object() ? json.find("bytes_per_second") : json.end();
+  if (rate != json.end()) {
+    if (!rate->is_number_unsigned()) co_return refuse(400, "\"bytes_per_second\" must be a number");
+    wish.bytes_per_second = rate->get<uint64_t>();
+  }
+  const auto name = co_await sets.load(std::move(wish));
+  co_return told(name);
+}
+
+Task<Response> exchange(Json json, DataSets& sets) {
+  if (json.is_object())  // what is no text must not pass for "", the only set that waits
+    if (const auto said = string_of(json, "name"); !said) co_return refuse(said.error());
+  std::vector<std::string> without;
+  if (json.contains("without"))
+    for (const Json& address : json["without"]) {
+      if (!address.is_string()) co_return refuse(400, "\"without\" must be a list of addresses");
+      without.push_back(address.get<std::string>());
+    }
+  const auto name = co_await sets.switch_to(text_of(json, "keyspace"), text_of(json, "table"), text_of(json, "name"),
+                                            std::move(without));
+  co_return told(name);
+}
+
+Task<Response> roll_back(Json json, DataSets& sets) {
+  const auto name = co_await sets.roll_back(text_of(json, "keyspace"), text_of(json, "table"));
+  co_return told(name);
+}
+
+Task<Response> remove(Json json, DataSets& sets) {
+  const std::string name = text_of(json, "name");
+  const Status removed = co_await sets.remove(text_of(json, "keyspace"), text_of(json, "table"), name);
+  if (!removed) co_return refuse(removed.error());
+  co_return told(name);
+}
+
+}  // namespace
+
+void add_data_set_requests(Routes& routes, DataSets& sets) {
+  using Asked = Task<Response> (*)(Json, DataSets&);
+  const auto add = [&](const char* method, const char* path, Asked asked) {
+    routes.add(method, path, [asked, &sets](const Request& request) { return asked(parse_json(request.body), sets); });
+  };
+  routes.add("GET", "/api/v1/datasets", [&sets](const Request&) { return list(sets); });
+  add("POST", "/api/v1/datasets", load);
+  add("POST", "/api/v1/datasets/switch", exchange);
+  add("POST", "/api/v1/datasets/rollback", roll_back);
+  add("DELETE", "/api/v1/datasets", remove);
+}
+
+}  // namespace ringlet::http

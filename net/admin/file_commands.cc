@@ -1,0 +1,213 @@
+// Finds the tables that a request names, and works on one after the other.
+#include "net/admin/file_commands.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "core/base/limits.h"
+#include "core/base/numbers.h"
+#include "core/data/data_set.h"
+#include "core/membership/cleanups.h"
+#include "core/membership/repairs.h"
+#include "net/admin/answers.h"
+#include "net/admin/compaction_report.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr const char* kWorkNames[] = {"flush",   "compact", "cleanup",    "scrub", "upgrade",
+                                      "upgrade", "verify",  "timestamps", "repair"};
+
+Json file_work_json(const FileWorkReport& report) {
+  return {{"files", report.files},
+          {"rewritten", report.rewritten},
+          {"bytes_in", report.bytes_in},
+          {"bytes_out", report.bytes_out},
+          {"damage", report.damage}};
+}
+
+bool asks_for(const std::string& body, const char* what) {
+  const Json json = parse_json(body);
+  return json.is_object() && json.value(what, Json()) == Json(true);
+}
+
+}  // namespace
+
+void FileCommands::add_to(Routes& routes) {
+  for (const Work work : {Work::flush, Work::compact, Work::cleanup, Work::scrub, Work::upgrade, Work::verify,
+                          Work::timestamps, Work::repair})
+    routes.add("POST", std::string("/api/v1/") + kWorkNames[static_cast<size_t>(work)],
+               [this, work](const Request& request) { return carry_out(request, work); });
+  routes.add("GET", "/api/v1/compaction", [this](const Request&) { return show_work(); });
+  routes.add("POST", "/api/v1/compaction", [this](const Request& request) { return change_work(request); });
+}
+
+Task<Response> FileCommands::show_work() {
+  const auto found = co_await reporter_.report();
+  if (!found) co_return refuse(found.error());
+  co_return Response{.body = compaction_text(*found, node_)};
+}
+
+Task<Response> FileCommands::change_work(const Request& request) {
+  if (asks_for(request.body, "cancel")) co_return co_await cancel();
+  const Status set = set_compaction_bounds(request.body, node_);
+  if (!set) co_return refuse(set.error());
+  co_return co_await show_work();
+}
+
+Json FileCommands::oldest() const {
+  const auto found = std::ranges::find_if(working_, [](const Progress& p) { return p.work != Work::flush; });
+  if (found == working_.end()) return nullptr;
+  return {{"what", found->what()}, {"tables_done", found->done}, {"tables", found->tables.size()}};
+}
+
+Result<std::vector<TableRef>> FileCommands::tables_of(const std::string& body) const {
+  const Json json = body.empty() ? Json::object() : parse_json(body);
+  if (!json.is_object())
+    return fail(Errc::invalid, "the body must be a JSON object: {\"keyspace\": ..., \"table\": ...}");
+  TRY(const std::string keyspace, string_of(json, "keyspace"));
+  TRY(const std::string table, string_of(json, "table"));
+  if (keyspace.empty() && !table.empty()) return fail(Errc::invalid, "a table needs its keyspace beside it");
+  std::vector<TableRef> tables;
+  const SchemaRef schema = node_.catalog().schema();
+  for (const auto& [name, candidate] : schema->keyspaces)
+    for (const auto& [table_name, ref] : candidate->tables)
+      if ((keyspace.empty() || name == keyspace) && (table.empty() || table_name == table)) tables.push_back(ref);
+  if (tables.empty() && !table.empty()) return fail(Errc::not_found, "there is no table " + keyspace + "." + table);
+  if (tables.empty() && !keyspace.empty() && !schema->keyspace(keyspace))
+    return fail(Errc::not_found, "there is no keyspace " + keyspace);
+  return tables;
+}
+
+std::string FileCommands::Progress::what() const {
+  const std::string verb = kWorkNames[static_cast<size_t>(work)];
+  if (tables.empty()) return verb;
+  const TableRef& at = tables[std::min(done, tables.size() - 1)];
+  return verb + " of " + at->keyspace + "." + at->name;
+}
+
+// A flush is in nobody's way. Where two would do their work on one table, the second one would only do it again.
+std::string FileCommands::in_the_way_of(const std::vector<TableRef>& tables) const {
+  if (working_.size() >= kAdminWorksMax) return std::to_string(working_.size()) + " commands are";
+  for (const Progress& other : working_)
+    for (const TableRef& theirs : other.tables)
+      if (other.work != Work::flush &&
+          std::ranges::any_of(tables, [&theirs](const TableRef& ours) { return ours->id == theirs->id; }))
+        return other.what() + " is";
+  return {};
+}
+
+Task<Response> FileCommands::carry_out(const Request& request, Work work) {
+  auto tables = tables_of(request.body);
+  if (!tables) co_return refuse(tables.error());
+  if (work == Work::timestamps && !node_.env().clock.trusted())
+    co_return refuse(409, "nothing says that the clock is right; if it is, say so first: `ringlet clock trust`");
+  if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
+    co_return refuse(409, other + " at work; try again when it is done, or end it by `ringlet compact --cancel`");
+  if (work == Work::upgrade && asks_for(request.body, "all")) work = Work::upgrade_all;
+  const auto mine = working_.insert(working_.end(), Progress{work, *std::move(tables)});
+  if (work == Work::repair && node_.repairs() != nullptr) {
+    // A client that asks table by table names all of them in its first request: the node finishes them after a kill.
+    const Json json = parse_json(request.body);
+    const auto further =
+        json.is_object() && json.contains("goes_on_with") ? tables_of(json["goes_on_with"].dump()) : mine->tables;
+    co_await node_.repairs()->expect(further.value_or(mine->tables));
+  }
+  Response response = co_await work_on(*mine);
+  working_.erase(mine);
+  co_return response;
+}
+
+Task<Response> FileCommands::work_on(Progress& progress) {
+  const Instant began = node_.env().clock.now();
+  Json done = Json::array();
+  for (const TableRef& table : progress.tables) {
+    const std::string told =
+        "; " + std::to_string(progress.done) + " of " + std::to_string(progress.tables.size()) + " tables were done";
+    if (stopping_) co_return refuse(503, "the node is stopping" + told);
+    Json line = {{"keyspace", table->keyspace}, {"table", table->name}};
+    const Status status = progress.cancelled ? Status{} : co_await work_on_table(table, progress.work, line);
+    if (progress.cancelled) co_return refuse(503, progress.what() + " was cancelled" + told);
+    if (!status && node_.catalog().schema()->table(table->id))  // one that was dropped meanwhile is no failure
+      co_return refuse(
+          Error{status.error().code, table->keyspace + "." + table->name + ": " + status.error().detail, {}});
+    ++progress.done;
+    done.push_back(std::move(line));
+  }
+  const double took = static_cast<double>((node_.env().clock.now() - began).nanos) / 1e9;
+  co_return Response{.body = dump(Json{{"done", std::move(done)}, {"seconds", took}})};
+}
+
+Task<Response> FileCommands::cancel() {
+  Json cancelled = Json::array();
+  std::vector<TableId> tables;
+  for (Progress& progress : working_) {
+    if (progress.work == Work::flush || progress.tables.empty()) continue;
+    progress.cancelled = true;
+    cancelled.push_back(progress.what());
+    tables.push_back(progress.tables[std::min(progress.done, progress.tables.size() - 1)]->id);
+  }
+  auto end = [&tables](Shard& shard) -> Task<Status> {
+    for (const TableId& table : tables) shard.engine.cancel_work(table);
+    co_return Status{};
+  };
+  if (Repairs* repairs = node_.repairs()) repairs->cancel();
+  const Status ended = co_await node_.shards().run_on_all(end);
+  if (!ended) co_return refuse(ended.error());
+  co_return Response{.body = dump(Json{{"cancelled", std::move(cancelled)}})};
+}
+
+Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) {
+  if (work == Work::repair) co_return co_await repair(std::move(table), told);
+  if (work == Work::flush || work == Work::compact) {
+    auto run = [&table, work](Shard& shard) {
+      return work == Work::flush ? shard.engine.flush(table->id) : shard.engine.compact(table->id);
+    };
+    co_return co_await node_.shards().run_on_all(run);
+  }
+  if (work == Work::cleanup) {
+    const CleanupParts parts{node_.catalog(),      node_.shards(), node_.ring_snapshots(),
+                             node_.info().host_id, stopping_,      node_.repairs()};
+    CO_TRY(const FileWorkReport cleaned, co_await clean_up(parts, std::move(table)));
+    told.update(file_work_json(cleaned));
+    co_return Status{};
+  }
+  const FileWork what = work == Work::scrub         ? FileWork::scrub
+                        : work == Work::upgrade     ? FileWork::upgrade
+                        : work == Work::upgrade_all ? FileWork::upgrade_all
+                        : work == Work::timestamps  ? FileWork::timestamps
+                                                    : FileWork::verify;
+  uint64_t fetched = 0;
+  if (what == FileWork::scrub && is_data_set(table->id)) {
+    CO_TRY(fetched, co_await data_sets_.mend(table));
+  }
+  FileWorkReport report;
+  auto run = [&](Shard& shard) -> Task<Status> {
+    CO_TRY(FileWorkReport more, co_await shard.engine.work_on_files(table->id, what, std::nullopt));
+    report.add(std::move(more));
+    co_return Status{};
+  };
+  Status done;
+  for (uint16_t s = 0; done && s < node_.shards().count(); ++s) done = co_await node_.shards().run_on(ShardId{s}, run);
+  if (what == FileWork::scrub) co_await node_.known_damage().add_scrub(table->id, report.damage);
+  CO_TRY_STATUS(done);
+  if (fetched > 0)
+    report.damage.push_back(counted(fetched, "file") + " of the data set, fetched again: nothing is lost");
+  told.update(file_work_json(report));
+  co_return Status{};
+}
+
+// Where this node is alone there is nobody to compare with.
+Task<Status> FileCommands::repair(TableRef table, Json& told) {
+  RepairReport report;
+  if (Repairs* repairs = node_.repairs()) {
+    CO_TRY(report, co_await repairs->repair(std::move(table)));
+  }
+  told.update(Json{{"parts", report.parts}, {"differed", report.differed}, {"writes", report.writes}});
+  co_return Status{};
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,100 @@
+// Pieces come in order, and one may come twice: whoever got no answer sends it again. An order is there whole or not at all.
+#include "net/admin/firmware_requests.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "core/env/run_on.h"
+#include "net/admin/answers.h"
+#include "net/admin/network_settings.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr uint64_t kUpdateBytesMax = 128u << 20;
+constexpr uint64_t kFreeBytesMin = 16u << 20;  // what an update leaves to the database
+constexpr size_t kStatusBytesMax = 4096;
+
+Status expect_gateway(Disk& disk) {
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (is_gateway) return {};
+  return fail(Errc::not_found, "this machine is no gateway that was started from Ringlet's own image");
+}
+
+Result<std::string> read_status(Disk& disk) {
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (!is_gateway) return dump(nullptr);
+  TRY(const auto file, disk.open(kFirmwareStatus, OpenMode::read));
+  std::string text(kStatusBytesMax, '\0');
+  TRY(const size_t bytes, file->read_now(0, text));
+  text.resize(bytes);
+  Json status = Json::parse(text, nullptr, false);
+  if (!status.is_object()) return fail(Errc::busy, "the gateway is just starting");
+  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
+  if (is_ordered) status["doing"] = "about to begin";
+  return dump(status);
+}
+
+Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
+  TRY_STATUS(expect_gateway(disk));
+  if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
+    return fail(Errc::invalid, "no update is as large as that");
+  TRY(const DiskSpace space, disk.space());
+  if (space.free_bytes < piece.size() + kFreeBytesMin)
+    return fail(Errc::no_space, "the update does not fit on the disk beside the data");
+  TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
+  TRY(const uint64_t size, file->size_now());
+  if (at > size)
+    return fail(Errc::busy, "the piece before it is missing: there are " + std::to_string(size) + " bytes");
+  if (at < size) TRY_STATUS(file->truncate_now(at));
+  TRY_STATUS(file->write_now(at, piece));
+  return dump(Json{{"bytes", at + piece.size()}});
+}
+
+Result<std::string> leave_order(Disk& disk, const std::string& body) {
+  TRY_STATUS(expect_gateway(disk));
+  const Json json = parse_json(body);
+  const Json action = json.is_object() ? json.value("action", Json()) : Json();
+  const auto known = std::ranges::find_if(kFirmwareActions, [&action](const char* word) { return action == word; });
+  if (known == std::end(kFirmwareActions))
+    return fail(Errc::invalid, R"(the body must be {"action": "install"}, "rollback", "reset", "network" or "keep")");
+  std::string order = *known;
+  if (action == "network") {
+    TRY(const NetworkSettings settings, read_network_json(json.value("network", Json())));
+    order += "\n" + network_text(settings);
+  }
+  const std::string unfinished = std::string(kFirmwareOrder) + ".new";
+  TRY(const auto file, disk.open(unfinished, OpenMode::create_or_open));
+  TRY_STATUS(file->truncate_now(0));
+  TRY_STATUS(file->write_now(0, order));
+  TRY_STATUS(disk.rename(unfinished, kFirmwareOrder));
+  return read_status(disk);
+}
+
+// The disk may make these wait.
+Task<Response> on_disk(Env& env, std::function<Result<std::string>(Disk&)> work) {
+  const auto with_disk = [&] { return work(env.disk); };
+  Result<std::string> done = co_await run_on(env.asked, with_disk);
+  co_return answer(std::move(done));
+}
+
+Task<Response> take_piece(const Request& request, Env& env) {
+  const auto at = number_of(request, "at", 0);
+  if (!at) co_return refuse(at.error());
+  const auto keep = [&request, &at](Disk& disk) { return keep_piece(disk, *at, request.body); };
+  co_return co_await on_disk(env, keep);
+}
+
+}  // namespace
+
+void add_firmware_requests(Routes& routes, Env& env) {
+  routes.add("GET", "/api/v1/firmware", [&env](const Request&) { return on_disk(env, read_status); });
+  routes.add("POST", "/api/v1/firmware/update", [&env](const Request& request) { return take_piece(request, env); });
+  routes.add("POST", "/api/v1/firmware", [&env](const Request& request) {
+    return on_disk(env, [&request](Disk& disk) { return leave_order(disk, request.body); });
+  });
+}
+
+}  // namespace ringlet::http

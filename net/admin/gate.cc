@@ -1,0 +1,180 @@
+// Reads what proves an identity, and asks Logins or the sessions about it.
+#include "net/admin/gate.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "core/node/node.h"
+#include "net/admin/answers.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+using Judged = std::expected<Identity, Response>;
+
+bool changes_nothing(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
+
+// The port answers plain and under TLS, so that either scheme may stand before the same host.
+bool from_another_page(const Request& request) {
+  const auto origin = request.header("origin"), host = request.header("host");
+  if (!origin) return request.header("sec-fetch-site").value_or("none") == "cross-site";
+  return !host || *origin != (request.secure ? "https://" : "http://") + std::string(*host);
+}
+
+bool from_browser(const Request& request) { return request.header("sec-fetch-mode").has_value(); }
+
+Response refuse_stranger(const Request& request, std::string why) {
+  Response response = refuse(401, std::move(why));
+  // A browser would answer this with a window of its own, and remember the password beyond any logout.
+  if (!from_browser(request)) response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"ringlet\"");
+  return response;
+}
+
+std::optional<std::string> from_base64(std::string_view text) {
+  static constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  while (text.ends_with('=')) text.remove_suffix(1);
+  std::string out;
+  uint32_t bits = 0;
+  int count = 0;
+  for (const char c : text) {
+    const size_t digit = kDigits.find(c);
+    if (digit == kDigits.npos) return std::nullopt;
+    bits = bits << 6 | static_cast<uint32_t>(digit);
+    count += 6;
+    if (count >= 8) out += static_cast<char>(bits >> (count -= 8) & 0xFF);
+  }
+  return out;
+}
+
+}  // namespace
+
+Gate::Gate(Node& node) : node_(node), sessions_(node.env()) {}
+
+Task<Judged> Gate::let_in(const Request& request, Need need) {
+  const SchemaRef schema = node_.catalog().schema();
+  const bool open = !node_.logins().wanted(*schema);
+  if (!changes_nothing(request) && from_another_page(request))
+    co_return std::unexpected(refuse(403, "another page may not do that"));
+  if (open || need == Need::nothing) co_return Identity{};
+  const auto credentials = request.header("authorization");
+  Judged who = credentials ? co_await by_password(request, *credentials) : by_cookie(request);
+  if (who && need == Need::administrator && !is_superuser(*schema, who->role))
+    co_return std::unexpected(refuse(403, who->name + " is no administrator, and only one may do that"));
+  co_return who;
+}
+
+Task<Judged> Gate::by_password(const Request& request, std::string_view credentials) {
+  constexpr std::string_view kScheme = "Basic ";
+  const auto pair = credentials.starts_with(kScheme) ? from_base64(credentials.substr(kScheme.size())) : std::nullopt;
+  const size_t colon = pair ? pair->find(':') : std::string::npos;
+  if (colon == std::string::npos)
+    co_return std::unexpected(refuse_stranger(request, "the Authorization header is no Basic one"));
+  LoginRequest login = {pair->substr(0, colon), pair->substr(colon + 1), host_of(request.peer)};
+  auto who = co_await node_.logins().log_in(std::move(login));
+  if (who) co_return *std::move(who);
+  co_return std::unexpected(who.error().code == Errc::bad_credentials ? refuse_stranger(request, who.error().detail)
+                                                                      : refuse(who.error()));
+}
+
+// Another name for each port, as browsers keep cookies by host alone; and the prefix that makes them insist on TLS, where there is TLS.
+std::string Gate::cookie_name(const Request& request) const {
+  return (request.secure ? "__Host-ringlet-" : "ringlet-") + std::to_string(node_.info().http_port);
+}
+
+std::string_view Gate::cookie_of(const Request& request) const {
+  const std::string wanted = cookie_name(request) + "=";
+  std::string_view cookies = request.header("cookie").value_or("");
+  while (!cookies.empty()) {
+    const std::string_view cookie = cookies.substr(0, cookies.find(';'));
+    cookies.remove_prefix(std::min(cookies.size(), cookie.size() + 1));
+    while (cookies.starts_with(' ')) cookies.remove_prefix(1);
+    if (cookie.starts_with(wanted)) return cookie.substr(wanted.size());
+  }
+  return {};
+}
+
+Judged Gate::by_cookie(const Request& request) {
+  const Session* session = sessions_.find(cookie_of(request), *node_.catalog().schema());
+  if (session == nullptr) return std::unexpected(refuse_stranger(request, "log in first"));
+  if (!changes_nothing(request) && request.header("x-ringlet-token") != std::string_view(session->token))
+    return std::unexpected(refuse(403, "this page is out of date: load it again"));
+  return session->identity;
+}
+
+// In some keyspace, or in a new one.
+static bool may_create_tables(const Schema& schema, RoleId role) {
+  const auto in = [&](const auto& keyspace) {
+    return may(schema, role, Permission::create, all_tables_resource(keyspace.first));
+  };
+  return may(schema, role, Permission::create, kAllKeyspaces) || std::ranges::any_of(schema.keyspaces, in);
+}
+
+Response Gate::tell(const Request& request) {
+  const SchemaRef schema = node_.catalog().schema();
+  const Session* session = sessions_.find(cookie_of(request), *schema);
+  if (!node_.logins().wanted(*schema)) return {.body = dump(Json{{"state", "open"}})};
+  if (session == nullptr) return {.body = dump(Json{{"state", schema->access ? "login" : "claim"}})};
+  return {.body = dump(Json{{"state", "in"},
+                            {"role", session->identity.name},
+                            {"administrator", is_superuser(*schema, session->identity.role)},
+                            {"may_create", may_create_tables(*schema, session->identity.role)},
+                            {"token", session->token}})};
+}
+
+Response Gate::session_answer(const Request& request, const std::string& name) {
+  const std::string cookie = cookie_name(request) + "=" + name;
+  Request known = {.method = "GET", .headers = {{"cookie", cookie}}, .secure = request.secure};
+  Response response = tell(known);
+  response.headers.emplace_back("Set-Cookie",
+                                cookie + "; Path=/; HttpOnly; SameSite=Strict" + (request.secure ? "; Secure" : ""));
+  return response;
+}
+
+namespace {
+
+Result<LoginRequest> login_of(const Request& request, std::string& code) {
+  const Json json = parse_json(request.body);
+  const auto text = [&json](const char* name) {
+    const auto found = json.find(name);
+    return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
+  };
+  if (!json.is_object() || text("name").empty() || text("password").empty())
+    return fail(Errc::invalid, "the body must be {\"name\": ..., \"password\": ...}");
+  code = text("code");
+  return LoginRequest{text("name"), text("password"), host_of(request.peer)};
+}
+
+}  // namespace
+
+Task<Response> Gate::log_in(const Request& request) {
+  std::string code;
+  auto login = login_of(request, code);
+  if (!login) co_return refuse(login.error());
+  auto who = co_await node_.logins().log_in(*std::move(login));
+  if (!who) co_return who.error().code == Errc::bad_credentials ? refuse(401, who.error().detail) : refuse(who.error());
+  sessions_.end(cookie_of(request));
+  co_return session_answer(request, sessions_.begin(*std::move(who)));
+}
+
+Task<Response> Gate::claim(const Request& request) {
+  std::string code;
+  auto login = login_of(request, code);
+  if (!login) co_return refuse(login.error());
+  const Status claimed = co_await node_.claim(code, *login);
+  if (!claimed)
+    co_return claimed.error().code == Errc::bad_credentials ? refuse(401, claimed.error().detail)
+                                                            : refuse(claimed.error());
+  co_return co_await log_in(request);
+}
+
+Response Gate::log_out(const Request& request) {
+  sessions_.end(cookie_of(request));
+  Response response = {.body = dump(Json{{"state", "login"}})};
+  response.headers.emplace_back("Set-Cookie", cookie_name(request) + "=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict" +
+                                                  (request.secure ? "; Secure" : ""));
+  return response;
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,52 @@
+// Gate: who asks, and whether they may. The one place that turns a cookie or a password into an identity, for every route.
+//
+//   passwords are off   everybody is an anonymous superuser
+//   Authorization       Basic, for scripts and scrapers
+//   cookie              the console's session; what changes something carries its token in X-Ringlet-Token, too
+//
+// Always holds
+//   - what may change something (any method but GET and HEAD) comes from this node's page or from no page at all
+//   - a wrong password is answered as Logins says, and limited there
+// On shard 0's executor.
+#pragma once
+
+#include "net/admin/sessions.h"
+#include "net/http/http.h"
+
+namespace ringlet {
+class Node;
+}
+
+namespace ringlet::http {
+
+enum class Need : uint8_t {
+  nothing,        // anybody may ask: the page's own files, the login
+  login,          // whoever has logged in
+  administrator,  // a superuser
+};
+
+class Gate {
+ public:
+  explicit Gate(Node& node);  // it outlives this
+
+  // The refusal is an answer, ready to be sent.
+  Task<std::expected<Identity, Response>> let_in(const Request& request, Need need);
+
+  // POST, GET and DELETE /api/v1/session, POST /api/v1/claim; session_requests.h says what they tell.
+  Task<Response> log_in(const Request& request);
+  Task<Response> claim(const Request& request);
+  Response tell(const Request& request);
+  Response log_out(const Request& request);
+
+ private:
+  Task<std::expected<Identity, Response>> by_password(const Request& request, std::string_view credentials);
+  std::expected<Identity, Response> by_cookie(const Request& request);
+  std::string_view cookie_of(const Request& request) const;
+  std::string cookie_name(const Request& request) const;
+  Response session_answer(const Request& request, const std::string& name);
+
+  Node& node_;
+  Sessions sessions_;
+};
+
+}  // namespace ringlet::http

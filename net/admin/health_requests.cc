@@ -1,0 +1,112 @@
+// Verdict and history as JSON.
+#include "net/admin/health_requests.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Json finding_json(const Finding& finding) {
+  Json json = {{"level", name_of(finding.level)},
+               {"code", finding.code},
+               {"title", finding.title},
+               {"since_ms", finding.since.raw / 1000},
+               {"means", finding.means},
+               {"todo", finding.todo},
+               {"action", nullptr}};
+  if (!finding.action_way.empty()) json["action"] = {{"label", finding.action_label}, {"go", finding.action_way}};
+  return json;
+}
+
+Task<Response> show_health(Node& node, HealthMonitor& monitor) {
+  const auto verdict = co_await monitor.look();
+  if (!verdict) co_return refuse(verdict.error());
+  co_return Response{.body = dump(health_json(*verdict, node))};
+}
+
+Json points_json(const std::vector<float>& points, Series series) {
+  const double unit = series == Series::memory || series == Series::disk ? 1 : 1000;  // three digits after the point
+  Json json = Json::array();
+  for (const float value : points)
+    json.push_back(std::isnan(value) ? Json() : Json(std::round(static_cast<double>(value) * unit) / unit));
+  return json;
+}
+
+Json flash_days_json(const FlashDays& all) {
+  Json json = Json::array();
+  for (const FlashDays::Day& day : all.days()) {
+    Json& told = json.emplace_back(Json{{"at_ms", int64_t{day.number} * 86400000}, {"total", day.written.total()}});
+    for (size_t i = 0; i < kWriteCauses; ++i) told[kWriteCauseNames[i]] = day.written.by[i];
+  }
+  return json;
+}
+
+Task<Response> show_history(const Request& request, Node& node, HealthMonitor& monitor) {
+  const auto asked = number_of(request, "step", 1), last = number_of(request, "last", History::kPoints);
+  if (!last) co_return refuse(last.error());
+  const auto step = std::ranges::find(History::kSteps, asked.value_or(0));
+  if (step == History::kSteps.end()) co_return refuse(400, "step must be 1, 12, 288 or 2016");
+  const History& history = monitor.history();
+  const int64_t ended_ms = (node.env().clock.now() - monitor.history_ends()).nanos / 1000000;
+  const int64_t now_ms = node.env().clock.wall().raw / 1000;
+  Json json = {{"until_ms", now_ms - ended_ms - int64_t{history.seconds_since_point(*step)} * 1000},
+               {"step_seconds", *step},
+               {"findings", Json::array()}};
+  for (const Finding& finding : monitor.latest().findings) json["findings"].push_back(finding.code);
+  for (size_t i = 0; i < kSeries; ++i) {
+    const auto series = static_cast<Series>(i);
+    json["series"][kSeriesNames[i]] = points_json(history.points(series, *step, *last), series);
+  }
+  json["flash_days"] = flash_days_json(node.flash().days());
+  co_return Response{.body = json.dump() + "\n"};
+}
+
+Response say(const char* what, bool yes, const std::string& why, const std::string& todo) {
+  Json json = {{what, yes}};
+  if (!yes) json.update({{"why", why}, {"todo", todo}});
+  return {.status = yes ? 200 : 503, .body = dump(json)};
+}
+
+Task<Response> say_healthy(const HealthMonitor& monitor) {
+  const Verdict& latest = monitor.latest();
+  if (latest.healthy())
+    co_return say("healthy", monitor.healthy(), "The node does not get round to looking at itself.",
+                  "If it stays so, look at the disk, and at how busy the machine is.");
+  co_return say("healthy", false, latest.findings.front().title, latest.findings.front().todo);
+}
+
+Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
+  if (!node.logins().claim_code().empty() && node.catalog().schema()->access == nullptr)
+    co_return say("ready", false, "The node has no administrator yet.", "`ringlet role claim` makes the first one.");
+  const Finding* against = monitor.latest().against_writes();
+  co_return against == nullptr ? say("ready", true, {}, {}) : say("ready", false, against->title, against->todo);
+}
+
+}  // namespace
+
+Json health_json(const Verdict& verdict, const Node& node) {
+  Json json = {{"healthy", verdict.healthy()},
+               {"cluster", node.info().cluster_name},
+               {"cql_port", node.info().cql_port},
+               {"findings", Json::array()},
+               {"checks", Json::array()}};
+  for (const Finding& finding : verdict.findings) json["findings"].push_back(finding_json(finding));
+  for (const HealthCheck& check : verdict.checks)
+    json["checks"].push_back(Json::array({check.about, check.text, check.level}));
+  return json;
+}
+
+void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
+  routes.add("GET", "/api/v1/health", [&](const Request&) { return show_health(node, monitor); });
+  routes.add("GET", "/api/v1/history", [&](const Request& request) { return show_history(request, node, monitor); });
+  routes.add("GET", "/healthz", Need::nothing, [&](const Request&) { return say_healthy(monitor); });
+  routes.add("GET", "/readyz", Need::nothing, [&](const Request&) { return say_ready(node, monitor); });
+}
+
+}  // namespace ringlet::http

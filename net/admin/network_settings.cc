@@ -1,0 +1,138 @@
+// One table names the settings, for text and JSON alike.
+#include "net/admin/network_settings.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include "core/base/ascii.h"
+#include "core/base/json.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+struct Field {
+  std::string_view name;
+  std::string NetworkSettings::* value;
+};
+constexpr Field kFields[] = {{"name", &NetworkSettings::name},
+                             {"address", &NetworkSettings::address},
+                             {"router", &NetworkSettings::router},
+                             {"dns", &NetworkSettings::dns},
+                             {"time", &NetworkSettings::time}};
+constexpr size_t kLabelBytesMax = 63, kValueBytesMax = 255;
+
+std::string_view trimmed(std::string_view text) {
+  const size_t from = std::min(text.find_first_not_of(" \t\r"), text.size());
+  return text.substr(from, text.find_last_not_of(" \t\r") + 1 - from);
+}
+
+// One that a machine can have: not of this one alone, nor of many.
+std::optional<uint32_t> host_address(std::string_view text) {
+  in_addr parsed{};
+  // inet_pton() reads no further than a NUL.
+  if (text.contains('\0') || inet_pton(AF_INET, std::string(text).c_str(), &parsed) != 1) return std::nullopt;
+  const uint32_t address = ntohl(parsed.s_addr), first = address >> 24;
+  if (first == 0 || first == 127 || first >= 224) return std::nullopt;
+  return address;
+}
+
+struct Subnet {
+  uint32_t address = 0, mask = 0;
+};
+std::optional<Subnet> read_subnet(std::string_view text) {
+  const size_t slash = std::min(text.find('/'), text.size());
+  const std::string_view length = text.substr(std::min(slash + 1, text.size()));
+  unsigned bits = 0;
+  const auto [end, error] = std::from_chars(length.data(), length.data() + length.size(), bits);
+  const auto address = host_address(text.substr(0, slash));
+  if (!address || error != std::errc() || end != length.data() + length.size() || bits < 1 || bits > 30)
+    return std::nullopt;
+  return Subnet{*address, ~uint32_t{0} << (32 - bits)};
+}
+
+bool is_letter_or_digit(char c) { return (c >= '0' && c <= '9') || (to_lower(c) >= 'a' && to_lower(c) <= 'z'); }
+
+bool is_label(std::string_view name) {
+  return name.size() <= kLabelBytesMax && !name.starts_with('-') && !name.ends_with('-') &&
+         std::ranges::all_of(name, [](char c) { return is_letter_or_digit(c) || c == '-'; });
+}
+
+bool are_addresses(std::string_view text) {
+  for (size_t at = 0; at < text.size();) {
+    const size_t end = std::min(text.find(' ', at), text.size());
+    if (end > at && !host_address(text.substr(at, end - at))) return false;
+    at = end + 1;
+  }
+  return true;
+}
+
+std::unexpected<Error> refuse(const char* what, const std::string& value, const char* like) {
+  return fail(Errc::invalid, std::string(what) + " '" + value + "' makes no sense: it is like " + like);
+}
+
+}  // namespace
+
+Status check_network(const NetworkSettings& s) {
+  if (!is_label(s.name)) return refuse("the name", s.name, "press-7");
+  const auto subnet = read_subnet(s.address);
+  if (!s.address.empty() && !subnet) return refuse("the address", s.address, "192.168.1.20/24");
+  if (!s.router.empty()) {
+    const auto router = host_address(s.router);
+    const Subnet within = subnet.value_or(Subnet{});  // without an address of its own any will do
+    if (!router || ((*router ^ within.address) & within.mask) != 0)
+      return refuse("the router", s.router, "192.168.1.1, in the network of the address");
+  }
+  if (s.dns.size() > kValueBytesMax || !are_addresses(s.dns))
+    return refuse("the name server", s.dns, "192.168.1.1, with blanks between several");
+  const auto of_host = [](char c) { return is_letter_or_digit(c) || std::string_view(".:-[],").contains(c); };
+  if (s.time.size() > kValueBytesMax || !std::ranges::all_of(s.time, of_host))
+    return refuse("the time server", s.time, "time.example.com, with commas between several");
+  return {};
+}
+
+std::string network_text(const NetworkSettings& settings) {
+  std::string text;
+  for (const Field& field : kFields)
+    if (const std::string& value = settings.*field.value; !value.empty())
+      text += std::string(field.name) + " = " + value + "\n";
+  return text;
+}
+
+NetworkSettings read_network_text(std::string_view text) {
+  NetworkSettings settings;
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    const size_t equals = line.find('=');
+    if (equals == std::string_view::npos) continue;
+    const auto field = std::ranges::find(kFields, trimmed(line.substr(0, equals)), &Field::name);
+    if (field != std::end(kFields)) settings.*field->value = trimmed(line.substr(equals + 1));
+  }
+  return settings;
+}
+
+Json network_json(const NetworkSettings& settings) {
+  Json json = Json::object();
+  for (const Field& field : kFields) json[std::string(field.name)] = settings.*field.value;
+  return json;
+}
+
+Result<NetworkSettings> read_network_json(const Json& json) {
+  NetworkSettings settings;
+  if (!json.is_object()) return fail(Errc::invalid, "the network's settings are missing");
+  for (const auto& [name, value] : json.items()) {
+    const auto field = std::ranges::find(kFields, std::string_view(name), &Field::name);
+    if (field == std::end(kFields) || !value.is_string())
+      return fail(Errc::invalid, "the network has no setting '" + name + "' of that kind");
+    settings.*field->value = trimmed(value.get_ref<const std::string&>());
+  }
+  TRY_STATUS(check_network(settings));
+  return settings;
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,139 @@
+// What this node knows of the ring: its own facts, and of the others what the catalog says and whether they answer.
+#include "net/admin/ring_requests.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "core/env/run_on.h"
+#include "core/membership/invitations.h"
+#include "core/membership/ring_keeper.h"
+#include "core/query/system/system_tables.h"
+#include "core/ring/token_allocator.h"
+#include "net/admin/answers.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+constexpr uint32_t kHoursMax = 24 * 30, kUsesMax = 256;
+
+Task<Json> own_facts(Node& node) {
+  const NodeInfo& info = node.info();
+  // The disk is asked where waiting harms no request.
+  const auto measure = [&] { return node.env().disk.space(); };
+  const Result<DiskSpace> disk = co_await run_on(node.env().local, measure);
+  Json json = {{"name", info.name},
+               {"rack", info.rack},
+               {"data_center", info.data_center},
+               {"address", info.address},
+               {"host_id", to_string(info.host_id)},
+               {"version", info.version},
+               {"state", node.local().reserve().full() ? "full" : "up"},
+               {"since_ms", info.started.raw / 1000},
+               {"owns", 1},
+               {"memory_limit", info.memory_bytes}};
+  if (disk) {
+    json["disk_total"] = disk->total_bytes;
+    json["disk_used"] = disk->total_bytes - disk->free_bytes;
+  }
+  co_return json;
+}
+
+void add_place(const RingNode& entry, Json& json) {
+  json["name"] = json["address"] = entry.address;
+  json["rack"] = entry.rack;
+  json["data_center"] = entry.data_center;
+  json["host_id"] = to_string(entry.id);
+  if (json.value("state", "") == "down") return;
+  if (entry.state == RingNode::State::joining || entry.state == RingNode::State::joined) json["state"] = "joining";
+  if (entry.state == RingNode::State::replacing) {
+    json["state"] = "replacing";
+    return;
+  }
+  if (entry.state > RingNode::State::normal && entry.state != RingNode::State::joined) json["state"] = "leaving";
+}
+
+// Of the keyspace with the most copies; where there is none, what tokens are placed for.
+std::map<std::string, std::string> usual_replication(const Schema& schema, const Ring& ring, uint32_t& copies) {
+  std::map<std::string, std::string> usual{{"class", "NetworkTopologyStrategy"}};
+  for (const RingNode& node : ring.nodes()) usual[node.data_center] = "3";
+  copies = 0;
+  for (const auto& [name, keyspace] : schema.keyspaces) {
+    const uint32_t total = ReplicationFactors::of(keyspace->replication).total;
+    if (total <= copies || is_own_telemetry(*keyspace)) continue;
+    copies = total;
+    usual = keyspace->replication;
+  }
+  copies = std::max(copies, 1u);
+  return usual;
+}
+
+Task<Response> show_ring(Node& node) {
+  const RingRef ring = co_await node.catalog().ring();
+  Json own = co_await own_facts(node);
+  if (!ring) co_return Response{.body = dump(Json{{"nodes", Json::array({std::move(own)})}, {"copies", 1}})};
+  uint32_t copies = 0;
+  const std::vector<double> owned =
+      effective_ownership(Placement(ring, usual_replication(*node.catalog().schema(), *ring, copies)));
+  double all = 0;
+  for (const double part : owned) all += part;
+  Json nodes = Json::array();
+  for (size_t i = 0; i < ring->nodes().size(); ++i) {
+    const RingNode& entry = ring->nodes()[i];
+    const bool is_self = entry.id == node.info().host_id;
+    const bool has_all = entry.state == RingNode::State::joined || entry.state == RingNode::State::left;
+    Json json = is_self ? own : Json::object();
+    if (!is_self) {
+      const RingKeeper::Sight sight = node.ring_keeper().sight_of(entry.id);
+      json["state"] = sight.answers ? "up" : "down";
+      json["since_ms"] = sight.since.raw / 1000;
+      if (sight.has_lost_data) json["trouble"] = "its data is lost, it seems: another node is at its address";
+      if (sight.is_full) json["trouble"] = "its disk is full";
+      if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;
+    }
+    add_place(entry, json);
+    json["owns"] = all > 0 ? owned[i] / all : 0;
+    if (is_self && entry.is_moving()) json["progress"] = node.ring_keeper().transfer().done();
+    nodes.push_back(std::move(json));
+  }
+  co_return Response{.body = dump(Json{{"nodes", std::move(nodes)}, {"copies", copies}})};
+}
+
+Task<Response> invite(const Request& request, Node& node) {
+  const Json json = parse_json(request.body);
+  const auto number = [&json](const char* name, uint32_t otherwise) -> uint32_t {
+    if (!json.is_object() || !json.contains(name)) return otherwise;
+    return json[name].is_number_unsigned()
+               ? static_cast<uint32_t>(std::min<uint64_t>(json[name].get<uint64_t>(), UINT32_MAX))
+               : 0;
+  };
+  const uint32_t uses = number("uses", 1), hours = number("hours", 24);
+  if (uses == 0 || uses > kUsesMax || hours == 0 || hours > kHoursMax)
+    co_return refuse(
+        400,
+        R"(the body must be {"uses": 1 to 256, "hours": 1 to 720, "replaces": an address or id}, or leave out any)");
+  const bool replaces = json.is_object() && json.contains("replaces") && json["replaces"].is_string();
+  const auto token =
+      co_await node.invitations().invite(uses, hours, replaces ? json["replaces"].get<std::string>() : "");
+  if (!token) co_return refuse(token.error());
+  co_return Response{.body = dump(Json{{"token", *token}, {"port", node.info().peer_port}})};
+}
+
+Task<Response> let_go(const Request& request, Node& node) {
+  const Json json = parse_json(request.body);
+  if (!json.is_object() || !json.contains("leaves") || !json["leaves"].is_string())
+    co_return refuse(400, R"(the body must be {"leaves": an address or id; "" is this node})");
+  const Status begun = co_await node.ring_keeper().let_go(json["leaves"].get<std::string>());
+  if (!begun) co_return refuse(begun.error());
+  co_return co_await show_ring(node);
+}
+
+}  // namespace
+
+void add_ring_requests(Routes& routes, Node& node) {
+  routes.add("GET", "/api/v1/ring", [&node](const Request&) { return show_ring(node); });
+  routes.add("POST", "/api/v1/ring", [&node](const Request& request) { return let_go(request, node); });
+  routes.add("POST", "/api/v1/invitations", [&node](const Request& request) { return invite(request, node); });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,71 @@
+// Bodies into wishes, and the state of all roll-ups as the answer to each.
+#include "net/admin/rollup_requests.h"
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+
+std::string rollups_json(const Rollups& rollups) {
+  Json all = Json::array();
+  for (const RollupStatus& one : rollups.status()) {
+    Json json;
+    json["keyspace"] = one.keyspace;
+    json["table"] = one.source;
+    json["into"] = one.target;
+    json["every_seconds"] = one.every_seconds;
+    json["state"] = one.state;
+    json["written_windows"] = one.written_windows;
+    json["open_windows"] = one.open_windows;
+    if (!one.trouble.empty()) json["trouble"] = one.trouble;
+    all.push_back(std::move(json));
+  }
+  return dump(Json{{"rollups", std::move(all)}});
+}
+
+Result<std::vector<std::string>> words_of(const Json& json, const char* name) {
+  std::vector<std::string> words;
+  for (const Json& word : json.value(name, Json::array())) {
+    if (!word.is_string()) return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of words");
+    words.push_back(word.get<std::string>());
+  }
+  return words;
+}
+
+Result<RollupWish> wish_of(const std::string& body) {
+  TRY(const Json json, parse_body(body));
+  RollupWish wish;
+  TRY(wish.keyspace, string_of(json, "keyspace"));
+  TRY(wish.table, string_of(json, "table"));
+  TRY(const auto every, count_of(json, "every_seconds"));
+  wish.every_seconds = every.value_or(wish.every_seconds);
+  TRY(wish.keep, words_of(json, "keep"));
+  TRY(wish.columns, words_of(json, "columns"));
+  return wish;
+}
+
+Task<Result<std::string>> change_rollups(const Request& request, Rollups& rollups) {
+  if (request.method == "POST" || request.method == "DELETE") {
+    CO_TRY(RollupWish wish, wish_of(request.body));
+    CO_TRY_STATUS(request.method == "POST" ? co_await rollups.add(std::move(wish))
+                                           : co_await rollups.remove(wish.keyspace, wish.table));
+  }
+  co_return rollups_json(rollups);
+}
+
+Task<Response> answered(Request request, Rollups& rollups) {
+  co_return answer(co_await change_rollups(request, rollups));
+}
+
+}  // namespace
+
+void add_rollup_requests(Routes& routes, Rollups& rollups) {
+  for (const char* method : {"GET", "POST", "DELETE"})
+    routes.add(method, "/api/v1/rollups", [&rollups](const Request& request) { return answered(request, rollups); });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,59 @@
+// Routes: which handler answers which method and path, and who may ask for it. What is the same for every request is judged here, so
+// that no handler can forget it.
+//
+// Always holds
+//   - a Host that is no name of this node is refused: no page can reach in by pointing its name here (DNS rebinding)
+//   - nobody gets to a handler whom the gate has not let in (gate.h)
+//   - without a word about it, GET needs a login, and what may change something needs an administrator
+//   - a path that ends with a slash, but for "/" itself, stands for all below it
+//   - GET answers HEAD, too; another method of a known path is 405 and names what is allowed, an unknown path 404
+// Each group of requests has a file of its own, with a function that adds its routes; admin_api.cc calls them all.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "net/admin/gate.h"
+#include "net/http/http.h"
+
+namespace ringlet::http {
+
+class Routes {
+ public:
+  using LetIn = std::function<Task<std::expected<Identity, Response>>(const Request&, Need)>;
+  using CallersHandler = std::function<Task<Response>(const Request&, const Identity&)>;  // both outlive the task
+  explicit Routes(LetIn let_in) : let_in_(std::move(let_in)) {}
+
+  // Before the first request. The handler, and what it refers to, outlive every request.
+  void add(std::string_view method, std::string_view path, Handler handler);
+  void add(std::string_view method, std::string_view path, Need need, Handler handler);
+  void add_for_caller(std::string_view method, std::string_view path, Need need, CallersHandler handler);
+
+  // Names that this node may be asked for by, besides localhost and addresses.
+  void know_hosts(std::vector<std::string> names) { hosts_ = std::move(names); }
+
+  // Told of every answered request that may have changed something and needed an administrator, whatever came of it.
+  using ChangeListener = std::function<void(const Request&, const Identity&, const Response&)>;
+  void on_change(ChangeListener listener) { changed_ = std::move(listener); }
+
+  Task<Response> handle(const Request& request) const;
+
+ private:
+  struct Route {
+    std::string method, path;
+    Need need;
+    CallersHandler handler;
+  };
+  const Route* find(const Request& request, Response& refusal) const;
+
+  const LetIn let_in_;
+  std::vector<Route> routes_;
+  std::vector<std::string> hosts_;
+  ChangeListener changed_;
+};
+
+// An address, localhost or one of `names`, whatever its case, with or without a port.
+bool is_own_host(std::string_view host_header, const std::vector<std::string>& names);
+
+}  // namespace ringlet::http

@@ -1,0 +1,278 @@
+// JSON to requests, and reports to JSON, for snapshots, restores and backups.
+#include "net/admin/snapshot_requests.h"
+
+#include <algorithm>
+
+#include "core/backup/ring_snapshots.h"
+#include "core/base/json.h"
+#include "core/data/time_text.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+
+Result<TableScope> scope_of(const Json& json) {
+  TableScope scope;
+  TRY(scope.keyspace, string_of(json, "keyspace"));
+  TRY(scope.table, string_of(json, "table"));
+  if (scope.keyspace.empty() && !scope.table.empty())
+    return fail(Errc::invalid, "a table needs its keyspace beside it");
+  return scope;
+}
+
+Json tables_json(const std::vector<SnapshotTable>& tables) {
+  Json lines = Json::array();
+  for (const SnapshotTable& t : tables) {
+    lines.push_back({{"keyspace", t.keyspace},
+                     {"table", t.table},
+                     {"id", to_string(t.id)},
+                     {"files", t.files},
+                     {"bytes", t.bytes}});
+    if (t.damaged_files > 0) lines.back()["damaged_files"] = t.damaged_files;  // known only of a snapshot just taken
+  }
+  return lines;
+}
+
+Json restored_json(const std::vector<SnapshotTable>& tables) {
+  Json lines = tables_json(tables);
+  for (size_t i = 0; i < tables.size(); ++i) lines[i]["hidden_rows"] = tables[i].hidden_rows;
+  return lines;
+}
+
+Json summary_json(const SnapshotSummary& summary) {
+  if (!summary.damage.empty()) return {{"name", summary.name}, {"damage", summary.damage}};
+  uint64_t files = 0, bytes = 0;
+  for (const SnapshotTable& t : summary.tables) {
+    files += t.files;
+    bytes += t.bytes;
+  }
+  return {{"name", summary.name},
+          {"taken_ms", summary.taken_at.raw / 1000},
+          {"shards", summary.shards},
+          {"whole", summary.whole},
+          {"files", files},
+          {"bytes", bytes},
+          {"alone_bytes", summary.alone_bytes},
+          {"backup_run", summary.backup_run},
+          {"tables", tables_json(summary.tables)}};
+}
+
+constexpr const char* kStates[] = {"whole", "damaged", "missing", "silent"};  // SnapshotOnNode::State
+
+// With "nodes" where there are several.
+Json ring_json(const SnapshotOfRing& snapshot) {
+  Json json = summary_json(snapshot.all);
+  if (snapshot.nodes.size() < 2) return json;
+  for (const SnapshotOnNode& node : snapshot.nodes) {
+    Json line = {{"address", node.address}, {"state", kStates[static_cast<size_t>(node.state)]}};
+    if (!node.why.empty()) line["why"] = node.why;
+    json["nodes"].push_back(std::move(line));
+  }
+  return json;
+}
+
+Json run_json(const BackupRunReport& run) {
+  if (!run.damage.empty()) return {{"run", run.number}, {"damage", run.damage}};
+  Json json = {{"run", run.number},
+               {"kind", run.of_restore ? "restore" : "flushes"},
+               {"began_ms", run.began.raw / 1000},
+               {"last_ms", run.last.raw / 1000},
+               {"files", run.files},
+               {"bytes", run.bytes}};
+  json["gap_before"] = nullptr;
+  if (!run.goes_on && !run.of_restore)
+    json["gap_before"] = {{"since_ms", run.missing_since.raw / 1000}, {"why", run.why}};
+  return json;
+}
+
+Json backups_json(const BackupReport& report) {
+  Json runs = Json::array();
+  for (const BackupRunReport& run : report.runs) runs.push_back(run_json(run));
+  return {
+      {"on", report.state.on},           {"linking", report.state.linking}, {"since_ms", report.state.since.raw / 1000},
+      {"why", report.state.why},         {"files", report.files},           {"bytes", report.bytes},
+      {"held_files", report.held_files}, {"held_bytes", report.held_bytes}, {"runs", std::move(runs)}};
+}
+
+Json running_json(Node& node) {
+  const auto nodes = node.ring_snapshots().progress();
+  const auto own = node.snapshots().progress();
+  if (!own && nodes.empty()) return nullptr;
+  const SnapshotProgress told = own ? *own : SnapshotProgress{.kind = "restore", .name = {}, .step = "wait"};
+  Json json = {{"kind", told.kind},
+               {"name", told.name},
+               {"step", told.step},
+               {"files", told.files},
+               {"files_done", told.files_done},
+               {"bytes_total", told.bytes_total},
+               {"bytes_done", told.bytes_done},
+               {"percent", told.done() * 100}};
+  double done = 0;
+  for (const RingSnapshots::Progress& one : nodes) {
+    json["nodes"].push_back({{"address", one.address}, {"step", one.step}, {"percent", one.done * 100}});
+    done += one.done;
+  }
+  if (!nodes.empty()) json["percent"] = done * 100 / static_cast<double>(nodes.size());
+  return json;
+}
+
+double seconds_since(Instant began, Node& node) {
+  return static_cast<double>((node.env().clock.now() - began).nanos) / 1e9;
+}
+
+Task<Result<std::string>> list_snapshots(std::string, Node& node) {
+  CO_TRY(const auto found, co_await node.ring_snapshots().list());
+  Json lines = Json::array();
+  for (const SnapshotOfRing& snapshot : found) lines.push_back(ring_json(snapshot));
+  CO_TRY(const BackupReport backups, co_await node.snapshots().backups());
+  co_return dump(Json{{"snapshots", std::move(lines)},
+                      {"auto_hours", node.auto_snapshots().hours()},
+                      {"backups", backups_json(backups)},
+                      {"running", running_json(node)}});
+}
+
+Task<Result<std::string>> take_snapshot(std::string body, Node& node) {
+  const Instant began = node.env().clock.now();
+  CO_TRY(const Json json, parse_body(body));
+  if (const auto hours = json.find("auto_hours"); hours != json.end()) {
+    if (!hours->is_number_unsigned() || hours->get<uint64_t>() > UINT32_MAX || json.size() != 1)
+      co_return fail(Errc::invalid, "\"auto_hours\" must be a number of hours, and stand alone");
+    node.auto_snapshots().set_hours(hours->get<uint32_t>());
+    co_return dump(Json{{"auto_hours", node.auto_snapshots().hours()}});
+  }
+  CO_TRY(const TableScope scope, scope_of(json));
+  CO_TRY(std::string name, string_of(json, "name"));
+  if (name.empty()) {  // 2026-01-02T03-04-05.678
+    name = timestamp_text(node.env().clock.wall().raw / 1000, 'T');
+    name.pop_back();
+    std::ranges::replace(name, ':', '-');
+  }
+  CO_TRY(const SnapshotOfRing taken, co_await node.ring_snapshots().take(name, scope));
+  co_return dump(Json{{"snapshot", ring_json(taken)}, {"seconds", seconds_since(began, node)}});
+}
+
+Task<Result<std::string>> delete_snapshot(std::string body, Node& node) {
+  CO_TRY(const Json json, parse_body(body));
+  CO_TRY(const std::string name, string_of(json, "name"));
+  CO_TRY(const auto left_on, co_await node.ring_snapshots().remove(name));
+  Json answer = {{"deleted", name}};
+  if (!left_on.empty()) answer["left_on"] = left_on;
+  co_return dump(answer);
+}
+
+Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
+  const Instant began = node.env().clock.now();
+  CO_TRY(const Json json, parse_body(body));
+  CO_TRY(const TableScope scope, scope_of(json));
+  RestoreRequest request{.keyspace = scope.keyspace, .table = scope.table};
+  CO_TRY(const auto backups, flag_of(json, "backups"));
+  CO_TRY(const auto incomplete, flag_of(json, "incomplete"));
+  CO_TRY(const auto undo_losses, flag_of(json, "undo_losses"));
+  CO_TRY(const auto replace, flag_of(json, "replace"));
+  request.backups = backups.value_or(false);
+  request.incomplete = incomplete.value_or(false);
+  request.undo_losses = undo_losses.value_or(false);
+  request.replace = replace.value_or(false);
+  if (!request.backups && request.undo_losses)
+    co_return fail(Errc::invalid, "\"undo_losses\" is about backups: say \"backups\": true");
+  CO_TRY(request.snapshot, string_of(json, "name"));
+  if (const auto as = json.find("as"); as != json.end()) {
+    if (!as->is_object()) co_return fail(Errc::invalid, "\"as\" must be {\"keyspace\": ..., \"table\": ...}");
+    CO_TRY(request.as_keyspace, string_of(*as, "keyspace"));
+    CO_TRY(request.as_table, string_of(*as, "table"));
+    if (request.as_keyspace.empty() || request.as_table.empty())
+      co_return fail(Errc::invalid, "\"as\" needs a keyspace and a table");
+  }
+  CO_TRY(const RestoredRing ring, co_await node.ring_snapshots().restore(request));
+  const RestoreReport& restored = ring.report;
+  Json answer = {{"restored", restored_json(restored.tables)}, {"seconds", seconds_since(began, node)}};
+  if (!restored.kept.empty()) answer["kept"] = {{"snapshot", restored.kept}, {"hours", node.auto_snapshots().hours()}};
+  if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
+  if (request.backups || request.incomplete || !restored.missing.empty()) answer["missing"] = restored.missing;
+  if (request.backups) {
+    answer["through_ms"] = restored.through.raw / 1000;
+    answer["left_out"] = restored.left_out;
+  }
+  co_return dump(answer);
+}
+
+Task<Result<std::string>> list_backups(std::string, Node& node) {
+  CO_TRY(const BackupReport report, co_await node.snapshots().backups());
+  co_return dump(backups_json(report));
+}
+
+Task<Result<std::string>> switch_backups(std::string body, Node& node) {
+  CO_TRY(const Json json, parse_body(body));
+  CO_TRY(const auto on, flag_of(json, "on"));
+  if (!on || json.size() != 1) co_return fail(Errc::invalid, "the body must be {\"on\": true} or {\"on\": false}");
+  CO_TRY_STATUS(co_await node.backups().switch_to(*on));
+  co_return co_await list_backups({}, node);
+}
+
+Task<Result<std::string>> clear_backups(std::string body, Node& node) {
+  CO_TRY(const Json json, parse_body(body));
+  CO_TRY(const std::string before, string_of(json, "before"));
+  CO_TRY(const uint64_t cleared, co_await node.snapshots().clear_backups(before));
+  co_return dump(Json{{"cleared_runs", cleared}});
+}
+
+std::string name_in(const Json& told) {
+  return told["name"].is_string() ? told["name"].get<std::string>() : std::string("without a name");
+}
+
+using Asked = Task<Result<std::string>> (*)(std::string body, Node& node);
+
+Task<Response> carry_out(Asked asked, std::string body, Node& node) {
+  auto done = co_await asked(std::move(body), node);
+  co_return answer(std::move(done));
+}
+
+}  // namespace
+
+Task<Response> SnapshotRequests::restore(const Request& request) {
+  const Json json = parse_json(request.body);
+  if (!json.is_object() || json.value("wait", Json()) != Json(false))
+    co_return co_await carry_out(restore_snapshot, request.body, node_);
+  if (node_.snapshots().progress() || behind_.running() > 0)
+    co_return refuse(409, "other work on snapshots is under way; try again when it is done");
+  last_ = "null";
+  behind_.spawn(restore_behind(request.body));
+  co_return co_await show_restore();
+}
+
+Task<void> SnapshotRequests::restore_behind(std::string body) {
+  Json told = {{"name", parse_json(body).value("name", Json())}};
+  const auto done = co_await restore_snapshot(std::move(body), node_);
+  if (done) {
+    told.update(Json::parse(*done));
+    node_.env().log.info("backup", "the snapshot " + name_in(told) + " is restored");
+  } else {
+    told["error"] = done.error().detail;
+    node_.env().log.error("backup",
+                          "nothing was restored of the snapshot " + name_in(told) + ": " + done.error().detail);
+  }
+  last_ = dump(told);
+}
+
+Task<Response> SnapshotRequests::show_restore() const {
+  co_return Response{.body = dump(Json{{"running", running_json(node_)}, {"last", Json::parse(last_)}})};
+}
+
+void SnapshotRequests::add_to(Routes& routes) {
+  const auto add = [&](const char* method, const char* path, Asked asked) {
+    routes.add(method, path, [asked, this](const Request& request) { return carry_out(asked, request.body, node_); });
+  };
+  add("GET", "/api/v1/snapshots", list_snapshots);
+  add("POST", "/api/v1/snapshots", take_snapshot);
+  add("DELETE", "/api/v1/snapshots", delete_snapshot);
+  add("GET", "/api/v1/backups", list_backups);
+  add("POST", "/api/v1/backups", switch_backups);
+  add("DELETE", "/api/v1/backups", clear_backups);
+  routes.add("GET", "/api/v1/restore", [this](const Request&) { return show_restore(); });
+  routes.add("POST", "/api/v1/restore", [this](const Request& request) { return restore(request); });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,99 @@
+// Finds, sorts, cuts; only what is left becomes JSON.
+#include "net/admin/table_requests.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/base/ascii.h"
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+Json counts_json(const TableCounts& c) {
+  return {{"memtable_bytes", c.memtable_bytes},
+          {"memtable_partitions", c.memtable_partitions},
+          {"sstables", c.sstables},
+          {"damaged_sstables", c.damaged_sstables},
+          {"sstable_bytes", c.sstable_bytes},
+          {"rows_stored", c.rows},
+          {"tombstones", c.tombstones},
+          {"flushes", c.flushes},
+          {"compactions", c.compactions},
+          {"bytes_flushed", c.bytes_flushed},
+          {"bytes_compacted_in", c.bytes_compacted_in},
+          {"bytes_compacted", c.bytes_compacted},
+          {"write_amplification", c.write_amplification()}};
+}
+
+struct Wish {
+  std::string find, sort = "name";
+  bool backwards = false;
+  size_t from = 0, count = SIZE_MAX;
+};
+
+using Measure = uint64_t (*)(const TableCounts&);
+constexpr std::pair<std::string_view, Measure> kMeasures[] = {
+    {"size", [](const TableCounts& c) { return c.sstable_bytes + c.memtable_bytes; }},
+    {"rows", [](const TableCounts& c) { return c.rows; }},
+    {"tombstones", [](const TableCounts& c) { return c.tombstones; }},
+    {"files", [](const TableCounts& c) { return c.sstables; }},
+    {"memory", [](const TableCounts& c) { return c.memtable_bytes; }}};
+
+Result<Wish> wish_of(const Request& request) {
+  Wish wish;
+  wish.find = lower_case(request.parameter("find").value_or(""));
+  wish.sort = request.parameter("sort").value_or("name");
+  if (wish.sort != "name" &&
+      std::ranges::none_of(kMeasures, [&](const auto& known) { return known.first == wish.sort; }))
+    return fail(Errc::invalid, "tables are sorted by name, size, rows, tombstones, files or memory");
+  wish.backwards = request.parameter("backwards") == "1";
+  TRY(wish.from, number_of(request, "from", 0));
+  TRY(wish.count, number_of(request, "count", SIZE_MAX));
+  return wish;
+}
+
+std::string tables_text(const NodeReport& report, const Wish& wish) {
+  std::vector<const TableReport*> found;  // by name, as the report has them
+  uint64_t bytes = 0;
+  for (const TableReport& t : report.tables) {
+    if (!wish.find.empty() && lower_case(t.table->keyspace + "." + t.table->name).find(wish.find) == std::string::npos)
+      continue;
+    found.push_back(&t);
+    bytes += t.counts.sstable_bytes + t.counts.memtable_bytes;
+  }
+  for (const auto& [name, measure] : kMeasures)
+    if (name == wish.sort)
+      std::ranges::sort(found, [measure](const TableReport* a, const TableReport* b) {
+        const uint64_t of_a = measure(a->counts), of_b = measure(b->counts);
+        return of_a != of_b ? of_a > of_b : a < b;  // equal ones by name
+      });
+  if (wish.backwards) std::ranges::reverse(found);
+  Json tables = Json::array();
+  const size_t from = std::min(wish.from, found.size()), count = std::min(wish.count, found.size() - from);
+  for (const TableReport* t : std::span(found).subspan(from, count)) {
+    Json json = {{"keyspace", t->table->keyspace}, {"table", t->table->name}, {"id", to_string(t->table->id)}};
+    json.update(counts_json(t->counts));
+    tables.push_back(std::move(json));
+  }
+  return dump(Json{{"tables", std::move(tables)}, {"found", found.size()}, {"found_bytes", bytes}});
+}
+
+Task<Response> show_tables(const Request& request, Reporter& reporter) {
+  const auto wish = wish_of(request);
+  if (!wish) co_return refuse(wish.error());
+  const auto report = co_await reporter.report();
+  if (!report) co_return refuse(report.error());
+  co_return Response{.body = tables_text(*report, *wish)};
+}
+
+}  // namespace
+
+void add_table_requests(Routes& routes, Reporter& reporter) {
+  routes.add("GET", "/api/v1/tables", [&reporter](const Request& request) { return show_tables(request, reporter); });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,37 @@
+// What the log says of a request that changes something.
+#include "net/admin/audit.h"
+
+#include <doctest/doctest.h>
+
+namespace ringlet::http {
+
+TEST_SUITE("http audit") {
+  TEST_CASE("a change is told with who asked for it, from where, and why it failed") {
+    Request request{
+        .method = "POST", .path = "/api/v1/snapshots", .body = "{\n \"keyspace\": \"\", \"name\": \"before\"\n}"};
+    request.peer = "10.0.0.7:51234";
+    const Identity ada{.name = "ada"};
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: take a snapshot \"before\"");
+    const Response failed{.status = 409, .body = "{\"error\": \"it is there already\"}"};
+    CHECK(audit_text(request, ada, failed).ends_with(", which failed: it is there already"));
+    request = {.method = "DELETE", .path = "/api/v1/snapshots", .query = "name=before", .peer = request.peer};
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: delete the snapshot name=before");
+    request = {.method = "POST", .path = "/api/v1/scrub", .peer = request.peer};
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: scrub");
+    request.path = "/api/v1/restore";
+    request.body =
+        R"({"keyspace": "k", "table": "t", "name": "before", "as": {"keyspace": "k", "table": "u"}, "replace": true})";
+    CHECK_EQ(audit_text(request, ada, {}),
+             "ada from 10.0.0.7: restore the snapshot \"before\" of k.t as k.u, in place of what is there");
+    request.path = "/api/v1/backups";
+    request.body = R"({"on": false})";
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: switch incremental backups off");
+    request.path = "/api/v1/timestamps";
+    request.body = R"({"keyspace": "k", "table": "t"})";
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: bring down timestamps from the future of k.t");
+    request.path = "/api/v1/flush";  // once for each table, and nothing is another than before
+    CHECK_EQ(audit_text(request, ada, {}), "");
+  }
+}
+
+}  // namespace ringlet::http

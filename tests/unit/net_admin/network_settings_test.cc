@@ -1,0 +1,45 @@
+#include "net/admin/network_settings.h"
+
+#include <doctest/doctest.h>
+
+#include "core/base/json.h"
+
+namespace ringlet::http {
+namespace {
+
+bool makes_sense(const NetworkSettings& settings) { return check_network(settings).has_value(); }
+
+TEST_SUITE("network settings") {
+  TEST_CASE("what people write into network.txt is what the console shows of it") {
+    const NetworkSettings read =
+        read_network_text("# ours\r\nname = press-7\r\naddress=192.168.1.20/24 \n\nspeed = 9\n");
+    CHECK_EQ(read, NetworkSettings{.name = "press-7", .address = "192.168.1.20/24"});
+    CHECK_EQ(network_text(read), "name = press-7\naddress = 192.168.1.20/24\n");
+    CHECK_EQ(read_network_json(network_json(read)).value(), read);
+  }
+  TEST_CASE("settings that would leave the gateway without a network are refused") {
+    CHECK(makes_sense({}));
+    CHECK(makes_sense(
+        {.address = "10.1.2.3/8", .router = "10.9.9.9", .dns = "10.0.0.1 9.9.9.9", .time = "[fe80::1]:123,b"}));
+    CHECK_FALSE(makes_sense({.address = "192.168.1.20"}));
+    CHECK_FALSE(makes_sense({.address = "192.168.1.20/33"}));
+    CHECK_FALSE(makes_sense({.address = "127.0.0.1/8"}));
+    CHECK_FALSE(makes_sense({.address = "192.168.1.20/24", .router = "192.168.2.1"}));
+    CHECK_FALSE(makes_sense({.name = "-a"}));
+  }
+  TEST_CASE("nothing that a shell would take for a command gets through") {
+    for (const char* hostile : {"a;reboot", "$(reboot)", "a b", "a\nb", "`x`", "*"}) {
+      CHECK_FALSE(makes_sense({.name = hostile}));
+      CHECK_FALSE(makes_sense({.address = hostile}));
+      CHECK_FALSE(makes_sense({.router = hostile}));
+      CHECK_FALSE(makes_sense({.dns = hostile}));
+      CHECK_FALSE(makes_sense({.time = hostile}));
+    }
+    CHECK_FALSE(makes_sense({.router = std::string("10.0.0.1\0$(reboot)", 18)}));
+    CHECK_FALSE(read_network_json({{"name", 7}}));
+    CHECK_FALSE(read_network_json({{"names", "a"}}));
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::http

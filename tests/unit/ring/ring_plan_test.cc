@@ -1,0 +1,105 @@
+// What the leader of a ring does for who comes in, step by step.
+#include "core/ring/ring_plan.h"
+
+#include "core/ring/token_allocator.h"
+
+#include "tests/unit/cluster/ring_help.h"
+
+using namespace ringlet;
+
+namespace {
+
+using State = RingNode::State;
+const NodeSet kAll = NodeSet().set();
+
+NodeId id_of(int number) { return ring_node(number, "", "", {}).id; }
+raft::Members members(std::vector<int> voters, std::vector<int> learners) {
+  raft::Members all;
+  for (const int voter : voters) all.voters.insert(id_of(voter));
+  for (const int learner : learners) all.learners.insert(id_of(learner));
+  return all;
+}
+
+// As the leader, the first node, would have it in the end.
+raft::Members settled(const Ring& ring, raft::Members from) {
+  for (int changes = 0; const auto next = next_members(ring, from, id_of(1), kAll); ++changes) {
+    REQUIRE_LT(changes, 20);
+    from = *next;
+  }
+  return from;
+}
+
+RingNode node(int number, State state = State::normal) {
+  return ring_node(number, "dc1", "r1", {number * 1000}, state);
+}
+RingNode newcomer(int number) { return ring_node(number, "dc1", "r1", {}, State::joining); }
+
+// What the next change makes of that node.
+RingNode placed(const RingRef& ring, const NodeSet& answering = kAll) {
+  const auto change = next_place(*ring, answering, 7);
+  REQUIRE(change);
+  return std::get<PutNode>(*change).node;
+}
+
+}  // namespace
+
+TEST_SUITE("ring_plan") {
+  TEST_CASE("a newcomer gets tokens, then its place, one newcomer after the other") {
+    const RingNode second = placed(ring_of({node(1), newcomer(2), newcomer(3)}));
+    CHECK_EQ(second.id, id_of(2));
+    CHECK_EQ(second.tokens.size(), kTokensPerNode);
+    CHECK_EQ(second.state, State::joining);
+    CHECK_FALSE(next_place(*ring_of({node(1), second, newcomer(3)}), kAll, 7));  // it fetches its data
+    const RingNode done = placed(ring_of({node(1), node(2, State::joined), newcomer(3)}));
+    CHECK_EQ(done.state, State::normal);
+    CHECK_EQ(placed(ring_of({node(1), done, newcomer(3)})).id, id_of(3));
+  }
+
+  TEST_CASE("no write waits for a newcomer that does not answer any more") {
+    NodeSet without_second = kAll;
+    without_second.reset(1);
+    CHECK_FALSE(next_place(*ring_of({node(1), newcomer(2)}), without_second, 7));
+    const RingNode away = placed(ring_of({node(1), node(2, State::joining)}), without_second);
+    CHECK(away.tokens.empty());
+    CHECK_EQ(away.state, State::joining);
+  }
+
+  TEST_CASE("a node that leaves is gone once others have its data, and not before") {
+    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::leaving)}), kAll, 7));
+    const auto gone = next_place(*ring_of({node(1), node(2, State::left)}), kAll, 7);
+    REQUIRE(gone);
+    CHECK_EQ(std::get<DropNode>(*gone).node, id_of(2));
+  }
+
+  TEST_CASE("who was let go before it had its place is dropped, whoever else is moving") {
+    const auto gone =
+        next_place(*ring_of({node(1), ring_node(2, "dc1", "r1", {}, State::left), node(3, State::joining)}), kAll, 7);
+    REQUIRE(gone);
+    CHECK_EQ(std::get<DropNode>(*gone).node, id_of(2));
+  }
+
+  TEST_CASE("who replaces a node keeps its place and its vote, however often it stops") {
+    NodeSet without_second = kAll;
+    without_second.reset(1);
+    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::replacing)}), without_second, 7));
+    CHECK_EQ(settled(*ring_of({node(1), node(2, State::replacing), node(3)}), members({1, 3}, {})),
+             members({1, 2, 3}, {}));
+  }
+
+  TEST_CASE("an odd number of nodes that have their place vote, and all others learn") {
+    CHECK_EQ(settled(*ring_of({node(1)}), members({1}, {})), members({1}, {}));
+    CHECK_EQ(settled(*ring_of({node(1), newcomer(2)}), members({1}, {})), members({1}, {2}));
+    CHECK_EQ(settled(*ring_of({node(1), node(2)}), members({1}, {2})), members({1}, {2}));
+    CHECK_EQ(settled(*ring_of({node(1), node(2), node(3)}), members({1}, {2})), members({1, 2, 3}, {}));
+    CHECK_EQ(settled(*ring_of({node(1), node(2)}), members({1, 2, 3}, {})), members({1}, {2}));
+  }
+
+  TEST_CASE("who leaves takes no vote along, the leader neither") {
+    const auto two = ring_of({node(1, State::leaving), node(2)});
+    const auto first = next_members(*two, members({1}, {2}), id_of(1), kAll);
+    REQUIRE(first);
+    CHECK_EQ(*first, members({1, 2}, {}));
+    CHECK_EQ(settled(*two, members({1}, {2})), members({2}, {1}));
+    CHECK_EQ(settled(*ring_of({node(1), node(2), node(3, State::dead)}), members({1, 2, 3}, {})), members({1}, {2, 3}));
+  }
+}
