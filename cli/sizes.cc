@@ -21,7 +21,7 @@ static Result<uint64_t> parse_bytes(const std::string& text) {
   else if (suffix == "G" || suffix == "g")
     shift = 30;
   if (error != std::errc{} || shift < 0 || number == 0 || number > (UINT64_MAX >> shift))
-    return fail(Errc::config, "'" + text + "', which is no size: write it as 64M, 256M or 1G");
+    return fail(Errc::config, "'" + text + "', which is not a valid size: use a value such as 64M, 256M or 1G");
   return number << shift;
 }
 
@@ -39,7 +39,7 @@ Result<uint64_t> parse_seconds(const std::string& text) {
   constexpr std::pair<std::string_view, uint64_t> kUnits[] = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86400}};
   for (const auto& [name, seconds] : kUnits)
     if (error == std::errc() && name == unit) return number * seconds;
-  return fail(Errc::config, "'" + text + "' is no span of time like 90s, 5m, 2h or 1d");
+  return fail(Errc::config, "'" + text + "' is not a valid duration: use a value such as 90s, 5m, 2h or 1d");
 }
 
 Result<PartOf> parse_part(const std::string& text) {
@@ -47,7 +47,8 @@ Result<PartOf> parse_part(const std::string& text) {
   char rest = 0;
   if (std::sscanf(text.c_str(), "%u/%u%c", &of.part, &of.parts, &rest) == 2 && of.part >= 1 && of.part <= of.parts)
     return of;
-  return fail(Errc::config, "--part is '" + text + "': write the second of three parts as 2/3");
+  return fail(Errc::config,
+              "--part is '" + text + "': expected PART/PARTS, for example 2/3 for the second of three parts");
 }
 
 }  // namespace ringlet::cli

@@ -6,6 +6,6 @@
 
 extern "C" [[noreturn]] void __wrap___cxa_throw(void*, std::type_info* type, void (*)(void*));
 extern "C" void __wrap___cxa_throw(void*, std::type_info* type, void (*)(void*)) {
-  std::fprintf(stderr, "ringlet: internal error: an exception that nobody caught, of type %s\n", type->name());
+  std::fprintf(stderr, "ringlet: internal error: uncaught exception of type %s\n", type->name());
   std::abort();
 }

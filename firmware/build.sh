@@ -120,10 +120,10 @@ arguments=$kernel_arguments cryptomgr.notests oops=panic
 SIZES
   mkenvimage -s 0x1000 -o "$work/sizes" "$work/sizes.txt"
   cp "$work/root.squashfs" "$work/slot"
-  [ "$(stat -c %s "$work/slot")" -le $((boot_mib << 20)) ] || die "the root has more than $boot_mib MiB"
+  [ "$(stat -c %s "$work/slot")" -le $((boot_mib << 20)) ] || die "the root file system is larger than $boot_mib MiB"
   truncate -s ${boot_mib}M "$work/slot"
   for part in sizes kernel-and-initrd; do append "$work/$part"; done
-  [ "$(stat -c %s "$work/slot")" -le $((slot_mib << 20)) ] || die "kernel and initrd have more than $((slot_mib - boot_mib)) MiB"
+  [ "$(stat -c %s "$work/slot")" -le $((slot_mib << 20)) ] || die "the kernel and initrd are larger than $((slot_mib - boot_mib)) MiB"
 }
 
 make_boot() {
@@ -145,7 +145,7 @@ rm -rf "$work"
 mkdir -p "$work"
 say "unpacking Debian's kernel and busybox"
 fetch
-say "packing the root"
+say "building the root file system"
 make_initrd
 make_root
 make_slot

@@ -17,7 +17,7 @@ umask 022
 dist=build/dist
 
 preset_of() {
-  case $1 in amd64) say release ;; arm64) say aarch64 ;; armhf) say armhf ;; *) die "no architecture '$1': amd64, arm64 or armhf" ;; esac
+  case $1 in amd64) say release ;; arm64) say aarch64 ;; armhf) say armhf ;; *) die "unknown architecture '$1': use amd64, arm64 or armhf" ;; esac
 }
 
 # What this host can run says the man page and the rest: the words are the same in every build.

@@ -28,7 +28,7 @@ Result<std::string> read_all(ClientSocket& socket) {
     TRY(const size_t got, socket.receive(part));
     if (got == 0) return answer;
     answer.append(part, 0, got);
-    if (answer.size() > kAnswerBytesMax) return fail(Errc::protocol, "the node's answer does not end");
+    if (answer.size() > kAnswerBytesMax) return fail(Errc::protocol, "the node's response is larger than 64 MiB");
   }
 }
 
@@ -54,17 +54,17 @@ Result<std::string> ask_admin(const AdminAddress& address, const std::string& me
   TRY(const std::string answer, read_all(socket));
   if (answer.empty())
     return fail(Errc::io, "the node at " + where +
-                              " ended the connection before it answered: it may have stopped, see what it said last");
+                              " closed the connection without responding; it may have stopped, so check its log");
   const size_t head = answer.find("\r\n\r\n");
   if (head == std::string::npos || !answer.starts_with("HTTP/1.1 "))
-    return fail(Errc::protocol, "what answers at " + where + " is not a node's admin port");
+    return fail(Errc::protocol, "the server at " + where + " is not a node's HTTP port; check --host and --http-port");
   const std::string content = answer.substr(head + 4);
   if (answer.compare(9, 3, "200") == 0) return content;
   if (answer.compare(9, 3, "401") == 0 && address.user.empty())
-    return fail(Errc::io, "the node at " + where + " wants to know who asks: --user NAME --password-file FILE");
+    return fail(Errc::io, "the node at " + where + " requires a login: use --user NAME --password-file FILE");
   const std::string error = error_of(content);
   return fail(answer.compare(9, 3, "404") == 0 ? Errc::not_found : Errc::io,
-              error.empty() ? "the node at " + where + " answered " + answer.substr(9, 3) : error);
+              error.empty() ? "the node at " + where + " responded with HTTP status " + answer.substr(9, 3) : error);
 }
 
 }  // namespace ringlet::cli

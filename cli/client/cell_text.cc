@@ -79,7 +79,7 @@ Result<Bytes> parse_literal(const Type& type, const std::string& text) {
   receiver.name = "value";
   receiver.type = std::make_shared<Type>(type);
   TRY(const cql::TermRef prepared, cql::prepare_term(term, receiver, context));
-  if (!prepared->is_constant()) return fail(Errc::invalid, "'" + text + "' is no literal of type " + to_cql(type));
+  if (!prepared->is_constant()) return fail(Errc::invalid, "'" + text + "' is not a literal of type " + to_cql(type));
   NoFunctions none;
   const cql::Evaluation evaluation{{}, none};
   TRY(cql::TermValue value, prepared->evaluate(evaluation));
@@ -177,18 +177,18 @@ Status refuse_mistaken_number(const Type& type, std::string_view text) {
   const bool is_day = text.size() == 8 && is_written_as_one(text),
              is_moment = text.size() == 14 && is_written_as_one(text);
   if ((is_day || is_moment) && (type.kind == TypeKind::date || type.kind == TypeKind::timestamp))
-    return fail(Errc::invalid, number + " is a number: where it is a date, import it with --date-format " +
+    return fail(Errc::invalid, number + " is a number; if it is a date, import it with --date-format " +
                                    std::string(is_day ? kDay : kMoment));
   if (type.kind == TypeKind::date) {
     const auto date = parse_date(text);
     const std::string day = date ? date_text(*date) : "";
     if (day.starts_with('-') || day.starts_with('+'))
-      return fail(Errc::invalid, number + " is a number, and no date: --date-format says how dates are written, " +
-                                     "as %s for seconds since 1970");
+      return fail(Errc::invalid, number + " is a number, not a date; specify the format with --date-format, " +
+                                     "for example %s for seconds since 1970");
   }
   if (type.kind == TypeKind::time)
     if (const auto ns = parse_time_ns(text); ns && *ns > 0 && *ns < kMillisecondNs)
-      return fail(Errc::invalid, number + " is a number, and no time of day: write it as 10:30 or 10:30:00");
+      return fail(Errc::invalid, number + " is a number, not a time of day; write it as 10:30 or 10:30:00");
   return {};
 }
 

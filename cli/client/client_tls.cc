@@ -20,7 +20,7 @@ Result<std::shared_ptr<const TlsContext>> client_context(const ClientTls& tls) {
   TlsContext::Client client;
   auto authority = read_file(tls.ca_file.empty() ? kSystemAuthorities : tls.ca_file, "--tls-ca");
   if (!authority && tls.ca_file.empty())
-    return fail(Errc::config, "--tls-ca is missing: name the node's certs/ca.pem, or a copy of it");
+    return fail(Errc::config, "--tls-ca is required: specify the node's certs/ca.pem, or a copy of it");
   if (!authority) return fail(authority.error());
   client.authority = *std::move(authority);
   if (!tls.cert_file.empty()) {

@@ -13,13 +13,13 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
   append_startup(0, startup, Packing::none, clock);
   auto greeted = client.ask(startup);
   if (!greeted && greeted.error().code == Errc::io && client.received_.empty())
-    return fail(Errc::io, "what listens at " + join_host_port(target.host, target.port) +
-                              " closed the connection: is it the port for CQL, and not the admin port?");
+    return fail(Errc::io, "the server at " + join_host_port(target.host, target.port) +
+                              " closed the connection; check that this is the CQL port and not the HTTP port");
   TRY(CqlAnswer answer, std::move(greeted));
   if (std::holds_alternative<CqlAuthenticate>(answer.body)) {
     if (target.user.empty())
       return fail(Errc::bad_credentials, "the node at " + join_host_port(target.host, target.port) +
-                                             " wants to know who asks: give --user NAME, and --password-file FILE");
+                                             " requires a login: use --user NAME --password-file FILE");
     append_auth_response(0, target.user, target.password, response);
     TRY(answer, client.ask(response));
   }
@@ -58,7 +58,7 @@ Result<CqlPrepared> CqlClient::prepare(std::string_view text) {
   TRY(CqlAnswer answer, ask(request));
   if (const auto* error = std::get_if<CqlError>(&answer.body)) return fail(as_error(*error));
   auto* prepared = std::get_if<CqlPrepared>(&answer.body);
-  if (prepared == nullptr) return fail(Errc::protocol, "the node did not answer PREPARE with a prepared statement");
+  if (prepared == nullptr) return fail(Errc::protocol, "the node's response to PREPARE is not a prepared statement");
   return std::move(*prepared);
 }
 
@@ -78,7 +78,7 @@ Result<CqlRows> rows_of(Result<CqlAnswer> answer) {
   if (!answer) return fail(std::move(answer.error()));
   if (const auto* error = std::get_if<CqlError>(&answer->body)) return fail(as_error(*error));
   auto* rows = std::get_if<CqlRows>(&answer->body);
-  if (rows == nullptr) return fail(Errc::protocol, "the node answered a query without rows");
+  if (rows == nullptr) return fail(Errc::protocol, "the node's response to a query is not a result set");
   return std::move(*rows);
 }
 

@@ -109,11 +109,11 @@ Status CqlPipeline::receive(Connection& connection) {
 
 Status CqlPipeline::handle(Connection& connection, const CqlAnswer& answer) {
   auto node = connection.waiting.extract(answer.stream);
-  if (node.empty()) return fail(Errc::protocol, "the node answered what it was not asked");
+  if (node.empty()) return fail(Errc::protocol, "the node sent a response that matches no request");
   connection.free_streams.push_back(answer.stream);
   const auto* error = std::get_if<CqlError>(&answer.body);
   if (error != nullptr && error->code == kCqlUnprepared)
-    return fail(Errc::io, "the table was changed meanwhile: " + error->message);
+    return fail(Errc::io, "the table's schema changed during the operation: " + error->message);
   if (error != nullptr && is_worth_another_try(*error) && node.mapped().attempts < kAttemptsMax) {
     again_.push_back(std::move(node.mapped()));
     return {};

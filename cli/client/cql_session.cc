@@ -44,7 +44,7 @@ Status CqlSession::connect_again() {
     }
     if (client.error().code != Errc::io || waited_ms >= patience_ms_ || was_interrupted()) return fail(client.error());
     if (waited_ms == kTellAfterMs)
-      std::fprintf(stderr, "%s: trying again (ctrl-c ends that)\n", client.error().detail.c_str());
+      std::fprintf(stderr, "%s: retrying (press Ctrl-C to stop)\n", client.error().detail.c_str());
     ::poll(nullptr, 0, kPauseMs);
   }
 }
@@ -55,7 +55,7 @@ Result<CqlAnswer> CqlSession::query(std::string_view statement, const CqlOptions
   if (!answer && answer.error().code != Errc::cancelled) {
     broken_ = true;
     if (!only_reads(statement))
-      return fail(Errc::io, answer.error().detail + ": nobody knows whether the statement took effect");
+      return fail(Errc::io, answer.error().detail + ": the statement may or may not have been applied");
     TRY_STATUS(connect_again());
     answer = client_.query(statement, options);
   }

@@ -21,7 +21,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
   if (text.starts_with('[')) {
     const size_t close = text.find(']');
     if (close == std::string_view::npos)
-      return fail(Errc::config, "'" + std::string(text) + "' is no address: its ] is missing");
+      return fail(Errc::config, "'" + std::string(text) + "' is not a valid address: the closing ] is missing");
     host = text.substr(1, close - 1);
     has_port = close + 1 < text.size();
     if (has_port) port = text.substr(close + 2);
@@ -33,7 +33,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
   }
   const auto number = parse_port(port);
   if (host.empty() || host.find_first_of(" /\t") != std::string_view::npos || (has_port && !number))
-    return fail(Errc::config, "'" + std::string(text) + "' is no address: write HOST, HOST:PORT or [v6]:PORT");
+    return fail(Errc::config, "'" + std::string(text) + "' is not a valid address: use HOST, HOST:PORT or [v6]:PORT");
   return HostPort{std::string(host), number};
 }
 

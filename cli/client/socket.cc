@@ -29,7 +29,7 @@ Result<std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>> parse(const std::stri
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   addrinfo* found = nullptr;
   if (getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &found) != 0)
-    return fail(Errc::invalid, "'" + address + "' is no address");
+    return fail(Errc::invalid, "'" + address + "' is not a valid address");
   return std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>(found, &freeaddrinfo);
 }
 
@@ -79,15 +79,15 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
     trouble = errno == EINPROGRESS ? ETIMEDOUT : errno;
   }
   return fail(Errc::io, "cannot reach a node at " + join_host_port(host, port) + " (" + std::strerror(trouble) +
-                            "): is one running there? Start it with `ringlet serve`, or name another host and port");
+                            "): start one with `ringlet serve`, or specify another host and port");
 }
 
 Status ClientSocket::secure(const std::string& host, const ClientTls& tls) {
   TRY(const auto context, client_context(tls));
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
-    return fail(Errc::io, "no TLS with " + peer_ + ": " + why.detail +
-                              " (--tls-ca names the authority to trust: the node's certs/ca.pem, or a copy of it)");
+    return fail(Errc::io, "TLS handshake failed with " + peer_ + ": " + why.detail +
+                              " (--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it)");
   };
   Port port(*this);
   Bytes received;
@@ -108,7 +108,7 @@ Status ClientSocket::secure(const std::string& host, const ClientTls& tls) {
     TRY(const auto got, port.try_read(std::span(received).subspan(before)));
     if (!got) return silent();
     received.resize(before + *got);
-    if (*got == 0) return no_tls({Errc::io, "it ended the connection", {}});
+    if (*got == 0) return no_tls({Errc::io, "the server closed the connection", {}});
   }
   tls_ = std::make_unique<TlsTransfer>(std::move(channel), std::move(received));
   return {};
@@ -128,7 +128,7 @@ ClientSocket::~ClientSocket() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-std::unexpected<Error> ClientSocket::silent() const { return fail(Errc::timeout, peer_ + " does not answer"); }
+std::unexpected<Error> ClientSocket::silent() const { return fail(Errc::timeout, peer_ + " does not respond"); }
 
 std::unexpected<Error> ClientSocket::lost(int error_number) const {
   if (error_number == EAGAIN) return silent();

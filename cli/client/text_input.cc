@@ -94,7 +94,7 @@ Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Enco
   struct stat info{};
   if (input->fd_ < 0 || ::fstat(input->fd_, &info) != 0)
     return fail(Errc::not_found, "cannot read " + input->path_ + ": " + std::strerror(errno));
-  if (S_ISDIR(info.st_mode)) return fail(Errc::invalid, path + " is a folder");
+  if (S_ISDIR(info.st_mode)) return fail(Errc::invalid, path + " is a directory");
   input->is_file_ = path != "-" && S_ISREG(info.st_mode);
   if (input->is_file_) {
     input->bytes_ = static_cast<uint64_t>(info.st_size);
@@ -138,9 +138,10 @@ Status TextInput::fill(size_t least) {
 Status TextInput::take_mark() {
   TRY_STATUS(fill(4));
   const auto begins = [this](std::string_view with) { return BytesView(raw_).starts_with(with); };
-  if (begins("PK\x03\x04")) return fail(Errc::invalid, path_ + " is a workbook or another zip archive: save it as CSV");
+  if (begins("PK\x03\x04"))
+    return fail(Errc::invalid, path_ + " is a spreadsheet or another zip archive: save it as CSV");
   if (begins("\x1F\x8B"))
-    return fail(Errc::invalid, path_ + " is compressed: gunzip -c FILE | ringlet import KEYSPACE.TABLE -");
+    return fail(Errc::invalid, path_ + " is compressed: use gunzip -c FILE | ringlet import KEYSPACE.TABLE -");
   carriage_returns_ = is_file_ && raw_.find('\n') == Bytes::npos && raw_.find('\r') != Bytes::npos;
   for (const auto& [mark, encoding] :
        {std::pair(kUtf8Mark, Encoding::utf8), std::pair(kLittleMark, Encoding::utf16_little),
@@ -163,7 +164,7 @@ Result<Bytes> TextInput::read() {
     const size_t before = raw_.size();
     TRY_STATUS(fill(before + 1));
     if (raw_.size() > before) continue;
-    if (before > 0) return fail(Errc::invalid, path_ + " ends within a character");
+    if (before > 0) return fail(Errc::invalid, path_ + " ends in the middle of a character");
     return text;
   }
 }

@@ -31,7 +31,7 @@ Result<std::string> read_whole_file(const std::string& path, size_t bytes_max) {
   while (const size_t got = std::fread(part, 1, sizeof part, file.get())) {
     text.append(part, got);
     if (text.size() > bytes_max)
-      return fail(Errc::invalid, path + " has more than " + std::to_string(bytes_max) + " bytes");
+      return fail(Errc::invalid, path + " is larger than " + std::to_string(bytes_max) + " bytes");
   }
   if (std::ferror(file.get()) != 0) return failed();
   return text;

@@ -6,12 +6,12 @@
 namespace ringlet::cli {
 
 void add_admin_options(Verb& command, AdminOptions& options) {
-  command.add_option("--host", &options.address.host, "the node: an address or a name, with or without :PORT")
+  command.add_option("--host", &options.address.host, "address or host name of the node, optionally with :PORT")
       ->type_name("HOST");
-  command.add_option("--http-port", &options.address.port, "its admin port")->type_name("PORT");
+  command.add_option("--http-port", &options.address.port, "HTTP port of the node")->type_name("PORT");
   add_login_flags(command, options.login);
   add_tls_options(command, options.address.tls);
-  command.add_flag("--json", options.json, "print the node's answer as JSON");
+  command.add_flag("--json", options.json, "print the node's response as JSON");
   command.checks([&options]() -> Status {
     auto password = password_of(options.login);
     if (!password) return fail(Errc::config, password.error().detail);

@@ -18,7 +18,8 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
     return kDone;
   }
   json_misfit = [] {
-    std::exit(fail_with({Errc::protocol, "the node's answer is not what this version understands; use --json", {}}));
+    std::exit(fail_with(
+        {Errc::protocol, "this version of ringlet cannot interpret the node's response; use --json to see it", {}}));
   };
   print(Json::parse(*answer));
   json_misfit = nullptr;
@@ -43,7 +44,7 @@ std::vector<std::string> split_list(const std::string& list, char between) {
 
 Status whole_name(const std::string& full) {
   if (!full.starts_with('.') && !full.ends_with('.')) return {};
-  return fail(Errc::invalid, "'" + printable(full) + "' is no name: write KEYSPACE.TABLE or KEYSPACE");
+  return fail(Errc::invalid, "'" + printable(full) + "' is not a valid name: use KEYSPACE.TABLE or KEYSPACE");
 }
 
 }  // namespace ringlet::cli

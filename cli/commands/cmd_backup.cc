@@ -20,14 +20,14 @@ struct BackupWork {
 
 // What a run is, in a word or two, and what there is to say of it; "": nothing.
 std::pair<const char*, std::string> told_of(const Json& run) {
-  if (run.contains("damage")) return {"DAMAGED", printable(run["damage"].get<std::string>())};
-  if (run.at("kind") == "restore") return {"of a restore", ""};
+  if (run.contains("damage")) return {"CORRUPT", printable(run["damage"].get<std::string>())};
+  if (run.at("kind") == "restore") return {"from a restore", ""};
   const Json& gap = run.at("gap_before");
   if (gap.is_null()) return {"", ""};
   const auto since_ms = gap.at("since_ms").get<int64_t>();
-  if (since_ms == 0) return {"the first", ""};
-  return {"GAP before it", "what was flushed from " + utc_time(since_ms) +
-                               " on until it began is missing: " + printable(gap.at("why").get<std::string>())};
+  if (since_ms == 0) return {"first run", ""};
+  return {"GAP before it", "data flushed between " + utc_time(since_ms) +
+                               " and the start of this run is missing: " + printable(gap.at("why").get<std::string>())};
 }
 
 void print_sentence(const std::string& text) { std::printf("%s\n", wrapped(text, terminal_width(), 2, 0).c_str()); }
@@ -45,25 +45,24 @@ void print_runs(const Json& runs) {
       rows.push_back({number, utc_time(run.at("began_ms").get<int64_t>()), grouped(run.at("files").get<uint64_t>()),
                       byte_size(run.at("bytes").get<uint64_t>()), word});
   }
-  if (!rows.empty()) std::fputs(text_table({"run", "began at", "files", "bytes", ""}, rows).c_str(), stdout);
+  if (!rows.empty()) std::fputs(text_table({"run", "started at", "files", "bytes", ""}, rows).c_str(), stdout);
   for (const std::string& sentence : sentences) print_sentence(sentence);
 }
 
 void print_report(const Json& json) {
   const bool on = json.at("on").get<bool>(), linking = json.at("linking").get<bool>();
   if (linking)
-    print_sentence("incremental backups are on: no file is missing since " +
-                   utc_time(json.at("since_ms").get<int64_t>()));
+    print_sentence("incremental backups are on and complete since " + utc_time(json.at("since_ms").get<int64_t>()));
   else if (on)
-    print_sentence("incremental backups are ON, BUT NOT MADE: " + printable(json.at("why").get<std::string>()));
+    print_sentence("incremental backups are ON, BUT FAILING: " + printable(json.at("why").get<std::string>()));
   else
     print_sentence("incremental backups are off");
   print_runs(json.at("runs"));
   if (json.at("files").get<uint64_t>() == 0) return;
   print_sentence(counted(json.at("files").get<uint64_t>(), "file") + ", " +
-                 byte_size(json.at("bytes").get<uint64_t>()) + "; of them " +
-                 grouped(json.at("held_files").get<uint64_t>()) + " are read by no table any more, and take " +
-                 byte_size(json.at("held_bytes").get<uint64_t>()) + " of the disk");
+                 byte_size(json.at("bytes").get<uint64_t>()) + "; of these, " +
+                 grouped(json.at("held_files").get<uint64_t>()) + " exist only as backups and use " +
+                 byte_size(json.at("held_bytes").get<uint64_t>()) + " of disk space");
 }
 
 Result<std::string> ask(const BackupWork& work) {
@@ -91,19 +90,20 @@ int run(const BackupWork& work) {
 }  // namespace
 
 void add_backup(CommandLine& line) {
-  Verb* command = line.add_verb("backup", "incremental backups: links to every new sstable, in backups/");
+  Verb* command = line.add_verb("backup", "manage incremental backups (a hard link in backups/ to every new sstable)");
   auto work = std::make_shared<BackupWork>();
   command
-      ->add_option(
-          "action", &work->action,
-          "status (what there is, and what is missing), on, off, flush (what memory holds is backed up, too) or clear")
+      ->add_option("action", &work->action,
+                   "status: list the backups and any gaps; on, off: enable or disable them; flush: flush memtables so "
+                   "that their data is backed up too; clear: delete backups")
       ->preset("status")
       ->one_of({"status", "on", "off", "flush", "clear"});
-  command->add_option("--before", &work->before, "clear: only what was made before the snapshot of this name")
+  command->add_option("--before", &work->before, "for clear: delete only the backups made before this snapshot")
       ->type_name("SNAPSHOT");
   add_admin_options(*command, work->admin);
   command->checks([work]() -> Status {
-    if (!work->before.empty() && work->action != "clear") return fail(Errc::config, "--before is for clear only");
+    if (!work->before.empty() && work->action != "clear")
+      return fail(Errc::config, "--before can only be used with clear");
     return {};
   });
   command->runs([work] { return run(*work); });

@@ -19,21 +19,22 @@ std::string text(const Json& json, const char* name) { return printable(json.at(
 
 void print_certificates(const Json& json) {
   const Json& node = json.at("node");
-  std::printf("the node shows %s, until %s\n", text(json, "file").c_str(), text(node, "valid_until").c_str());
+  std::printf("the node presents %s, valid until %s\n", text(json, "file").c_str(), text(node, "valid_until").c_str());
   std::string hosts;
   for (const Json& host : node.at("hosts")) hosts += (hosts.empty() ? "" : ", ") + printable(host.get<std::string>());
-  std::printf("  for      %s\n  SHA-256  %s\n", hosts.c_str(), text(node, "sha256").c_str());
+  std::printf("  names    %s\n  SHA-256  %s\n", hosts.c_str(), text(node, "sha256").c_str());
   if (const Json& authority = json.at("authority"); !authority.is_null())
-    std::printf("clients trust %s of its data directory (`ringlet cert authority` prints it)\n  SHA-256  %s\n",
+    std::printf("clients must trust %s in the data directory (`ringlet cert authority` prints it)\n  SHA-256  %s\n",
                 text(authority, "file").c_str(), text(authority, "sha256").c_str());
   if (const std::string trouble = text(json, "trouble"); !trouble.empty())
-    std::printf("A NEWER ONE IS NOT IN USE: %s\n", trouble.c_str());
+    std::printf("A NEWER CERTIFICATE WAS NOT LOADED: %s\n", trouble.c_str());
 }
 
 void print_authority(const Json& json) {
   const Json& authority = json.at("authority");
   if (authority.is_null())
-    std::fputs("ringlet: the certificate was brought by you, and so was its authority\n", stderr);
+    std::fputs("ringlet: the node uses your own certificate (--tls-cert), so get the CA certificate from its issuer\n",
+               stderr);
   else
     std::fputs(authority.at("pem").get<std::string>().c_str(), stdout);
 }
@@ -49,12 +50,13 @@ int run(const CertWork& work) {
 }  // namespace
 
 void add_cert(CommandLine& line) {
-  Verb* command = line.add_verb("cert", "the node's certificate: until when, for which names; renew or reload it");
+  Verb* command = line.add_verb("cert", "show, renew or reload the node's TLS certificate");
   auto work = std::make_shared<CertWork>();
   command
-      ->add_option("action", &work->action,
-                   "renew: the node makes a new one; reload: it looks at the files now, not within 10 seconds; "
-                   "authority: prints what clients have to trust")
+      ->add_option(
+          "action", &work->action,
+          "renew: issue a new certificate; reload: read the certificate files now instead of within 10 seconds; "
+          "authority: print the CA certificate that clients must trust (default: show the certificate)")
       ->one_of({"renew", "reload", "authority"});
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });

@@ -4,7 +4,7 @@
 namespace ringlet::cli {
 
 void add_cleanup(CommandLine& line) {
-  add_table_work(line, {"cleanup", "cleaned up", "leave out of each file what this node does not own"});
+  add_table_work(line, {"cleanup", "cleaned up", "rewrite sstables without the data that this node does not own"});
 }
 
 }  // namespace ringlet::cli

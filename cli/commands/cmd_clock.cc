@@ -17,27 +17,26 @@ struct ClockWork {
 
 void print_clock(const Json& json) {
   const bool trusted = json.at("trusted").get<bool>();
-  std::printf("the node's clock says %s\n", utc_time(json.at("now_ms").get<int64_t>()).c_str());
+  std::printf("the node's clock reads %s\n", utc_time(json.at("now_ms").get<int64_t>()).c_str());
   if (json.at("vouched").get<bool>())
-    std::puts("it is trusted: an operator said so");
+    std::puts("it is trusted: an operator confirmed it");
   else
-    std::puts(trusted ? "it is trusted: the kernel keeps it synchronised" : "nothing says that it is right");
+    std::puts(trusted ? "it is trusted: the kernel reports it as synchronized"
+                      : "it is not trusted: it is neither synchronized nor confirmed by an operator");
   if (json.at("behind_data").get<bool>())
     std::printf(
-        "THE CLOCK OR THE DATA IS WRONG: there are writes from %s. New ones count on from there. Set the clock; or, "
-        "where it "
-        "is right, `ringlet clock trust` and then `ringlet clock repair`\n",
+        "THE CLOCK OR THE DATA IS WRONG: there are writes dated %s, and new timestamps continue from there. Set the "
+        "clock or, if it is correct, run `ringlet clock trust` and then `ringlet clock repair`\n",
         utc_time(json.at("newest_write_ms").get<int64_t>()).c_str());
   if (const auto files = json.at("future_sstables").get<uint64_t>(); files > 0)
     std::printf(
-        "%s with timestamps from the future, which newer writes do not win over: `ringlet clock repair` brings them "
-        "down to now\n",
+        "%s with timestamps in the future, which override newer writes: `ringlet clock repair` resets them to the "
+        "current time\n",
         counted(files, "sstable").c_str());
 }
 
 int run(const ClockWork& work) {
-  if (work.action == "repair")
-    return work_on_tables(work.admin, {"timestamps", "looked for timestamps from the future in"});
+  if (work.action == "repair") return work_on_tables(work.admin, {"timestamps", "checked for future timestamps in"});
   const auto& to = work.admin.address;
   const auto answer = work.action.empty()
                           ? ask_admin(to, "GET", "/api/v1/clock")
@@ -48,13 +47,12 @@ int run(const ClockWork& work) {
 }  // namespace
 
 void add_clock(CommandLine& line) {
-  Verb* command = line.add_verb("clock", "what the node knows of the time; vouch for it; repair data from the future");
+  Verb* command = line.add_verb("clock", "show the node's clock, mark it as trusted, or repair future timestamps");
   auto work = std::make_shared<ClockWork>();
   command
-      ->add_option(
-          "action", &work->action,
-          "trust: the node's clock is right, whatever else says so; distrust: take that back; repair: bring timestamps "
-          "from the future down to now, so that newer writes win")
+      ->add_option("action", &work->action,
+                   "trust: declare the clock correct; distrust: revoke that; repair: reset future timestamps to the "
+                   "current time, so that newer writes take effect (default: show the clock)")
       ->one_of({"trust", "distrust", "repair"});
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });

@@ -6,7 +6,7 @@ namespace ringlet::cli {
 void add_compact(CommandLine& line) {
   add_table_work(line, {.verb = "compact",
                         .done = "compacted",
-                        .description = "merge each table's files, and drop what is deleted",
+                        .description = "merge each table's sstables and purge deleted data",
                         .takes_rate = true});
 }
 

@@ -23,11 +23,11 @@ struct CompareCommand {
 
 void print_found(const std::string& table, const Comparison& found) {
   if (found.is_equal()) {
-    std::printf("%s of %s, the same in both (%s)\n", counted(found.rows, "row").c_str(), table.c_str(),
+    std::printf("%s of %s, identical in both clusters (%s)\n", counted(found.rows, "row").c_str(), table.c_str(),
                 time_span(found.seconds).c_str());
     return;
   }
-  std::printf("%s of %s, the same in both; %s only here, %s only there, %s different:\n",
+  std::printf("%s of %s identical in both clusters; %s only here, %s only there, %s different:\n",
               counted(found.rows, "row").c_str(), table.c_str(), grouped(found.only_here).c_str(),
               grouped(found.only_there).c_str(), grouped(found.different).c_str());
   for (const std::string& example : found.examples) std::printf("  %s\n", printable(example).c_str());
@@ -38,7 +38,7 @@ int run_compare(const CompareCommand& command) {
   options.here.name = command.table;
   options.there.name = command.name_there.empty() ? command.table : command.name_there;
   for (const std::string& name : {options.here.name, options.there.name})
-    if (!TableName::parse(name)) return wrong_usage("name the table as KEYSPACE.TABLE, not '" + name + "'");
+    if (!TableName::parse(name)) return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + name + "'");
   options.columns = split_list(command.columns);
   options.quiet = command.json;
   options.silent_seconds_max = static_cast<int>(std::min<uint32_t>(command.timeout_seconds, INT32_MAX));
@@ -64,28 +64,35 @@ int run_compare(const CompareCommand& command) {
 }  // namespace
 
 void add_compare(CommandLine& line) {
-  Verb* command = line.add_verb("compare", "do two clusters hold the same rows of a table?");
+  Verb* command = line.add_verb("compare", "check whether two clusters have the same rows in a table");
   auto work = std::make_shared<CompareCommand>();
   command->add_option("table", &work->table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
   command->add_option("--with", &work->there.host, "a node of the other cluster: Ringlet, Cassandra or ScyllaDB")
       ->required()
       ->type_name("HOST:PORT");
-  command->add_option("--as", &work->name_there, "the table's name there, where it has another")->type_name("TABLE");
-  command->add_option("--columns", &work->columns, "only these beside the key, with commas between")
+  command->add_option("--as", &work->name_there, "name of the table in the other cluster, if different")
+      ->type_name("TABLE");
+  command
+      ->add_option("--columns", &work->columns,
+                   "comma-separated columns to compare in addition to the primary key (default: all)")
       ->type_name("COLUMN");
-  command->add_option("--with-user", &work->there.login.user, "who logs in there")->type_name("NAME");
-  command->add_option("--with-password-file", &work->there.login.password_file, "file that holds the password for that")
+  command->add_option("--with-user", &work->there.login.user, "role for the other cluster")->type_name("NAME");
+  command->add_option("--with-password-file", &work->there.login.password_file, "file containing that role's password")
       ->type_name("FILE");
-  command->add_flag("--with-tls", work->there.tls.wanted, "speak TLS there");
-  command->add_option("--with-ca", &work->there.tls.ca_file, "speak TLS there, and trust this authority, a PEM file")
+  command->add_flag("--with-tls", work->there.tls.wanted, "use TLS for the other cluster");
+  command
+      ->add_option("--with-ca", &work->there.tls.ca_file,
+                   "use TLS for the other cluster and trust the CA certificate in this PEM file")
       ->type_name("FILE");
-  command->add_option("--timeout", &work->timeout_seconds, "give up on a node that is silent for so long; 0: never")
+  command
+      ->add_option("--timeout", &work->timeout_seconds,
+                   "fail if a node does not respond for this long; 0 means no limit")
       ->type_name("SECONDS")
       ->preset("30");
-  command->add_flag("--json", work->json, "print what was found as JSON");
+  command->add_flag("--json", work->json, "print the result as JSON");
   add_cql_flags(*command, work->here);
   command->add_examples({{"ringlet compare telemetry.readings --with db.example.com",
-                          "after an uplink or a move: exit code 1, and where they differ"}});
+                          "verify an uplink or a migration; if rows differ, list them and exit with 1"}});
   command->runs([work] { return run_compare(*work); });
 }
 

@@ -125,7 +125,7 @@ void run_typed(Shell& shell, const std::string& text) {
 
 int run_interactive(CqlSession session, const CqlCommand& command) {
   signal(SIGINT, SIG_IGN);  // between the editor and a statement: ctrl-c never ends the session
-  std::printf("Connected to %s. HELP tells more, EXIT leaves.\n",
+  std::printf("Connected to %s. Type HELP for help or EXIT to quit.\n",
               join_host_port(session.target().host, session.target().port).c_str());
   std::fflush(stdout);
   std::unique_ptr<Shell> shell;
@@ -135,7 +135,7 @@ int run_interactive(CqlSession session, const CqlCommand& command) {
   ShellTerminal terminal;
   terminal.more = [&editor] {
     std::fflush(stdout);
-    const Key key = editor.read_key("--- more: any key, q: enough --- ");
+    const Key key = editor.read_key("--- any key for more, q to stop --- ");
     return key.text != "q" && key.kind != KeyKind::interrupt && key.kind != KeyKind::escape;
   };
   terminal.ask_secret = ask_secret;
@@ -156,7 +156,7 @@ int run_cql(CqlCommand command) {
   if (!command.address.empty()) command.flags.host = command.address;
   if (command.json) command.format = "json";
   const auto format = result_format_named(command.format);
-  if (!format) return wrong_usage("--format is table, csv or json, not '" + command.format + "'");
+  if (!format) return wrong_usage("--format must be table, csv or json, not '" + command.format + "'");
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   const bool interactive = command.statement.empty() && command.file.empty() && can_edit();
@@ -178,23 +178,24 @@ int run_cql(CqlCommand command) {
 }  // namespace
 
 void add_cql(CommandLine& line) {
-  Verb* command = line.add_verb("cql", "a shell for CQL; reads statements from a pipe too");
+  Verb* command = line.add_verb("cql", "run CQL statements interactively, or from a file or a pipe");
   auto work = std::make_shared<CqlCommand>();
-  command->add_option("address", &work->address, "the node: HOST, HOST:PORT or [v6]:PORT");
-  command->add_option("cql_port", &work->flags.port, "its CQL port");
+  command->add_option("address", &work->address, "node to connect to: HOST, HOST:PORT or [v6]:PORT");
+  command->add_option("cql_port", &work->flags.port, "CQL port of the node");
   auto* statement =
-      command->add_option("-e,--execute", &work->statement, "run these statements, then leave")->type_name("CQL");
-  command->add_option("-f,--file", &work->file, "run the statements of this file, then leave")
+      command->add_option("-e,--execute", &work->statement, "run these statements and exit")->type_name("CQL");
+  command->add_option("-f,--file", &work->file, "run the statements in this file and exit")
       ->excludes(statement)
       ->type_name("FILE");
-  command->add_option("-k,--keyspace", &work->keyspace, "USE this keyspace first")->type_name("KEYSPACE");
-  command->add_option("--format", &work->format, "how rows are printed")->type_name("table|csv|json");
-  command->add_flag("--json", work->json, "each row as a JSON object on a line of its own, as --format json");
+  command->add_option("-k,--keyspace", &work->keyspace, "keyspace to USE at the start")->type_name("KEYSPACE");
+  command->add_option("--format", &work->format, "output format for rows")->type_name("table|csv|json");
+  command->add_flag("--json", work->json, "print each row as a JSON object on its own line (same as --format json)");
   add_cql_flags(*command, work->flags);
-  command->add_examples({{"ringlet cql", "talk to the node on this machine"},
-                         {"ringlet cql gateway.local -u admin", "to another one, which asks for a password"},
-                         {"ringlet cql -e \"SELECT * FROM telemetry.latest\" --json", "for a program"},
-                         {"ringlet cql -f schema.cql", "a file; an error names its line"}});
+  command->add_examples(
+      {{"ringlet cql", "connect to the node on this machine"},
+       {"ringlet cql gateway.local -u admin", "connect to another node and prompt for the password"},
+       {"ringlet cql -e \"SELECT * FROM telemetry.latest\" --json", "print rows as JSON for a script"},
+       {"ringlet cql -f schema.cql", "run a file; errors include the line number"}});
   command->runs([work] { return run_cql(*work); });
 }
 

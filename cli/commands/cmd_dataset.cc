@@ -58,7 +58,7 @@ int build(DatasetCommand& command) {
   options.table = command.what;
   options.quiet = command.admin.json;
   if (options.schema_file.empty() || options.from.empty() || options.out.empty())
-    return wrong_usage("dataset build needs --schema FILE.cql, --from FILE and --out DIR");
+    return wrong_usage("dataset build requires --schema FILE.cql, --from FILE and --out DIR");
   const auto part = parse_part(command.part);
   if (!part) return fail_with(part.error());
   options.part = part->part;
@@ -69,19 +69,19 @@ int build(DatasetCommand& command) {
   const char* end = command.written.data() + command.written.size();
   if (const auto at = std::from_chars(command.written.data(), end, options.written.raw);
       at.ec != std::errc{} || at.ptr != end)
-    return wrong_usage("--timestamp is a number of microseconds, not '" + command.written + "'");
+    return wrong_usage("--timestamp must be a number of microseconds, not '" + command.written + "'");
   options.file.delimiter = delimiter_named(command.delimiter);
   if (!command.delimiter.empty() && !options.file.delimiter)
-    return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+    return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
   const auto encoding = encoding_named(command.encoding);
-  if (!encoding) return wrong_usage("--encoding is utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
+  if (!encoding) return wrong_usage("--encoding must be utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
   options.file.encoding = *encoding;
   const auto built = build_data_set(options);
   if (!built) return fail_with(built.error());
   if (built->replaced > 0)
-    std::fprintf(stderr, "dataset build: %s had the key of a later one, which counts\n",
+    std::fprintf(stderr, "dataset build: %s replaced by a later row with the same key\n",
                  counted(built->replaced, "row").c_str());
-  if (built->refused > 0) std::fprintf(stderr, "dataset build: %s refused\n", counted(built->refused, "row").c_str());
+  if (built->refused > 0) std::fprintf(stderr, "dataset build: %s rejected\n", counted(built->refused, "row").c_str());
   if (options.parts == 1) return print_sealed(seal_data_set(options.out), command.admin.json);
   if (!command.admin.json)
     std::printf("part %u of %u: %s\n", options.part, options.parts, counts_of(built->manifest).c_str());
@@ -89,7 +89,8 @@ int build(DatasetCommand& command) {
 }
 
 int publish(const DatasetCommand& command) {
-  if (command.where.empty()) return wrong_usage("dataset publish needs a folder, or an address like https://HOST/PATH");
+  if (command.where.empty())
+    return wrong_usage("dataset publish requires a directory or a URL such as https://HOST/PATH");
   const Status published = publish_data_set(command.what, command.where, command.admin.json);
   return published ? print_sealed(seal_data_set(command.what), command.admin.json) : fail_with(published.error());
 }
@@ -119,9 +120,9 @@ void print_sets(const Json& answer, const std::string& wanted) {
       behind += (behind.empty() ? "" : ", ") + printable(node.get<std::string>());
     rows.push_back({table, text(set, "name"), state, behind, text(set, "source")});
     if (const std::string problem = text(set, "problem"); !problem.empty() && !behind.empty())
-      problems += text(set, "name") + ": " + problem + "; it is tried again\n";
+      problems += text(set, "name") + ": " + problem + "; the node will retry\n";
   }
-  std::fputs(text_table({"table", "data set", "state", "waits for", "source"}, rows).c_str(), stdout);
+  std::fputs(text_table({"table", "data set", "state", "waiting for", "source"}, rows).c_str(), stdout);
   std::fputs(problems.c_str(), stderr);
 }
 
@@ -143,7 +144,7 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
     const Json* found = nullptr;
     for (const Json& set : json.at("sets"))
       if (set.at("name") == name) found = &set;
-    if (found == nullptr) return fail(Errc::invalid, "the data set " + name + " was removed meanwhile");
+    if (found == nullptr) return fail(Errc::invalid, "the data set " + name + " was removed while it was loading");
     const auto is_named = [&](const Json& node) {
       return std::ranges::count(command.without, node.get<std::string>()) > 0;
     };
@@ -151,7 +152,7 @@ Status wait_until_ready(const DatasetCommand& command, const std::string& name) 
         std::all_of(found->at("behind").begin(), found->at("behind").end(), is_named))
       return {};
     if (const std::string problem = text(*found, "problem"); !problem.empty())
-      return fail(Errc::io, problem + "; the node tries again: see `ringlet dataset status`");
+      return fail(Errc::io, problem + "; the node will retry: see `ringlet dataset status`");
     progress.update(found->at("bytes_done").get<uint64_t>(), found->at("bytes").get<uint64_t>(), 0);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
@@ -161,11 +162,11 @@ int switch_to(const DatasetCommand& command, const std::string& name) {
   Json body = body_of(command);
   body["name"] = name;
   body["without"] = command.without;
-  return ask(command, "POST", std::string(kPath) + "/switch", body, "%s is now the data set %s\n");
+  return ask(command, "POST", std::string(kPath) + "/switch", body, "%s now serves the data set %s\n");
 }
 
 int load(const DatasetCommand& command) {
-  if (command.where.empty()) return wrong_usage("dataset load needs the data set's folder or address");
+  if (command.where.empty()) return wrong_usage("dataset load requires the data set's directory or URL");
   const auto rate = parse_rate(command.rate);
   if (!rate) return fail_with(rate.error());
   Json body = body_of(command);
@@ -191,16 +192,17 @@ int run(DatasetCommand& command) {
                         [&](const Json& answer) { print_sets(answer, command.what); });
   const bool is_local = action == "seal" || action == "publish";
   if (command.what.empty())
-    return wrong_usage("dataset " + action + " needs " + (is_local ? "the folder of the data set" : "KEYSPACE.TABLE"));
+    return wrong_usage("dataset " + action + " requires " + (is_local ? "the data set's directory" : "KEYSPACE.TABLE"));
   if (action == "seal") return print_sealed(seal_data_set(command.what), command.admin.json);
   if (action == "publish") return publish(command);
   if (!TableName::parse(command.what))
-    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + command.what + "'");
+    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + command.what + "'");
   if (action == "build") return build(command);
   if (action == "load") return load(command);
   if (action == "switch") return switch_to(command, command.where);
   if (action == "rollback")
-    return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command), "%s is again the data set %s\n");
+    return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command),
+               "%s was rolled back to the data set %s\n");
   Json body = body_of(command);
   body["name"] = command.where;
   return ask(command, "DELETE", kPath, body, "%s: removed the data set %s\n");
@@ -209,62 +211,70 @@ int run(DatasetCommand& command) {
 }  // namespace
 
 void add_dataset(CommandLine& line) {
-  Verb* command = line.add_verb("dataset", "build tables that are only read, and replace them as a whole");
+  Verb* command = line.add_verb("dataset", "build read-only tables offline and replace their contents atomically");
   auto work = std::make_shared<DatasetCommand>();
   command
-      ->add_option(
-          "action", &work->action,
-          "build: make one of CSV, JSON lines or Parquet, on any machine; seal: all parts are there; publish: copy it "
-          "to a "
-          "folder or a web server; load: have the nodes fetch it; switch: put it in the table's place; rollback: "
-          "go back to the one before; remove: forget one; status or list: which there are")
+      ->add_option("action", &work->action,
+                   "build: create a data set from CSV, JSON lines or Parquet, on any machine; seal: finish a data set "
+                   "built in parts; publish: copy it to a directory or a web server; load: make the nodes download it; "
+                   "switch: serve it as the table's contents; rollback: switch to the previous one; remove: delete one "
+                   "from the nodes; status or list: list the data sets")
       ->one_of({"build", "seal", "publish", "load", "switch", "rollback", "remove", "status", "list"})
       ->required();
-  command->add_option("what", &work->what, "KEYSPACE.TABLE; seal and publish: the data set's folder")
+  command->add_option("what", &work->what, "KEYSPACE.TABLE; for seal and publish, the data set's directory")
       ->type_name("NAME");
   command
-      ->add_option(
-          "where", &work->where,
-          "publish and load: a folder, or an address like https://HOST/PATH; switch and remove: the data set's "
-          "name, or its beginning")
+      ->add_option("where", &work->where,
+                   "for publish and load, a directory or a URL such as https://HOST/PATH; for switch and remove, the "
+                   "data set's name or a prefix of it")
       ->type_name("PLACE");
-  command->add_option("--sha256", &work->sha256, "load: what `seal` printed, so that nobody can put another one there");
-  command->add_option("--rate", &work->rate, "load: bytes a second that each node fetches; 0: no bound");
+  command->add_option("--sha256", &work->sha256,
+                      "for load: the checksum printed by build or seal; any other data set is rejected");
+  command->add_option("--rate", &work->rate,
+                      "for load: limit on the bytes per second that each node downloads; 0 means no limit");
   command
       ->add_option("--without", &work->without,
-                   "load and switch: nodes that are not waited for; no read asks them until they have caught up")
+                   "for load and switch: nodes not to wait for; reads avoid them until they have caught up")
       ->type_name("ADDRESS");
-  command->add_flag("--switch", work->then_switch, "load: and switch, once it is ready");
-  command->add_option("--schema", &work->build.schema_file, "build: file with the table's CREATE TABLE")
+  command->add_flag("--switch", work->then_switch, "for load: switch as soon as the data set is ready");
+  command->add_option("--schema", &work->build.schema_file, "for build: file with the table's CREATE TABLE statement")
       ->type_name("FILE");
   command
       ->add_option("--from", &work->build.from,
-                   "build: CSV with a header, JSON lines or Parquet; several files with commas between them, or a "
-                   "folder of them")
+                   "for build: input as CSV with a header, JSON lines or Parquet; a comma-separated list of files, or "
+                   "a directory")
       ->type_name("FILE");
-  command->add_option("--out", &work->build.out, "build: the folder that the data set goes into")->type_name("DIR");
-  command->add_option("--part", &work->part, "build: 2/3 makes the second of three parts, each on a machine of its own")
+  command->add_option("--out", &work->build.out, "for build: output directory")->type_name("DIR");
+  command
+      ->add_option(
+          "--part", &work->part,
+          "for build: build only one part; 2/3 is the second of three, and parts can be built on different machines")
       ->type_name("I/N");
-  command->add_option("--memory", &work->memory, "build: how much it may use");
-  command->add_option("--temp", &work->build.temp, "build: where rows wait that memory does not hold; by default --out")
+  command->add_option("--memory", &work->memory, "for build: memory limit");
+  command->add_option("--temp", &work->build.temp, "for build: directory for temporary sort files (default: --out)")
       ->type_name("DIR");
-  command->add_option("--timestamp", &work->written, "build: what writetime() tells of the rows, in microseconds");
-  command->add_option("--max-errors", &work->build.errors_max, "build: rows that may be refused before it stops");
-  command->add_option("--columns", &work->build.file.columns,
-                      "build: NAME,... of CSV without a header row; of Parquet, the columns to take");
+  command->add_option("--timestamp", &work->written,
+                      "for build: write time of the rows in microseconds, as returned by writetime()");
+  command->add_option("--max-errors", &work->build.errors_max, "for build: number of rejected rows to tolerate");
+  command->add_option(
+      "--columns", &work->build.file.columns,
+      "for build: comma-separated column names for CSV without a header, or the columns to read from Parquet");
   command->add_option("--delimiter", &work->delimiter,
-                      "build: of CSV, a character or tab; by default what the first row has");
-  command->add_option("--null", &work->build.file.null, "build: a text that is null too, as \\N or NULL");
-  command->add_option("--encoding", &work->encoding, "build: of CSV, utf-8, utf-16 or windows-1252");
+                      "for build: CSV delimiter, one character or the word tab (default: detected from the first row)");
+  command->add_option("--null", &work->build.file.null,
+                      "for build: additional text to read as null, such as \\N or NULL");
+  command->add_option("--encoding", &work->encoding, "for build: CSV encoding, one of utf-8, utf-16 or windows-1252");
   command->add_option("--date-format", &work->build.file.forms.dates,
-                      "build: how CSV writes dates, as `ringlet import` has it");
+                      "for build: format of dates in CSV, as for `ringlet import`");
   add_admin_options(*command, work->admin);
   command->add_examples(
-      {{"ringlet dataset build shop.prices --schema shop.cql --from prices.csv --out prices-monday", "made here"},
+      {{"ringlet dataset build shop.prices --schema shop.cql --from prices.csv --out prices-monday",
+        "build a data set on this machine"},
        {"ringlet dataset build shop.prices --schema shop.cql --from prices/ --out /share/monday --part 1/4",
-        "a quarter, beside three other machines; then ringlet dataset seal /share/monday"},
-       {"ringlet dataset load shop.prices /share/monday --switch", "readers go on, and see all of it at once"},
-       {"ringlet dataset rollback shop.prices", "back to what was there before"}});
+        "build one of four parts; when all are done, run ringlet dataset seal /share/monday"},
+       {"ringlet dataset load shop.prices /share/monday --switch",
+        "load it and switch atomically, without interrupting reads"},
+       {"ringlet dataset rollback shop.prices", "return to the previous data set"}});
   command->runs([work] { return run(*work); });
 }
 

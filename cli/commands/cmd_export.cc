@@ -22,9 +22,10 @@ struct ExportCommand {
 int run_export(ExportCommand command) {
   ExportOptions& options = command.options;
   const auto delimiter = delimiter_named(command.delimiter);
-  if (!delimiter) return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+  if (!delimiter)
+    return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
   if (!TableName::parse(options.table))
-    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
@@ -47,15 +48,15 @@ int run_export(ExportCommand command) {
 }  // namespace
 
 void add_export(CommandLine& line) {
-  Verb* command = line.add_verb("export", "write a table as CSV, as import reads it");
+  Verb* command = line.add_verb("export", "write a table to a CSV file that import can read");
   auto work = std::make_shared<ExportCommand>();
   command->add_option("table", &work->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
   command->add_option("file", &work->options.path, "CSV file, or - for stdout")->required()->type_name("FILE");
-  command->add_option("--delimiter", &work->delimiter, "a character, or tab");
+  command->add_option("--delimiter", &work->delimiter, "field delimiter: one character or the word tab");
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);
-  command->add_examples({{"ringlet export shop.orders orders.csv", "all rows, with a header"},
-                         {"ringlet export shop.orders - | gzip > orders.csv.gz", "packed while they come"}});
+  command->add_examples({{"ringlet export shop.orders orders.csv", "export all rows with a header"},
+                         {"ringlet export shop.orders - | gzip > orders.csv.gz", "compress while exporting"}});
   command->runs([work] { return run_export(*work); });
 }
 

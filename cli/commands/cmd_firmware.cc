@@ -34,21 +34,22 @@ void print_firmware(const Json& json) {
   std::printf("version %s, for %s, in slot %s\n", text(json, "version").c_str(), text(json, "board").c_str(),
               text(json, "slot").c_str());
   const std::string spare = text(json, "spare"), doing = text(json, "doing"), trouble = text(json, "trouble");
-  std::printf("%s\n", spare == "whole"    ? "the other slot can take over"
-                      : spare == "failed" ? "THE OTHER SLOT DID NOT WORK, and this one took over"
+  std::printf("%s\n", spare == "whole"    ? "the other slot is available for rollback"
+                      : spare == "failed" ? "THE OTHER SLOT FAILED, so the gateway fell back to this one"
                                           : "the other slot is empty");
   std::string network;
   for (const auto& [name, value] : json.value("network", Json::object()).items())
     if (value != "") network += (network.empty() ? "" : ", ") + name + " " + printable(value.get<std::string>());
-  std::printf("its network: %s\n", network.empty() ? "all from DHCP" : network.c_str());
+  std::printf("network: %s\n", network.empty() ? "configured by DHCP" : network.c_str());
   if (!doing.empty()) std::printf("%s\n", doing.c_str());
-  if (!trouble.empty()) std::printf("TROUBLE: %s\n", trouble.c_str());
+  if (!trouble.empty()) std::printf("ERROR: %s\n", trouble.c_str());
 }
 
 Result<std::string> ask_firmware(const AdminAddress& address) {
   TRY(std::string status, ask_admin(address, "GET", "/api/v1/firmware"));
   if (status != "null\n") return status;
-  return fail(Errc::not_found, "the node there runs on no gateway that was started from Ringlet's own image");
+  return fail(Errc::not_found,
+              "this node is not a gateway running the Ringlet firmware image, so it has no firmware to manage");
 }
 
 // Lines to gateways break now and then.
@@ -84,7 +85,8 @@ Result<std::string> wait_until_done(const AdminAddress& address) {
     const Json json = status ? Json::parse(*status, nullptr, false) : Json();
     if (json.is_object() && json.value("doing", "?").empty()) return status;
   }
-  return fail(Errc::timeout, "the gateway does not answer since it was told to start again");
+  return fail(Errc::timeout,
+              "the gateway has not finished restarting after 15 minutes; check its power, network and serial console");
 }
 
 // Takes the system of the other slot, by an update or as it is.
@@ -93,12 +95,14 @@ Result<std::string> change_slot(const FirmwareWork& work) {
   TRY(const std::string before, ask_firmware(address));
   if (work.action == "install") TRY_STATUS(send_update(address, work.file));
   TRY_STATUS(ask_admin(address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()));
-  std::fputs("waiting for the gateway to check this, to start the other slot, and to look whether all works\n", stderr);
+  std::fputs("waiting for the gateway to verify the firmware, boot the other slot and pass its self-test\n", stderr);
   TRY(std::string after, wait_until_done(address));
   const Json was = Json::parse(before), is = Json::parse(after);
   if (const std::string trouble = text(is, "trouble"); !trouble.empty()) return fail(Errc::io, trouble);
   if (text(was, "slot") == text(is, "slot"))
-    return fail(Errc::io, "the other system did not work: the gateway went back to the one that it had");
+    return fail(Errc::io,
+                "the firmware in the other slot failed to boot or failed its self-test; the gateway rolled back to the "
+                "previous slot");
   return after;
 }
 
@@ -126,8 +130,7 @@ Result<std::string> change_network(const FirmwareWork& work) {
   }
   const nlohmann::ordered_json order = {{"action", "network"}, {"network", http::network_json(settings)}};
   TRY_STATUS(ask_admin(work.admin.address, "POST", "/api/v1/firmware", order.dump()));
-  std::fputs("the gateway tries these settings, and goes back to the old ones where it is not reached by them\n",
-             stderr);
+  std::fputs("the gateway is testing the new settings and will revert them unless it is still reachable\n", stderr);
   bool kept = false;
   for (uint32_t waited_s = 0; waited_s < kNetworkWithinSeconds; ++waited_s) {
     sleep(1);
@@ -141,14 +144,16 @@ Result<std::string> change_network(const FirmwareWork& work) {
     else if (text(status, "doing").empty())
       return status.dump();
   }
-  return fail(Errc::timeout, "the gateway does not answer, neither at its old address nor at a new one");
+  return fail(
+      Errc::timeout,
+      "the gateway does not respond at its old or its new address; check its network connection and serial console");
 }
 
 int run(const FirmwareWork& work) {
   if ((work.action == "install" || work.action == "network") && work.file.empty())
-    return wrong_usage(work.action + " what? Name the file: ringlet firmware " + work.action + " FILE");
+    return wrong_usage(work.action + " requires a file: ringlet firmware " + work.action + " FILE");
   if (work.action == "reset" && !work.erases)
-    return wrong_usage("a reset erases all data, roles and keys of the gateway: add --erase-all-data");
+    return wrong_usage("a reset erases all data, roles and keys on the gateway; add --erase-all-data to confirm");
   if (work.action == "status") return print_answer(ask_firmware(work.admin.address), work.admin.json, print_firmware);
   if (work.action == "network") return print_answer(change_network(work), work.admin.json, print_firmware);
   if (work.action != "reset") return print_answer(change_slot(work), work.admin.json, print_firmware);
@@ -159,23 +164,25 @@ int run(const FirmwareWork& work) {
 }  // namespace
 
 void add_firmware(CommandLine& line) {
-  Verb* command = line.add_verb("firmware", "the system of a gateway: version, updates, the way back");
+  Verb* command =
+      line.add_verb("firmware", "show, update or roll back a gateway's firmware, or change its network settings");
   auto work = std::make_shared<FirmwareWork>();
   command
       ->add_option("action", &work->action,
-                   "status; install: write an update to the other slot and start it; rollback: start the other slot "
-                   "again; network: take other settings, and keep them if the gateway is still reached by them; reset: "
-                   "erase everything and begin anew")
+                   "status: show the version and slots; install: write an update to the other slot and boot it; "
+                   "rollback: boot the other slot; network: apply new settings and keep them if the gateway stays "
+                   "reachable; reset: erase all data and return to factory state")
       ->one_of({"status", "install", "rollback", "network", "reset"});
-  command->add_option("file", &work->file,
-                      "install: the update; network: the settings, as network.txt of the boot partition has them");
-  command->add_flag("--erase-all-data", work->erases, "reset: yes, all of it");
+  command->add_option(
+      "file", &work->file,
+      "for install, the update file; for network, a settings file in the format of network.txt on the boot partition");
+  command->add_flag("--erase-all-data", work->erases, "confirm that reset may erase all data");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet firmware install ringlet-qemu-arm64.update --host gateway.local --tls-ca ca.pem --user admin",
-        "a new version; the gateway goes back by itself where it does not work"},
+        "install a new version; the gateway rolls back automatically if it fails"},
        {"ringlet firmware network network.txt --host gateway.local --tls-ca ca.pem --user admin",
-        "another address, name, router, name server or time server"}});
+        "change the address, name, router, DNS server or time server"}});
   command->runs([work] { return run(*work); });
 }
 

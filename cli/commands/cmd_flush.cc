@@ -3,6 +3,6 @@
 
 namespace ringlet::cli {
 
-void add_flush(CommandLine& line) { add_table_work(line, {"flush", "flushed", "write what is in memory to sstables"}); }
+void add_flush(CommandLine& line) { add_table_work(line, {"flush", "flushed", "write memtables to sstables"}); }
 
 }  // namespace ringlet::cli

@@ -24,7 +24,7 @@ struct GatewayWork {
 Status keep_if_well(uint32_t within_s) {
   TRY(const Firmware firmware, read_firmware());
   (void)tell(firmware,
-             "looking whether this system works");  // a data partition that takes no word fails the test itself
+             "running the self-test");  // a data partition that takes no word fails the test itself
   Status well = run_self_test({});
   for (uint64_t us = 0; !well && us < uint64_t{within_s} * 1'000'000; us += kAttemptPeriodUs) {
     usleep(kAttemptPeriodUs);
@@ -50,22 +50,21 @@ Status run(const GatewayWork& work) {
 }  // namespace
 
 void add_gateway(CommandLine& line) {
-  Verb* command = line.add_verb("gateway", "what a gateway's own start runs, and nobody else needs");
+  Verb* command = line.add_verb("gateway", "internal tasks run by the gateway image's boot scripts");
   auto work = std::make_shared<GatewayWork>();
   command
-      ->add_option(
-          "action", &work->action,
-          "grow: the data partition's file system fills its partition; erase: nothing is left on that partition; take: "
-          "a file of the boot partition, once it is checked; mend: damaged settings, from their spare copies; "
-          "keep: test the system that was started, "
-          "and keep it; obey: do what `ringlet firmware` asks the node for; watch: feed the board's watchdog "
-          "while the node works; name: answer for NAME.local in this network; time: set the clock by time servers")
+      ->add_option("action", &work->action,
+                   "grow: expand the data file system to fill its partition; erase: wipe the data partition; take: "
+                   "validate and apply a file from the boot partition; mend: restore corrupt settings from their "
+                   "backup copies; keep: run the self-test and confirm the booted slot; obey: carry out requests from "
+                   "`ringlet firmware`; watch: feed the hardware watchdog while the node makes progress; name: answer "
+                   "mDNS queries for NAME.local; time: set the clock from time servers")
       ->one_of({"grow", "erase", "take", "mend", "keep", "obey", "watch", "name", "time"})
       ->required();
-  command->add_option("what", &work->what, "time: HOST or HOST:PORT, with commas between several; take: the file");
-  command->add_option("--as", &work->name, "take: the file's name in the boot partition's README.txt")
+  command->add_option("what", &work->what, "for time, a comma-separated list of HOST or HOST:PORT; for take, the file");
+  command->add_option("--as", &work->name, "for take: the file's name as listed in README.txt on the boot partition")
       ->type_name("NAME");
-  command->add_option("--within", &work->within_s, "keep: the time until everything has to work")->type_name("SECONDS");
+  command->add_option("--within", &work->within_s, "for keep: time limit for the self-test")->type_name("SECONDS");
   command->runs([work] {
     const Status done = run(*work);
     return done ? kDone : fail_with(done.error());

@@ -26,13 +26,13 @@ int run_import(ImportCommand command) {
   ImportOptions& options = command.options;
   options.file.delimiter = delimiter_named(command.delimiter);
   if (!command.delimiter.empty() && !options.file.delimiter)
-    return wrong_usage("--delimiter is one character, or tab, not '" + command.delimiter + "'");
+    return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
   const auto encoding = encoding_named(command.encoding);
-  if (!encoding) return wrong_usage("--encoding is utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
+  if (!encoding) return wrong_usage("--encoding must be utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
   options.file.encoding = *encoding;
   options.quiet = command.json;
   if (!TableName::parse(options.table))
-    return wrong_usage("name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
@@ -46,9 +46,9 @@ int run_import(ImportCommand command) {
   std::printf("imported %s into %s in %s (%s rows/s)", counted(summary->rows, "row").c_str(), options.table.c_str(),
               time_span(summary->seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str());
   if (summary->resumed_at_row > 0)
-    std::printf(", after %s of an earlier run", counted(summary->resumed_at_row, "row").c_str());
+    std::printf(", after %s in an earlier run", counted(summary->resumed_at_row, "row").c_str());
   if (summary->refused > 0)
-    std::printf("; %s %s refused", counted(summary->refused, "row").c_str(), summary->refused == 1 ? "was" : "were");
+    std::printf("; %s %s rejected", counted(summary->refused, "row").c_str(), summary->refused == 1 ? "was" : "were");
   std::printf("\n");
   return kDone;
 }
@@ -56,41 +56,45 @@ int run_import(ImportCommand command) {
 }  // namespace
 
 void add_import(CommandLine& line) {
-  Verb* command = line.add_verb("import", "load a CSV file into a table; goes on where it was interrupted");
+  Verb* command = line.add_verb("import", "load a CSV file into a table; an interrupted import resumes when run again");
   auto import = std::make_shared<ImportCommand>();
   command->add_option("table", &import->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
   command
       ->add_option("file", &import->options.file.path,
-                   "CSV file, or - for stdin; an empty field is null, \"\" an empty text")
+                   "CSV file, or - for stdin; an empty field is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
   command->add_option("--columns", &import->options.file.columns,
-                      "NAME,... of a file without a header row; a field without a name is passed over");
+                      "comma-separated column names for a file without a header; an empty name skips that field");
   command->add_option("--delimiter", &import->delimiter,
-                      "a character, or tab; by default what the first row has: , ; tab or |");
-  command->add_option("--null", &import->options.file.null, "a text that is null too, as \\N or NULL");
+                      "field delimiter: one character or the word tab (default: comma, semicolon, tab or |, detected "
+                      "from the first row)");
+  command->add_option("--null", &import->options.file.null, "additional text to read as null, such as \\N or NULL");
   command->add_flag("--cqlsh", import->options.file.of_cqlsh, "the file was written by cqlsh's COPY TO");
   command->add_option("--encoding", &import->encoding,
-                      "utf-8, utf-16 or windows-1252, where no byte order mark tells it");
+                      "utf-8, utf-16 or windows-1252, for files without a byte order mark");
   command->add_option(
       "--date-format", &import->options.file.forms.dates,
-      "how dates are written, as date(1) has it: %d.%m.%Y %H:%M, or %s for seconds since 1970; several with | "
-      "between them");
-  command->add_flag("--decimal-comma", import->options.file.forms.decimal_comma, "numbers are written as 1.234,5");
+      "date format as in date(1), such as %d.%m.%Y %H:%M, or %s for seconds since 1970; separate alternatives with |");
+  command->add_flag("--decimal-comma", import->options.file.forms.decimal_comma, "read numbers written as 1.234,5");
   command->add_option("--skip-rows", &import->options.file.rows_skipped,
-                      "rows to pass over at the beginning, besides the header");
+                      "number of rows to skip at the start, not counting the header");
   command->add_option("--ttl", &import->options.ttl_seconds,
-                      "seconds after which the rows are gone; by default the table's own");
-  command->add_option("--max-errors", &import->options.errors_max, "rows that may be refused before the import stops");
-  command->add_option("--errors-file", &import->options.errors_file, "gets the refused rows, to be mended and imported")
+                      "time to live of the rows in seconds (default: the table's default_time_to_live)");
+  command->add_option("--max-errors", &import->options.errors_max,
+                      "number of rejected rows to tolerate before stopping");
+  command
+      ->add_option("--errors-file", &import->options.errors_file,
+                   "write rejected rows to this file, to correct and import later")
       ->type_name("FILE");
   command->add_option("--connections", &import->options.connections)->between(1, 64);
-  command->add_option("--in-flight", &import->options.window, "rows in flight on each connection")->between(1, 1000);
-  command->add_flag("--restart", import->options.restart, "begin at the first row, whatever an earlier run did");
+  command->add_option("--in-flight", &import->options.window, "rows in flight per connection")->between(1, 1000);
+  command->add_flag("--restart", import->options.restart, "start from the first row instead of resuming");
   command->add_flag("--json", import->json, "print the summary as JSON");
   add_cql_flags(*command, import->flags);
-  command->add_examples({{"ringlet import shop.orders orders.csv", "its header names the columns"},
-                         {"ringlet import shop.orders - --columns id,total < rows.csv", "a stream without a header"}});
+  command->add_examples(
+      {{"ringlet import shop.orders orders.csv", "import a file whose header names the columns"},
+       {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"}});
   command->runs([import] { return run_import(*import); });
 }
 

@@ -32,7 +32,7 @@ Result<LakeOptions> options_of(const LakeWork& work) {
   if (!work.table.empty()) {
     const size_t dot = work.table.find('.');
     if (dot == std::string::npos || dot == 0 || dot + 1 == work.table.size())
-      return fail(Errc::config, "name the table as KEYSPACE.TABLE, not '" + work.table + "'");
+      return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + work.table + "'");
     options.keyspace = work.table.substr(0, dot);
     options.table = work.table.substr(dot + 1);
   }
@@ -51,10 +51,10 @@ Result<LakeOptions> options_of(const LakeWork& work) {
 std::string told(const LakeReport& report) {
   const LakeRecord& record = report.record;
   const std::string rows = counted(record.counts.rows, "row");
-  if (report.was_there) return "these snapshots are exported already: " + report.folder;
-  if (!report.finished) return rows + " in this part; the export gets its place with the last one";
+  if (report.was_there) return "these snapshots were already exported: " + report.folder;
+  if (!report.finished) return rows + " in this part; the export appears when the last part has finished";
   if (!record.why_full.empty())
-    return rows + ", all that the named snapshots hold, since " + record.why_full + ": " + report.folder;
+    return rows + ", a full export of the given snapshots, because " + record.why_full + ": " + report.folder;
   return rows + " changed since the last export, " + grouped(record.counts.deleted) +
          " of them deleted: " + report.folder;
 }
@@ -102,37 +102,40 @@ int run(const LakeWork& work) {
 }  // namespace
 
 void add_lake(CommandLine& line) {
-  Verb* command = line.add_verb("lake", "write snapshots as files for DuckDB, pandas or Spark, without the node");
+  Verb* command = line.add_verb("lake", "export snapshots as files for DuckDB, pandas or Spark; needs no running node");
   auto work = std::make_shared<LakeWork>();
   command
-      ->add_option("action", &work->action,
-                   "export: the first time every row, then what has changed since; only what is new is written")
+      ->add_option("action", &work->action, "export: write every row the first time, and only the changes after that")
       ->one_of({"export"})
       ->required();
   command
       ->add_option("snapshot...", &work->snapshots,
-                   "a snapshot's folder, DATA/snapshots/NAME or a copy of it; of a ring, one of each node")
+                   "snapshot directory (DATA/snapshots/NAME or a copy); for a ring, one from each node")
       ->required();
-  command->add_option("--out", &work->out, "where the files are to lie, in a folder for each table")
+  command->add_option("--out", &work->out, "output directory; each table gets a subdirectory")
       ->type_name("DIR")
       ->required();
-  command->add_option("--table", &work->table, "KEYSPACE.TABLE; left out: every table")->type_name("TABLE");
-  command->add_option("--format", &work->format, "JSON lines are for programs that cannot read Parquet")
+  command->add_option("--table", &work->table, "KEYSPACE.TABLE (default: all tables)")->type_name("TABLE");
+  command
+      ->add_option("--format", &work->format,
+                   "output format; json writes JSON lines for programs that cannot read Parquet")
       ->one_of({"parquet", "json"});
-  command->add_option("--codec", &work->codec, "none: for readers without LZ4, as Spark before 3.5")
+  command
+      ->add_option("--codec", &work->codec, "compression; use none for readers without LZ4, such as Spark before 3.5")
       ->one_of({"lz4", "none"});
   command
-      ->add_option("--part", &work->part, "make only this part: 2/3 is the second of three, on three machines at once")
+      ->add_option("--part", &work->part,
+                   "export only one part; 2/3 is the second of three, and parts can run on different machines")
       ->type_name("I/N");
-  command->add_option("--memory", &work->memory, "memory that it may use")->type_name("SIZE");
-  command->add_option("--rate", &work->rate, "bytes a second that it reads; 0: no bound")->type_name("SIZE");
-  command->add_flag("--full", work->full, "write every row again, though the last export's snapshot is still there");
+  command->add_option("--memory", &work->memory, "memory limit")->type_name("SIZE");
+  command->add_option("--rate", &work->rate, "limit on the bytes read per second; 0 means no limit")->type_name("SIZE");
+  command->add_flag("--full", work->full, "write every row even if an incremental export is possible");
   command->add_flag("--json", work->json, "print the summary as JSON");
-  command->add_examples(
-      {{"ringlet lake export mydata/snapshots/monday --out lake", "every table of a snapshot"},
-       {"ringlet lake export mydata/snapshots/tuesday --out lake", "what has changed since; then monday can go"},
-       {"ringlet lake export a/monday b/monday c/monday --out lake --table shop.orders",
-        "a table of three nodes, each row once"}});
+  command->add_examples({{"ringlet lake export mydata/snapshots/monday --out lake", "export every table of a snapshot"},
+                         {"ringlet lake export mydata/snapshots/tuesday --out lake",
+                          "export the changes since monday; that snapshot can then be deleted"},
+                         {"ringlet lake export a/monday b/monday c/monday --out lake --table shop.orders",
+                          "export one table from three nodes, each row once"}});
   command->runs([work] { return run(*work); });
 }
 

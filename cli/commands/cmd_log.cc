@@ -51,15 +51,14 @@ int run(const LogWork& work) {
 }  // namespace
 
 void add_log(CommandLine& line) {
-  Verb* command = line.add_verb("log", "what the node has logged lately");
+  Verb* command = line.add_verb("log", "print the node's recent log lines");
   auto work = std::make_shared<LogWork>();
-  command->add_flag("-f,--follow", work->follow, "go on with what it logs from now on, until ctrl-c");
-  command->add_option("-n,--lines", &work->lines_max, "only the last so many")->type_name("N");
-  command->add_option("--level", &work->level, "the least that is shown")
-      ->one_of({"debug", "info", "warning", "error"});
+  command->add_flag("-f,--follow", work->follow, "keep printing new lines until Ctrl-C");
+  command->add_option("-n,--lines", &work->lines_max, "print only the last N lines")->type_name("N");
+  command->add_option("--level", &work->level, "lowest level to show")->one_of({"debug", "info", "warning", "error"});
   add_admin_options(*command, work->admin);
-  command->add_examples({{"ringlet log --level warning", "what went wrong lately"},
-                         {"ringlet log --follow --json", "one object a line, for programs"}});
+  command->add_examples({{"ringlet log --level warning", "show recent warnings and errors"},
+                         {"ringlet log --follow --json", "stream one JSON object per line"}});
   command->runs([work] { return run(*work); });
 }
 

@@ -4,8 +4,8 @@
 namespace ringlet::cli {
 
 void add_repair(CommandLine& line) {
-  add_table_work(line, {"repair", "repaired",
-                        "compare this node's data with the other replicas', and send what one of them lacks"});
+  add_table_work(
+      line, {"repair", "repaired", "compare this node's data with the other replicas and synchronize any differences"});
 }
 
 }  // namespace ringlet::cli

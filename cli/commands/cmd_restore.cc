@@ -39,23 +39,24 @@ void print_table(const Json& t) {
               byte_size(t.at("bytes").get<uint64_t>()).c_str());
   const uint64_t hidden = t.value("hidden_rows", uint64_t{0});
   if (hidden == 0) return;
-  std::printf("  newer deletions hide %s of them: --replace makes the table what the snapshot held\n",
-              counted(hidden, "row").c_str());
+  std::printf(
+      "  newer tombstones hide %s of the snapshot; use --replace to reset the table to the snapshot's contents\n",
+      counted(hidden, "row").c_str());
 }
 
 void print_restored(const Json& json) {
   for (const Json& t : json.at("restored")) print_table(t);
   if (json.contains("kept")) {
     const Json& kept = json.at("kept");
-    std::printf("what was there before is kept for %s: ringlet restore --replace %s\n",
+    std::printf("the previous contents are retained for %s; to undo: ringlet restore --replace %s\n",
                 counted(kept.at("hours").get<uint64_t>(), "hour").c_str(),
                 printable(kept.at("snapshot").get<std::string>()).c_str());
   }
   if (json.contains("waits_for"))
     for (const Json& address : json["waits_for"])
-      std::printf("%s is away: its part follows by itself when it is back\n",
+      std::printf("%s is down; it will restore its part automatically when it is back\n",
                   printable(address.get<std::string>()).c_str());
-  print_notes(json, "left_out", "left out: ");
+  print_notes(json, "left_out", "skipped: ");
   print_notes(json, "missing", "MISSING: ");
   if (json.contains("through_ms"))
     std::printf("with backups up to %s\n", utc_time(json.at("through_ms").get<int64_t>()).c_str());
@@ -79,19 +80,23 @@ int run(const RestoreWork& work) {
 
 void add_restore(CommandLine& line) {
   Verb* command =
-      line.add_verb("restore", "bring back what a snapshot holds, on all nodes of the ring, beside what is there");
+      line.add_verb("restore", "restore a snapshot on all nodes of the ring, merging it with the current data");
   auto work = std::make_shared<RestoreWork>();
-  command->add_option("snapshot", &work->name, "its name")->required()->type_name("SNAPSHOT");
-  command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE; everything in it when left out")
+  command->add_option("snapshot", &work->name, "name of the snapshot")->required()->type_name("SNAPSHOT");
+  command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: everything in the snapshot)")
       ->type_name("TABLE");
-  command->add_option("--as", &work->as, "KEYSPACE.TABLE: the table that the one named goes into");
-  command->add_flag(
-      "--replace", work->replace,
-      "instead of what the tables hold, which goes to a snapshot first: newer deletions hide nothing then");
-  auto* backups = command->add_flag("--with-backups", work->backups, "with the incremental backups made since it");
+  command->add_option("--as", &work->as, "restore the named table into this KEYSPACE.TABLE");
+  command->add_flag("--replace", work->replace,
+                    "replace the current data instead of merging, so that newer tombstones hide nothing; the current "
+                    "data is saved in a snapshot first");
+  auto* backups = command->add_flag("--with-backups", work->backups,
+                                    "also restore the incremental backups made after the snapshot");
   command->add_flag("--incomplete", work->incomplete,
-                    "all that can be read, though files are damaged or some of those backups are missing");
-  command->add_flag("--undo-losses", work->undo_losses, "with what TRUNCATE and DROP took away since")->needs(backups);
+                    "restore what is readable even if files are corrupt or backups are missing");
+  command
+      ->add_flag("--undo-losses", work->undo_losses,
+                 "with --with-backups: also restore data that TRUNCATE or DROP removed after the snapshot")
+      ->needs(backups);
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });
 }

@@ -26,7 +26,7 @@ void print_ring(const Json& ring) {
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
                     node.at("host_id")});
   }
-  std::fputs(text_table({"address", "state", "owns", "place", "host id"}, rows).c_str(), stdout);
+  std::fputs(text_table({"address", "state", "owns", "dc/rack", "host id"}, rows).c_str(), stdout);
   for (const Json& node : ring.at("nodes"))
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
@@ -60,7 +60,7 @@ int decommission(const Leaving& leaving) {
 }  // namespace
 
 void add_ring(CommandLine& line) {
-  Verb* command = line.add_verb("ring", "the ring's nodes: who answers, and what each owns");
+  Verb* command = line.add_verb("ring", "list the ring's nodes with their state and share of the data");
   auto options = std::make_shared<AdminOptions>();
   add_admin_options(*command, *options);
   command->runs([options] {
@@ -69,31 +69,35 @@ void add_ring(CommandLine& line) {
 }
 
 void add_invite(CommandLine& line) {
-  Verb* command = line.add_verb("invite", "print a token that lets another node join this one's ring");
+  Verb* command = line.add_verb("invite", "print a token that lets another node join this ring");
   auto inviting = std::make_shared<Inviting>();
-  command->add_option("--uses", &inviting->uses, "how many nodes may join with it")->type_name("N")->between(1, 256);
-  command->add_option("--hours", &inviting->hours, "how long it counts")->type_name("H")->between(1, 720);
+  command->add_option("--uses", &inviting->uses, "number of nodes that can join with the token")
+      ->type_name("N")
+      ->between(1, 256);
+  command->add_option("--hours", &inviting->hours, "hours until the token expires")->type_name("H")->between(1, 720);
   command
       ->add_option("--replace", &inviting->replaced,
-                   "address or id of a node whose data is lost: who comes takes its place, and fetches what it had")
+                   "address or ID of a node that lost its data; the joining node replaces it and streams its data from "
+                   "other replicas")
       ->type_name("NODE");
   add_admin_options(*command, inviting->admin);
   command->add_examples(
-      {{"ringlet invite", "then, on the new machine: ringlet serve --data DIR --join HOST:7000 --token TOKEN"},
+      {{"ringlet invite",
+        "print a token; then, on the new machine, run ringlet serve --data DIR --join HOST:7000 --token TOKEN"},
        {"ringlet invite --replace 10.0.0.8",
-        "for a node with an empty --data, in the place of the one that was there"}});
+        "print a token for a node with an empty --data directory that replaces the node at 10.0.0.8"}});
   command->runs([inviting] { return invite(*inviting); });
 }
 
 void add_decommission(CommandLine& line) {
-  Verb* command = line.add_verb("decommission", "have a node leave its ring, once others have its data");
+  Verb* command = line.add_verb("decommission", "move a node's data to the other nodes and remove it from the ring");
   auto leaving = std::make_shared<Leaving>();
   command->add_option("node", &leaving->node,
-                      "address or id of a dead node, which another one lets go; left out: the node that is asked");
+                      "address or ID of a dead node to remove (default: decommission the node given by --host)");
   add_admin_options(*command, leaving->admin);
   command->add_examples(
-      {{"ringlet decommission", "this node leaves; stop it when `ringlet ring` elsewhere does not list it"},
-       {"ringlet decommission 10.0.0.8", "asked on any other node: that one is dead, and does not come back"}});
+      {{"ringlet decommission", "remove this node; stop it once `ringlet ring` on another node stops listing it"},
+       {"ringlet decommission 10.0.0.8", "remove a node that is permanently down; run this on any other node"}});
   command->runs([leaving] { return decommission(*leaving); });
 }
 

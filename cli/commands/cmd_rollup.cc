@@ -42,14 +42,14 @@ void print_rollups(const Json& json) {
     if (one.contains("trouble")) troubles += wrapped(name + ": " + text("trouble"), terminal_width(), 2, 0) + "\n";
   }
   const std::string table =
-      rows.empty() ? "there is no roll-up\n" : text_table({"roll-up", "of", "", "windows written", "open"}, rows);
+      rows.empty() ? "there are no roll-ups\n" : text_table({"roll-up", "of", "", "windows written", "open"}, rows);
   std::fputs((table + troubles).c_str(), stdout);
 }
 
 Status check(const RollupWork& work) {
   const auto [keyspace, table] = split_name(work.table);
   if (work.action != "list" && (keyspace.empty() || table.empty()))
-    return fail(Errc::config, "which table? Name it as KEYSPACE.TABLE");
+    return fail(Errc::config, "a table is required: specify it as KEYSPACE.TABLE");
   if (const auto every = parse_seconds(work.every); !every)
     return fail(Errc::config, "--every: " + every.error().detail);
   return {};
@@ -58,28 +58,28 @@ Status check(const RollupWork& work) {
 }  // namespace
 
 void add_rollup(CommandLine& line) {
-  Verb* command = line.add_verb("rollup", "tables that hold a row for each minute, or hour, of another");
+  Verb* command = line.add_verb("rollup", "maintain tables that aggregate another table by time window");
   auto work = std::make_shared<RollupWork>();
   command
       ->add_option("action", &work->action,
-                   "list; add: TABLE_60s is filled from TABLE, which gets a change log for that; remove: that table is "
-                   "filled no more, and stays, as does the change log")
+                   "list: list the roll-ups; add: fill a table such as TABLE_60s from TABLE, enabling TABLE's change "
+                   "log; remove: stop filling a roll-up table, leaving the table and the change log in place")
       ->preset("list")
       ->one_of({"list", "add", "remove"});
-  command->add_option("table", &work->table, "add: the table with the rows; remove: the table that is filled")
+  command->add_option("table", &work->table, "for add, the source table; for remove, the roll-up table")
       ->type_name("KEYSPACE.TABLE");
-  command->add_option("--every", &work->every, "add: how long a window is, from 1s to 1d")
+  command->add_option("--every", &work->every, "for add: window length, from 1s to 1d")
       ->type_name("TIME")
       ->preset("60s");
-  command->add_option("--keep", &work->keep, "add: some of avg, sum, min, max and last, with commas between")
+  command->add_option("--keep", &work->keep, "for add: comma-separated aggregates out of avg, sum, min, max and last")
       ->type_name("WHAT")
       ->preset("avg,min,max,last");
-  command->add_option("--columns", &work->columns, "add: only of these columns, with commas between")
+  command->add_option("--columns", &work->columns, "for add: comma-separated columns to aggregate")
       ->type_name("COLUMN");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet rollup add telemetry.readings --every 60s --keep avg,min,max,last",
-                          "telemetry.readings_60s gets a row a minute, for an uplink to send"},
-                         {"ringlet rollup", "which there are, and how far they are"}});
+                          "write one row per minute to telemetry.readings_60s, for example for an uplink to send"},
+                         {"ringlet rollup", "list the roll-ups and their progress"}});
   command->checks([work] { return check(*work); });
   command->runs([work] { return print_answer(ask(*work), work->admin.json, print_rollups); });
 }

@@ -4,8 +4,8 @@
 namespace ringlet::cli {
 
 void add_scrub(CommandLine& line) {
-  add_table_work(
-      line, {"scrub", "scrubbed", "write anew what can still be read of each file; damaged ones go to quarantine/"});
+  add_table_work(line, {"scrub", "scrubbed",
+                        "rewrite sstables with the data that is still readable; move corrupt files to quarantine/"});
 }
 
 }  // namespace ringlet::cli

@@ -63,7 +63,7 @@ sigset_t block_stop_signals() {
 // Whatever keeps the node from ending in order: all that was acknowledged is in the log by then, and the next start reads it there.
 void end_in_time() {
   signal(SIGALRM, [](int) {
-    constexpr std::string_view kWords = "ringlet: stopped in the midst of its work: the next start reads the log\n";
+    constexpr std::string_view kWords = "ringlet: shutdown timed out; the next start will replay the commit log\n";
     (void)!write(STDERR_FILENO, kWords.data(), kWords.size());
     _exit(kDone);
   });
@@ -231,8 +231,8 @@ void tell_ready(const Serving& serving, const ServeConfig& config) {
   const std::string& code = serving.node->logins().claim_code();
   if (!code.empty() && serving.node->catalog().schema()->access == nullptr)
     std::printf(
-        "this node has no administrator yet, and lets nobody in: claim it with the code %s on its page, or by "
-        "ringlet role claim\n",
+        "this node has no administrator yet and rejects all logins: claim it with the code %s in the web console or "
+        "with `ringlet role claim`\n",
         code.c_str());
   std::fflush(stdout);
   if (serving.node->missed_node().is_closed()) return serving.node->missed_node().tell();
@@ -243,8 +243,8 @@ void tell_ready(const Serving& serving, const ServeConfig& config) {
 }
 
 const char* why_stop(int signal_number) {
-  if (signal_number == SIGHUP) return "its terminal was closed (SIGHUP)";
-  return signal_number == SIGINT ? "ctrl-c (SIGINT)" : "it was told to (SIGTERM)";
+  if (signal_number == SIGHUP) return "the terminal was closed (SIGHUP)";
+  return signal_number == SIGINT ? "interrupted (SIGINT)" : "received SIGTERM";
 }
 
 void run_until_told(const Env& env, const sigset_t& signals) {
@@ -253,7 +253,7 @@ void run_until_told(const Env& env, const sigset_t& signals) {
   const Watchdog watchdog(manager, env.shards);
   int signal_number = 0;
   sigwait(&signals, &signal_number);
-  env.log.info("node", std::string("stops, since ") + why_stop(signal_number));
+  env.log.info("node", std::string("shutting down: ") + why_stop(signal_number));
   end_in_time();
   manager.tell("STOPPING=1");
 }
@@ -296,7 +296,7 @@ int serve(ServeConfig config) {
   run_until_told((*machine)->env(), signals);
   const Status stopped = run_and_wait(first, stop(**machine, serving));
   if (!stopped) return fail_to_serve(stopped.error(), log.format);
-  (*machine)->env().log.info("node", "stopped in order");
+  (*machine)->env().log.info("node", "stopped cleanly");
   signal(SIGALRM, [](int) { _exit(kDone); });  // nothing is left to tell, however long the memory takes to go
   return kDone;
 }
@@ -308,13 +308,16 @@ void add_serve(CommandLine& line) {
   auto config = std::make_shared<ServeConfig>();
   add_serve_flags(*command, *config);
   command
-      ->add_option("--config", &config->config_file, "TOML file whose settings are named as these flags; a flag wins")
+      ->add_option("--config", &config->config_file,
+                   "TOML file with settings named like these flags; flags override the file")
       ->type_name("FILE");
   command->add_examples(
-      {{"ringlet serve --data mydata", "a node for programs on this machine: CQL on 9042, its page on 8080"},
+      {{"ringlet serve --data mydata",
+        "start a node for clients on this machine, with CQL on port 9042 and the web console on port 8080"},
        {"ringlet serve --data second --listen 127.0.0.2 --join 127.0.0.1:7000 --token TOKEN",
-        "a second one, which joins the ring of the first: `ringlet invite` prints the token there"},
-       {"ringlet serve --config ringlet.toml", "settings from a file: a line `memory = \"512M\"` is --memory 512M"}});
+        "start a second node that joins the first one's ring; `ringlet invite` on the first node prints the token"},
+       {"ringlet serve --config ringlet.toml",
+        "read settings from a file, where the line `memory = \"512M\"` means --memory 512M"}});
   command->runs([command, config] {
     auto merged = merge_settings(*command, *config);
     return merged ? serve(*std::move(merged)) : fail_with(merged.error());

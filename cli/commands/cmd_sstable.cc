@@ -56,8 +56,9 @@ void print_exported(const ExportedTable& table) {
               byte_size(table.written.bytes).c_str(), table.keyspace.c_str(), table.table.c_str(),
               table.folder.c_str());
   if (table.written.capped > 0)
-    std::printf("  %s to expire after 2038-01-19 will do so then: the files know no later time\n",
-                counted(table.written.capped, "value").c_str());
+    std::printf(
+        "  %s due to expire after 2038-01-19 will expire on that date, the latest that the file format supports\n",
+        counted(table.written.capped, "value").c_str());
 }
 
 int export_snapshot(const SstableWork& work, const std::string& snapshot, const std::string& table) {
@@ -85,8 +86,7 @@ int export_snapshot(const SstableWork& work, const std::string& snapshot, const 
 
 // A node's table as it is now: by way of a snapshot, which goes again.
 int export_live(const SstableWork& work, const std::string& table) {
-  if (work.data.empty())
-    return wrong_usage("name the node's data directory with --data DIR: a table's files are read there");
+  if (work.data.empty()) return wrong_usage("exporting a table requires --data DIR, the node's data directory");
   const auto target = target_of(work.flags);
   if (!target) return fail_with(target.error());
   const AdminAddress node{target->host, work.http_port, target->tls, target->user, target->password};
@@ -104,7 +104,7 @@ int export_live(const SstableWork& work, const std::string& table) {
 
 int run(const SstableWork& work) {
   if (work.action == "import") return import_files(work);
-  if (work.out.empty()) return wrong_usage("say with --out DIR where the files are to lie");
+  if (work.out.empty()) return wrong_usage("sstable export requires --out DIR");
   if (work.sources.size() != 1) return wrong_usage("sstable export takes one snapshot or table");
   const std::string& source = work.sources.front();
   const bool is_table = !source.contains('/') && source.contains('.');
@@ -114,35 +114,36 @@ int run(const SstableWork& work) {
 }  // namespace
 
 void add_sstable(CommandLine& line) {
-  Verb* command = line.add_verb("sstable", "take over Cassandra's and ScyllaDB's own files, or write such files");
+  Verb* command = line.add_verb("sstable", "import or export sstables in the format of Cassandra and ScyllaDB");
   auto work = std::make_shared<SstableWork>();
   command
-      ->add_option(
-          "action", &work->action,
-          "import: the files of a table's snapshot into a table that is there, with their timestamps, times to "
-          "live and deletions; export: a snapshot or table into files for nodetool import")
+      ->add_option("action", &work->action,
+                   "import: load a table's snapshot files into an existing table, preserving timestamps, TTLs and "
+                   "tombstones; export: write a snapshot or a table as files for nodetool import")
       ->one_of({"import", "export"})
       ->required();
   command
-      ->add_option(
-          "source...", &work->sources,
-          "import: folders with Data.db files of one table, of one node or several; export: DATA/snapshots/NAME "
-          "or KEYSPACE.TABLE")
+      ->add_option("source...", &work->sources,
+                   "for import, directories with the Data.db files of one table, from one or more nodes; for export, "
+                   "DATA/snapshots/NAME or KEYSPACE.TABLE")
       ->required();
   command
-      ->add_option("--table", &work->table, "KEYSPACE.TABLE, where a folder's path does not say it, or for one of many")
+      ->add_option("--table", &work->table,
+                   "KEYSPACE.TABLE, if the directory path does not identify it, or to export one table of a snapshot")
       ->type_name("TABLE");
-  command->add_option("--out", &work->out, "export: where the files are to lie, in KEYSPACE/TABLE")->type_name("DIR");
-  command->add_option("--data", &work->data, "export KEYSPACE.TABLE: the node's data directory")->type_name("DIR");
-  command->add_option("--http-port", &work->http_port, "export KEYSPACE.TABLE: the node's admin port")
+  command->add_option("--out", &work->out, "for export: output directory; files go into KEYSPACE/TABLE below it")
+      ->type_name("DIR");
+  command->add_option("--data", &work->data, "for export of KEYSPACE.TABLE: the node's data directory")
+      ->type_name("DIR");
+  command->add_option("--http-port", &work->http_port, "for export of KEYSPACE.TABLE: the node's HTTP port")
       ->type_name("PORT");
   command->add_option("--connections", &work->connections)->between(1, 64);
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);
   command->add_examples(
-      {{"ringlet sstable import data/shop/orders-5a1c.../snapshots/monday", "into the table shop.orders"},
-       {"ringlet sstable export mydata/snapshots/monday --out files", "every table of a snapshot"},
-       {"ringlet sstable export shop.orders --data mydata --out files", "a table as it is now"}});
+      {{"ringlet sstable import data/shop/orders-5a1c.../snapshots/monday", "import into the table shop.orders"},
+       {"ringlet sstable export mydata/snapshots/monday --out files", "export every table of a snapshot"},
+       {"ringlet sstable export shop.orders --data mydata --out files", "export a table's current contents"}});
   command->runs([work] { return run(*work); });
 }
 

@@ -24,7 +24,7 @@ void print_flash(const Json& flash) {
   if (budget > 0) {
     text += " of " + byte_size(budget);
     if (flash.at("over_budget").get<bool>()) text += ": over budget";
-    if (held > 0) text += ", compaction of " + counted(held, "table") + " waits";
+    if (held > 0) text += ", compaction postponed for " + counted(held, "table");
   }
   line("flash", text);
   if (number(flash, "user_bytes") < 1u << 20) return;  // a share of next to nothing says nothing
@@ -34,7 +34,7 @@ void print_flash(const Json& flash) {
     std::snprintf(share, sizeof share, " %.2f", value.get<double>());
     text += (text.empty() ? "" : ", ") + cause + share;
   }
-  line("  per byte", text + " (written for each byte that clients wrote)");
+  line("  per byte", text + " (bytes written to disk per byte written by clients)");
 }
 
 void print_storage(const Json& status) {
@@ -50,7 +50,7 @@ void print_storage(const Json& status) {
   line("engine", counted(number(engine, "writes"), "write") + ", " + counted(number(engine, "reads"), "read") + ", " +
                      grouped(number(engine, "flushes")) + " flushed, " +
                      counted(number(engine, "compactions"), "compaction") + " (" +
-                     grouped(number(engine, "pending_compactions")) + " waiting)");
+                     grouped(number(engine, "pending_compactions")) + " pending)");
   print_flash(status.at("flash"));
   const Json& disk = status.at("disk");
   line("disk", disk.contains("error")
@@ -64,7 +64,7 @@ void print_health(const Json& health) {
   const auto text = [](const Json& finding, const char* name) {
     return printable(finding.at(name).get<std::string>());
   };
-  if (findings.empty() || findings.front().at("level") == "note") std::printf("All is well.\n");
+  if (findings.empty() || findings.front().at("level") == "note") std::printf("The node is healthy.\n");
   for (const Json& finding : findings)
     std::printf("%s\n  %s\n  %s\n", text(finding, "title").c_str(), text(finding, "means").c_str(),
                 text(finding, "todo").c_str());
@@ -73,13 +73,13 @@ void print_health(const Json& health) {
 
 void print_work(const Json& work) {
   if (work.is_null()) return;
-  line("at work", printable(work.at("what").get<std::string>()) + ", " + grouped(number(work, "tables_done")) + " of " +
+  line("running", printable(work.at("what").get<std::string>()) + ", " + grouped(number(work, "tables_done")) + " of " +
                       grouped(number(work, "tables")) + " tables done");
 }
 
 void print_compaction(const CompactionView& view) {
   const uint64_t rate = view.bytes_per_second;
-  line("compaction", rate == 0 ? "as fast as it can" : "at most " + byte_size(rate) + " a second");
+  line("compaction", rate == 0 ? "no rate limit" : "at most " + byte_size(rate) + " per second");
   for (const std::string& task : view.tasks) line("  now", task);
 }
 
@@ -121,9 +121,9 @@ int run_status(const AdminOptions& options) {
 }  // namespace
 
 void add_status(CommandLine& line) {
-  Verb* command = line.add_verb("status", "show how a node is; exit code 1 where it is not healthy");
+  Verb* command = line.add_verb("status", "show a node's health and statistics; exit with 1 if it is unhealthy");
   auto options = std::make_shared<AdminOptions>();
-  command->add_option("node", &options->address.host, "the node, as --host names it")->type_name("HOST");
+  command->add_option("node", &options->address.host, "node to query (same as --host)")->type_name("HOST");
   add_admin_options(*command, *options);
   command->runs([options] { return run_status(*options); });
 }

@@ -56,9 +56,9 @@ int run_tables(const TablesCommand& command) {
 }  // namespace
 
 void add_tables(CommandLine& line) {
-  Verb* command = line.add_verb("tables", "show what each table of a node holds");
+  Verb* command = line.add_verb("tables", "list a node's tables with their sizes");
   auto options = std::make_shared<TablesCommand>();
-  command->add_flag("--names", options->names, "their names alone, one a line");
+  command->add_flag("--names", options->names, "print only the table names, one per line");
   add_admin_options(*command, options->admin);
   command->runs([options] { return run_tables(*options); });
 }

@@ -6,7 +6,7 @@ namespace ringlet::cli {
 void add_upgrade(CommandLine& line) {
   add_table_work(line, {.verb = "upgradesstables",
                         .done = "upgraded",
-                        .description = "write anew the files that an older version of ringlet wrote",
+                        .description = "rewrite sstables of an older format in the current format",
                         .takes_all = true,
                         .path = "upgrade"});
 }

@@ -38,7 +38,7 @@ Result<Json> table_json(const std::string& text, const Json& columns, const std:
     json["to_table"] = to_table;
   }
   if (!whole)
-    return fail(Errc::config, "--table: '" + text + "' is no KEYSPACE.TABLE or KEYSPACE.TABLE=KEYSPACE.TABLE");
+    return fail(Errc::config, "--table: '" + text + "' must be KEYSPACE.TABLE or KEYSPACE.TABLE=KEYSPACE.TABLE");
   return json;
 }
 
@@ -89,7 +89,7 @@ Result<std::string> ask(const UplinkWork& work) {
 
 void print_uplinks(const Json& json) {
   const Json& all = json.at("uplinks");
-  if (all.empty()) std::puts("there is no uplink");
+  if (all.empty()) std::puts("there are no uplinks");
   std::vector<std::vector<std::string>> rows;
   std::vector<std::string> sentences;
   for (const Json& one : all) {
@@ -103,13 +103,13 @@ void print_uplinks(const Json& json) {
       sentences.push_back(name + ": lost " + counted(count("lost_rows"), "row") + " written from " +
                           utc_time(one["lost_from_ms"].get<int64_t>()) + " to " +
                           utc_time(one["lost_to_ms"].get<int64_t>()) + "; `ringlet uplink noted " + name +
-                          "` ends this line");
+                          "` clears this notice");
   }
   if (!rows.empty() && json.value("in_ring", false))
     sentences.emplace_back(
-        "an uplink sends the rows that its own node holds: in a ring, add it and look at it on every node");
+        "an uplink sends only the rows stored on its own node: in a ring, add and monitor it on every node");
   if (!rows.empty())
-    std::fputs(text_table({"uplink", "", "waiting rows", "bytes", "sent", "refused", "lost"}, rows).c_str(), stdout);
+    std::fputs(text_table({"uplink", "", "waiting rows", "bytes", "sent", "rejected", "lost"}, rows).c_str(), stdout);
   for (const std::string& sentence : sentences) std::printf("%s\n", wrapped(sentence, terminal_width(), 2, 0).c_str());
 }
 
@@ -121,63 +121,72 @@ void print_refused(const Json& json) {
 
 Status check(const UplinkWork& work) {
   const bool is_new = work.action == "add";
-  if (work.name.empty() && work.action != "status") return fail(Errc::config, "which uplink? Give its name");
+  if (work.name.empty() && work.action != "status") return fail(Errc::config, "the uplink's name is required");
   if (is_new && (work.to.empty() || work.tables.empty()))
-    return fail(Errc::config, "add needs --to HOST:PORT and --table KEYSPACE.TABLE");
+    return fail(Errc::config, "add requires --to HOST:PORT and --table KEYSPACE.TABLE");
   if (!is_new && !(work.to + work.tables + work.columns + work.where).empty())
     return fail(Errc::config,
-                "--to, --table, --columns and --where are for add only: remove the uplink and add it anew");
+                "--to, --table, --columns and --where can only be used with add: to change them, remove the uplink and "
+                "add it again");
   return {};
 }
 
 }  // namespace
 
 void add_uplink(CommandLine& line) {
-  Verb* command = line.add_verb("uplink", "tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet");
+  Verb* command = line.add_verb("uplink", "forward writes to another Cassandra, ScyllaDB or Ringlet cluster");
   auto work = std::make_shared<UplinkWork>();
   command
-      ->add_option("action", &work->action,
-                   "status; add: from now on every write to this node goes there, too; copy: and what the tables hold "
-                   "by now; pause, "
-                   "resume; remove, with all that waits; "
-                   "refused: rows that the target did not take; noted: forget those, and what was lost")
+      ->add_option(
+          "action", &work->action,
+          "status: list the uplinks; add: forward all future writes to the target; copy: also send the rows already "
+          "stored; pause, resume: stop or continue sending; remove: delete the uplink and its backlog; refused: list "
+          "rows that the target rejected; noted: clear the record of rejected and lost rows")
       ->preset("status")
       ->one_of({"status", "add", "copy", "pause", "resume", "remove", "refused", "noted"});
-  command->add_option("name", &work->name, "what the uplink is called")->type_name("NAME");
-  command->add_option("--to", &work->to, "add: nodes of the target, with commas between")->type_name("HOST:PORT");
+  command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
+  command->add_option("--to", &work->to, "for add: comma-separated nodes of the target cluster")
+      ->type_name("HOST:PORT");
   command
       ->add_option("--table", &work->tables,
-                   "add: which tables, with commas between; KS.T=KS2.T2 where it has another name there")
+                   "for add: comma-separated tables; use KS.T=KS2.T2 if the target table has a different name")
       ->type_name("KEYSPACE.TABLE");
-  command->add_option("--columns", &work->columns, "add: only these beside the key, with commas between")
+  command
+      ->add_option("--columns", &work->columns,
+                   "for add: comma-separated columns to send in addition to the primary key (default: all)")
       ->type_name("COLUMN");
   command
       ->add_option("--where", &work->where,
-                   "add: only these partitions, by columns of the partition key: \"site = 'x' AND sensor IN (1, 2)\"")
+                   "for add: send only partitions that match a condition on the partition key, such as \"site = 'x' "
+                   "AND sensor IN (1, 2)\"")
       ->type_name("CONDITION");
-  command->add_option("--to-user", &work->user, "add: who logs in there")->type_name("NAME");
-  command->add_option("--to-password-file", &work->password_file, "add: file that holds the password for that")
+  command->add_option("--to-user", &work->user, "for add: role for the target cluster")->type_name("NAME");
+  command->add_option("--to-password-file", &work->password_file, "for add: file containing that role's password")
       ->type_name("FILE");
-  command->add_flag("--to-tls", work->tls, "add: speak TLS, and check the target by what the node's system trusts");
-  command->add_option("--to-ca", &work->authority_file, "add: speak TLS, and trust this authority alone, a PEM file")
+  command->add_flag("--to-tls", work->tls,
+                    "for add: use TLS and verify the target with the node's system CA certificates");
+  command
+      ->add_option("--to-ca", &work->authority_file,
+                   "for add: use TLS and trust only the CA certificate in this PEM file")
       ->type_name("FILE");
   command
       ->add_option("--keep-bytes", &work->keep_bytes,
-                   "add: files that wait take no more than this; the oldest rows of more are lost, and counted")
+                   "for add: size limit of the backlog; beyond it the oldest rows are dropped and counted as lost")
       ->type_name("SIZE")
       ->preset("1G");
   command
-      ->add_option("--keep-days", &work->keep_days,
-                   "add: what waits for longer while the node runs is lost, and counted")
+      ->add_option(
+          "--keep-days", &work->keep_days,
+          "for add: age limit of the backlog, counted while the node runs; older rows are dropped and counted as lost")
       ->type_name("DAYS")
       ->preset("10");
-  command->add_option("--rate", &work->rate, "add: bytes a second at most")->type_name("SIZE");
+  command->add_option("--rate", &work->rate, "for add: limit on the bytes sent per second")->type_name("SIZE");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "
         "telemetry.readings",
-        "every reading reaches the cluster as soon as there is a network"},
-       {"ringlet uplink", "what waits, what was sent, what was lost"}});
+        "forward every reading to the cluster whenever the network is up"},
+       {"ringlet uplink", "show pending, sent and lost rows"}});
   command->checks([work] { return check(*work); });
   command->runs([work] {
     return print_answer(ask(*work), work->admin.json, work->action == "refused" ? print_refused : print_uplinks);

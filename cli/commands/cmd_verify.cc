@@ -6,7 +6,7 @@ namespace ringlet::cli {
 void add_verify(CommandLine& line) {
   add_table_work(line, {.verb = "verify",
                         .done = "verified",
-                        .description = "check every byte of each file; fails where one is damaged",
+                        .description = "verify the checksums of all sstables; exit with 1 if any is corrupt",
                         .fails_on_damage = true});
 }
 

@@ -32,29 +32,33 @@ std::string version_text() {
 
 void add_words(CommandLine& line) {
   auto verb = std::make_shared<std::string>(), shell = std::make_shared<std::string>();
-  Verb* command = line.add_verb("help", "tell what a command does, its flags and examples");
-  command->add_option("command", verb.get(), "one of the commands; all when left out")->type_name("COMMAND");
+  Verb* command = line.add_verb("help", "show a command's description, flags and examples");
+  command->add_option("command", verb.get(), "command to describe (default: list all commands)")->type_name("COMMAND");
   command->runs([&line, verb] { return help(line, *verb); });
 
-  command = line.add_verb("version", "tell version, commit, target and compiler");
+  command = line.add_verb("version", "print the version, commit, target and compiler");
   command->runs([] { return print(version_text() + "\n"); });
 
-  command = line.add_verb("completion", "print what makes a shell complete commands, flags and tables");
-  command->add_option("shell", shell.get(), "the shell")->required()->one_of({"bash", "zsh", "fish"});
-  command->add_examples({{"source <(ringlet completion bash)", "completion in this shell, now"},
-                         {"ringlet completion fish > ~/.config/fish/completions/ringlet.fish", "in each new fish"}});
+  command = line.add_verb("completion", "print a shell completion script for commands, flags and table names");
+  command->add_option("shell", shell.get(), "shell to print the script for")
+      ->required()
+      ->one_of({"bash", "zsh", "fish"});
+  command->add_examples({{"source <(ringlet completion bash)", "enable completion in the current shell"},
+                         {"ringlet completion fish > ~/.config/fish/completions/ringlet.fish",
+                          "enable completion in every new fish shell"}});
   command->runs([&line, shell] { return print(completion_script(usage_of(line), *shell)); });
 
   command = line.add_verb("man", "print the man page");
-  command->add_examples({{"ringlet man | man -l -", "read it"},
-                         {"ringlet man > /usr/local/share/man/man1/ringlet.1", "have `man ringlet` find it"}});
+  command->add_examples({{"ringlet man | man -l -", "read the man page"},
+                         {"ringlet man > /usr/local/share/man/man1/ringlet.1", "install it for `man ringlet`"}});
   command->runs([&line] { return print(man_page(usage_of(line))); });
 
   auto config = std::make_shared<ServeConfig>();
-  command = line.add_verb("config", "print a configuration file with every setting explained");
+  command = line.add_verb("config", "print a configuration file that explains every setting");
   add_serve_flags(*command, *config);
-  command->add_examples({{"ringlet config > ringlet.toml", "to edit, and for ringlet serve --config ringlet.toml"},
-                         {"ringlet config --data /srv/ringlet --memory 64M", "with these two set"}});
+  command->add_examples(
+      {{"ringlet config > ringlet.toml", "write a file to edit and pass to ringlet serve --config"},
+       {"ringlet config --data /srv/ringlet --memory 64M", "print a file with these two settings filled in"}});
   command->runs([config] { return print(sample_config(*config)); });
 }
 

@@ -6,8 +6,9 @@
 namespace ringlet::cli {
 
 void add_cql_flags(Verb& command, CqlFlags& flags) {
-  command.add_option("--host", &flags.host, "the node: an address or a name, with or without :PORT")->type_name("HOST");
-  command.add_option("--port", &flags.port, "its CQL port")->type_name("PORT");
+  command.add_option("--host", &flags.host, "address or host name of the node, optionally with :PORT")
+      ->type_name("HOST");
+  command.add_option("--port", &flags.port, "CQL port of the node")->type_name("PORT");
   add_login_flags(command, flags.login);
   add_tls_options(command, flags.tls);
 }

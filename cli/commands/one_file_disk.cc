@@ -23,7 +23,7 @@ Result<std::unique_ptr<OneFileDisk>> OneFileDisk::open(const std::string& path) 
 
 Result<std::unique_ptr<File>> OneFileDisk::open(const std::string& path, OpenMode mode) {
   if (mode != OpenMode::read) return refused(path);
-  if (path != path_ && path != alias_) return fail(Errc::not_found, path + " is not looked at");
+  if (path != path_ && path != alias_) return fail(Errc::not_found, path + " is not the file being inspected");
   return folder_->open(name_, mode);
 }
 

@@ -80,7 +80,7 @@ Result<std::vector<Name>> names_of(const TableWork& work) {
       if (wanted.keyspace.empty() || wanted.keyspace == name.keyspace) names.push_back(name);
     }
   if (names.empty() && !wanted.keyspace.empty())
-    return fail(Errc::not_found, "there is no keyspace " + wanted.keyspace + ", or no table in it");
+    return fail(Errc::not_found, "there is no keyspace " + wanted.keyspace + ", or it has no tables");
   return names;
 }
 
@@ -91,11 +91,11 @@ int set_bounds(const TableWork& work) {
     if (text.empty()) return {};
     TRY(const uint64_t bound, parse_rate(text));
     body[name] = bound;
-    told += verb + (bound == 0 ? std::string("as much as it likes") : "at most " + byte_size(bound)) + every;
+    told += verb + (bound == 0 ? std::string("no limit\n") : "at most " + byte_size(bound) + every);
     return {};
   };
-  Status read = add(work.rate, "bytes_per_second", "compaction reads and writes ", " a second\n");
-  if (read) read = add(work.budget, "flash_write_budget", "compaction lets the node write ", " a day\n");
+  Status read = add(work.rate, "bytes_per_second", "compaction rate: ", " per second\n");
+  if (read) read = add(work.budget, "flash_write_budget", "flash write budget: ", " per day\n");
   if (!read) return fail_with(read.error());
   const auto answer = ask_admin(work.admin.address, "POST", "/api/v1/compaction", body.dump());
   if (!answer) return fail_with(answer.error());
@@ -108,7 +108,7 @@ int cancel(const TableWork& work) {
   return print_answer(answer, work.admin.json, [](const Json& json) {
     for (const Json& one : json.at("cancelled"))
       std::printf("cancelled %s\n", printable(one.get<std::string>()).c_str());
-    if (json.at("cancelled").empty()) std::puts("nothing was at work");
+    if (json.at("cancelled").empty()) std::puts("nothing was running");
   });
 }
 
@@ -118,7 +118,7 @@ size_t print_damage(const Json& tables) {
   for (const Json& table : tables)
     for (const Json& line : table.value("damage", Json::array())) {
       ++count;
-      std::fprintf(stderr, "damaged: %s: %s\n",
+      std::fprintf(stderr, "corrupt: %s: %s\n",
                    printable(table.value("keyspace", "") + "." + table.value("table", "")).c_str(),
                    printable(line.is_string() ? line.get<std::string>() : line.dump()).c_str());
     }
@@ -149,7 +149,7 @@ int run(const TableWork& work) {
     if (!answer) return fail_with(answer.error());
     const Json told = Json::parse(*answer, nullptr, false);
     if (!told.is_object() || !told.contains("done") || !told["done"].is_array())
-      return fail_with({Errc::protocol, "the node's answer is not what this version understands", {}});
+      return fail_with({Errc::protocol, "this version of ringlet cannot interpret the node's response", {}});
     damaged += print_damage(told["done"]);
     for (const Json& table : told["done"]) done.push_back(table);
   }
@@ -159,10 +159,10 @@ int run(const TableWork& work) {
   else
     std::printf("%s %s in %s\n", work.verb.done, counted(done.size(), "table").c_str(), time_span(seconds).c_str());
   if (damaged == 0 || !work.verb.fails_on_damage) return kDone;
-  return fail_with(
-      {Errc::corrupt,
-       counted(damaged, "file") + (damaged == 1 ? " is" : " are") + " damaged: `ringlet scrub` saves what can be read",
-       {}});
+  return fail_with({Errc::corrupt,
+                    counted(damaged, "file") + (damaged == 1 ? " is" : " are") +
+                        " corrupt: run `ringlet scrub` to recover the readable data",
+                    {}});
 }
 
 }  // namespace
@@ -178,18 +178,20 @@ void add_table_work(CommandLine& line, TableVerb verb) {
   Verb* command = line.add_verb(verb.verb, verb.description);
   auto work = std::make_shared<TableWork>();
   work->verb = verb;
-  auto* target = command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE; everything when left out")
+  auto* target = command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: all tables)")
                      ->type_name("TABLE");
-  if (verb.takes_all) command->add_flag("--all", work->all, "files of this version, too");
+  if (verb.takes_all)
+    command->add_flag("--all", work->all, "also rewrite sstables that are already in the current format");
   if (verb.takes_rate) {
     auto* rate = command->add_option(
-        "--rate", &work->rate, "only change how many bytes a second compactions read and write (64M; 0: no bound)");
-    auto* budget = command->add_option(
-        "--flash-write-budget", &work->budget,
-        "only change how many bytes a day the node may write before compaction waits (2G; 0: no bound)");
-    auto* cancel =
-        command->add_flag("--cancel", work->cancel,
-                          "only end what runs of compact, cleanup, scrub, verify and upgrade; what is done stays done");
+        "--rate", &work->rate,
+        "instead of compacting, set the limit on compaction bytes per second, such as 64M; 0 means no limit");
+    auto* budget = command->add_option("--flash-write-budget", &work->budget,
+                                       "instead of compacting, set the daily write budget beyond which compaction is "
+                                       "postponed, such as 2G; 0 means no limit");
+    auto* cancel = command->add_flag("--cancel", work->cancel,
+                                     "instead of compacting, cancel any running compact, cleanup, scrub, verify or "
+                                     "upgradesstables; completed work is not undone");
     for (auto* option : {rate, budget, cancel}) option->excludes(target);
     cancel->excludes(rate)->excludes(budget);
   }

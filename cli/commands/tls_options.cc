@@ -4,12 +4,14 @@
 namespace ringlet::cli {
 
 void add_tls_options(Verb& command, ClientTls& tls) {
-  command.add_flag("--tls", tls.wanted, "speak TLS with the node, and check who it is");
-  command.add_option("--tls-ca", &tls.ca_file, "PEM file of the authority to trust: a copy of the node's certs/ca.pem")
+  command.add_flag("--tls", tls.wanted, "use TLS and verify the node's certificate");
+  command
+      .add_option("--tls-ca", &tls.ca_file,
+                  "PEM file with the CA certificate to trust: a copy of the node's certs/ca.pem")
       ->type_name("FILE");
   auto* certificate =
-      command.add_option("--tls-cert", &tls.cert_file, "PEM file with a certificate to be known by")->type_name("FILE");
-  command.add_option("--tls-key", &tls.key_file, "PEM file with its key, where that is another one")
+      command.add_option("--tls-cert", &tls.cert_file, "PEM file with a client certificate")->type_name("FILE");
+  command.add_option("--tls-key", &tls.key_file, "PEM file with the client certificate's key, if it is separate")
       ->type_name("FILE")
       ->needs(certificate);
 }

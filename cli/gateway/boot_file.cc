@@ -22,7 +22,7 @@ Result<std::string> read_text(const std::string& path) {
     std::erase(text += piece, '\r');
     if (piece.empty()) return text;
   }
-  return fail(Errc::invalid, "it is too long");
+  return fail(Errc::invalid, "the file is too large");
 }
 
 Status check_network_text(std::string_view text) {
@@ -32,7 +32,8 @@ Status check_network_text(std::string_view text) {
     const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
     if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
     if (http::read_network_text(line) == http::NetworkSettings{})
-      return fail(Errc::invalid, "the line '" + std::string(line) + "' is none of name, address, router, dns and time");
+      return fail(Errc::invalid,
+                  "the line '" + std::string(line) + "' does not set name, address, router, dns or time");
   }
   return http::check_network(http::read_network_text(text));
 }
@@ -43,10 +44,11 @@ Status check_settings(const std::string& text, const std::string& name) {
   // An address may change, and the self-test asks on loopback.
   for (const std::string& address : {config.listen, http_address(config)})
     if (address != "0.0.0.0" && address != "::" && address != "127.0.0.1")
-      return fail(Errc::invalid, "a gateway listens on 0.0.0.0, :: or 127.0.0.1, not on " + address +
-                                     ": network.txt sets its address");
+      return fail(Errc::invalid, "a gateway must listen on 0.0.0.0, :: or 127.0.0.1, not on " + address +
+                                     ": set its address in network.txt");
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca}) {
-    if (file.starts_with("/boot/")) return fail(Errc::invalid, "the database cannot read the boot partition: " + file);
+    if (file.starts_with("/boot/"))
+      return fail(Errc::invalid, "the database cannot read files on the boot partition: " + file);
     if (!file.empty()) TRY_STATUS(read_text(file));
   }
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
@@ -66,7 +68,7 @@ Status take_boot_file(const std::string& path, const std::string& name) {
   } else if (name == "admin-password.txt") {
     TRY(text, password_in(text, name));
   } else if (!text.empty() && !read_certificate(text)) {
-    return fail(Errc::invalid, "there is no certificate in it (PEM)");
+    return fail(Errc::invalid, "the file contains no PEM certificate");
   }
   if (name != "admin-password.txt") return store_setting(name, text);
   TRY_STATUS(replace_file("/data/" + name, text));

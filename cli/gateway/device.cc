@@ -62,7 +62,7 @@ Status replace_file(const std::string& path, BytesView bytes) {
   TRY(const Device file, Device::open(unfinished, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW));
   TRY_STATUS(file.write(0, bytes));
   if (fchmod(file.descriptor(), 0644) != 0 || std::rename(unfinished.c_str(), path.c_str()) != 0)
-    return file.failed("put in place");
+    return file.failed("replace");
   return {};
 }
 

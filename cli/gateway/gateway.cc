@@ -26,7 +26,7 @@ Result<std::string> each_block(const Device& from, uint64_t offset_bytes, uint64
   Sha256 hash;
   for (uint64_t done = 0; done < bytes;) {
     TRY(const Bytes block, from.read(offset_bytes + done, std::min<uint64_t>(kBlockBytes, bytes - done)));
-    if (block.empty()) return fail(Errc::corrupt, "the update ends too early");
+    if (block.empty()) return fail(Errc::corrupt, "the update file is truncated; copy it again");
     hash.add(block);
     TRY_STATUS(take(done, block));
     done += block.size();
@@ -65,14 +65,17 @@ Status copy_part(const Device& update, uint64_t at, const UpdatePart& part, cons
         progress(block.size());
         return slot.write(part.offset_bytes + done, block);
       }));
-  if (sha256 != part.sha256) return fail(Errc::corrupt, "the update is damaged");
+  if (sha256 != part.sha256)
+    return fail(Errc::corrupt, "the update file is corrupt (checksum mismatch); copy it again");
   return {};
 }
 
 Status check_part(const UpdatePart& part, const Device& slot) {
   TRY(const std::string sha256,
       each_block(slot, part.offset_bytes, part.bytes, [](uint64_t, BytesView) { return Status(); }));
-  if (sha256 != part.sha256) return fail(Errc::io, "the card did not keep what was written to it: its days are over");
+  if (sha256 != part.sha256)
+    return fail(Errc::io,
+                "the storage card returned different data than was written; it is worn out and must be replaced");
   return {};
 }
 
@@ -81,7 +84,7 @@ Status check_part(const UpdatePart& part, const Device& slot) {
 Result<Firmware> read_firmware() {
   Firmware firmware;
   const auto board = line_of("/etc/board");
-  if (!board) return fail(Errc::not_found, "this machine was not started from an image of firmware/build.sh");
+  if (!board) return fail(Errc::not_found, "this machine is not running the Ringlet firmware image");
   firmware.board = *board;
   TRY(firmware.version, line_of("/etc/version"));
   TRY(const std::string built, line_of("/etc/built"));
@@ -120,7 +123,7 @@ Status install(const Firmware& firmware, const std::string& path,
 
 Status roll_back(const Firmware& firmware) {
   if (firmware.state.spare == Spare::none)
-    return fail(Errc::invalid, "the other slot holds no whole system to go back to");
+    return fail(Errc::invalid, "cannot roll back: the other slot contains no complete firmware");
   return write_state({other_slot(firmware.running_slot), kTriesOfNewSlot, Spare::whole});
 }
 

@@ -52,7 +52,7 @@ Result<int> join_at(in_addr address) {
     return descriptor;
   const int error = errno;
   close(descriptor);
-  return fail(Errc::io, std::string("cannot answer for this machine's name: ") + std::strerror(error));
+  return fail(Errc::io, std::string("cannot answer mDNS queries for this machine's name: ") + std::strerror(error));
 }
 
 void send_to(int descriptor, const sockaddr_in& whom, BytesView message) {

@@ -41,14 +41,14 @@ Order take_order() {
 Status change_network(const Firmware& firmware, const std::string& settings) {
   TRY_STATUS(try_network(settings));
   sleep(kNetworkTakesSeconds);
-  TRY_STATUS(tell(firmware, "trying other settings of the network"));
+  TRY_STATUS(tell(firmware, "testing new network settings"));
   for (uint32_t waited_s = 0; waited_s < kNetworkTrialSeconds; waited_s += kLookEverySeconds) {
     sleep(kLookEverySeconds);
     const Order order = take_order();
     if (order.action == "keep") return keep_tried_network();
     if (!order.action.empty()) break;
   }
-  return fail(Errc::timeout, "nobody kept the network's new settings: those from before hold again");
+  return fail(Errc::timeout, "the new network settings were not confirmed in time; the previous settings are restored");
 }
 
 Status install_update(const Firmware& firmware) {
@@ -68,9 +68,9 @@ Status carry_out(const Order& order, const Firmware& firmware) {
   if (order.action == "rollback") return roll_back(firmware);
   if (order.action == "reset") return reset();
   if (order.action == "network") return change_network(firmware, order.text);
-  if (order.action == "keep") return fail(Errc::invalid, "no settings of the network are on trial any more");
+  if (order.action == "keep") return fail(Errc::invalid, "no network settings are awaiting confirmation");
   return fail(Errc::invalid,
-              "nobody here knows such an order");  // whose words may come from any file that it was a link to
+              "unknown firmware action");  // whose words may come from any file that it was a link to
 }
 
 void restart_machine() {
@@ -108,7 +108,7 @@ Status obey_orders() {
     end_network_trial();  // kept or not: none outlasts its order
     const bool starts_anew = done && order.action != "network";
     TRY(const Firmware after, read_firmware());
-    (void)tell(after, starts_anew ? "starting again" : "", done ? "" : done.error().detail);
+    (void)tell(after, starts_anew ? "restarting" : "", done ? "" : done.error().detail);
     if (starts_anew) restart_machine();
   }
 }

@@ -45,7 +45,7 @@ Result<int> open_socket() {
   const int yes = 1;
   if (bind(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 || chmod(kSocket, 0666) != 0 ||
       setsockopt(descriptor, SOL_SOCKET, SO_PASSCRED, &yes, sizeof yes) != 0)
-    return failed("listen at");
+    return failed("listen on");
   return descriptor;
 }
 

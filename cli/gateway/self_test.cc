@@ -18,7 +18,7 @@ Status check_data(const std::string& directory) {
   unlink(path.c_str());
   TRY_STATUS(kept);
   if (!read) return fail(read.error());
-  if (*read != text) return fail(Errc::io, directory + " does not keep what is written to it");
+  if (*read != text) return fail(Errc::io, directory + " returned different data than was written");
   return {};
 }
 
@@ -27,7 +27,7 @@ Status check_cql(uint16_t port) {
   if (!client && client.error().code == Errc::bad_credentials) return {};
   if (!client) return fail(client.error());
   TRY(const CqlRows rows, rows_of(client->query("SELECT key FROM system.local")));
-  if (rows.rows.size() != 1) return fail(Errc::corrupt, "the database does not know itself");
+  if (rows.rows.size() != 1) return fail(Errc::corrupt, "the database returned no row from system.local");
   return {};
 }
 

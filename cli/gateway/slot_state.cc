@@ -37,10 +37,10 @@ Bytes encode(const SlotState& state) {
 Result<SlotState> decode_slot_state(BytesView block) {
   const BytesView variables = block.substr(std::min(kCrcBytes, block.size()));
   if (block.size() != kSlotStateBytes || load_little<uint32_t>(block.data()) != crc32_of(variables))
-    return fail(Errc::corrupt, "the state of the firmware's slots fails its checksum");
+    return fail(Errc::corrupt, "the firmware slot state fails its checksum");
   const BytesView slot = value_of(variables, "slot"), tries = value_of(variables, "tries");
   if ((slot != "a" && slot != "b") || tries.size() != 1 || tries[0] < '0' || tries[0] > '9')
-    return fail(Errc::corrupt, "the state of the firmware's slots makes no sense");
+    return fail(Errc::corrupt, "the firmware slot state is invalid");
   const auto word = std::ranges::find(kSpareWords, value_of(variables, "spare"));
   const size_t spare = word == std::end(kSpareWords) ? 0 : static_cast<size_t>(word - std::begin(kSpareWords));
   return SlotState{slot[0], static_cast<uint8_t>(tries[0] - '0'), static_cast<Spare>(spare)};

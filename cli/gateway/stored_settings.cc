@@ -39,7 +39,7 @@ Status mend_setting(const std::string& name) {
   const std::string text = spare.size() < kHashDigits ? "" : spare.substr(kHashDigits);
   if (with_hash(text) != spare) return in_use ? write_spare(name, *in_use) : Status{};
   if (in_use && *in_use == text) return {};
-  std::fprintf(stderr, "Ringlet: %s is damaged, and is written again from its spare copy\n", name.c_str());
+  std::fprintf(stderr, "Ringlet: %s is corrupt; restoring it from its backup copy\n", name.c_str());
   return write_synced(kInUse + name, text);
 }
 

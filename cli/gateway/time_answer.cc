@@ -17,12 +17,11 @@ Bytes time_question(uint64_t cookie) {
 }
 
 Result<int64_t> read_time_answer(BytesView answer, uint64_t cookie) {
-  if (answer.size() < kTimeMessageBytes) return fail(Errc::corrupt, "the time server's answer is too short");
+  if (answer.size() < kTimeMessageBytes) return fail(Errc::corrupt, "the time server's response is too short");
   const auto first = static_cast<uint8_t>(answer[0]), stratum = static_cast<uint8_t>(answer[1]);
   if ((first & 7) != 4 || load_big<uint64_t>(answer.data() + kEchoAt) != cookie)
-    return fail(Errc::corrupt, "this is no answer to what the time server was asked");
-  if (first >> 6 == 3 || stratum == 0 || stratum > 15)
-    return fail(Errc::busy, "the time server does not know the time");
+    return fail(Errc::corrupt, "the time server's response does not match the request");
+  if (first >> 6 == 3 || stratum == 0 || stratum > 15) return fail(Errc::busy, "the time server is not synchronized");
   int64_t seconds = load_big<uint32_t>(answer.data() + kTimeAt);
   if (seconds < kSecondsOfEra / 2) seconds += kSecondsOfEra;
   const uint64_t fraction = load_big<uint32_t>(answer.data() + kTimeAt + 4);

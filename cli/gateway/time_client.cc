@@ -39,7 +39,7 @@ Result<Bytes> ask_address(const std::string& address, uint16_t port, const Bytes
   const addrinfo wanted{.ai_flags = AI_NUMERICHOST, .ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
   addrinfo* server = nullptr;
   if (getaddrinfo(address.c_str(), std::to_string(port).c_str(), &wanted, &server) != 0)
-    return fail(Errc::invalid, "no address: " + address);
+    return fail(Errc::invalid, "invalid address: " + address);
   const int descriptor = socket(server->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   const bool sent = connect(descriptor, server->ai_addr, server->ai_addrlen) == 0 &&
                     send(descriptor, question.data(), question.size(), 0) > 0;
@@ -49,7 +49,7 @@ Result<Bytes> ask_address(const std::string& address, uint16_t port, const Bytes
   const ssize_t got =
       sent && poll(&waiting, 1, kAnswerWithinMs) == 1 ? recv(descriptor, answer.data(), answer.size(), 0) : -1;
   close(descriptor);
-  if (got < 0) return fail(Errc::timeout, "the time server " + address + " does not answer");
+  if (got < 0) return fail(Errc::timeout, "the time server " + address + " does not respond");
   answer.resize(static_cast<size_t>(got));
   return answer;
 }
@@ -59,17 +59,18 @@ Result<int64_t> ask(const std::string& server) {
   TRY(const HostPort at, parse_host_port(server));
   TRY(const std::vector<std::string> addresses, resolve_host(at.host));
   uint64_t cookie = 0;
-  if (getrandom(&cookie, sizeof cookie, 0) != sizeof cookie) return fail(Errc::io, "no random number");
+  if (getrandom(&cookie, sizeof cookie, 0) != sizeof cookie) return fail(Errc::io, "cannot generate a random number");
   const Clock::time_point asked = Clock::now();
   TRY(const Bytes answer, ask_address(addresses.front(), at.port.value_or(kTimePort), time_question(cookie)));
   const auto way = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - asked) / 2;
   TRY(const int64_t time_us, read_time_answer(answer, cookie));
-  if (time_us / 1'000'000 < build_info().commit_time) return fail(Errc::corrupt, server + " tells a time long past");
+  if (time_us / 1'000'000 < build_info().commit_time)
+    return fail(Errc::corrupt, server + " reports a time before this firmware was built");
   return time_us + way.count() - microseconds_now();
 }
 
 Result<int64_t> ask_first(std::string servers) {
-  Result<int64_t> behind_us = fail(Errc::config, "no time server is named");
+  Result<int64_t> behind_us = fail(Errc::config, "no time server is configured");
   while (!behind_us && !servers.empty()) {
     const size_t end = std::min(servers.find(','), servers.size());
     behind_us = ask(servers.substr(0, end));
@@ -99,7 +100,8 @@ Status set_clock(int64_t behind_us, long error_us = 0) {
 Status take_time(int64_t time_us) {
   timex kernel{};
   if (adjtimex(&kernel) != TIME_ERROR) return {};
-  if (time_us / 1'000'000 < build_info().commit_time) return fail(Errc::corrupt, "a peer tells a time long past");
+  if (time_us / 1'000'000 < build_info().commit_time)
+    return fail(Errc::corrupt, "a peer reports a time before this firmware was built");
   return set_clock(time_us - microseconds_now(), kErrorOfPeersTimeUs);
 }
 

@@ -71,16 +71,16 @@ bool read_line(std::string_view line, UpdateManifest& update) {
 Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key) {
   constexpr std::string_view kBegins = "ringlet-firmware 1\n";
   if (head.size() != kUpdateHeadBytes || !head.starts_with(kBegins))
-    return fail(Errc::corrupt, "this is no firmware update");
+    return fail(Errc::corrupt, "the file is not a Ringlet firmware update");
   BytesView text = head.substr(0, kUpdateTextBytes);
   if (!is_signed(text, head.substr(kUpdateTextBytes), trusted_key))
     return fail(Errc::unauthorized,
-                "the update is not signed by whom this gateway trusts (/etc/signed-by.pem), or it is damaged");
+                "the update is corrupt or is not signed with the key that this gateway trusts (/etc/signed-by.pem)");
   text = text.substr(0, text.find('\0'));
   UpdateManifest update;
   for (text.remove_prefix(kBegins.size()); !text.empty();) {
     const size_t end = std::min(text.find('\n'), text.size());
-    if (!read_line(text.substr(0, end), update)) return fail(Errc::corrupt, "the update's description makes no sense");
+    if (!read_line(text.substr(0, end), update)) return fail(Errc::corrupt, "the update's manifest is invalid");
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   if (update.parts.empty()) return fail(Errc::corrupt, "the update has no parts");
@@ -88,14 +88,16 @@ Result<UpdateManifest> read_update_head(BytesView head, const std::string& trust
 }
 
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s) {
-  if (update.board != board) return fail(Errc::invalid, "the update is for " + update.board + ", and this is " + board);
+  if (update.board != board)
+    return fail(Errc::invalid, "the update is for " + update.board + ", but this board is " + board);
   if (update.built_s < running_built_s)
-    return fail(Errc::invalid,
-                "the update is older than what runs: ringlet firmware rollback goes back to the other slot");
+    return fail(
+        Errc::invalid,
+        "the update is older than the running firmware; use `ringlet firmware rollback` to boot the other slot");
   if (update.format_written > kDataFormats.newest_read || update.oldest_format_read > kDataFormats.written)
     return fail(Errc::invalid,
                 "the update writes data format " + std::to_string(update.format_written) +
-                    ", from which there would be no way back to what runs: install a release in between first");
+                    ", which would prevent a rollback to the running firmware; install an intermediate release first");
   return {};
 }
 

@@ -36,7 +36,7 @@ bool has_log(const std::string& path) {
 // A node begins in a directory of its own. Beside a few files of others it works all the same, and says so.
 Result<std::string> look_at_others(const std::string& path) {
   if (has(path, "data") && has(path, "commitlog") && !has(path, "metadata.db"))
-    return fail(Errc::exists, path + " holds what Apache Cassandra stores: give this node a directory of its own");
+    return fail(Errc::exists, path + " is an Apache Cassandra data directory: give this node its own directory");
   std::string names;
   size_t others = 0;
   DIR* const directory = holds_node(path) ? nullptr : opendir(path.c_str());
@@ -47,7 +47,8 @@ Result<std::string> look_at_others(const std::string& path) {
   }
   if (directory != nullptr) closedir(directory);
   if (others == 0) return "";
-  return "a new node begins in " + path + ", where there is something else: " + names + (others > 3 ? ", ..." : "");
+  return "creating a new node in " + path + ", which already contains other files: " + names +
+         (others > 3 ? ", ..." : "");
 }
 
 bool anybody_writes(const struct stat& about) { return (about.st_mode & S_IWOTH) != 0; }
@@ -55,13 +56,14 @@ bool anybody_writes(const struct stat& about) { return (about.st_mode & S_IWOTH)
 Result<std::string> shut_out_others(const std::string& path, struct stat about) {
   if (!anybody_writes(about)) return "";
   if ((about.st_mode & S_ISVTX) != 0)
-    return fail(Errc::unauthorized, "everybody keeps files in " + path + ": give the node a directory of its own");
+    return fail(Errc::unauthorized,
+                "cannot store data in the shared directory " + path + ": give the node its own directory");
   if (chmod(path.c_str(), about.st_mode & 07777 & ~(S_IWGRP | S_IWOTH)) != 0 || stat(path.c_str(), &about) != 0 ||
       anybody_writes(about))
-    return fail(Errc::unauthorized, "anybody may write to " + path +
-                                        ", and this program may not change that: `chmod go-w` it as its owner, or name "
-                                        "another directory");
-  return "anybody could write to " + path + ": now only its owner can";
+    return fail(Errc::unauthorized, "the data directory " + path +
+                                        " is world-writable and its mode cannot be changed: run `chmod go-w` on it as "
+                                        "its owner, or use another directory");
+  return "the data directory " + path + " was world-writable; write access is now limited to its owner";
 }
 
 }  // namespace
@@ -75,10 +77,10 @@ bool holds_node(const std::string& path) {
 Result<std::string> look_at_data_directory(const std::string& path, bool must_exist) {
   struct stat about{};
   const bool there = stat(path.c_str(), &about) == 0;
-  if (!there && errno != ENOENT) return fail(Errc::io, "cannot look at " + path + ": " + std::strerror(errno));
+  if (!there && errno != ENOENT) return fail(Errc::io, "cannot access " + path + ": " + std::strerror(errno));
   if (must_exist && !(there && holds_node(path)))
     return fail(Errc::not_found, "there is no node in " + path +
-                                     ": is its disk mounted? Only without --must-exist a new one is made there");
+                                     ": check that its disk is mounted, or omit --must-exist to create a new node");
   if (there) {
     TRY(const std::string changed, shut_out_others(path, about));
     TRY(const std::string others, look_at_others(path));
@@ -86,8 +88,8 @@ Result<std::string> look_at_data_directory(const std::string& path, bool must_ex
   }
   const std::string parent = parent_of(path);
   if (access(parent.c_str(), F_OK) != 0)
-    return fail(Errc::not_found, "cannot make " + path + ", since " + parent +
-                                     " is missing: mount its disk, or make it with `mkdir -p " + parent + "`");
+    return fail(Errc::not_found, "cannot create " + path + " because " + parent +
+                                     " does not exist: mount its disk, or create it with `mkdir -p " + parent + "`");
   return "";
 }
 

@@ -25,7 +25,7 @@ Task<void> take_time(Machine& machine, std::string address, std::string authorit
   ServiceManager(std::getenv("NOTIFY_SOCKET"), nullptr).tell("TIME_US=" + std::to_string(told->raw));
   const Instant end = clock.now() + kSetWithin;
   while (!clock.trusted() && clock.now() < end) co_await Executor::current()->sleep_until(clock.now() + kLookEvery);
-  if (clock.trusted()) machine.env().log.info("clock", "the clock was set by that of the node at " + address);
+  if (clock.trusted()) machine.env().log.info("clock", "set the clock from the node at " + address);
 }
 
 }  // namespace

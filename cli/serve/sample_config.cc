@@ -51,11 +51,10 @@ void add_setting(std::string& text, const Setting& setting, const ServeConfig& c
 // A TOML file's tables come after all that belongs to none.
 void add_guardrails(std::string& text, const Guardrails& guardrails) {
   text.append("\n\n");
-  add_comment(
-      text,
-      "Guardrails, by Cassandra's names: how much a statement may ask for. Beyond the first bound it answers with a "
-      "warning, beyond the second it is refused; superusers are free of them. -1: no bound. Sizes are bytes, or "
-      "\"10MiB\".");
+  add_comment(text,
+              "Guardrails limit what a statement may do, and use Cassandra's names. A statement gets a warning above "
+              "the warn threshold and is rejected above the fail threshold. Superusers are exempt. -1 means no limit. "
+              "Sizes are in bytes, or strings such as \"10MiB\".");
   text.append(guardrails.any() ? "[guardrails]\n" : "#[guardrails]\n");
   const auto add = [&text](Guardrail which, const char* level, uint64_t bound, uint64_t preset) {
     text.append(bound == preset ? "#" : "").append(name_of(which)).append(level).append(" = ");
@@ -79,9 +78,8 @@ std::string sample_config(const ServeConfig& config) {
     if (std::ranges::find(groups, setting.group) == groups.end()) groups.push_back(setting.group);
   std::string text;
   add_comment(text,
-              "Settings of ringlet serve --config FILE. Each is the flag of the same name, and a flag wins. What is a "
-              "comment here is "
-              "as it stands there.");
+              "Settings for ringlet serve --config FILE. Each setting has a flag of the same name, and flags override "
+              "this file. Commented-out settings show their defaults.");
   for (const std::string_view group : groups) {
     text.append("\n\n## ").append(group).append("\n");
     for (const Setting& setting : serve_settings())

@@ -66,19 +66,19 @@ static Status check_ports(const ServeConfig& config) {
       if (&one >= &other || one.number == 0 || one.number != other.number) continue;
       if (one.host == other.host || is_every(one.host) || is_every(other.host))
         return fail(Errc::config, std::string(one.flag) + " and " + other.flag + " are both " +
-                                      std::to_string(one.number) + ": each needs a port of its own");
+                                      std::to_string(one.number) + ": each needs its own port");
     }
   return {};
 }
 
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes) {
-  if (config.data.empty())
-    return fail(Errc::config, "--data is missing: name the directory that holds the node's data");
+  if (config.data.empty()) return fail(Errc::config, "--data is required: specify the directory for the node's data");
   TRY_STATUS(check_texts(config));
   TRY_STATUS(check_ports(config));
-  if (config.shards > kShardsMax) return fail(Errc::config, "--shards: at most " + std::to_string(kShardsMax));
+  if (config.shards > kShardsMax) return fail(Errc::config, "--shards must be at most " + std::to_string(kShardsMax));
   if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)
-    return fail(Errc::config, "--tombstone-failure-threshold must be at least 1 and --tombstone-warn-threshold");
+    return fail(Errc::config,
+                "--tombstone-failure-threshold must be at least 1 and not below --tombstone-warn-threshold");
   TRY(const size_t memory_bytes, parse_size(config.memory));
   if (host_memory_bytes && memory_bytes > *host_memory_bytes)
     return fail(Errc::config, "--memory " + config.memory + " is more than the " + byte_size(*host_memory_bytes) +
@@ -121,8 +121,9 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
                  : config.listen == "localhost" ? "127.0.0.1"
                                                 : config.listen;
   if (info.address == "0.0.0.0" || info.address == "::")
-    return fail(Errc::config, "--listen " + config.listen +
-                                  " is every address: say with --advertise which one clients reach this node by");
+    return fail(Errc::config,
+                "--listen " + config.listen +
+                    " listens on all addresses: use --advertise to specify the address that clients connect to");
   info.timestamp_ahead_seconds_max = int64_t{config.timestamp_ahead_hours_max} * 3600;
   info.tombstones = {config.tombstone_warn_threshold, config.tombstone_failure_threshold};
   TRY(info.batches.warn_bytes, parse_rate(config.batch_size_warn_threshold));

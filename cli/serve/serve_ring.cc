@@ -83,7 +83,7 @@ Task<Status> meet_ring(Machine& machine, const ServeConfig& config, Node& node) 
 Task<void> open_to_others(Machine& machine, const ServeConfig& config, Node& node) {
   if (!node.is_alone() || config.peer_port == 0) co_return;
   const Status opened = co_await open_peer_port(machine, config, node);
-  if (!opened) node.env().log.info("ring", "no other node can join this one: " + opened.error().detail);
+  if (!opened) node.env().log.info("ring", "other nodes cannot join this one: " + opened.error().detail);
 }
 
 }  // namespace ringlet::cli

@@ -25,79 +25,88 @@ namespace ringlet::cli {
 namespace {
 
 using C = ServeConfig;
-constexpr const char *kReached = "How it is reached", *kKept = "What it keeps", *kUsed = "What it may use",
-                     *kTime = "Time", *kBounds = "Bounds for requests", *kNamed = "Its names",
-                     *kTold = "What its log tells";
+constexpr const char *kReached = "Network and security", *kKept = "Storage", *kUsed = "Resources", *kTime = "Time",
+                     *kBounds = "Request limits", *kNamed = "Names", *kTold = "Logging";
 
 constexpr Setting kSettings[] = {
-    {kKept, "data", &C::data, "DIR", "directory that holds everything this node keeps"},
+    {kKept, "data", &C::data, "DIR", "directory for all of the node's data"},
     {kKept, "must-exist", &C::must_exist, "",
-     "there is a node in --data: where there is none, since its disk is not mounted, fail instead of making a new one"},
-    {kReached, "listen", &C::listen, "HOST", "address, or name of one, for CQL clients"},
+     "fail instead of creating a new node if --data contains none, for example because its disk is not mounted"},
+    {kReached, "listen", &C::listen, "HOST", "address or host name to listen on for CQL clients and other nodes"},
     {kReached, "http-listen", &C::http_listen, "HOST",
-     "address for the console and the admin API; left out: --listen where that is loopback, else 127.0.0.1"},
+     "address for the web console and the admin API (default: --listen if that is a loopback address, otherwise "
+     "127.0.0.1)"},
     {kReached, "host-names", &C::host_names, "NAMES",
-     "further names that clients and browsers know this node by, with commas between them"},
-    {kReached, "advertise", &C::advertise, "HOST", "address that clients reach this node by, where it differs"},
+     "comma-separated additional host names that clients and browsers use for this node"},
+    {kReached, "advertise", &C::advertise, "HOST",
+     "address that clients and other nodes connect to (default: --listen)"},
     {kReached, "cql-port", &C::cql_port, "PORT", "port for CQL"},
-    {kReached, "http-port", &C::http_port, "PORT", "port for the console, metrics and the admin API"},
-    {kReached, "peer-port", &C::peer_port, "PORT", "port for the ring's other nodes; 0: none, and nobody can join"},
+    {kReached, "http-port", &C::http_port, "PORT", "port for the web console, metrics and the admin API"},
+    {kReached, "peer-port", &C::peer_port, "PORT",
+     "port for other nodes of the ring; 0 disables it, so that no node can join"},
     {kReached, "join", &C::join, "HOST:PORT",
-     "at the first start, join the ring of the node there; later starts look there when no node is where the ring has "
-     "it"},
+     "node whose ring to join at the first start; later starts contact it if no member responds at its known address"},
     {kReached, "token", &C::token, "TOKEN",
-     "the invitation for --join: `ringlet invite` prints one on a node of that ring"},
+     "join token for --join, printed by `ringlet invite` on a member of the ring"},
     {kReached, "tls-cert", &C::tls_cert, "FILE",
-     "certificate of your own (PEM), and those that lead to its authority; left out: the node makes one, and clients "
-     "trust certs/ca.pem of the data directory"},
-    {kReached, "tls-key", &C::tls_key, "FILE", "its private key (PEM), where that is another file"},
+     "your own certificate and its chain, in PEM (default: the node issues a certificate, and clients trust "
+     "certs/ca.pem in the data directory)"},
+    {kReached, "tls-key", &C::tls_key, "FILE", "private key in PEM, if it is not in the --tls-cert file"},
     {kReached, "tls-client-ca", &C::tls_client_ca, "FILE",
-     "authorities that sign clients' certificates (PEM): those clients are known by them"},
+     "CA certificates in PEM for authenticating clients by certificate"},
     {kReached, "admin-password-file", &C::admin_password_file, "FILE",
-     "at the first start, make the role admin with the password in this file: from then on everybody has to log in"},
+     "at the first start, create the role admin with the password in this file and require logins from then on"},
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,
-     "listen where others can connect without asking them for TLS and passwords"},
-    {kUsed, "memory", &C::memory, "SIZE", "memory that the node may use, as 64M or 1G"},
-    {kUsed, "shards", &C::shards, "N", "threads that own data; 0 is one for each core but one, as memory allows"},
+     "listen on a non-loopback address without requiring TLS and passwords"},
+    {kUsed, "memory", &C::memory, "SIZE", "memory limit for the node, such as 64M or 1G"},
+    {kUsed, "shards", &C::shards, "N",
+     "number of threads that own data; 0 uses one per core minus one, as far as memory allows"},
     {kUsed, "compaction-rate", &C::compaction_rate, "SIZE",
-     "bytes a second that compactions read and write; 0: no bound"},
+     "limit on the bytes per second that compactions read and write; 0 means no limit"},
     {kUsed, "transfer-rate", &C::transfer_rate, "SIZE",
-     "bytes a second of rows that this node fetches when it joins, or hands to their new owners; 0: no bound"},
+     "limit on the bytes per second streamed when this node joins or hands data to new owners; 0 means no limit"},
     {kUsed, "flash-write-budget", &C::flash_write_budget, "SIZE",
-     "bytes a day that the node may write (2G): compaction gets what the log and flushes leave; 0: no bound"},
-    {kNamed, "name", &C::name, "NODE", "this node's name"},
-    {kNamed, "cluster-name", &C::cluster_name, "NAME", "what drivers are told that the cluster is called"},
-    {kNamed, "dc", &C::dc, "NAME", "this node's data centre, as drivers and NetworkTopologyStrategy name it"},
-    {kNamed, "rack", &C::rack, "NAME", "this node's rack"},
+     "daily budget for bytes written to disk, such as 2G; compaction uses what the commit log and flushes leave; 0 "
+     "means no limit"},
+    {kNamed, "name", &C::name, "NODE", "name of this node (default: ringlet)"},
+    {kNamed, "cluster-name", &C::cluster_name, "NAME", "cluster name reported to drivers"},
+    {kNamed, "dc", &C::dc, "NAME", "data center of this node, as used by drivers and NetworkTopologyStrategy"},
+    {kNamed, "rack", &C::rack, "NAME", "rack of this node"},
     {kKept, "log-mode", &C::log_mode, "group|periodic",
-     "group: what is acknowledged is on the medium; periodic: it is there soon"},
-    {kKept, "log-period-ms", &C::log_period_ms, "MS", "periodic: the time between two syncs of the log"},
-    {kKept, "log-window-us", &C::log_window_us, "US", "group: wait this long for company before a sync"},
-    {kKept, "compaction", &C::compaction, "on|off", "merge files while the node runs"},
+     "group: fsync the commit log before acknowledging a write; periodic: fsync every --log-period-ms, so a power cut "
+     "can lose the last period"},
+    {kKept, "log-period-ms", &C::log_period_ms, "MS",
+     "in periodic mode, the interval between fsyncs of the commit log"},
+    {kKept, "log-window-us", &C::log_window_us, "US",
+     "in group mode, how long to wait for more writes before an fsync"},
+    {kKept, "compaction", &C::compaction, "on|off", "compact sstables in the background"},
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
-     "DROP and TRUNCATE keep what they take away as a snapshot for so long, while the disk has space; 0: they do not"},
+     "hours to retain the snapshot that DROP and TRUNCATE take first, while disk space allows; 0 disables these "
+     "snapshots"},
     {kKept, "incremental-backups", &C::incremental_backups, "on|off",
-     "link every new file into backups/; left out: as ringlet backup switched it last"},
-    {kKept, "telemetry", &C::telemetry, "on|off", "record this host's own readings in the keyspace telemetry"},
+     "hard-link every new sstable into backups/ (default: as last set by `ringlet backup`)"},
+    {kKept, "telemetry", &C::telemetry, "on|off",
+     "record this host's CPU, memory, disk and network readings in the keyspace telemetry"},
     {kTime, "clock-trusted", &C::clock_trusted, "",
-     "this host's clock is right, though no NTP client tells the kernel so"},
+     "trust this host's clock even if the kernel does not report it as synchronized"},
     {kTime, "timestamp-ahead-hours-max", &C::timestamp_ahead_hours_max, "HOURS",
-     "refuse writes with timestamps further in the future, while the clock is trusted; 0: never"},
+     "while the clock is trusted, reject writes with timestamps more than this far in the future; 0 disables the "
+     "check"},
     {kBounds, "tombstone-warn-threshold", &C::tombstone_warn_threshold, "N",
-     "a read that meets more tombstones answers with a warning"},
+     "warn about reads that scan more tombstones than this"},
     {kBounds, "tombstone-failure-threshold", &C::tombstone_failure_threshold, "N",
-     "a read that meets more tombstones fails"},
+     "fail reads that scan more tombstones than this"},
     {kBounds, "batch-size-warn-threshold", &C::batch_size_warn_threshold, "SIZE",
-     "a larger batch over several partitions answers with a warning; 0: none does"},
+     "warn about multi-partition batches larger than this; 0 disables the warning"},
     {kBounds, "batch-size-fail-threshold", &C::batch_size_fail_threshold, "SIZE",
-     "a larger batch over several partitions is refused; 0: none is"},
+     "reject multi-partition batches larger than this; 0 means no limit"},
     {kBounds, "unlogged-batch-across-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
-     "an unlogged batch over more partitions answers with a warning"},
+     "warn about unlogged batches that span more partitions than this"},
     {kTold, "log-format", &C::log_format, "text|json|journal",
-     "how the log is written to standard error; left out: journal where systemd's journal takes it, else text"},
-    {kTold, "log-level", &C::log_level, "debug|info|warning|error", "the least that is told"},
+     "format of the log on standard error (default: journal when connected to the systemd journal, otherwise text)"},
+    {kTold, "log-level", &C::log_level, "debug|info|warning|error", "lowest level to log"},
     {kTold, "slow-query-ms", &C::slow_query_ms, "MS",
-     "tell of statements that take longer, with their text but without bound values; 0: of none"},
+     "log statements slower than this, without their bound values; 0 disables it"},
 };
 
 bool is_one_of(std::string_view choices, std::string_view text) {
@@ -110,11 +119,11 @@ bool is_one_of(std::string_view choices, std::string_view text) {
 }
 
 // What a file may give to a setting of that kind.
-const char* kind_of(std::string ServeConfig::*) { return "a text in quotes"; }
+const char* kind_of(std::string ServeConfig::*) { return "a quoted string"; }
 const char* kind_of(bool ServeConfig::*) { return "true or false"; }
 template <std::unsigned_integral T>
 std::string kind_of(T ServeConfig::*) {
-  return "a whole number up to " + std::to_string(std::numeric_limits<T>::max());
+  return "an integer from 0 to " + std::to_string(std::numeric_limits<T>::max());
 }
 
 // Nothing is said of settings that were left out.
@@ -124,7 +133,7 @@ Status check_text(const Setting& setting, const ServeConfig& config) {
   const std::string& text = config.**member;
   const std::string_view value = setting.value;
   if (value.contains('|') && !is_one_of(value, text))
-    return fail(Errc::config, "'" + text + "': it can be " + choices_in_words(setting.value));
+    return fail(Errc::config, "'" + text + "': expected " + choices_in_words(setting.value));
   if (value == "SIZE") TRY_STATUS(parse_rate(text));
   return {};
 }
@@ -176,17 +185,17 @@ class GuardrailReader {
       const auto at = static_cast<size_t>(std::ranges::find(names_, name) - names_.begin());
       if (at == names_.size())
         return fail(Errc::config, where + "unknown guardrail '" + name + "'" +
-                                      meant_or(name, names_, "; `ringlet config` prints all there are"));
+                                      meant_or(name, names_, "; `ringlet config` lists all guardrails"));
       if (name == kAllowFilteringEnabled) {
         const auto allows = node.value_exact<bool>();
-        if (!allows) return fail(Errc::config, where + "guardrail '" + name + "' wants true or false");
+        if (!allows) return fail(Errc::config, where + "guardrail '" + name + "' must be true or false");
         guardrails.set_allows_filtering(*allows);
         continue;
       }
       Guardrails::Bounds& bounds = all[at / 2];
       if (!take_bound(node, at % 2 == 0 ? bounds.warn : bounds.fail))
         return fail(Errc::config, where + "guardrail '" + name +
-                                      "' wants a whole number, a size in quotes as \"10MiB\", or -1: no bound");
+                                      "' must be an integer, a quoted size such as \"10MiB\", or -1 for no limit");
       places[at / 2] = where;
     }
     for (size_t i = 0; i < kGuardrails; ++i)
@@ -237,13 +246,13 @@ Status read_settings(std::string_view text, const std::string& path, ServeConfig
       std::vector<std::string> names;
       for (const Setting& s : kSettings) names.emplace_back(s.name);
       if (GuardrailReader().knows(name))
-        return fail(Errc::config, where + "'" + name + "' belongs under a line that says [guardrails]");
+        return fail(Errc::config, where + "'" + name + "' belongs in the [guardrails] section");
       return fail(Errc::config, where + "unknown setting '" + name + "'" +
-                                    meant_or(name, names, "; settings are the flags of ringlet serve"));
+                                    meant_or(name, names, "; `ringlet config` lists all settings"));
     }
     if (!std::visit([&](auto member) { return take(node, config.*member); }, setting->member))
       return fail(Errc::config,
-                  where + "'" + name + "' wants " +
+                  where + "'" + name + "' must be " +
                       std::visit([](auto member) { return std::string(kind_of(member)); }, setting->member));
     if (const Status fits = check_text(*setting, config); !fits)
       return fail(Errc::config, where + "'" + name + "' is " + fits.error().detail);

@@ -121,7 +121,7 @@ std::optional<ErrorSpot> error_spot(std::string_view message, std::string_view s
 
 std::string readable_error(std::string_view message) {
   std::string text(message);
-  if (message.starts_with(kAtEnd)) text.replace(0, kAtEnd.size(), "the statement ends too early: ");
+  if (message.starts_with(kAtEnd)) text.replace(0, kAtEnd.size(), "the statement is incomplete: ");
   const std::string typed = upper_case(between(message, " input '", "'"));
   if (typed.size() < kMeantBytesLeast) return text;
   std::string meant;

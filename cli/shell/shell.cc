@@ -38,7 +38,7 @@ Status Shell::run(const std::string& statement) {
   if (statement.starts_with('\\') || statement.starts_with('?'))
     return fail(Errc::invalid,
                 "'" + statement +
-                    "' is a command of another shell: HELP lists those of this one, and DESCRIBE TABLES shows tables");
+                    "' is not a command of this shell: HELP lists the commands, and DESCRIBE TABLES lists the tables");
   TRY(const bool own, run_own(statement));
   return own ? Status{} : run_query(statement);
 }

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <ranges>
 
 #include "cli/client/cell_text.h"
 #include "cli/client/interrupt.h"
@@ -33,23 +34,41 @@ struct CqlExample {
 };
 constexpr CqlExample kExamples[] = {
     {"CREATE KEYSPACE",
-     "CREATE KEYSPACE shop WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"},
+     "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"},
     {"CREATE TABLE",
-     "CREATE TABLE shop.orders (customer text, at timestamp, total decimal, PRIMARY KEY (customer, at));"},
+     "-- One partition per sensor, newest reading first; readings expire after 30 days.\n"
+     "CREATE TABLE plant.readings (sensor text, ts timestamp, value double, PRIMARY KEY (sensor, ts))\n"
+     "  WITH CLUSTERING ORDER BY (ts DESC) AND default_time_to_live = 2592000;"},
     {"INSERT",
-     "INSERT INTO shop.orders (customer, at, total) VALUES ('ada', toTimestamp(now()), 12.50) USING TTL 86400;"},
+     "INSERT INTO plant.readings (sensor, ts, value) VALUES ('boiler', toTimestamp(now()), 71.5);\n"
+     "-- This reading expires after one day.\n"
+     "INSERT INTO plant.readings (sensor, ts, value) VALUES ('pump', '2026-01-02 10:00:00Z', 3.2) USING TTL 86400;"},
     {"SELECT",
-     "SELECT at, total FROM shop.orders WHERE customer = 'ada' AND at > '2026-01-01' ORDER BY at DESC LIMIT 10;"},
-    {"UPDATE", "UPDATE shop.orders SET total = 13 WHERE customer = 'ada' AND at = '2026-01-02' IF EXISTS;"},
-    {"DELETE", "DELETE FROM shop.orders WHERE customer = 'ada';"},
-    {"ALTER TABLE", "ALTER TABLE shop.orders ADD note text;"},
-    {"DESCRIBE", "DESCRIBE TABLE shop.orders;"},
-    {"BEGIN BATCH", "BEGIN BATCH INSERT INTO ...; UPDATE ...; APPLY BATCH;"},
-    {"CREATE INDEX", "CREATE INDEX ON shop.orders (total);"},
-    {"TRUNCATE", "TRUNCATE shop.orders;"},
-    {"CREATE ROLE", "CREATE ROLE ada WITH PASSWORD = 'secret' AND LOGIN = true;"},
-    {"GRANT", "GRANT SELECT ON KEYSPACE shop TO ada;"},
-    {"LIST", "LIST ALL PERMISSIONS OF ada;"}};
+     "-- Readings of one sensor in a time range.\n"
+     "SELECT ts, value FROM plant.readings WHERE sensor = 'boiler' AND ts > '2026-01-01' LIMIT 10;\n"
+     "-- The latest reading of each sensor, in a table with CLUSTERING ORDER BY (ts DESC).\n"
+     "SELECT sensor, ts, value FROM plant.readings PER PARTITION LIMIT 1;\n"
+     "-- Hourly averages.\n"
+     "SELECT floor(ts, 1h) AS hour, avg(value) FROM plant.readings\n"
+     "  WHERE sensor = 'boiler' GROUP BY sensor, floor(ts, 1h);"},
+    {"UPDATE",
+     "UPDATE plant.readings SET value = 3.3 WHERE sensor = 'pump' AND ts = '2026-01-02 10:00:00Z' IF EXISTS;"},
+    {"DELETE", "DELETE FROM plant.readings WHERE sensor = 'boiler' AND ts < '2026-01-01';"},
+    {"ALTER TABLE",
+     "ALTER TABLE plant.readings ADD unit text;\n"
+     "-- Readings written from now on expire after 7 days; existing ones keep their TTL.\n"
+     "ALTER TABLE plant.readings WITH default_time_to_live = 604800;"},
+    {"DESCRIBE", "DESCRIBE TABLE plant.readings;"},
+    {"BEGIN BATCH",
+     "BEGIN BATCH\n"
+     "  INSERT INTO plant.readings (sensor, ts, value) VALUES ('pump', '2026-01-02 10:01:00Z', 3.1);\n"
+     "  INSERT INTO plant.readings (sensor, ts, value) VALUES ('pump', '2026-01-02 10:02:00Z', 3.0);\n"
+     "APPLY BATCH;"},
+    {"CREATE INDEX", "CREATE INDEX ON plant.readings (value);"},
+    {"TRUNCATE", "TRUNCATE plant.readings;"},
+    {"CREATE ROLE", "CREATE ROLE dashboard WITH PASSWORD = 'secret' AND LOGIN = true;"},
+    {"GRANT", "GRANT SELECT ON KEYSPACE plant TO dashboard;"},
+    {"LIST", "LIST ALL PERMISSIONS OF dashboard;"}};
 
 // ON, OFF, or what is set when no word says.
 Status switch_of(std::span<const CqlWord> words, const char* what, const char* name, bool& on) {
@@ -59,7 +78,7 @@ Status switch_of(std::span<const CqlWord> words, const char* what, const char* n
     return {};
   }
   if (words.size() != 1 || (!words[0].is("ON") && !words[0].is("OFF")))
-    return fail(Errc::invalid, std::string(name) + " is ON or OFF, not '" + words[0].text + "'");
+    return fail(Errc::invalid, std::string(name) + " must be ON or OFF, not '" + words[0].text + "'");
   on = words[0].is("ON");
   std::printf(on ? "Now %s is enabled\n" : "Disabled %s.\n", what);
   return {};
@@ -75,7 +94,7 @@ Status set_level(std::span<const CqlWord> words, const char* what, std::optional
   if (!code || words.size() != 1 || (otherwise == 8 && !is_serial)) {
     std::vector<std::string> levels;
     for (uint16_t i = 0; consistency_name(i) != "?"; ++i) levels.push_back(consistency_name(i));
-    return fail(Errc::invalid, "there is no " + std::string(what) + " level " + words[0].text +
+    return fail(Errc::invalid, "unknown " + std::string(what) + " level " + words[0].text +
                                    (code ? "" : did_you_mean(words[0].text, levels)));
   }
   level = *code;
@@ -90,23 +109,25 @@ const std::span<const Shell::Command> Shell::kCommands = [] {
       {"CAPTURE", "CAPTURE ['FILE' | OFF]", "write results to a file instead of the screen", &Shell::capture},
       {"CLEAR", "CLEAR", "clear the screen", &Shell::clear},
       {"CLS", "CLS", "clear the screen", &Shell::clear},
-      {"CONSISTENCY", "CONSISTENCY [LEVEL]", "how many replicas must answer", &Shell::set_consistency},
-      {"COPY", "COPY TABLE [(COLUMNS)] TO | FROM 'FILE' [WITH HEADER = true AND ...];", "rows to and from CSV",
-       &Shell::copy},
-      {"EXIT", "EXIT", "leave; QUIT and ctrl-d, too", &Shell::exit},
-      {"EXPAND", "EXPAND [ON | OFF]", "one column a line", &Shell::set_expand},
-      {"FORMAT", "FORMAT [TABLE | CSV | JSON]", "how rows are printed", &Shell::set_format},
-      {"HELP", "HELP [COMMAND]", "this list, or one command of it; CQL statements have examples", &Shell::help},
-      {"HISTORY", "HISTORY [N]", "the last statements", &Shell::history},
-      {"LOGIN", "LOGIN USER [PASSWORD]", "go on as somebody else", &Shell::log_in},
-      {"PAGING", "PAGING [ON | OFF | ROWS]", "rows that are fetched and shown at a time", &Shell::set_paging},
-      {"QUIT", "QUIT", "leave", &Shell::exit},
-      {"SERIAL", "SERIAL CONSISTENCY [LEVEL]", "of conditions: SERIAL or LOCAL_SERIAL", &Shell::set_serial_consistency},
+      {"CONSISTENCY", "CONSISTENCY [LEVEL]", "show or set the consistency level", &Shell::set_consistency},
+      {"COPY", "COPY TABLE [(COLUMNS)] TO | FROM 'FILE' [WITH HEADER = true AND ...];",
+       "export rows to CSV or import them from CSV", &Shell::copy},
+      {"EXIT", "EXIT", "exit the shell (also QUIT or Ctrl-D)", &Shell::exit},
+      {"EXPAND", "EXPAND [ON | OFF]", "print each column on its own line", &Shell::set_expand},
+      {"FORMAT", "FORMAT [TABLE | CSV | JSON]", "show or set the output format", &Shell::set_format},
+      {"HELP", "HELP [COMMAND]", "list the commands, or show help for a command or a CQL statement", &Shell::help},
+      {"HISTORY", "HISTORY [N]", "show recent statements", &Shell::history},
+      {"LOGIN", "LOGIN USER [PASSWORD]", "log in as another role", &Shell::log_in},
+      {"PAGING", "PAGING [ON | OFF | ROWS]", "show or set the number of rows per page", &Shell::set_paging},
+      {"QUIT", "QUIT", "exit the shell", &Shell::exit},
+      {"SERIAL", "SERIAL CONSISTENCY [LEVEL]",
+       "show or set the consistency level for conditional writes: SERIAL or LOCAL_SERIAL",
+       &Shell::set_serial_consistency},
       {"SHOW", "SHOW VERSION | HOST | SESSION ID | REPLICAS TOKEN [KEYSPACE]",
-       "what this is connected to, an earlier trace, or who holds a token", &Shell::show},
-      {"SOURCE", "SOURCE 'FILE'", "run the statements of a file", &Shell::source},
-      {"TRACING", "TRACING [ON | OFF]", "tell after each statement what the node did", &Shell::set_tracing},
-      {"UNICODE", "UNICODE", "how text is shown that a terminal cannot print", &Shell::unicode},
+       "show the version, the host, an earlier trace, or the replicas of a token", &Shell::show},
+      {"SOURCE", "SOURCE 'FILE'", "run the statements in a file", &Shell::source},
+      {"TRACING", "TRACING [ON | OFF]", "print a trace after each statement", &Shell::set_tracing},
+      {"UNICODE", "UNICODE", "explain how unprintable characters are shown", &Shell::unicode},
   };
   return std::span<const Command>(kList);
 }();
@@ -128,7 +149,7 @@ Status Shell::set_consistency(Words words) {
 }
 
 Status Shell::set_serial_consistency(Words words) {
-  if (words.empty() || !words[0].is("CONSISTENCY")) return fail(Errc::invalid, "write SERIAL CONSISTENCY [LEVEL]");
+  if (words.empty() || !words[0].is("CONSISTENCY")) return fail(Errc::invalid, "usage: SERIAL CONSISTENCY [LEVEL]");
   return set_level(words.subspan(1), "serial consistency", options_.serial_consistency, 8);
 }
 
@@ -154,7 +175,7 @@ Status Shell::set_format(Words words) {
     return {};
   }
   const auto format = result_format_named(words[0].text);
-  if (!format) return fail(Errc::invalid, "FORMAT is TABLE, CSV or JSON, not '" + words[0].text + "'");
+  if (!format) return fail(Errc::invalid, "FORMAT must be TABLE, CSV or JSON, not '" + words[0].text + "'");
   printer_.format = *format;
   return {};
 }
@@ -169,7 +190,7 @@ Status Shell::show(Words words) {
   }
   if (words.size() == 1 && words[0].is("VERSION")) {
     TRY(const CqlRows rows, ask("SELECT release_version, cql_version FROM system.local WHERE key = 'local'"));
-    if (rows.rows.empty()) return fail(Errc::protocol, "the node does not say what it is");
+    if (rows.rows.empty()) return fail(Errc::protocol, "the node did not report its version");
     std::printf("[Cassandra %s | CQL spec %s | Native protocol v4]\n", printable(rows.rows[0][0].value_or("")).c_str(),
                 printable(rows.rows[0][1].value_or("")).c_str());
     return {};
@@ -178,14 +199,14 @@ Status Shell::show(Words words) {
     std::string id;
     for (const CqlWord& word : words.subspan(1)) id += word.text;
     const auto uuid = parse_uuid(id);
-    return uuid ? print_trace(*uuid) : Status(fail(Errc::invalid, "'" + id + "' is no trace's id"));
+    return uuid ? print_trace(*uuid) : Status(fail(Errc::invalid, "'" + id + "' is not a valid trace ID"));
   }
   if (!words.empty() && words[0].is("REPLICAS")) return show_replicas(words.subspan(1));
-  return fail(Errc::invalid, "write SHOW VERSION, SHOW HOST, SHOW SESSION ID or SHOW REPLICAS TOKEN");
+  return fail(Errc::invalid, "usage: SHOW VERSION, SHOW HOST, SHOW SESSION ID or SHOW REPLICAS TOKEN");
 }
 
 Status Shell::unicode(Words) {
-  std::puts("Text is UTF-8, and shown as it is; control characters are shown as escapes: \\x07.");
+  std::puts("Text is printed as UTF-8. Control characters are printed as escapes, such as \\x07.");
   return {};
 }
 
@@ -199,7 +220,7 @@ Status Shell::print_trace(const Uuid& id) {
     whole = !session.rows.empty() && session.rows[0][0].has_value();
   }
   std::fprintf(printer_.out, "\nTracing session: %s\n", to_string(id).c_str());
-  if (!whole) return fail(Errc::not_found, "the node has no whole trace of it");
+  if (!whole) return fail(Errc::not_found, "the trace is missing or incomplete on the node");
   const auto print_one = [&](const std::string& query) -> Status {
     TRY(const CqlRows rows, ask(query + where));
     printer_.begin();
@@ -222,9 +243,9 @@ Status Shell::print_trace(const Uuid& id) {
 }
 
 Status Shell::source(Words words) {
-  if (words.size() != 1 || words[0].kind == CqlWord::Kind::mark) return fail(Errc::invalid, "write SOURCE 'FILE'");
+  if (words.size() != 1 || words[0].kind == CqlWord::Kind::mark) return fail(Errc::invalid, "usage: SOURCE 'FILE'");
   if (sources_ == kSourcesMax)
-    return fail(Errc::invalid, "SOURCE within SOURCE, " + std::to_string(kSourcesMax) + " deep");
+    return fail(Errc::invalid, "SOURCE is nested more than " + std::to_string(kSourcesMax) + " levels deep");
   TRY(Script script, Script::open(with_home(words[0].text)));
   ++sources_;
   Status done;
@@ -257,7 +278,7 @@ Status Shell::capture(Words words) {
 }
 
 Status Shell::log_in(Words words) {
-  if (words.empty() || words.size() > 2) return fail(Errc::invalid, "write LOGIN USER, and it asks for the password");
+  if (words.empty() || words.size() > 2) return fail(Errc::invalid, "usage: LOGIN USER [PASSWORD]");
   std::string password = words.size() == 2 ? words[1].text : "";
   if (words.size() == 1 && terminal_.ask_secret) password = terminal_.ask_secret("Password: ").value_or("");
   return session_.log_in(words[0].text, password);
@@ -265,11 +286,12 @@ Status Shell::log_in(Words words) {
 
 Status Shell::help(Words words) {
   if (words.empty()) {
-    std::puts("Statements end with ';' and may span lines. Tab completes, ctrl-r searches, ctrl-c ends a statement.\n");
+    std::puts(
+        "Statements end with ';' and may span lines. Tab completes, Ctrl-R searches the history, Ctrl-C cancels.\n");
     for (const Command& command : kCommands)
       std::printf("  %-12.*s %.*s\n", static_cast<int>(command.name.size()), command.name.data(),
                   static_cast<int>(command.help.size()), command.help.data());
-    std::fputs("\nCQL with examples (HELP SELECT):", stdout);
+    std::fputs("\nCQL statements with examples (try HELP SELECT):", stdout);
     for (const CqlExample& one : kExamples)
       std::printf("%s %.*s", &one == kExamples ? "" : ",", static_cast<int>(one.statement.size()),
                   one.statement.data());
@@ -289,7 +311,9 @@ Status Shell::help(Words words) {
     names.emplace_back(one.statement);
     if (!(" " + std::string(one.statement)).contains(" " + upper_case(words[0].text))) continue;
     known = true;
-    std::printf("%s\n  %s\n", std::string(one.statement).c_str(), std::string(one.example).c_str());
+    std::printf("%s\n", std::string(one.statement).c_str());
+    for (const auto line : std::views::split(one.example, '\n'))
+      std::printf("  %.*s\n", static_cast<int>(line.size()), line.data());
   }
   if (known) return {};
   return fail(Errc::invalid, "no help on " + words[0].text + did_you_mean(words[0].text, names));

@@ -213,7 +213,7 @@ Status Shell::copy_from(const CopyRequest& request, const CopyOptions& copy) {
 }
 
 Status Shell::copy_to(const CopyRequest& request, const CopyOptions& copy) {
-  if (copy.encoding != Encoding::utf8) return fail(Errc::invalid, "COPY TO writes UTF-8");
+  if (copy.encoding != Encoding::utf8) return fail(Errc::invalid, "COPY TO supports only UTF-8");
   TRY(std::vector<std::string> columns, columns_of(request));
   ExportOptions options = export_options(request, copy, std::move(columns));
   options.target = session_.target();

@@ -48,9 +48,9 @@ Status Shell::show_replicas(Words words) {
   const bool negative = !words.empty() && words[0].is_mark('-');
   if (negative) words = words.subspan(1);
   const auto token = words.empty() ? std::nullopt : token_of_text((negative ? "-" : "") + words[0].text);
-  if (!token || words.size() > 2) return fail(Errc::invalid, "write SHOW REPLICAS TOKEN [KEYSPACE]");
+  if (!token || words.size() > 2) return fail(Errc::invalid, "usage: SHOW REPLICAS TOKEN [KEYSPACE]");
   const std::string keyspace = words.size() == 2 ? words[1].text : session_.keyspace();
-  if (keyspace.empty()) return fail(Errc::invalid, "say which keyspace: SHOW REPLICAS TOKEN KEYSPACE");
+  if (keyspace.empty()) return fail(Errc::invalid, "a keyspace is required: SHOW REPLICAS TOKEN KEYSPACE");
   std::string quoted = keyspace;
   for (size_t at = 0; (at = quoted.find('\'', at)) != std::string::npos; at += 2) quoted.insert(at, 1, '\'');
   TRY(const CqlRows found,

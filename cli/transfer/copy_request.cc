@@ -15,7 +15,7 @@ Status take_number(const CopySetting& setting, Number& into) {
   const std::string& text = setting.value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), into);
   if (error == std::errc{} && end == text.data() + text.size()) return {};
-  return fail(Errc::invalid, setting.name + " is a whole number, not '" + text + "'");
+  return fail(Errc::invalid, setting.name + " must be an integer, not '" + text + "'");
 }
 
 // -1 stands for "no bound".
@@ -39,7 +39,7 @@ Status take_digits(const CopySetting& setting, int& into) {
 
 Status take_mark(const CopySetting& setting, char& into) {
   if (setting.value.size() != 1)
-    return fail(Errc::invalid, setting.name + " is one character, not '" + setting.value + "'");
+    return fail(Errc::invalid, setting.name + " must be one character, not '" + setting.value + "'");
   into = setting.value[0];
   return {};
 }
@@ -57,12 +57,12 @@ Status take_names(const CopySetting& setting, std::vector<std::string>& into) {
 Status take_decimal_mark(const CopySetting& setting, bool& is_comma) {
   is_comma = setting.value == ",";
   if (is_comma || setting.value == ".") return {};
-  return fail(Errc::invalid, "DECIMALSEP is a comma or a point, not '" + setting.value + "'");
+  return fail(Errc::invalid, "DECIMALSEP must be a comma or a period, not '" + setting.value + "'");
 }
 
 Status take_delimiter(const CopySetting& setting, char& into) {
   const auto delimiter = delimiter_named(setting.value);
-  if (!delimiter) return fail(Errc::invalid, "DELIMITER is one character, not '" + setting.value + "'");
+  if (!delimiter) return fail(Errc::invalid, "DELIMITER must be one character, not '" + setting.value + "'");
   into = *delimiter;
   return {};
 }
@@ -70,7 +70,8 @@ Status take_delimiter(const CopySetting& setting, char& into) {
 Status take_encoding(const CopySetting& setting, Encoding& into) {
   const std::string name = lower_case(setting.value);
   const auto encoding = encoding_named(name == "utf8" ? "utf-8" : name);
-  if (!encoding) return fail(Errc::invalid, "ENCODING is utf-8, utf-16 or windows-1252, not '" + setting.value + "'");
+  if (!encoding)
+    return fail(Errc::invalid, "ENCODING must be utf-8, utf-16 or windows-1252, not '" + setting.value + "'");
   into = *encoding;
   return {};
 }
@@ -78,7 +79,7 @@ Status take_encoding(const CopySetting& setting, Encoding& into) {
 Status take_truth(const CopySetting& setting, ForeignForms& forms) {
   const std::vector<std::string> words = names_in(setting.value);
   if (words.size() != 2 || words[0] == words[1])
-    return fail(Errc::invalid, "BOOLSTYLE is two words, as 'yes, no', not '" + setting.value + "'");
+    return fail(Errc::invalid, "BOOLSTYLE must be two different words, such as 'yes, no', not '" + setting.value + "'");
   forms.yes = words[0];
   forms.no = words[1];
   return {};
@@ -105,52 +106,53 @@ constexpr Known kKnown[] = {
     {"HEADER", [](auto& given, auto& copy) { return take_switch(given, copy.header); },
      "the first row names the columns"},
     {"DELIMITER", [](auto& given, auto& copy) { return take_delimiter(given, copy.format.delimiter); },
-     "what stands between fields: ','"},
+     "field delimiter (default: ',')"},
     {"QUOTE", [](auto& given, auto& copy) { return take_mark(given, copy.format.quote); },
-     "what stands around a field that holds a delimiter: '\"'"},
+     "quote character (default: '\"')"},
     {"ESCAPE", [](auto& given, auto& copy) { return take_mark(given, copy.format.escape); },
-     "what stands before a quote in such a field: '\\'"},
+     "escape character for quotes in a quoted field (default: '\\')"},
     {"ENCODING", [](auto& given, auto& copy) { return take_encoding(given, copy.encoding); },
-     "of the file to read: utf-8, utf-16 or windows-1252"},
-    {"NULL", [](auto& given, auto& copy) { return take_text(given, copy.null); }, "the text for null: ''"},
+     "FROM: utf-8, utf-16 or windows-1252"},
+    {"NULL", [](auto& given, auto& copy) { return take_text(given, copy.null); },
+     "text that represents null (default: '')"},
     {"DATETIMEFORMAT", [](auto& given, auto& copy) { return take_text(given, copy.forms.dates); },
-     "as date(1) has it: '%Y-%m-%d %H:%M:%S%z'"},
+     "date format as in date(1) (default: '%Y-%m-%d %H:%M:%S%z')"},
     {"DECIMALSEP", [](auto& given, auto& copy) { return take_decimal_mark(given, copy.forms.decimal_comma); },
-     "'.' or ','"},
+     "decimal separator: '.' or ','"},
     {"THOUSANDSSEP",
      [](auto& given, auto& copy) { return given.value.empty() ? Status{} : take_mark(given, copy.forms.thousands); },
-     "the mark between thousands: ''"},
+     "thousands separator (default: none)"},
     {"BOOLSTYLE", [](auto& given, auto& copy) { return take_truth(given, copy.forms); },
-     "the words for true and false: 'true, false'"},
+     "words for true and false (default: 'true, false')"},
     {"MAXPARSEERRORS", [](auto& given, auto& copy) { return take_bound(given, copy.unreadable_max); },
-     "FROM: rows that may be unreadable; -1: any number"},
+     "FROM: unparsable rows to tolerate; -1 means no limit"},
     {"MAXINSERTERRORS", [](auto& given, auto& copy) { return take_bound(given, copy.errors_max); },
-     "FROM: rows that the node may refuse: 1000"},
+     "FROM: rows rejected by the node to tolerate (default: 1000)"},
     {"SKIPROWS", [](auto& given, auto& copy) { return take_number(given, copy.rows_skipped); },
-     "FROM: rows to pass over at the beginning"},
-    {"MAXROWS", [](auto& given, auto& copy) { return take_bound(given, copy.rows_max); }, "FROM: rows to take"},
+     "FROM: rows to skip at the start"},
+    {"MAXROWS", [](auto& given, auto& copy) { return take_bound(given, copy.rows_max); },
+     "FROM: maximum number of rows to import"},
     {"SKIPCOLS", [](auto& given, auto& copy) { return take_names(given, copy.columns_left); },
-     "FROM: columns to leave out: 'a, b'"},
+     "FROM: columns to skip, such as 'a, b'"},
     {"TTL", [](auto& given, auto& copy) { return take_ttl(given, copy.ttl_seconds); },
-     "FROM: seconds after which the rows are gone"},
+     "FROM: time to live of the rows in seconds"},
     {"INGESTRATE", [](auto& given, auto& copy) { return take_bound(given, copy.rows_per_second_max); },
-     "FROM: rows a second at most"},
+     "FROM: maximum rows per second"},
     {"ERRFILE", [](auto& given, auto& copy) { return take_text(given, copy.errors_file); },
-     "FROM: gets the rows that are refused: import_KEYSPACE_TABLE.err"},
+     "FROM: file for rejected rows (default: import_KEYSPACE_TABLE.err)"},
     {"RATEFILE", [](auto& given, auto& copy) { return take_text(given, copy.rate_file); },
-     "gets how many rows there were, and how quick it was"},
+     "file for the row count and rate"},
     {"FLOATPRECISION", [](auto& given, auto& copy) { return take_digits(given, copy.forms.float_digits); },
-     "TO: digits of a float; all that matter, if left out"},
+     "TO: digits of a float (default: all significant digits)"},
     {"DOUBLEPRECISION", [](auto& given, auto& copy) { return take_digits(given, copy.forms.double_digits); },
      "TO: digits of a double"},
     {"BEGINTOKEN", [](auto& given, auto& copy) { return take_token(given, copy.after_token); },
-     "TO: only partitions whose token is greater"},
+     "TO: only partitions with a token greater than this"},
     {"ENDTOKEN", [](auto& given, auto& copy) { return take_token(given, copy.last_token); },
-     "TO: only partitions whose token is not greater"},
+     "TO: only partitions with a token up to and including this"},
     {"MAXOUTPUTSIZE", [](auto& given, auto& copy) { return take_bound(given, copy.file_rows_max); },
-     "TO: rows in a file; further ones go to FILE.1, FILE.2 ..."},
-    {"CONFIGFILE", nullptr,
-     "a file like cqlshrc with more of these, under [copy], [copy-to], [copy-from:ks.table] ..."},
+     "TO: maximum rows per file; the rest go to FILE.1, FILE.2 and so on"},
+    {"CONFIGFILE", nullptr, "cqlshrc-style file with options under [copy], [copy-to], [copy-from:ks.table] and so on"},
     {"CHUNKSIZE", nullptr},
     {"MAXBATCHSIZE", nullptr},
     {"MINBATCHSIZE", nullptr},
@@ -187,7 +189,7 @@ std::vector<std::string> names_in(const std::string& list) {
 
 Result<CopyRequest> read_copy(std::span<const CqlWord> words, const std::string& keyspace) {
   const auto wrong = [] {
-    return fail(Errc::invalid, "write COPY TABLE [(COLUMNS)] TO | FROM 'FILE' [WITH HEADER = true]");
+    return fail(Errc::invalid, "usage: COPY TABLE [(COLUMNS)] TO | FROM 'FILE' [WITH HEADER = true]");
   };
   CopyRequest copy;
   size_t at = 0;
@@ -195,7 +197,7 @@ Result<CopyRequest> read_copy(std::span<const CqlWord> words, const std::string&
   if (!left(3)) return wrong();
   const bool names_keyspace = words[at + 1].is_mark('.');
   copy.keyspace = names_keyspace ? name_of(words[at]) : keyspace;
-  if (copy.keyspace.empty()) return fail(Errc::invalid, "name the table as KEYSPACE.TABLE, or USE a keyspace first");
+  if (copy.keyspace.empty()) return fail(Errc::invalid, "specify the table as KEYSPACE.TABLE, or USE a keyspace first");
   if (names_keyspace) at += 2;
   copy.table = name_of(words[at]);
   ++at;
@@ -235,7 +237,7 @@ Result<std::vector<CopySetting>> copy_settings_in(std::string_view text, const C
       if (!is_meant) continue;
       const size_t mark = line.find_first_of("=:");
       if (mark == line.npos)
-        return fail(Errc::invalid, "line " + std::to_string(line_number + 1) + ": write NAME = VALUE, not '" +
+        return fail(Errc::invalid, "line " + std::to_string(line_number + 1) + ": expected NAME = VALUE, not '" +
                                        std::string(line) + "'");
       settings.push_back(
           {upper_case(without_blanks(line.substr(0, mark))), std::string(without_blanks(line.substr(mark + 1)))});
@@ -256,7 +258,7 @@ Result<CopyOptions> copy_options(std::span<const CopySetting> settings) {
     if (known->take != nullptr) TRY_STATUS(known->take(setting, options));
   }
   if (options.after_token && options.last_token && *options.after_token > *options.last_token)
-    return fail(Errc::invalid, "BEGINTOKEN is behind ENDTOKEN");
+    return fail(Errc::invalid, "BEGINTOKEN must not be greater than ENDTOKEN");
   for (uint64_t* bound : {&options.file_rows_max, &options.rows_per_second_max})
     if (*bound == 0) *bound = UINT64_MAX;
   return options;
@@ -273,11 +275,11 @@ std::string copy_help() {
 
 std::string in_words_of_copy(std::string text) {
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {
-      {"; --columns NAME,... reads files without a header", "; HEADER = false is for files without one"},
-      {"; --columns NAME,,NAME passes fields over", "; or name its columns in brackets behind the table"},
-      {" (--cqlsh reads what its COPY TO wrote)", ""},
-      {" (--max-errors N lets N rows be refused)", ""},
-      {"--columns", "the columns in brackets"},
+      {"; for a file without a header, use --columns NAME,...", "; for a file without a header, use HEADER = false"},
+      {"; to skip fields, use --columns NAME,,NAME", "; or list the columns in parentheses after the table name"},
+      {" (use --cqlsh for files written by cqlsh's COPY TO)", ""},
+      {" (use --max-errors N to tolerate N rejected rows)", ""},
+      {"--columns", "the column list"},
       {"--encoding", "ENCODING"},
       {"--date-format", "DATETIMEFORMAT"},
       {"--decimal-comma", "DECIMALSEP"}};

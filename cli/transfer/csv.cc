@@ -62,12 +62,12 @@ CsvReader::Scan CsvReader::scan_record(size_t& at, uint64_t& lines) {
     if (quoted) {
       ++at;
       if (const Scan scan = scan_quoted(at, lines, field); scan != Scan::whole) {
-        problem_ = "a quoted field does not end";
+        problem_ = "a quoted field has no closing quote";
         return scan;
       }
     }
-    problem_ = quoted ? "something follows a closing quote (--cqlsh reads what its COPY TO wrote)"
-                      : "a quote stands inside an unquoted field";
+    problem_ = quoted ? "unexpected text after a closing quote (use --cqlsh for files written by cqlsh's COPY TO)"
+                      : "unexpected quote in an unquoted field";
     std::string& plain = quoted ? rest : field;
     if (const Scan scan = scan_plain(at, plain); scan != Scan::whole) return scan;
     const bool ends_record = at == buffer_.size() || buffer_[at] == '\n';

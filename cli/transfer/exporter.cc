@@ -150,7 +150,7 @@ Result<std::string> tokens_between(CqlClient& client, const TableName& table, co
 
 Result<ExportSummary> copy_table(const ExportOptions& options, Progress& progress) {
   const auto table = TableName::parse(options.table);
-  if (!table) return fail(Errc::config, "name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  if (!table) return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   TRY(CqlClient client, CqlClient::connect(options.target));
   TRY(const std::string where, tokens_between(client, *table, options));
   const std::string statement =

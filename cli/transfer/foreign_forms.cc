@@ -47,8 +47,10 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
     const int64_t ms = (static_cast<int64_t>(::timegm(&parts)) - east) * 1000;
     return timestamp_text(ms, 'T').substr(0, with_time ? std::string::npos : std::string_view("2026-12-31").size());
   }
-  if (any) return fail(Errc::invalid, "'" + text + "' is no date: there is no such day, or its year is not meant");
-  return fail(Errc::invalid, "'" + text + "' is not written as --date-format says: " + formats);
+  if (any)
+    return fail(Errc::invalid,
+                "'" + text + "' is not a valid date: the day does not exist, or the year is implausible");
+  return fail(Errc::invalid, "'" + text + "' does not match --date-format " + formats);
 }
 
 // A mark between thousands has up to three digits before the first and three behind each, and there is one decimal mark at most: where
@@ -76,8 +78,9 @@ Result<std::string> as_number(const ForeignForms& forms, const std::string& text
   const std::string fraction = text.substr(comma, end - comma);
   fits = fits && (mark == '\0' || digits == 3) && fraction.find_first_of(marks + decimal, 1) == fraction.npos;
   if (!fits) {
-    const char* rule = forms.thousands == '\0' ? "--decimal-comma says: 1" : "the marks in its numbers were named: 1";
-    return fail(Errc::invalid, "'" + text + "' is not written as " + rule + marks[0] + "234" + decimal + "5");
+    const char* rule =
+        forms.thousands == '\0' ? "--decimal-comma, which expects 1" : "the specified separators, which give 1";
+    return fail(Errc::invalid, "'" + text + "' does not match " + rule + marks[0] + "234" + decimal + "5");
   }
   return fraction.empty() ? plain : plain + "." + fraction.substr(1);
 }

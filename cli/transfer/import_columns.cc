@@ -36,9 +36,9 @@ std::string names_of(std::span<const TableColumn> columns) {
 
 Status add_column(const std::string& name, std::span<const TableColumn> columns, std::vector<FileField>& fields) {
   const auto column = find_column(name, columns);
-  if (!column) return fail(Errc::invalid, "'" + name + "' is none of its columns (" + names_of(columns) + ")");
+  if (!column) return fail(Errc::invalid, "'" + name + "' is not a column of the table (" + names_of(columns) + ")");
   if (std::ranges::find(fields, column, &FileField::column) != fields.end())
-    return fail(Errc::invalid, "two fields are column " + columns[*column].name);
+    return fail(Errc::invalid, "two fields map to column " + columns[*column].name);
   fields.push_back({column, false});
   return {};
 }

@@ -68,7 +68,7 @@ Status write_mark(const std::string& path, const ImportMark& mark) {
   std::FILE* out = std::fopen(unfinished.c_str(), "wbe");
   const bool written = out != nullptr && std::fputs((json.dump(2) + "\n").c_str(), out) >= 0;
   if ((out != nullptr && std::fclose(out) != 0) || !written || std::rename(unfinished.c_str(), path.c_str()) != 0)
-    return fail(Errc::io, "cannot keep the import's progress in " + path + ": " + std::strerror(errno));
+    return fail(Errc::io, "cannot save the import's progress in " + path + ": " + std::strerror(errno));
   return {};
 }
 

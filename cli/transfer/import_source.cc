@@ -46,7 +46,7 @@ Status ImportSource::find_columns(const FileOptions& options, std::span<const Ta
   for (const std::string& left : options.columns_left) {
     const auto of_column = [&](const FileField& field) { return field.column && columns[*field.column].name == left; };
     const auto field = std::ranges::find_if(fields_, of_column);
-    if (field == fields_.end()) return fail(Errc::invalid, input_->name() + " has no column " + left + " to pass over");
+    if (field == fields_.end()) return fail(Errc::invalid, input_->name() + " has no column " + left + " to skip");
     *field = {.column = {}, .may_hold_text = true};
   }
   for (uint64_t row = 0; row < options.rows_skipped; ++row) TRY_STATUS(next());
@@ -82,9 +82,9 @@ Status ImportSource::read_head(const FileOptions& options, std::span<const Table
     return wrong("line " + std::to_string(reader_.record().line) + ": " + reader_.problem());
   auto fields = fields_of_header(reader_.record(), columns);
   if (!fields && columns_named(reader_.record(), columns) == 0)
-    return wrong("its first row names no column: " + fields.error().detail +
-                 "; --columns NAME,... reads files without a header");
-  if (!fields) return wrong("its first row: " + fields.error().detail + "; --columns NAME,,NAME passes fields over");
+    return wrong("the first row contains no column names: " + fields.error().detail +
+                 "; for a file without a header, use --columns NAME,...");
+  if (!fields) return wrong("header row: " + fields.error().detail + "; to skip fields, use --columns NAME,,NAME");
   fields_ = std::move(*fields);
   return {};
 }

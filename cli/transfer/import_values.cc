@@ -18,7 +18,7 @@ Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, c
   const auto wrong = [&](const std::string& what) {
     return fail(Errc::invalid, "column " + column.name + ": " + what);
   };
-  if (!is_valid_utf8(*field)) return wrong("not UTF-8; if Windows wrote the file, say --encoding windows-1252");
+  if (!is_valid_utf8(*field)) return wrong("not valid UTF-8; for a file from Windows, try --encoding windows-1252");
   if (options.forms.dates.empty())
     if (const Status meant = refuse_mistaken_number(type, *field); !meant) return wrong(meant.error().detail);
   const auto text = as_cql_writes(options.forms, type, options.of_cqlsh ? without_ways_of_cqlsh(type, *field) : *field);
@@ -35,7 +35,7 @@ Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> 
                                     texts.end(), [](const auto& text) { return text.has_value(); });
   if (texts.size() < fields.size() || has_more) {
     return fail(Errc::invalid,
-                std::to_string(texts.size()) + " fields where there are " + std::to_string(fields.size()) + " columns");
+                std::to_string(texts.size()) + " fields for " + std::to_string(fields.size()) + " columns");
   }
   CqlValues values;
   values.reserve(file.columns.size());
@@ -46,7 +46,7 @@ Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> 
       values.push_back(std::move(value));
     } else if (texts[i] && !texts[i]->empty() && !fields[i].may_hold_text) {
       return fail(Errc::invalid,
-                  "field " + std::to_string(i + 1) + " holds '" + *texts[i] + "', but its column has no name");
+                  "field " + std::to_string(i + 1) + " contains '" + *texts[i] + "', but its column has no name");
     }
   }
   return values;

@@ -30,7 +30,7 @@ bool is_same_file(const std::string& one, const std::string& other) {
 
 Result<ImportSummary> Importer::run(const ImportOptions& options) {
   const auto table = TableName::parse(options.table);
-  if (!table) return fail(Errc::invalid, "name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  if (!table) return fail(Errc::invalid, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   TRY(ImportSource source, ImportSource::open(options.file));
   Importer importer(options, *table, std::move(source));
   TRY_STATUS(importer.prepare());
@@ -52,7 +52,7 @@ void Importer::tell(const std::string& text) {
 
 Status Importer::prepare() {
   if (is_same_file(options_.errors_file, options_.file.path))
-    return fail(Errc::invalid, "refused rows cannot go into " + options_.errors_file + ", which is being imported");
+    return fail(Errc::invalid, "cannot write rejected rows to " + options_.errors_file + ", which is being imported");
   TRY(CqlClient client, CqlClient::connect(options_.target));
   TRY(const TableFacts facts, facts_of(client, table_));
   TRY_STATUS(source_.find_columns(options_.file, facts.columns));
@@ -70,7 +70,7 @@ Status Importer::prepare() {
   mark_.line = source_.reader().line();
   TRY_STATUS(choose_start(client));
   if (std::ranges::none_of(facts.columns, &TableColumn::is_counter)) return prepare_rows(client);
-  if (options_.ttl_seconds) return fail(Errc::invalid, "counters have no time to live: import them without one");
+  if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
   TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
   file_.types = counters_->types();
   return {};
@@ -87,9 +87,9 @@ Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vecto
   auto prepared = client.prepare("INSERT INTO " + table_.cql() + " (" + names + ") VALUES (" + markers + ")" + usings);
   if (!prepared)
     return fail(prepared.error().code,
-                source_.input().name() + " does not fit " + options_.table + ": " + prepared.error().detail);
+                source_.input().name() + " does not match " + options_.table + ": " + prepared.error().detail);
   if (prepared->binds.size() != values.size() + (goes_on_ ? 1 : 0))
-    return fail(Errc::protocol, "the node counts other columns than the file");
+    return fail(Errc::protocol, "the node expects a different number of columns than the file has");
   return prepared;
 }
 
@@ -114,7 +114,7 @@ Status Importer::prepare_rows(CqlClient& client) {
 Status Importer::choose_start(CqlClient& client) {
   TRY(const CqlRows now, rows_of(client.query("SELECT now() FROM system.local")));
   if (now.rows.empty() || !now.rows[0][0] || now.rows[0][0]->size() != 16)
-    return fail(Errc::protocol, "the node does not say what time it is");
+    return fail(Errc::protocol, "the node did not report its current time");
   mark_.first_timestamp = time_uuid_unix_micros(uuid_from_bytes(*now.rows[0][0]));
   const auto kept = options_.restart || !keeps_marks_ ? std::nullopt : read_mark(mark_path(options_.file.path));
   goes_on_ = kept && kept->is_of_same_import(mark_);
@@ -125,7 +125,7 @@ Status Importer::choose_start(CqlClient& client) {
   refused_ = mark_.refused;
   TRY_STATUS(source_.go_on_at(mark_.offset, mark_.line));
   if (!options_.quiet)
-    std::fprintf(stderr, "import: going on at line %llu of %s\n", static_cast<unsigned long long>(mark_.line),
+    std::fprintf(stderr, "import: resuming at line %llu of %s\n", static_cast<unsigned long long>(mark_.line),
                  source_.input().name().c_str());
   return {};
 }
@@ -210,9 +210,9 @@ void Importer::look_at_times(const CsvRecord& record) {
     const TableColumn& column = file_.columns[value++];
     if (!record.fields[i] || !is_doubtful_time(type, *record.fields[i])) continue;
     looks_at_times_ = false;
-    tell(
-        "line " + std::to_string(record.line) + ": column " + column.name + ": " + *record.fields[i] +
-        " is taken for milliseconds, which is a time in 1970. If these are seconds, import them with --date-format %s");
+    tell("line " + std::to_string(record.line) + ": column " + column.name + ": " + *record.fields[i] +
+         " is read as milliseconds, which is a time in 1970. If the values are seconds, import them with --date-format "
+         "%s");
   }
 }
 
@@ -302,7 +302,8 @@ Status Importer::keep_mark() {
   if (kept) return {};
   keeps_marks_ = false;  // a folder that may not be written is no reason to stop: a later run begins anew
   progress_.clear();
-  std::fprintf(stderr, "import: %s; an interrupted import will begin anew\n", kept.error().detail.c_str());
+  std::fprintf(stderr, "import: %s; if interrupted, the import will restart from the first row\n",
+               kept.error().detail.c_str());
   return {};
 }
 
@@ -312,16 +313,17 @@ Status Importer::check_errors() const {
   const uint64_t unreadable_max = options_.unreadable_max.value_or(0);
   if (unreadable <= unreadable_max && refused_ - unreadable <= options_.errors_max) return {};
   const uint64_t bound = unreadable > unreadable_max ? unreadable_max : options_.errors_max;
-  if (bound == 0) return fail(Errc::invalid, file + ": " + first_problem_ + " (--max-errors N lets N rows be refused)");
+  if (bound == 0)
+    return fail(Errc::invalid, file + ": " + first_problem_ + " (use --max-errors N to tolerate N rejected rows)");
   return fail(Errc::invalid,
-              file + ": more than " + counted(bound, "row") + " had to be refused, the first at " + first_problem_);
+              file + ": more than " + counted(bound, "row") + " rejected, the first at " + first_problem_);
 }
 
 // Rows are on their way that nobody has answered for: what is kept is what is certain.
 Status Importer::interrupted(const Error& error) {
   if (error.code == Errc::invalid) return fail(error);
-  return fail(error.code, error.detail + "; " + std::to_string(mark_.rows - mark_.refused) + " rows are in" +
-                              (keeps_marks_ ? ", run the same command again to go on" : ""));
+  return fail(error.code, error.detail + "; " + std::to_string(mark_.rows - mark_.refused) + " rows were imported" +
+                              (keeps_marks_ ? "; run the same command again to resume" : ""));
 }
 
 }  // namespace ringlet::cli

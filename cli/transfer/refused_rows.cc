@@ -21,7 +21,7 @@ void RefusedRows::add(BytesView row) {
 Status RefusedRows::finish() {
   if (file_ && std::fflush(file_.get()) != 0 && error_ == 0) error_ = errno;
   if (error_ == 0) return {};
-  return fail(Errc::io, "cannot keep the refused rows in " + path_ + ": " + std::strerror(error_));
+  return fail(Errc::io, "cannot write the rejected rows to " + path_ + ": " + std::strerror(error_));
 }
 
 Result<std::string> set_aside(const std::string& path) {

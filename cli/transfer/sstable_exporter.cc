@@ -60,7 +60,7 @@ Result<ExportedTable> export_table(Disk& snapshot, const SnapshotManifest& manif
   if (table->is_compact)
     return fail(Errc::invalid,
                 table->keyspace + "." + table->name +
-                    " is WITH COMPACT STORAGE, whose files are not written: ringlet export takes its rows");
+                    " uses COMPACT STORAGE, which sstable export does not support: use ringlet export instead");
   TRY(const TableFiles files, open_files(snapshot, manifest, table->id));
   if (files.readers.empty()) return exported;
   const std::string folder = table->keyspace + "/" + table->name;
@@ -78,7 +78,7 @@ Result<ExportedTable> export_table(Disk& snapshot, const SnapshotManifest& manif
 Result<std::vector<ExportedTable>> export_sstables(const SstableExportOptions& options) {
   struct stat about{};
   if (::stat((options.snapshot + "/manifest").c_str(), &about) != 0)
-    return fail(Errc::not_found, options.snapshot + " is no snapshot's folder: those are DATA/snapshots/NAME");
+    return fail(Errc::not_found, options.snapshot + " is not a snapshot directory: expected DATA/snapshots/NAME");
   TRY(const auto snapshot, OsDisk::open(options.snapshot, {.io_threads = 0}));
   TRY(const Bytes bytes, read_file_now(*snapshot, "manifest", kSnapshotManifestBytesMax));
   TRY(const SnapshotManifest manifest, decode_snapshot(bytes, options.snapshot + "/manifest"));
@@ -95,7 +95,7 @@ Result<std::vector<ExportedTable>> export_sstables(const SstableExportOptions& o
       exported.push_back(*std::move(done));
     }
   }
-  if (exported.empty()) return fail(Errc::not_found, options.snapshot + " holds no such table");
+  if (exported.empty()) return fail(Errc::not_found, options.snapshot + " does not contain that table");
   return exported;
 }
 

@@ -69,10 +69,9 @@ class SstableImport {
     const Status sent = table_->is_counter ? send_counters() : send_rows();
     progress_.clear();
     if (!sent)
-      return fail(sent.error().code,
-                  sent.error().detail + (sent.error().code == Errc::io ? "; run the same command again: what is in "
-                                                                         "already stays as it is"
-                                                                       : ""));
+      return fail(
+          sent.error().code,
+          sent.error().detail + (sent.error().code == Errc::io ? "; it is safe to run the same command again" : ""));
     summary_.seconds = progress_.seconds();
     return summary_;
   }
@@ -86,7 +85,8 @@ class SstableImport {
       struct stat about{};
       if (::stat(folder.c_str(), &about) != 0)
         return fail(Errc::not_found, "cannot read " + folder + ": " + std::strerror(errno));
-      if (!S_ISDIR(about.st_mode)) return fail(Errc::invalid, folder + " is no folder: name the one that holds it");
+      if (!S_ISDIR(about.st_mode))
+        return fail(Errc::invalid, folder + " is not a directory: specify the directory that contains it");
       TRY(auto disk, OsDisk::open(folder, {.io_threads = 0}));
       TRY(const auto names, disk->list(""));
       const size_t before = files_.size();
@@ -98,7 +98,7 @@ class SstableImport {
         files_.push_back(std::make_unique<cassandra::OpenSstable>(std::move(opened)));
       }
       if (files_.size() == before)
-        return fail(Errc::not_found, folder + " holds no sstables: name the folder in which their Data.db files lie");
+        return fail(Errc::not_found, folder + " contains no sstables: specify the directory with the Data.db files");
       disks_.push_back(std::move(disk));
     }
     summary_.sstables = files_.size();
@@ -111,14 +111,15 @@ class SstableImport {
     summary_.table = options_.table.empty() ? table_of_path(options_.folders.front()) : options_.table;
     const auto name = TableName::parse(summary_.table);
     if (!name)
-      return fail(Errc::config, "the folder's path does not say whose files it holds: add --table KEYSPACE.TABLE");
+      return fail(Errc::config, "cannot determine the table from the directory path: add --table KEYSPACE.TABLE");
     TRY(client_, CqlClient::connect(options_.target));
     const auto text = [](const std::string& value) { return to_literal(*native_type(TypeKind::text), value); };
     where_ = " WHERE keyspace_name = " + text(name->keyspace) + " AND table_name = " + text(name->table);
     TRY(const std::vector<TargetColumn> columns, target_columns());
     if (columns.empty())
-      return fail(Errc::not_found, "there is no table " + summary_.table +
-                                       ": make it first. A snapshot's schema.cql says how: ringlet cql -f schema.cql");
+      return fail(Errc::not_found,
+                  "there is no table " + summary_.table +
+                      ": create it first, for example from the snapshot's schema.cql with ringlet cql -f schema.cql");
     Table like;
     like.keyspace = name->keyspace;
     like.name = name->table;
@@ -156,13 +157,13 @@ class SstableImport {
         hidden_.push_back({column->id, Timestamp{us}});
       } else if (target == columns.end()) {
         return fail(Errc::invalid, summary_.table + " has no column " + column->name +
-                                       ", but the files have: ALTER TABLE " + summary_.table + " ADD " +
+                                       ", but the files do: run ALTER TABLE " + summary_.table + " ADD " +
                                        quote_if_needed(column->name) + " " + type +
                                        (column->kind == ColumnKind::static_ ? " static" : "") +
-                                       "; and DROP it again, if it was dropped where the files come from");
+                                       "; then DROP it again if it was dropped in the source cluster");
       }
       if (target != columns.end() && target->type != type)
-        return fail(Errc::invalid, "column " + column->name + " is " + type + " in the files, and " + target->type +
+        return fail(Errc::invalid, "column " + column->name + " is " + type + " in the files, but " + target->type +
                                        " in " + summary_.table);
     }
     return {};
@@ -227,7 +228,7 @@ class SstableImport {
 
   Status check_refusal() const {
     if (refusal_.empty()) return {};
-    return fail(Errc::invalid, "the node refused a row of " + summary_.table + ": " + refusal_);
+    return fail(Errc::invalid, "the node rejected a row of " + summary_.table + ": " + refusal_);
   }
 
   Status send(cassandra::Statement statement) {

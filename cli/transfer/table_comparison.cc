@@ -125,7 +125,8 @@ class Side {
     std::vector<BytesView> partition, clustering;
     for (size_t i = 0; i < question_->key_columns(); ++i)
       if (const auto& value = row()[i]) (i < of_partition ? partition : clustering).push_back(*value);
-    if (partition.size() != of_partition) return fail(Errc::protocol, "a row without its partition key");
+    if (partition.size() != of_partition)
+      return fail(Errc::protocol, "the node returned a row without its partition key");
     TRY(const Bytes partition_key, make_partition_key(key, partition));
     place_.clear();
     append_partition_prefix(token_of(partition_key), partition_key, place_);

@@ -37,15 +37,16 @@ void append_examples(const std::vector<Example>& examples, std::string& out) {
 
 constexpr const char* kEnd =
     ".SH EXIT STATUS\n"
-    "0: done. 1: it failed, and one line on standard error says what, where and what to do. 2: wrong usage.\n"
+    "0: success. 1: failure; one line on standard error gives the cause. 2: invalid usage.\n"
     ".SH ENVIRONMENT\n"
-    ".TP\n\\fBRINGLET_HISTORY\\fR\nfile for what was typed into ringlet cql (~/.ringlet_history); empty: none\n";
+    ".TP\n\\fBRINGLET_HISTORY\\fR\nhistory file of ringlet cql (default: ~/.ringlet_history); an empty value disables "
+    "the history\n";
 
 }  // namespace
 
 std::string man_page(const Usage& usage) {
   std::string out = ".TH RINGLET 1 \"\" \"" + escaped(usage.version) + "\" \"Ringlet\"\n.SH NAME\nringlet \\- " +
-                    "a database for small machines that speaks Cassandra\\(aqs language\n.SH SYNOPSIS\n" +
+                    "a Cassandra\\-compatible database for small machines\n.SH SYNOPSIS\n" +
                     "\\fBringlet\\fR \\fICOMMAND\\fR [\\fIARGUMENTS\\fR]\n.SH DESCRIPTION\n" + escaped(usage.help) +
                     "\n";
   append_examples(usage.examples, out);

@@ -17,7 +17,7 @@ std::string names_of(const ArgumentUsage& argument) {
 
 std::string help_of(const ArgumentUsage& argument) {
   std::string text = argument.help;
-  if (!argument.preset.empty() && argument.preset != "0") text += " (" + argument.preset + ")";
+  if (!argument.preset.empty() && argument.preset != "0") text += " (default: " + argument.preset + ")";
   return text;
 }
 
@@ -118,7 +118,7 @@ std::string help_text(const Usage& usage, size_t width) {
       if (verb.group == group) append_entry(verb.name, verb.help, names_width, width, out);
   }
   append_examples(usage.examples, width, out);
-  return out + "\n`ringlet help COMMAND` tells a command's flags.\n";
+  return out + "\nRun `ringlet help COMMAND` to see a command's flags.\n";
 }
 
 }  // namespace ringlet::cli

@@ -17,7 +17,7 @@ if test ${tries} -eq 0; then
   if test ${spare} != no; then
     if test ${slot} = a; then setenv slot b; else setenv slot a; fi
     setenv spare failed
-    echo "Ringlet: the other slot takes over"
+    echo "Ringlet: falling back to the other slot"
   fi
 fi
 setexpr tries ${tries} - 1
@@ -34,7 +34,7 @@ part start ${devtype} ${devnum} ${part} start
 setexpr at ${start} + 0x20000
 setexpr packed ${ramdisk_addr_r} + 0x2000000
 if ${devtype} read ${packed} ${at} 8 && env import -c ${packed} 0x1000 kernel_sectors initrd_sectors initrd_bytes root_sectors root_crc boot_sectors boot_crc arguments; then true; else
-  echo "Ringlet: slot ${slot}, ${tries} tries left, holds no kernel"
+  echo "Ringlet: slot ${slot}, ${tries} tries left, has no kernel"
   reset
 fi
 setexpr at ${at} + 8
@@ -55,7 +55,7 @@ if test ${spare} = yes -a -n "${root_crc}"; then
     if ${devtype} read ${packed} ${at} ${boot_sectors} && crc32 ${packed} ${boot_bytes} ${state} && itest.l *${state} == ${boot_crc}; then setenv whole yes; fi
   fi
   if test ${whole} = no; then
-    echo "Ringlet: this slot is damaged"
+    echo "Ringlet: this slot is corrupt"
     reset
   fi
 fi

@@ -20,20 +20,20 @@ struct Words {
 constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"DELETE", "/api/v1/snapshots", "delete the snapshot"},
                             {"POST", "/api/v1/restore", "restore the snapshot"},
-                            {"POST", "/api/v1/backups", "switch incremental backups"},
+                            {"POST", "/api/v1/backups", "set incremental backups"},
                             {"DELETE", "/api/v1/backups", "clear incremental backups"},
                             {"POST", "/api/v1/datasets", "load the data set"},
                             {"POST", "/api/v1/datasets/switch", "switch to the data set"},
-                            {"POST", "/api/v1/datasets/rollback", "go back to the data set before"},
+                            {"POST", "/api/v1/datasets/rollback", "roll back the data set"},
                             {"DELETE", "/api/v1/datasets", "remove the data set"},
-                            {"POST", "/api/v1/compaction", "change compaction"},
-                            {"POST", "/api/v1/timestamps", "bring down timestamps from the future"},
-                            {"POST", "/api/v1/clock", "say whether the clock is right"},
+                            {"POST", "/api/v1/compaction", "change compaction settings"},
+                            {"POST", "/api/v1/timestamps", "reset future timestamps"},
+                            {"POST", "/api/v1/clock", "set clock trust"},
                             {"POST", "/api/v1/certificates", "change certificates"},
                             {"POST", "/api/v1/firmware", "change the firmware"},
-                            {"POST", "/api/v1/invitations", "invite nodes into the ring"},
-                            {"POST", "/api/v1/ring", "let a node leave the ring"},
-                            {"POST", "/api/v1/rollups", "roll up"},
+                            {"POST", "/api/v1/invitations", "create a join token"},
+                            {"POST", "/api/v1/ring", "remove a node from the ring"},
+                            {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
                             {"POST", "/api/v1/uplinks", "change the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
@@ -47,19 +47,19 @@ struct Member {
   std::string_view name, words;
 };
 constexpr std::string_view kUnsaid[] = {"password", "authority", "wait"};  // or not worth a word
-constexpr Member kMembers[] = {{"replace", ", in place of what is there"},
-                               {"backups", ", with the backups since"},
-                               {"undo_losses", ", with what was dropped since"},
-                               {"incomplete", ", as far as it can be read"},
-                               {"cancel", ": end what runs"},
-                               {"trusted", ": it is"},
+constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
+                               {"backups", ", with later backups"},
+                               {"undo_losses", ", including dropped data"},
+                               {"incomplete", ", skipping unreadable data"},
+                               {"cancel", ": cancel running work"},
+                               {"trusted", ": trusted"},
                                {"on", " on"},
                                {"before", " from before the snapshot "},
                                {"action", ": "},
                                {"leaves", ": "},
-                               {"auto_hours", ": hours to keep what DROP and TRUNCATE take away: "},
-                               {"bytes_per_second", ": bytes a second: "},
-                               {"flash_write_budget", ": bytes a day: "}};
+                               {"auto_hours", ": hours to retain automatic snapshots: "},
+                               {"bytes_per_second", ": bytes per second: "},
+                               {"flash_write_budget", ": bytes per day: "}};
 
 std::string what_of(const Request& request) {
   const auto known = std::ranges::find_if(
@@ -85,7 +85,7 @@ std::string words_of(const std::string& name, const Json& value) {
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);
   if (!value.is_boolean()) return words + text_of(value);
   if (value.get<bool>()) return words;
-  return name == "on" ? " off" : name == "trusted" ? ": nobody knows" : "";
+  return name == "on" ? " off" : name == "trusted" ? ": not trusted" : "";
 }
 
 std::string details_of(const std::string& body) {

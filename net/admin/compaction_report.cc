@@ -48,8 +48,9 @@ Status set_compaction_bounds(const std::string& body, Node& node) {
   };
   const auto rate = bound("bytes_per_second"), budget = bound("flash_write_budget");
   if (!json.is_object() || json.empty() || json.size() != size_t{rate.has_value()} + size_t{budget.has_value()})
-    return fail(Errc::invalid,
-                "the body must be {\"bytes_per_second\": N, \"flash_write_budget\": N} or one of them; 0 is no bound");
+    return fail(
+        Errc::invalid,
+        "the body must be {\"bytes_per_second\": N, \"flash_write_budget\": N} or one of the two; 0 means no limit");
   if (rate) node.compaction_budget().set(*rate);
   if (budget) node.flash().set_budget(*budget);
   return {};

@@ -43,7 +43,7 @@ Task<Response> load(Json json, DataSets& sets) {
   DataSetWish wish{text_of(json, "keyspace"), text_of(json, "table"), text_of(json, "source"), {}, 0};
   const std::string sha256 = text_of(json, "sha256");
   if (!from_hex(sha256, wish.sha256) || (!sha256.empty() && wish.sha256.size() != 32))
-    co_return refuse(400, "\"sha256\" must be one, in hexadecimal");
+    co_return refuse(400, "\"sha256\" must be 64 hexadecimal digits");
   const auto rate = json.is_object() ? json.find("bytes_per_second") : json.end();
   if (rate != json.end()) {
     if (!rate->is_number_unsigned()) co_return refuse(400, "\"bytes_per_second\" must be a number");

@@ -70,7 +70,7 @@ Result<std::vector<TableRef>> FileCommands::tables_of(const std::string& body) c
     return fail(Errc::invalid, "the body must be a JSON object: {\"keyspace\": ..., \"table\": ...}");
   TRY(const std::string keyspace, string_of(json, "keyspace"));
   TRY(const std::string table, string_of(json, "table"));
-  if (keyspace.empty() && !table.empty()) return fail(Errc::invalid, "a table needs its keyspace beside it");
+  if (keyspace.empty() && !table.empty()) return fail(Errc::invalid, "\"table\" requires \"keyspace\"");
   std::vector<TableRef> tables;
   const SchemaRef schema = node_.catalog().schema();
   for (const auto& [name, candidate] : schema->keyspaces)
@@ -104,9 +104,9 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
   auto tables = tables_of(request.body);
   if (!tables) co_return refuse(tables.error());
   if (work == Work::timestamps && !node_.env().clock.trusted())
-    co_return refuse(409, "nothing says that the clock is right; if it is, say so first: `ringlet clock trust`");
+    co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
   if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
-    co_return refuse(409, other + " at work; try again when it is done, or end it by `ringlet compact --cancel`");
+    co_return refuse(409, other + " already running; retry later, or cancel with `ringlet compact --cancel`");
   if (work == Work::upgrade && asks_for(request.body, "all")) work = Work::upgrade_all;
   const auto mine = working_.insert(working_.end(), Progress{work, *std::move(tables)});
   if (work == Work::repair && node_.repairs() != nullptr) {
@@ -125,8 +125,8 @@ Task<Response> FileCommands::work_on(Progress& progress) {
   const Instant began = node_.env().clock.now();
   Json done = Json::array();
   for (const TableRef& table : progress.tables) {
-    const std::string told =
-        "; " + std::to_string(progress.done) + " of " + std::to_string(progress.tables.size()) + " tables were done";
+    const std::string told = "; " + std::to_string(progress.done) + " of " + std::to_string(progress.tables.size()) +
+                             " tables were completed";
     if (stopping_) co_return refuse(503, "the node is stopping" + told);
     Json line = {{"keyspace", table->keyspace}, {"table", table->name}};
     const Status status = progress.cancelled ? Status{} : co_await work_on_table(table, progress.work, line);
@@ -195,7 +195,7 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
   if (what == FileWork::scrub) co_await node_.known_damage().add_scrub(table->id, report.damage);
   CO_TRY_STATUS(done);
   if (fetched > 0)
-    report.damage.push_back(counted(fetched, "file") + " of the data set, fetched again: nothing is lost");
+    report.damage.push_back(counted(fetched, "file") + " of the data set downloaded again; no data was lost");
   told.update(file_work_json(report));
   co_return Status{};
 }

@@ -20,7 +20,7 @@ constexpr size_t kStatusBytesMax = 4096;
 Status expect_gateway(Disk& disk) {
   TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
   if (is_gateway) return {};
-  return fail(Errc::not_found, "this machine is no gateway that was started from Ringlet's own image");
+  return fail(Errc::not_found, "this machine is not a gateway running the Ringlet firmware image");
 }
 
 Result<std::string> read_status(Disk& disk) {
@@ -31,23 +31,24 @@ Result<std::string> read_status(Disk& disk) {
   TRY(const size_t bytes, file->read_now(0, text));
   text.resize(bytes);
   Json status = Json::parse(text, nullptr, false);
-  if (!status.is_object()) return fail(Errc::busy, "the gateway is just starting");
+  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
   TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
-  if (is_ordered) status["doing"] = "about to begin";
+  if (is_ordered) status["doing"] = "about to start";
   return dump(status);
 }
 
 Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
   TRY_STATUS(expect_gateway(disk));
   if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
-    return fail(Errc::invalid, "no update is as large as that");
+    return fail(Errc::invalid, "the update exceeds the limit of 128 MiB");
   TRY(const DiskSpace space, disk.space());
   if (space.free_bytes < piece.size() + kFreeBytesMin)
-    return fail(Errc::no_space, "the update does not fit on the disk beside the data");
+    return fail(Errc::no_space, "not enough free disk space for the update; delete snapshots or data first");
   TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
   TRY(const uint64_t size, file->size_now());
   if (at > size)
-    return fail(Errc::busy, "the piece before it is missing: there are " + std::to_string(size) + " bytes");
+    return fail(Errc::busy, "an earlier part of the update is missing: the gateway has received " +
+                                std::to_string(size) + " bytes");
   if (at < size) TRY_STATUS(file->truncate_now(at));
   TRY_STATUS(file->write_now(at, piece));
   return dump(Json{{"bytes", at + piece.size()}});

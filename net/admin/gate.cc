@@ -56,12 +56,12 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
   const SchemaRef schema = node_.catalog().schema();
   const bool open = !node_.logins().wanted(*schema);
   if (!changes_nothing(request) && from_another_page(request))
-    co_return std::unexpected(refuse(403, "another page may not do that"));
+    co_return std::unexpected(refuse(403, "cross-origin requests are not allowed"));
   if (open || need == Need::nothing) co_return Identity{};
   const auto credentials = request.header("authorization");
   Judged who = credentials ? co_await by_password(request, *credentials) : by_cookie(request);
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
-    co_return std::unexpected(refuse(403, who->name + " is no administrator, and only one may do that"));
+    co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
   co_return who;
 }
 
@@ -70,7 +70,7 @@ Task<Judged> Gate::by_password(const Request& request, std::string_view credenti
   const auto pair = credentials.starts_with(kScheme) ? from_base64(credentials.substr(kScheme.size())) : std::nullopt;
   const size_t colon = pair ? pair->find(':') : std::string::npos;
   if (colon == std::string::npos)
-    co_return std::unexpected(refuse_stranger(request, "the Authorization header is no Basic one"));
+    co_return std::unexpected(refuse_stranger(request, "the Authorization header must use the Basic scheme"));
   LoginRequest login = {pair->substr(0, colon), pair->substr(colon + 1), host_of(request.peer)};
   auto who = co_await node_.logins().log_in(std::move(login));
   if (who) co_return *std::move(who);
@@ -97,9 +97,9 @@ std::string_view Gate::cookie_of(const Request& request) const {
 
 Judged Gate::by_cookie(const Request& request) {
   const Session* session = sessions_.find(cookie_of(request), *node_.catalog().schema());
-  if (session == nullptr) return std::unexpected(refuse_stranger(request, "log in first"));
+  if (session == nullptr) return std::unexpected(refuse_stranger(request, "login required"));
   if (!changes_nothing(request) && request.header("x-ringlet-token") != std::string_view(session->token))
-    return std::unexpected(refuse(403, "this page is out of date: load it again"));
+    return std::unexpected(refuse(403, "the session token is missing or out of date; reload the page"));
   return session->identity;
 }
 

@@ -76,14 +76,15 @@ Response say(const char* what, bool yes, const std::string& why, const std::stri
 Task<Response> say_healthy(const HealthMonitor& monitor) {
   const Verdict& latest = monitor.latest();
   if (latest.healthy())
-    co_return say("healthy", monitor.healthy(), "The node does not get round to looking at itself.",
-                  "If it stays so, look at the disk, and at how busy the machine is.");
+    co_return say("healthy", monitor.healthy(), "The node's health check is overdue.",
+                  "If this persists, check the disk and the load on the machine.");
   co_return say("healthy", false, latest.findings.front().title, latest.findings.front().todo);
 }
 
 Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
   if (!node.logins().claim_code().empty() && node.catalog().schema()->access == nullptr)
-    co_return say("ready", false, "The node has no administrator yet.", "`ringlet role claim` makes the first one.");
+    co_return say("ready", false, "The node has no administrator yet.",
+                  "Run `ringlet role claim` to create the first one.");
   const Finding* against = monitor.latest().against_writes();
   co_return against == nullptr ? say("ready", true, {}, {}) : say("ready", false, against->title, against->todo);
 }

@@ -30,7 +30,7 @@ Result<std::optional<uint64_t>> count_of(const JsonBody& json, const char* name)
   const auto found = json.find(name);
   if (found == json.end()) return std::nullopt;
   if (found->is_number_unsigned()) return found->get<uint64_t>();
-  return fail(Errc::invalid, std::string("\"") + name + "\" must be a number that is not below 0");
+  return fail(Errc::invalid, std::string("\"") + name + "\" must be a non-negative integer");
 }
 
 }  // namespace ringlet::http

@@ -21,11 +21,11 @@ Result<Wanted> wanted_by(const Request& request) {
   if (const auto after = request.parameter("after")) {
     const auto [end, error] = std::from_chars(after->data(), after->data() + after->size(), wanted.after);
     if (error != std::errc{} || end != after->data() + after->size())
-      return fail(Errc::invalid, "'after' must be the number of a line");
+      return fail(Errc::invalid, "'after' must be a line number");
   }
   if (const auto level = request.parameter("level")) {
     const auto least = log_level_of(*level);
-    if (!least) return fail(Errc::invalid, "'level' can be debug, info, warning or error");
+    if (!least) return fail(Errc::invalid, "'level' must be debug, info, warning or error");
     wanted.least = *least;
   }
   return wanted;

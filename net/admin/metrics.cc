@@ -76,29 +76,28 @@ class Metrics {
 };
 
 void node_metrics(Metrics& m, const NodeReport& report, const Node& node) {
-  m.family("info", "gauge", "The node: always 1.");
+  m.family("info", "gauge", "Always 1; the labels identify the node.");
   m.value(uint64_t{1},
           {{"version", node.info().version}, {"name", node.info().name}, {"host_id", to_string(node.info().host_id)}});
   m.gauge("uptime_seconds", "Seconds since the node started.", static_cast<uint64_t>(report.uptime.nanos / 1000000000));
-  m.gauge("shards", "Threads that own data.", node.info().shards);
-  m.gauge("cql_connections", "Connected CQL clients.", report.cql.connections);
+  m.gauge("shards", "Number of shards (threads that own data).", node.info().shards);
+  m.gauge("cql_connections", "Open CQL connections.", report.cql.connections);
   m.counter("cql_requests_total", "CQL requests served.", report.cql.requests);
-  m.gauge("memory_limit_bytes", "The cap the node was given.", node.info().memory_bytes);
+  m.gauge("memory_limit_bytes", "Memory limit of the node (--memory).", node.info().memory_bytes);
   if (report.host.process_rss_bytes)
     m.gauge("memory_resident_bytes", "Resident memory of the process.", *report.host.process_rss_bytes);
-  m.counter("failed_syncs_total", "Syncs of files and folders that the medium refused.",
-            node.env().disk.failed_syncs());
-  m.gauge("disk_full", "1: writes are refused until there is room again.", report.disk_full ? 1 : 0);
-  m.gauge("clock_trusted", "1: the kernel or an operator says that the clock is right.",
+  m.counter("failed_syncs_total", "Failed fsync calls on files and directories.", node.env().disk.failed_syncs());
+  m.gauge("disk_full", "1 while writes are rejected because the disk is full.", report.disk_full ? 1 : 0);
+  m.gauge("clock_trusted", "1 if the kernel reports the clock as synchronized or an operator has confirmed it.",
           node.env().clock.trusted() ? 1 : 0);
-  m.gauge("clock_behind_data", "1: there are writes from later than the clock says. See `ringlet clock`.",
+  m.gauge("clock_behind_data", "1 if stored writes have timestamps later than the clock. See `ringlet clock`.",
           node.clock_mark().behind() ? 1 : 0);
-  m.gauge("future_sstables", "Files with timestamps that the clock has not reached: newer writes do not win over them.",
+  m.gauge("future_sstables", "Sstables with timestamps in the future, which override newer writes.",
           report.engine().future_sstables);
   if (report.disk) {
-    m.gauge("disk_total_bytes", "Size of the data directory's file system, without reserved blocks.",
+    m.gauge("disk_total_bytes", "Size of the data directory's file system, excluding reserved blocks.",
             report.disk->total_bytes);
-    m.gauge("disk_free_bytes", "Free to this process.", report.disk->free_bytes);
+    m.gauge("disk_free_bytes", "Disk space available to the node.", report.disk->free_bytes);
   }
 }
 
@@ -109,49 +108,51 @@ void process_metrics(Metrics& m, const NodeReport& report, const Node& node) {
     m.family_as(name, type, help);
     m.value(*value);
   };
-  tell("process_cpu_seconds_total", "counter", "Processor time of the process.", host.process_cpu_seconds);
+  tell("process_cpu_seconds_total", "counter", "CPU time used by the process.", host.process_cpu_seconds);
   tell("process_resident_memory_bytes", "gauge", "Resident memory of the process.", host.process_rss_bytes);
-  tell("process_open_fds", "gauge", "Open files and sockets.", host.process_files);
-  tell("process_max_fds", "gauge", "As many may be open.", host.process_files_max);
-  tell("process_start_time_seconds", "gauge", "When the process started, in seconds since 1970.",
+  tell("process_open_fds", "gauge", "Open file descriptors.", host.process_files);
+  tell("process_max_fds", "gauge", "Limit on open file descriptors.", host.process_files_max);
+  tell("process_start_time_seconds", "gauge", "Start time of the process in seconds since 1970.",
        std::optional(static_cast<uint64_t>(node.info().started.raw / 1000000)));
 }
 
 void health_metrics(Metrics& m, const Verdict& health) {
-  m.gauge("healthy", "1 while nothing is bad, as `ringlet status` and /healthz say.", health.healthy() ? 1 : 0);
-  m.family("finding", "gauge", "1 while this is found: /api/v1/health says what it means and what to do.");
+  m.gauge("healthy", "1 while the node is healthy, as reported by `ringlet status` and /healthz.",
+          health.healthy() ? 1 : 0);
+  m.family("finding", "gauge",
+           "1 while this health finding is active. /api/v1/health explains it and gives the remedy.");
   for (const std::string_view code : finding_codes())
     m.value(static_cast<uint64_t>(std::ranges::count(health.findings, code, &Finding::code)),
             {{"code", std::string(code)}});
   if (health.card_seconds_left)
-    m.gauge("card_seconds_left", "Until the memory card is worn out, at the pace of late.",
+    m.gauge("card_seconds_left", "Estimated time until the storage card wears out, at the recent write rate.",
             static_cast<uint64_t>(*health.card_seconds_left));
 }
 
 void statement_metrics(Metrics& m, const StatementCounts& counts) {
   m.family("statement_seconds", "histogram",
-           "Time to carry out the statements of clients. Where there are thousands a second, some are timed for all.");
+           "Execution time of client statements. At thousands of statements per second, it is sampled.");
   for (size_t k = 0; k < kStatementKinds; ++k) m.histogram(counts.kinds[k].times, {{"kind", kStatementKindNames[k]}});
   m.family("statement_errors_total", "counter",
-           "Statements that failed: timeout, refused for want of room, failed by the node, invalid.");
+           "Failed statements, by cause: timed out, rejected for lack of capacity, failed on the node, or invalid.");
   for (size_t k = 0; k < kStatementKinds; ++k)
     for (size_t f = 0; f < kFailureKinds; ++f)
       m.value(counts.kinds[k].failures[f], {{"kind", kStatementKindNames[k]}, {"error", kFailureKindNames[f]}});
   m.family("hops_total", "counter",
-           "Reads and writes of one partition that a driver sent to another node or shard than one which owns it.");
+           "Single-partition reads and writes that a driver sent to a node or shard that does not own the partition.");
   m.value(counts.node_hops, {{"to", "node"}});
   m.value(counts.shard_hops, {{"to", "shard"}});
 }
 
 void log_metrics(Metrics& m, const NodeReport& report, const Node& node) {
-  m.gauge("log_segments", "Commit log segments that are needed.", report.log.segments);
-  m.gauge("log_live_bytes", "Bytes of those segments.", report.log.live_bytes);
+  m.gauge("log_segments", "Live commit log segments.", report.log.segments);
+  m.gauge("log_live_bytes", "Size of the live commit log segments.", report.log.live_bytes);
   m.counter("log_written_bytes_total", "Bytes written to the commit log.", report.log.bytes_written);
   m.counter("log_records_total", "Records written to the commit log.", report.log.records);
-  m.counter("log_syncs_total", "Syncs of the commit log.", report.log.syncs);
-  m.gauge("log_replay_holes", "Damaged places that the last start found in the commit log.",
+  m.counter("log_syncs_total", "Fsyncs of the commit log.", report.log.syncs);
+  m.gauge("log_replay_holes", "Corrupt regions found in the commit log at the last start.",
           node.replay_report().holes.size());
-  m.gauge("quarantined_files", "Files that the last start moved to quarantine.", node.strays().quarantined.size());
+  m.gauge("quarantined_files", "Files moved to quarantine at the last start.", node.strays().quarantined.size());
 }
 
 void flash_metrics(Metrics& m, const NodeReport& report, const Node& node) {
@@ -160,19 +161,21 @@ void flash_metrics(Metrics& m, const NodeReport& report, const Node& node) {
     m.family(name, type, help);
     for (size_t i = 0; i < kWriteCauses; ++i) m.value(value(i), {{"cause", kWriteCauseNames[i]}});
   };
-  m.counter("user_written_bytes_total", "Bytes of the mutations that were applied, as they are encoded.",
-            engine.user_bytes);
+  m.counter("user_written_bytes_total", "Encoded size of the mutations applied.", engine.user_bytes);
   by_cause("flash_written_bytes_total", "counter", "Bytes written to flash.",
            [&](size_t i) { return report.written.by[i]; });
-  by_cause("flash_bytes_per_user_byte", "gauge", "Bytes written to flash for each byte that users wrote.",
+  by_cause("flash_bytes_per_user_byte", "gauge",
+           "Bytes written to flash per byte written by clients (write amplification).",
            [&](size_t i) { return report.per_user_byte(report.written.by[i]); });
-  by_cause("flash_last_day_bytes", "gauge", "Bytes written to flash in the last 24 hours of running.",
+  by_cause("flash_last_day_bytes", "gauge", "Bytes written to flash in the last 24 hours of uptime.",
            [&](size_t i) { return report.last_day.by[i]; });
   const uint64_t budget = node.flash().budget();
-  m.gauge("flash_write_budget_bytes", "Bytes a day that compaction keeps to; 0: no bound.", budget);
-  m.gauge("flash_over_budget", "1 while more than the daily budget was written.", report.over_budget(budget) ? 1 : 0);
-  m.gauge("compactions_held", "Tables with a compaction that waits for the daily budget.", engine.compactions_held);
-  m.counter("compactions_pressed_total", "Compactions that did not wait, because too many files had piled up.",
+  m.gauge("flash_write_budget_bytes", "Daily write budget that limits compaction; 0 means no limit.", budget);
+  m.gauge("flash_over_budget", "1 while the daily write budget is exceeded.", report.over_budget(budget) ? 1 : 0);
+  m.gauge("compactions_held", "Tables whose compaction is postponed by the daily write budget.",
+          engine.compactions_held);
+  m.counter("compactions_pressed_total",
+            "Compactions run despite the write budget because too many sstables had accumulated.",
             engine.compactions_pressed);
 }
 
@@ -185,19 +188,20 @@ void per_shard(Metrics& m, const NodeReport& report, std::string_view name, std:
 }
 
 void ring_metrics(Metrics& m, const RingReport& ring) {
-  m.gauge("hint_bytes", "Writes that other nodes have missed, kept on this node's disk.", ring.hint_bytes);
-  m.counter("hints_lost_total", "Hints that were too many, too old or damaged: a repair brings their writes.",
+  m.gauge("hint_bytes", "Size of the hints stored on this node for writes that other nodes missed.", ring.hint_bytes);
+  m.counter("hints_lost_total",
+            "Hints dropped because of the size limit, age or corruption. A repair delivers their writes.",
             ring.hints_lost);
-  m.family("peer_up", "gauge", "1 while that node answers this one.");
+  m.family("peer_up", "gauge", "1 while the peer responds to this node.");
   for (const RingReport::Peer& peer : ring.peers) m.value(uint64_t{peer.answers}, {{"peer", peer.address}});
-  m.family("peer_clock_ahead_seconds", "gauge", "How far that node's clock is ahead of this one's.");
+  m.family("peer_clock_ahead_seconds", "gauge", "How far the peer's clock is ahead of this node's.");
   for (const RingReport::Peer& peer : ring.peers)
     m.value(static_cast<double>(peer.clock_ahead_s), {{"peer", peer.address}});
 }
 
 void backup_metrics(Metrics& m, const BackupState& backups) {
-  m.gauge("backups_on", "Are incremental backups switched on?", backups.on ? 1 : 0);
-  m.gauge("backups_gap", "They are on and cannot be made: 1 until they begin again.",
+  m.gauge("backups_on", "1 while incremental backups are enabled.", backups.on ? 1 : 0);
+  m.gauge("backups_gap", "1 while incremental backups are enabled but failing.",
           backups.on && !backups.linking ? 1 : 0);
 }
 
@@ -214,16 +218,19 @@ void uplink_metrics(Metrics& m, const NodeReport& report) {
   using R = const UplinkReport&;
   per_uplink(m, report, "uplink_waiting_rows", "gauge", "Rows that the target has not acknowledged.",
              [](R r) { return r.waiting_rows; });
-  per_uplink(m, report, "uplink_waiting_bytes", "gauge", "Their bytes, here.", [](R r) { return r.waiting_bytes; });
+  per_uplink(m, report, "uplink_waiting_bytes", "gauge", "Local size of the rows that the target has not acknowledged.",
+             [](R r) { return r.waiting_bytes; });
   per_uplink(m, report, "uplink_sent_rows_total", "counter", "Statements that the target has acknowledged.",
              [](R r) { return r.sent_rows; });
-  per_uplink(m, report, "uplink_sent_bytes_total", "counter", "Bytes of their values.",
+  per_uplink(m, report, "uplink_sent_bytes_total", "counter", "Size of the values that the target has acknowledged.",
              [](R r) { return r.sent_bytes; });
   per_uplink(m, report, "uplink_refused_rows", "gauge",
-             "Rows that the target does not take, until somebody takes note.", [](R r) { return r.refused_rows; });
-  per_uplink(m, report, "uplink_lost_rows", "gauge", "Rows that waited too long or were too many, until then.",
+             "Rows that the target rejected, until cleared by `ringlet uplink noted`.",
+             [](R r) { return r.refused_rows; });
+  per_uplink(m, report, "uplink_lost_rows", "gauge",
+             "Rows dropped by the backlog's size or age limit, until cleared by `ringlet uplink noted`.",
              [](R r) { return r.losses.rows; });
-  per_uplink(m, report, "uplink_trouble", "gauge", "1: something does not get through.",
+  per_uplink(m, report, "uplink_trouble", "gauge", "1 while the uplink has a delivery problem.",
              [](R r) { return r.trouble.empty() ? 0 : 1; });
 }
 
@@ -234,55 +241,57 @@ void rollup_metrics(Metrics& m, const NodeReport& report) {
     m.family(name, type, help);
     for (R one : report.rollups) m.value(get(one), {{"keyspace", one.keyspace}, {"table", one.target}});
   };
-  each("rollup_written_windows_total", "counter", "Rows that a roll-up has written, for late rows again.",
+  each("rollup_written_windows_total", "counter", "Windows written by the roll-up, including rewrites for late rows.",
        [](R r) { return r.written_windows; });
-  each("rollup_open_windows", "gauge", "Windows that have changes, and are not written yet.",
+  each("rollup_open_windows", "gauge", "Windows with changes that are not written yet.",
        [](R r) { return r.open_windows; });
-  each("rollup_trouble", "gauge", "1: the roll-up is not filled.", [](R r) { return uint64_t{!r.trouble.empty()}; });
+  each("rollup_trouble", "gauge", "1 while an error prevents the roll-up from being updated.",
+       [](R r) { return uint64_t{!r.trouble.empty()}; });
 }
 
 void shard_metrics(Metrics& m, const NodeReport& report) {
   using S = const ShardReport&;
   per_shard(m, report, "writes_total", "counter", "Mutations applied.", [](S s) { return s.engine.writes; });
-  per_shard(m, report, "reads_total", "counter", "Reads begun.", [](S s) { return s.engine.reads; });
-  per_shard(m, report, "memtable_bytes", "gauge", "Memory of memtables.", [](S s) { return s.memtable_bytes; });
-  per_shard(m, report, "flushes_total", "counter", "Memtables written as sstables.",
+  per_shard(m, report, "reads_total", "counter", "Reads started.", [](S s) { return s.engine.reads; });
+  per_shard(m, report, "memtable_bytes", "gauge", "Memory used by memtables.", [](S s) { return s.memtable_bytes; });
+  per_shard(m, report, "flushes_total", "counter", "Memtables flushed to sstables.",
             [](S s) { return s.engine.flushes; });
   per_shard(m, report, "flush_bytes_total", "counter", "Bytes written by flushes.",
             [](S s) { return s.engine.flush_bytes; });
-  per_shard(m, report, "pending_flushes", "gauge", "Memtables that wait to be written.",
+  per_shard(m, report, "pending_flushes", "gauge", "Memtables waiting to be flushed.",
             [](S s) { return s.engine.pending_flushes; });
-  per_shard(m, report, "left_batches", "gauge", "Logged batches that were applied in part and are tried again.",
+  per_shard(m, report, "left_batches", "gauge", "Partially applied logged batches that are being retried.",
             [](S s) { return s.engine.left_batches; });
-  per_shard(m, report, "compactions_total", "counter", "Compactions done.", [](S s) { return s.engine.compactions; });
+  per_shard(m, report, "compactions_total", "counter", "Compactions completed.",
+            [](S s) { return s.engine.compactions; });
   per_shard(m, report, "compaction_read_bytes_total", "counter", "Bytes read by compaction.",
             [](S s) { return s.engine.compaction_read_bytes; });
   per_shard(m, report, "compaction_written_bytes_total", "counter", "Bytes written by compaction.",
             [](S s) { return s.engine.compaction_written_bytes; });
   per_shard(m, report, "merged_for_reads_bytes_total", "counter",
-            "Of those, by merges that reads asked for beyond what writing needs.",
+            "Bytes written by extra compactions that were triggered by reads.",
             [](S s) { return s.engine.merged_for_reads_bytes; });
-  per_shard(m, report, "file_tasks", "gauge", "Compactions and other work on files that runs.",
+  per_shard(m, report, "file_tasks", "gauge", "Running compactions and other sstable tasks.",
             [](S s) { return uint64_t{s.tasks.size()}; });
-  per_shard(m, report, "pending_compactions", "gauge", "Compactions that wait or run.",
+  per_shard(m, report, "pending_compactions", "gauge", "Compactions waiting or running.",
             [](S s) { return s.engine.pending_compactions; });
-  per_shard(m, report, "writes_slowed_total", "counter", "Writes that waited for compaction to keep up.",
+  per_shard(m, report, "writes_slowed_total", "counter", "Writes delayed because compaction was lagging.",
             [](S s) { return s.engine.writes_slowed; });
-  per_shard(m, report, "writes_refused_behind_total", "counter", "Writes refused for compaction that did not keep up.",
+  per_shard(m, report, "writes_refused_behind_total", "counter", "Writes rejected because compaction was lagging.",
             [](S s) { return s.engine.writes_refused_behind; });
-  per_shard(m, report, "reads_refused_total", "counter", "Reads refused for want of memory.",
+  per_shard(m, report, "reads_refused_total", "counter", "Reads rejected for lack of memory.",
             [](S s) { return s.engine.reads_refused; });
-  per_shard(m, report, "cache_hits_total", "counter", "Blocks found in the cache.",
+  per_shard(m, report, "cache_hits_total", "counter", "Blocks found in the block cache.",
             [](S s) { return s.engine.cache.hits; });
-  per_shard(m, report, "cache_misses_total", "counter", "Blocks read from files.",
+  per_shard(m, report, "cache_misses_total", "counter", "Blocks read from sstables because they were not cached.",
             [](S s) { return s.engine.cache.misses; });
-  per_shard(m, report, "cache_bytes", "gauge", "Memory of the block cache.", [](S s) { return s.engine.cache.bytes; });
-  per_shard(m, report, "cache_pinned_bytes", "gauge", "Of it, tables that are in_memory.",
+  per_shard(m, report, "cache_bytes", "gauge", "Memory used by the block cache.",
+            [](S s) { return s.engine.cache.bytes; });
+  per_shard(m, report, "cache_pinned_bytes", "gauge", "Block cache memory pinned by in_memory tables.",
             [](S s) { return s.engine.cache.pinned_bytes; });
-  per_shard(
-      m, report, "cache_pins_refused_total", "counter",
-      "Blocks of tables that are in_memory for which their half of the cache had no room: give the node more --memory.",
-      [](S s) { return s.engine.cache.pins_refused; });
+  per_shard(m, report, "cache_pins_refused_total", "counter",
+            "Blocks of in_memory tables that did not fit in their half of the cache. Increase --memory.",
+            [](S s) { return s.engine.cache.pins_refused; });
 }
 
 template <class Get>
@@ -295,19 +304,21 @@ void per_table(Metrics& m, const NodeReport& report, std::string_view name, std:
 
 void table_metrics(Metrics& m, const NodeReport& report) {
   using C = const TableCounts&;
-  per_table(m, report, "table_memtable_bytes", "gauge", "Memory of the table's memtables.",
+  per_table(m, report, "table_memtable_bytes", "gauge", "Memory used by the table's memtables.",
             [](C c) { return c.memtable_bytes; });
-  per_table(m, report, "table_sstables", "gauge", "Files of the table.", [](C c) { return c.sstables; });
-  per_table(m, report, "table_damaged_sstables", "gauge", "Files that a merge could not read: run `ringlet scrub`.",
-            [](C c) { return c.damaged_sstables; });
-  per_table(m, report, "table_sstable_bytes", "gauge", "Bytes of those files.", [](C c) { return c.sstable_bytes; });
-  per_table(m, report, "table_rows_stored", "gauge", "Rows in files, older versions of a row included.",
+  per_table(m, report, "table_sstables", "gauge", "Number of sstables of the table.", [](C c) { return c.sstables; });
+  per_table(m, report, "table_damaged_sstables", "gauge",
+            "Sstables that compaction could not read. Run `ringlet scrub`.", [](C c) { return c.damaged_sstables; });
+  per_table(m, report, "table_sstable_bytes", "gauge", "Size of the table's sstables.",
+            [](C c) { return c.sstable_bytes; });
+  per_table(m, report, "table_rows_stored", "gauge", "Rows in the table's sstables, including older versions of a row.",
             [](C c) { return c.rows; });
-  per_table(m, report, "table_flushed_bytes_total", "counter", "Bytes that flushes wrote to files of the table.",
+  per_table(m, report, "table_flushed_bytes_total", "counter", "Bytes written to the table's sstables by flushes.",
             [](C c) { return c.bytes_flushed; });
-  per_table(m, report, "table_compacted_bytes_total", "counter", "Bytes that compactions wrote to files of the table.",
-            [](C c) { return c.bytes_compacted; });
-  per_table(m, report, "table_tombstones", "gauge", "Deletions in files.", [](C c) { return c.tombstones; });
+  per_table(m, report, "table_compacted_bytes_total", "counter",
+            "Bytes written to the table's sstables by compactions.", [](C c) { return c.bytes_compacted; });
+  per_table(m, report, "table_tombstones", "gauge", "Tombstones in the table's sstables.",
+            [](C c) { return c.tombstones; });
 }
 
 }  // namespace

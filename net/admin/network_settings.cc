@@ -72,7 +72,7 @@ bool are_addresses(std::string_view text) {
 }
 
 std::unexpected<Error> refuse(const char* what, const std::string& value, const char* like) {
-  return fail(Errc::invalid, std::string(what) + " '" + value + "' makes no sense: it is like " + like);
+  return fail(Errc::invalid, std::string(what) + " '" + value + "' is invalid: expected a value such as " + like);
 }
 
 }  // namespace
@@ -85,13 +85,13 @@ Status check_network(const NetworkSettings& s) {
     const auto router = host_address(s.router);
     const Subnet within = subnet.value_or(Subnet{});  // without an address of its own any will do
     if (!router || ((*router ^ within.address) & within.mask) != 0)
-      return refuse("the router", s.router, "192.168.1.1, in the network of the address");
+      return refuse("the router", s.router, "192.168.1.1, in the same subnet as the address");
   }
   if (s.dns.size() > kValueBytesMax || !are_addresses(s.dns))
-    return refuse("the name server", s.dns, "192.168.1.1, with blanks between several");
+    return refuse("the DNS server", s.dns, "192.168.1.1, or several separated by spaces");
   const auto of_host = [](char c) { return is_letter_or_digit(c) || std::string_view(".:-[],").contains(c); };
   if (s.time.size() > kValueBytesMax || !std::ranges::all_of(s.time, of_host))
-    return refuse("the time server", s.time, "time.example.com, with commas between several");
+    return refuse("the time server", s.time, "time.example.com, or several separated by commas");
   return {};
 }
 
@@ -124,11 +124,11 @@ Json network_json(const NetworkSettings& settings) {
 
 Result<NetworkSettings> read_network_json(const Json& json) {
   NetworkSettings settings;
-  if (!json.is_object()) return fail(Errc::invalid, "the network's settings are missing");
+  if (!json.is_object()) return fail(Errc::invalid, "\"network\" must be an object with the network settings");
   for (const auto& [name, value] : json.items()) {
     const auto field = std::ranges::find(kFields, std::string_view(name), &Field::name);
     if (field == std::end(kFields) || !value.is_string())
-      return fail(Errc::invalid, "the network has no setting '" + name + "' of that kind");
+      return fail(Errc::invalid, "the network setting '" + name + "' is unknown or is not a string");
     settings.*field->value = trimmed(value.get_ref<const std::string&>());
   }
   TRY_STATUS(check_network(settings));

@@ -87,7 +87,8 @@ Task<Response> show_ring(Node& node) {
       const RingKeeper::Sight sight = node.ring_keeper().sight_of(entry.id);
       json["state"] = sight.answers ? "up" : "down";
       json["since_ms"] = sight.since.raw / 1000;
-      if (sight.has_lost_data) json["trouble"] = "its data is lost, it seems: another node is at its address";
+      if (sight.has_lost_data)
+        json["trouble"] = "it appears to have lost its data: a different node responds at its address";
       if (sight.is_full) json["trouble"] = "its disk is full";
       if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;
     }
@@ -111,7 +112,7 @@ Task<Response> invite(const Request& request, Node& node) {
   if (uses == 0 || uses > kUsesMax || hours == 0 || hours > kHoursMax)
     co_return refuse(
         400,
-        R"(the body must be {"uses": 1 to 256, "hours": 1 to 720, "replaces": an address or id}, or leave out any)");
+        R"(the body must be {"uses": 1 to 256, "hours": 1 to 720, "replaces": an address or ID}; all are optional)");
   const bool replaces = json.is_object() && json.contains("replaces") && json["replaces"].is_string();
   const auto token =
       co_await node.invitations().invite(uses, hours, replaces ? json["replaces"].get<std::string>() : "");
@@ -122,7 +123,7 @@ Task<Response> invite(const Request& request, Node& node) {
 Task<Response> let_go(const Request& request, Node& node) {
   const Json json = parse_json(request.body);
   if (!json.is_object() || !json.contains("leaves") || !json["leaves"].is_string())
-    co_return refuse(400, R"(the body must be {"leaves": an address or id; "" is this node})");
+    co_return refuse(400, R"(the body must be {"leaves": an address or ID, or "" for this node})");
   const Status begun = co_await node.ring_keeper().let_go(json["leaves"].get<std::string>());
   if (!begun) co_return refuse(begun.error());
   co_return co_await show_ring(node);

@@ -30,7 +30,7 @@ std::string rollups_json(const Rollups& rollups) {
 Result<std::vector<std::string>> words_of(const Json& json, const char* name) {
   std::vector<std::string> words;
   for (const Json& word : json.value(name, Json::array())) {
-    if (!word.is_string()) return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of words");
+    if (!word.is_string()) return fail(Errc::invalid, "\"" + std::string(name) + "\" must be a list of strings");
     words.push_back(word.get<std::string>());
   }
   return words;

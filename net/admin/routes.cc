@@ -47,8 +47,8 @@ const Routes::Route* Routes::find(const Request& request, Response& refusal) con
     if (route.method == method) return &route;
     allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
   }
-  refusal = allowed.empty() ? refuse(404, "there is nothing at this path")
-                            : refuse(405, "only " + allowed + " is allowed here");
+  refusal =
+      allowed.empty() ? refuse(404, "no such path") : refuse(405, "only " + allowed + " is allowed for this path");
   if (!allowed.empty()) refusal.headers.emplace_back("Allow", std::move(allowed));
   return nullptr;
 }
@@ -60,8 +60,8 @@ Task<Response> Routes::handle(const Request& request) const {
   // Whoever knows a name that leads here learns no more by it than that something answers.
   const bool tells_nothing = route->need == Need::nothing && route->method == "GET";
   if (!tells_nothing && !is_own_host(request.header("host").value_or("localhost"), hosts_))
-    co_return refuse(403,
-                     "this node does not know itself by that name: ask by its address, or start it with --host-names");
+    co_return refuse(
+        403, "the Host header is not a known name of this node: use its address, or add the name to --host-names");
   const auto who = co_await let_in_(request, route->need);
   if (!who) co_return who.error();
   Response response = co_await route->handler(request, *who);

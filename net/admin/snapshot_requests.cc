@@ -18,8 +18,7 @@ Result<TableScope> scope_of(const Json& json) {
   TableScope scope;
   TRY(scope.keyspace, string_of(json, "keyspace"));
   TRY(scope.table, string_of(json, "table"));
-  if (scope.keyspace.empty() && !scope.table.empty())
-    return fail(Errc::invalid, "a table needs its keyspace beside it");
+  if (scope.keyspace.empty() && !scope.table.empty()) return fail(Errc::invalid, "\"table\" requires \"keyspace\"");
   return scope;
 }
 
@@ -139,7 +138,7 @@ Task<Result<std::string>> take_snapshot(std::string body, Node& node) {
   CO_TRY(const Json json, parse_body(body));
   if (const auto hours = json.find("auto_hours"); hours != json.end()) {
     if (!hours->is_number_unsigned() || hours->get<uint64_t>() > UINT32_MAX || json.size() != 1)
-      co_return fail(Errc::invalid, "\"auto_hours\" must be a number of hours, and stand alone");
+      co_return fail(Errc::invalid, "\"auto_hours\" must be a number of hours and the only field in the body");
     node.auto_snapshots().set_hours(hours->get<uint32_t>());
     co_return dump(Json{{"auto_hours", node.auto_snapshots().hours()}});
   }
@@ -177,14 +176,14 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   request.undo_losses = undo_losses.value_or(false);
   request.replace = replace.value_or(false);
   if (!request.backups && request.undo_losses)
-    co_return fail(Errc::invalid, "\"undo_losses\" is about backups: say \"backups\": true");
+    co_return fail(Errc::invalid, "\"undo_losses\" requires \"backups\": true");
   CO_TRY(request.snapshot, string_of(json, "name"));
   if (const auto as = json.find("as"); as != json.end()) {
     if (!as->is_object()) co_return fail(Errc::invalid, "\"as\" must be {\"keyspace\": ..., \"table\": ...}");
     CO_TRY(request.as_keyspace, string_of(*as, "keyspace"));
     CO_TRY(request.as_table, string_of(*as, "table"));
     if (request.as_keyspace.empty() || request.as_table.empty())
-      co_return fail(Errc::invalid, "\"as\" needs a keyspace and a table");
+      co_return fail(Errc::invalid, "\"as\" requires a keyspace and a table");
   }
   CO_TRY(const RestoredRing ring, co_await node.ring_snapshots().restore(request));
   const RestoreReport& restored = ring.report;
@@ -220,7 +219,7 @@ Task<Result<std::string>> clear_backups(std::string body, Node& node) {
 }
 
 std::string name_in(const Json& told) {
-  return told["name"].is_string() ? told["name"].get<std::string>() : std::string("without a name");
+  return told["name"].is_string() ? told["name"].get<std::string>() : std::string("(unnamed)");
 }
 
 using Asked = Task<Result<std::string>> (*)(std::string body, Node& node);
@@ -237,7 +236,7 @@ Task<Response> SnapshotRequests::restore(const Request& request) {
   if (!json.is_object() || json.value("wait", Json()) != Json(false))
     co_return co_await carry_out(restore_snapshot, request.body, node_);
   if (node_.snapshots().progress() || behind_.running() > 0)
-    co_return refuse(409, "other work on snapshots is under way; try again when it is done");
+    co_return refuse(409, "another snapshot operation is in progress; retry when it has finished");
   last_ = "null";
   behind_.spawn(restore_behind(request.body));
   co_return co_await show_restore();
@@ -248,11 +247,10 @@ Task<void> SnapshotRequests::restore_behind(std::string body) {
   const auto done = co_await restore_snapshot(std::move(body), node_);
   if (done) {
     told.update(Json::parse(*done));
-    node_.env().log.info("backup", "the snapshot " + name_in(told) + " is restored");
+    node_.env().log.info("backup", "restored the snapshot " + name_in(told));
   } else {
     told["error"] = done.error().detail;
-    node_.env().log.error("backup",
-                          "nothing was restored of the snapshot " + name_in(told) + ": " + done.error().detail);
+    node_.env().log.error("backup", "failed to restore the snapshot " + name_in(told) + ": " + done.error().detail);
   }
   last_ = dump(told);
 }

@@ -49,7 +49,7 @@ Result<Wish> wish_of(const Request& request) {
   wish.sort = request.parameter("sort").value_or("name");
   if (wish.sort != "name" &&
       std::ranges::none_of(kMeasures, [&](const auto& known) { return known.first == wish.sort; }))
-    return fail(Errc::invalid, "tables are sorted by name, size, rows, tombstones, files or memory");
+    return fail(Errc::invalid, "'sort' must be name, size, rows, tombstones, files or memory");
   wish.backwards = request.parameter("backwards") == "1";
   TRY(wish.from, number_of(request, "from", 0));
   TRY(wish.count, number_of(request, "count", SIZE_MAX));

@@ -44,7 +44,8 @@ class TraceReader {
     CO_TRY(const auto sessions,
            co_await select("SELECT started_at, duration, request, client, parameters['query'], "
                            "parameters['consistency_level'] FROM system_traces.sessions WHERE session_id = "));
-    if (sessions.empty()) co_return fail(Errc::not_found, "there is no trace " + to_string(id_) + ", or not yet");
+    if (sessions.empty())
+      co_return fail(Errc::not_found, "there is no trace " + to_string(id_) + "; it may not have been written yet");
     CO_TRY(const auto events, co_await select("SELECT source_elapsed, thread, activity FROM system_traces.events "
                                               "WHERE session_id = "));
     co_return dump(traces(span(sessions.front(), events)));
@@ -102,7 +103,7 @@ class TraceReader {
 
 Task<Response> show_trace(const Request& request, const Identity& who, Node& node) {
   const auto id = parse_uuid(std::string_view(request.path).substr(kPath.size()));
-  if (!id) co_return refuse(400, "a trace's id is a uuid, as system_traces.sessions has it");
+  if (!id) co_return refuse(400, "the trace ID must be a UUID from system_traces.sessions");
   TraceReader reader(node, who, *id);
   co_return answer(co_await reader.read());
 }

@@ -57,18 +57,19 @@ Task<Result<std::string>> list_uplinks(Node& node) {
 
 Result<UplinkHost> host_of(const Json& json) {
   UplinkHost host;
-  if (!json.is_object()) return fail(Errc::invalid, "each of \"to\" must be {\"host\": ..., \"port\": ...}");
+  if (!json.is_object()) return fail(Errc::invalid, "each entry of \"to\" must be {\"host\": ..., \"port\": ...}");
   TRY(host.host, string_of(json, "host"));
   TRY(const auto port, count_of(json, "port"));
   if (host.host.empty() || port.value_or(1) == 0 || port.value_or(1) > UINT16_MAX)
-    return fail(Errc::invalid, "\"to\" has an address without a host, or with a port that is none");
+    return fail(Errc::invalid, "an entry of \"to\" has no host or an invalid port");
   if (port) host.port = static_cast<uint16_t>(*port);
   return host;
 }
 
 Result<UplinkTable> table_of(const Json& json) {
   UplinkTable table;
-  if (!json.is_object()) return fail(Errc::invalid, "each of \"tables\" must be {\"keyspace\": ..., \"table\": ...}");
+  if (!json.is_object())
+    return fail(Errc::invalid, "each entry of \"tables\" must be {\"keyspace\": ..., \"table\": ...}");
   TRY(table.keyspace, string_of(json, "keyspace"));
   TRY(table.table, string_of(json, "table"));
   TRY(table.route.keyspace, string_of(json, "to_keyspace"));
@@ -78,7 +79,7 @@ Result<UplinkTable> table_of(const Json& json) {
   TRY(table.route.where, string_of(json, "where"));
   const Json columns = json.value("columns", Json::array());
   for (const Json& column : columns) {
-    if (!column.is_string()) return fail(Errc::invalid, "\"columns\" must be names");
+    if (!column.is_string()) return fail(Errc::invalid, "\"columns\" must be a list of column names");
     table.route.columns.push_back(column.get<std::string>());
   }
   return table;

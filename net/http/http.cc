@@ -70,10 +70,10 @@ RequestParser::Next RequestParser::next() {
   if (in_body_) return next_body();
   const size_t end = buffer_.find(kHeadEnd);
   if (end == Bytes::npos) {
-    if (buffer_.size() > kHttpHeadBytesMax) return refuse(431, "the request's head is too large");
+    if (buffer_.size() > kHttpHeadBytesMax) return refuse(431, "the request headers are too large");
     return Next::more_bytes;
   }
-  if (end > kHttpHeadBytesMax) return refuse(431, "the request's head is too large");
+  if (end > kHttpHeadBytesMax) return refuse(431, "the request headers are too large");
   request_ = {};
   body_bytes_ = 0;
   if (!read_head(BytesView(buffer_).substr(0, end + kLineEnd.size()))) return Next::refused;
@@ -113,7 +113,7 @@ bool RequestParser::read_request_line(std::string_view line) {
   if (!is_token(method) || target.empty() || target[0] != '/' || !std::ranges::all_of(target, is_target_char))
     return false;
   if (version != "HTTP/1.1" && version != "HTTP/1.0") {
-    if (version.starts_with("HTTP/")) refuse(505, "only HTTP/1.1 and HTTP/1.0 are spoken here");
+    if (version.starts_with("HTTP/")) refuse(505, "only HTTP/1.1 and HTTP/1.0 are supported");
     return false;
   }
   minor_zero_ = version == "HTTP/1.0";
@@ -138,9 +138,11 @@ bool RequestParser::judge_headers() {
   const auto times = [this](std::string_view name) {
     return std::ranges::count_if(request_.headers, [name](const auto& header) { return header.first == name; });
   };
-  if (times("host") > 1 || (times("host") == 0 && !minor_zero_)) return refuse(400, "one Host header is needed"), false;
-  if (times("transfer-encoding") != 0) return refuse(501, "send a Content-Length instead of a transfer coding"), false;
-  if (times("expect") != 0) return refuse(417, "send the body without waiting"), false;
+  if (times("host") > 1 || (times("host") == 0 && !minor_zero_))
+    return refuse(400, "exactly one Host header is required"), false;
+  if (times("transfer-encoding") != 0)
+    return refuse(501, "Transfer-Encoding is not supported; send Content-Length instead"), false;
+  if (times("expect") != 0) return refuse(417, "the Expect header is not supported; send the body without it"), false;
   if (times("content-length") > 1) return refuse(400, "more than one Content-Length"), false;
   if (!read_length()) return false;
   const std::string connection = lower_case(request_.header("connection").value_or(""));
@@ -153,10 +155,10 @@ bool RequestParser::read_length() {
   if (!length) return true;
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   if (length->empty() || length->size() > 18 || !std::ranges::all_of(*length, is_digit))
-    return refuse(400, "Content-Length is no number"), false;
+    return refuse(400, "Content-Length is not a number"), false;
   uint64_t bytes = 0;
   for (const char c : *length) bytes = bytes * 10 + static_cast<uint64_t>(c - '0');
-  if (bytes > kLargeBodyBytesMax) return refuse(413, "the request's body is too large"), false;
+  if (bytes > kLargeBodyBytesMax) return refuse(413, "the request body is too large"), false;
   body_bytes_ = static_cast<size_t>(bytes);
   return true;
 }

@@ -17,8 +17,8 @@ Response refusal_response(const Refusal& refusal) {
 Response ask_for_tls(const Request& request) {
   const auto host = request.header("host");
   if (request.method != "GET" || !host)
-    return refusal_response({403, "this node answers other machines over https:// alone"});
-  Response response = refusal_response({308, "this page is at https://"});
+    return refusal_response({403, "this node requires https:// for connections from other machines"});
+  Response response = refusal_response({308, "this page requires https://"});
   response.headers.emplace_back("Location", "https://" + std::string(*host) + request.path);
   return response;
 }
@@ -97,7 +97,7 @@ Task<void> HttpServer::converse(Connection& connection) {
     switch (parser.next()) {
       case RequestParser::Next::more_bytes: {
         if (!make_room(connection, parser.body_bytes())) {
-          const Response busy = refusal_response({503, "too many large requests at a time: try again"});
+          const Response busy = refusal_response({503, "too many large requests in progress; retry later"});
           (void)co_await answer(connection, busy, false, false);
           co_return;
         }

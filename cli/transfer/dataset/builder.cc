@@ -75,7 +75,8 @@ Result<std::vector<Input>> files_in(const std::string& from) {
   }
   std::vector<Input> inputs;
   for (const std::string& path : paths) {
-    if (path == "-") return fail(Errc::config, "--from reads files: each part of a data set reads all of them");
+    if (path == "-")
+      return fail(Errc::config, "--from cannot read stdin, because each part of a data set reads all of the input");
     const auto text = TextInput::open(path, Encoding::utf8);
     if (text) {
       inputs.push_back({path, (*text)->bytes()});
@@ -90,9 +91,9 @@ Result<std::vector<Input>> files_in(const std::string& from) {
       TRY(const auto one, TextInput::open(path + "/" + name, Encoding::utf8));
       inputs.push_back({path + "/" + name, one->bytes()});
     }
-    if (inputs.size() == before) return fail(Errc::not_found, "the folder " + path + " holds no file");
+    if (inputs.size() == before) return fail(Errc::not_found, "the directory " + path + " contains no files");
   }
-  if (inputs.empty()) return fail(Errc::config, "--from names no file");
+  if (inputs.empty()) return fail(Errc::config, "--from specifies no files");
   return inputs;
 }
 
@@ -221,7 +222,7 @@ class Build {
     const auto fields = fields_of_header(header, all_.columns);
     if (!fields)
       return fail(Errc::invalid,
-                  input.path + ": " + fields.error().detail + "; --columns NAME,... takes those that it names alone");
+                  input.path + ": " + fields.error().detail + "; use --columns NAME,... to read only some columns");
     FileColumns file;
     std::vector<size_t> wanted;
     for (size_t i = 0; i < fields->size(); ++i) {
@@ -281,7 +282,7 @@ class Build {
     const std::string problem = path + ": " + what + " " + std::to_string(number) + ": " + error.detail;
     if (++refused_ > options_.errors_max)
       return fail(Errc::invalid,
-                  problem + (options_.errors_max == 0 ? " (--max-errors N lets N rows be refused)" : ""));
+                  problem + (options_.errors_max == 0 ? " (use --max-errors N to tolerate N rejected rows)" : ""));
     progress_.clear();
     if (refused_ <= 10) std::fprintf(stderr, "dataset build: %s\n", problem.c_str());
     return {};
@@ -313,7 +314,7 @@ uint8_t bits_for(uint64_t input_bytes, uint64_t file_bytes) {
 
 Result<BuildSummary> build_data_set(const BuildOptions& options) {
   const auto name = TableName::parse(options.table);
-  if (!name) return fail(Errc::config, "name the table as KEYSPACE.TABLE, not '" + options.table + "'");
+  if (!name) return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   TRY(TableFile table, read_table_file(options.schema_file, *name));
   TRY(std::vector<Input> inputs, files_in(options.from));
   uint64_t bytes = 0;
@@ -322,15 +323,16 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
   summary.manifest.table = table.table;
   summary.manifest.bits = bits_for(bytes, options.file_bytes);
   if (options.parts > uint32_t{1} << summary.manifest.bits)
-    return fail(Errc::config, "so little input has " + std::to_string(1u << summary.manifest.bits) +
-                                  " files: make no more parts of it than that");
+    return fail(Errc::config, "too many parts: input of this size yields only " +
+                                  std::to_string(1u << summary.manifest.bits) +
+                                  " files, and each part needs at least one");
   TRY(const auto out, OsDisk::open(options.out));
   if (const auto there = out->exists(std::string(kDataSetManifest)); there && *there)
-    return fail(Errc::exists, options.out + " holds a data set already: name another folder with --out");
+    return fail(Errc::exists, options.out + " already contains a data set: specify another directory with --out");
   const std::string part = part_name(options.part, options.parts), work = part + ".building";
   TRY(const auto folder, OsDisk::open(options.out + "/" + work));
   auto lock = folder->lock("LOCK");
-  if (!lock) return fail(lock.error().code, "another process builds " + part + " in " + options.out);
+  if (!lock) return fail(lock.error().code, "another process is building " + part + " in " + options.out);
   TRY_STATUS(clear_folder(*folder, ""));
   TRY(const std::string first_line, options.parts > 1 ? input_line(inputs) : "{");
   TRY(const auto temp, OsDisk::open(options.temp.empty() ? options.out + "/" + work : options.temp));
@@ -391,11 +393,11 @@ Result<SealedDataSet> seal_data_set(const std::string& path) {
     uint32_t of = 0;
     (void)std::from_chars(name.data() + middle + kMiddle.size(), name.data() + name.size(), of);
     if (parts != 0 && of != parts)
-      return fail(Errc::invalid, path + " holds parts of " + std::to_string(parts) + " and of " + std::to_string(of) +
-                                     ": build the data set anew in an empty folder");
+      return fail(Errc::invalid, path + " mixes parts of builds split into " + std::to_string(parts) + " and " +
+                                     std::to_string(of) + ": build the data set again in an empty directory");
     parts = of;
   }
-  if (parts == 0) return fail(Errc::not_found, path + " holds no part of a data set");
+  if (parts == 0) return fail(Errc::not_found, path + " contains no data set parts");
   DataSetManifest whole;
   std::string first_line;
   for (uint32_t part = 1; part <= parts; ++part) {
@@ -412,7 +414,7 @@ Result<SealedDataSet> seal_data_set(const std::string& path) {
     if (whole.table) encode_table(*whole.table, first_out);
     if (!whole.table) first_line = text->substr(0, text->find('\n'));
     if (whole.table && (definition != first_definition || one->bits != whole.bits || !text->starts_with(first_line)))
-      return fail(Errc::invalid, "parts 1 and " + std::to_string(part) + " were made of another table or other input");
+      return fail(Errc::invalid, "parts 1 and " + std::to_string(part) + " were built from different schemas or input");
     whole.table = one->table;
     whole.bits = one->bits;
     whole.rows += one->rows;
@@ -420,7 +422,8 @@ Result<SealedDataSet> seal_data_set(const std::string& path) {
     for (const DataSetFile& file : one->files) {
       TRY(const auto there, folder->open(file.name(), OpenMode::read));
       TRY(const uint64_t size, there->size_now());
-      if (size != file.bytes) return fail(Errc::corrupt, path + "/" + file.name() + " is not whole");
+      if (size != file.bytes)
+        return fail(Errc::corrupt, path + "/" + file.name() + " is incomplete: build that part again");
       whole.files.push_back(file);
     }
   }

@@ -84,7 +84,7 @@ Status check_file(const std::string& folder, const DataSetFile& listed) {
     hash.add(piece);
   }
   if (hash.finish_as_hex() == listed.sha256) return {};
-  return fail(Errc::corrupt, path + " is not what the manifest says: build the data set again");
+  return fail(Errc::corrupt, path + " does not match the manifest: build the data set again");
 }
 
 Status copy_file(const std::string& from, OsDisk& to, const std::string& name) {
@@ -108,7 +108,7 @@ Status copy_file(const std::string& from, OsDisk& to, const std::string& name) {
 Result<std::unique_ptr<DataSetSource>> open_data_set_source(const std::string& address) {
   if (is_path(address)) {
     if (!address.starts_with('/'))
-      return fail(Errc::config, "a folder is named by its whole path, not '" + address + "'");
+      return fail(Errc::config, "the directory must be an absolute path, not '" + address + "'");
     return std::make_unique<FolderSource>(address);
   }
   TRY(WebAddress web, WebAddress::parse(address));

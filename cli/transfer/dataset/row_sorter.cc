@@ -34,7 +34,7 @@ class RunReader {
     }
     key = in_.sized_bytes();
     row = in_.sized_bytes();
-    return in_.bad() ? corrupt_sstable(path_, at_, "a row is cut short") : Status{};
+    return in_.bad() ? corrupt_sstable(path_, at_, "a row is truncated") : Status{};
   }
   bool ended() const { return ended_; }
   uint64_t number() const { return number_; }
@@ -45,12 +45,12 @@ class RunReader {
   Status read_block() {
     char head[sizeof(uint32_t)];
     TRY(const size_t got, file_->read_now(at_, head));
-    if (got != sizeof head) return corrupt_sstable(path_, at_, "cut short");
+    if (got != sizeof head) return corrupt_sstable(path_, at_, "truncated");
     Bytes stored;
     resize_for_overwrite(stored, load_little<uint32_t>(head));
     at_ += sizeof head;
     TRY(const size_t read, file_->read_now(at_, stored));
-    if (read != stored.size()) return corrupt_sstable(path_, at_, "cut short");
+    if (read != stored.size()) return corrupt_sstable(path_, at_, "truncated");
     TRY(block_, unseal_block(BlockKind::data, stored, number_, at_, path_));
     at_ += stored.size();
     in_ = ByteReader(block_);

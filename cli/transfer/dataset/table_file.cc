@@ -48,8 +48,9 @@ Result<TableFile> read_table_file(const std::string& path, const TableName& name
     TRY(file.schema, apply(*file.schema, (*planned)->command));
   }
   const TableRef made = file.schema->table(name.keyspace, name.table);
-  if (!made) return fail(Errc::invalid, path + ": no CREATE TABLE " + name.cql() + " is in it");
-  if (made->is_counter) return fail(Errc::invalid, name.cql() + " counts: a data set is only read");
+  if (!made) return fail(Errc::invalid, path + ": no CREATE TABLE " + name.cql() + " was found");
+  if (made->is_counter)
+    return fail(Errc::invalid, name.cql() + " is a counter table, which cannot be a read-only data set");
   auto table = std::make_shared<Table>(*made);
   table->id = {};
   table->version = {};

@@ -38,7 +38,7 @@ Result<Head> read_head(ClientSocket& socket, const std::string& url, Bytes& read
   while ((end = read.find("\r\n\r\n")) == Bytes::npos) {
     char piece[4096];
     TRY(const size_t got, socket.receive(piece));
-    if (got == 0 || read.size() > kHeadBytesMax) return wrong(url, "what answers is no web server");
+    if (got == 0 || read.size() > kHeadBytesMax) return wrong(url, "the response is not HTTP");
     read.append(piece, got);
   }
   Head head;
@@ -60,12 +60,12 @@ Result<WebAddress> WebAddress::parse(std::string_view text) {
   WebAddress address;
   address.tls = text.starts_with("https://");
   if (!address.tls && !text.starts_with("http://"))
-    return fail(Errc::config, "'" + std::string(text) + "' is neither a folder nor an address like https://HOST/PATH");
+    return fail(Errc::config, "'" + std::string(text) + "' is neither a directory nor a URL such as https://HOST/PATH");
   text.remove_prefix(address.tls ? 8 : 7);
   while (text.ends_with('/')) text.remove_suffix(1);
   const size_t slash = std::min(text.find('/'), text.size());
   if (text.find_first_of(" \r\n\t") != std::string_view::npos)
-    return fail(Errc::config, "blanks in an address are written as %20");
+    return fail(Errc::config, "spaces in a URL must be written as %20");
   TRY(const HostPort named, parse_host_port(text.substr(0, slash)));
   address.host = named.host;
   address.port = named.port.value_or(address.tls ? 443 : 80);
@@ -83,9 +83,10 @@ Result<std::unique_ptr<WebFile>> WebFile::get(const WebAddress& folder, const st
   TRY(file->socket_, reach(folder));
   TRY_STATUS(file->socket_.send_all(request("GET", folder, name, "")));
   TRY(const Head head, read_head(file->socket_, file->url_, file->read_));
-  if (head.status == 404) return fail(Errc::not_found, file->url_ + " is not there");
-  if (head.status != 200) return wrong(file->url_, "the server answers " + std::to_string(head.status));
-  if (!head.length) return wrong(file->url_, "the server does not tell its length");
+  if (head.status == 404) return fail(Errc::not_found, file->url_ + " was not found");
+  if (head.status != 200)
+    return wrong(file->url_, "the server responded with HTTP status " + std::to_string(head.status));
+  if (!head.length) return wrong(file->url_, "the server sent no Content-Length");
   file->left_ = *head.length;
   return file;
 }
@@ -98,7 +99,7 @@ Result<Bytes> WebFile::read(size_t most) {
     resize_for_overwrite(piece, most);
     TRY(const size_t got, socket_.receive(piece));
     piece.resize(got);
-    if (got == 0) return wrong(url_, "the server ended the connection too early");
+    if (got == 0) return wrong(url_, "the server closed the connection before the end of the file");
   }
   left_ -= piece.size();
   return piece;
@@ -116,7 +117,7 @@ Status WebFile::put(const WebAddress& folder, const std::string& name, uint64_t 
   Bytes rest;
   TRY(const Head head, read_head(socket, folder.url(name), rest));
   if (head.status / 100 == 2) return {};
-  return wrong(folder.url(name), "the server does not take the file: it answers " + std::to_string(head.status));
+  return wrong(folder.url(name), "the server rejected the upload with HTTP status " + std::to_string(head.status));
 }
 
 }  // namespace ringlet::cli

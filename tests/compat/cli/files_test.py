@@ -216,7 +216,7 @@ def files_that_are_refused():
             file.write_bytes(content)
             refused(ringlet("import", "cli_refused.t", file, *CQL, *flags), "x.csv", *words)
 
-        is_refused(b"1,a\n2,b\n", "names no column", "--columns")
+        is_refused(b"1,a\n2,b\n", "contains no column names", "--columns")
         is_refused(b"id,name\n1,Zo\xeb\n", "line 2", "column name", "--encoding windows-1252")
         is_refused(b"id,name,\n1,a,lost\n", "line 2", "field 3", "'lost'")
         is_refused(b"id,name\n1,a,lost\n", "line 2", "3 fields")
@@ -225,10 +225,10 @@ def files_that_are_refused():
         is_refused(b"\x1f\x8b" + bytes(100), "gunzip")
         assert ringlet("import", "cli_refused.t", file, *CQL, "--delimiter", "ab").code == 2
         assert ringlet("import", "cli_refused.t", file, *CQL, "--encoding", "klingon").code == 2
-        refused(ringlet("import", "cli_refused.t", folder, *CQL), "folder")
+        refused(ringlet("import", "cli_refused.t", folder, *CQL), "is a directory")
         done(cql("CREATE TABLE cli_refused.d (id int PRIMARY KEY, day date, n decimal)"))
         for row, words, flags in (("1,20260102,", ["column day", "%Y%m%d"], []),
-                                  ("1,31.02.2026,", ["column day", "no such day"], ["--date-format", "%d.%m.%Y"]),
+                                  ("1,31.02.2026,", ["column day", "the day does not exist"], ["--date-format", "%d.%m.%Y"]),
                                   ("1,,1.5", ["column n", "--decimal-comma"], ["--decimal-comma"])):
             file.write_text("id,day,n\n" + row + "\n")
             refused(ringlet("import", "cli_refused.d", file, *CQL, *flags), "line 2", *words)

@@ -34,10 +34,10 @@ def log_of_a_life():
                 assert any(line["component"] == component and words in line["text"] for line in lines), (words, lines)
             assert "is ready" not in done(ringlet("log", "--level", "warning", *admin)).out
             last = told(node, signal.SIGHUP)
-            assert node.process.returncode == 0 and last[-1].endswith("stopped in order"), last
+            assert node.process.returncode == 0 and last[-1].endswith("stopped cleanly"), last
         with node:
             before = done(ringlet("log", "--http-port", node.http_port)).out
-            assert "CREATE KEYSPACE k" in before and "stopped in order" in before, before
+            assert "CREATE KEYSPACE k" in before and "stopped cleanly" in before, before
             assert "which had stopped in order" in told(node, signal.SIGKILL)[0]
         with node:
             assert "kill -9" in told(node, signal.SIGTERM)[0]
@@ -90,4 +90,4 @@ def open_directory():
         os.chmod(shared, 0o777)
         with Node(shared, "--telemetry=false") as node:
             assert stat.S_IMODE(shared.stat().st_mode) == 0o755
-            assert "now only its owner can" in told(node, signal.SIGTERM)[0]
+            assert "write access is now limited to its owner" in told(node, signal.SIGTERM)[0]

@@ -103,7 +103,7 @@ def copy_keeps_what_it_refuses():
         assert again.code == 1 and "1 row imported" in again.out and kept.read_text() == "y,d\n", (again, kept.read_text())
         earlier = [path for path in folder.iterdir() if path.name.startswith(kept.name + ".")]
         assert [path.read_text() for path in earlier] == ["3,b\ny,d\n"], earlier
-        refused(ringlet("cql", *CQL, stdin=f"COPY cli_copy.e FROM '{folder}/a.csv' WITH MAXPARSEERRORS = 1;", folder=folder), "more than 1 row had", "line 2")
+        refused(ringlet("cql", *CQL, stdin=f"COPY cli_copy.e FROM '{folder}/a.csv' WITH MAXPARSEERRORS = 1;", folder=folder), "more than 1 row rejected", "line 2")
 
 
 @test

@@ -90,7 +90,7 @@ def silent_target():
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, socket.create_server(("127.0.0.1", 0)) as silent:
         done(a.cql(SCHEMA))
         target = f"127.0.0.1:{silent.getsockname()[1]}"
-        refused(ringlet("compare", "k.t", "--port", a.port, "--with", target, "--timeout", 5), f"{target} does not answer")
+        refused(ringlet("compare", "k.t", "--port", a.port, "--with", target, "--timeout", 5), f"{target} does not respond")
 
 
 @test
@@ -125,7 +125,7 @@ def rollup():
         assert 'rollup_trouble{keyspace="k",table="r_1s"} 0' in metrics and 'uplink_lost_rows{uplink="there"} 0' in metrics
         done(a.cql("ALTER TABLE k.r WITH cdc = false"))
         until("the roll-up says what it lacks", lambda: "no change log" in done(ringlet("rollup", *admin)).out)
-        assert "there is no roll-up" in done(ringlet("rollup", "remove", "k.r_1s", *admin)).out
+        assert "there are no roll-ups" in done(ringlet("rollup", "remove", "k.r_1s", *admin)).out
         assert len(windows(a)) == 2
 
 
@@ -152,7 +152,7 @@ def uplink():
             arrives(gateway, target, *login)
             compare = ["compare", "k.t", "--host", f"127.0.0.1:{gateway.port}", "--with", f"127.0.0.1:{target.port}", "--with-user", "admin",
                        "--with-password-file", secret, "--with-ca", folder / "target" / "certs" / "ca.pem"]
-            assert "the same in both" in done(ringlet(*compare)).out
+            assert "identical in both clusters" in done(ringlet(*compare)).out
             done(target.cql("INSERT INTO k.t (p, c, v) VALUES (77, 7, 'only there')", *login))
             differs = ringlet(*compare)
             assert differs.code == 1 and "p = 77 AND c = 7" in differs.out, differs.out

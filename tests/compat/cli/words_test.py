@@ -21,8 +21,8 @@ def words_that_help():
         for text, words in (('memroy = "64M"', "line 1: unknown setting 'memroy': did you mean memory?\n"),
                             ("[guardrails]\ntables_warn_treshold = 1", "line 2: unknown guardrail 'tables_warn_treshold': did you mean tables_warn_threshold?"),
                             ("[guardrails]\nfoo = 1", "line 2: unknown guardrail 'foo'; `ringlet config`"),
-                            ("[guardrails]\ntables_warn_threshold = true", "line 2: guardrail 'tables_warn_threshold' wants a whole number"),
-                            ("[guardrails]\nallow_filtering_enabled = 0", "line 2: guardrail 'allow_filtering_enabled' wants true or false"),
+                            ("[guardrails]\ntables_warn_threshold = true", "line 2: guardrail 'tables_warn_threshold' must be an integer"),
+                            ("[guardrails]\nallow_filtering_enabled = 0", "line 2: guardrail 'allow_filtering_enabled' must be true or false"),
                             ("[guardrails]\ntables_warn_threshold = 5\ntables_fail_threshold = 2", "x.toml, line 2: tables_warn_threshold is 5")):
             (folder / "x.toml").write_text(text + "\n")
             meant(words, "serve", "--data", folder / "d", "--config", folder / "x.toml")

@@ -167,7 +167,7 @@ def damaged_copy():
         done(ringlet("dataset", "publish", folder / "monday", folder / "good"))
         with open(next((folder / "monday").glob("*.sst")), "r+b") as file:
             file.write(b"damage")
-        refused(ringlet("dataset", "publish", folder / "monday", folder / "bad"), "not what the manifest says")
+        refused(ringlet("dataset", "publish", folder / "monday", folder / "bad"), "does not match the manifest")
         refused(ringlet("dataset", "load", "shop.prices", folder / "monday", *admin_of(node)), "not what the manifest says")
         done(ringlet("dataset", "load", "shop.prices", folder / "good", "--switch", *admin_of(node)))
 
@@ -191,7 +191,7 @@ def scrub_fetches_again():
                 (folder / "monday").rename(folder / "away")
                 refused(ringlet("scrub", "shop.prices", *admin), "damaged", "publish")
                 (folder / "away").rename(folder / "monday")
-                assert "fetched again" in done(ringlet("scrub", "shop.prices", *admin)).err
+                assert "downloaded again" in done(ringlet("scrub", "shop.prices", *admin)).err
                 assert done(node.cql(count, "--json")).rows() == [{"count": KEYS}]
                 done(ringlet("verify", *admin))
                 node.stop()
@@ -217,7 +217,7 @@ def silent_server():
     """a server that takes the connection and says nothing, not even to the greeting of TLS, is given up"""
     with Folder() as folder, Node(folder / "node", "--telemetry=false") as node, socket.create_server(("127.0.0.1", 0)) as server:
         done(node.cql(f"{KEYSPACE}; {TABLE}"))
-        refused(ringlet("dataset", "load", "shop.prices", f"https://127.0.0.1:{server.getsockname()[1]}/monday", *admin_of(node)), "does not answer")
+        refused(ringlet("dataset", "load", "shop.prices", f"https://127.0.0.1:{server.getsockname()[1]}/monday", *admin_of(node)), "does not respond")
 
 
 run_all()

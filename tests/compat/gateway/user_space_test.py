@@ -43,7 +43,7 @@ def updates():
     with Box() as box:
         box.start().ready()
         with_data(box)
-        box.hear("this system works")
+        box.hear("self-test passed")
         update = update_with(box, b"good")
         for action, slot in ((["install", update], "b"), (["rollback"], "a")):
             updated = json.loads(done(box.ringlet("firmware", *action, "--json")).out)
@@ -62,8 +62,8 @@ def data_formats():
     with Box() as box:
         box.start().ready()
         with_data(box)
-        box.hear("this system works")
-        refused(box.ringlet("firmware", "install", update_with(box, b"good", "1 1000")), "a release in between")
+        box.hear("self-test passed")
+        refused(box.ringlet("firmware", "install", update_with(box, b"good", "1 1000")), "an intermediate release")
         heard = len(box.told)
         box.shell("cd /data; node=$(cat /run/node.pid); kill -STOP $node; cp -a ringlet copy; mv copy ringlet/before-format-1000;"
                   "echo 1000 >ringlet/FORMAT; sync; kill -KILL $node")
@@ -80,8 +80,8 @@ def broken_updates():
     with Box() as box:
         box.start().ready()
         with_data(box)
-        box.hear("this system works")
-        refused(box.ringlet("firmware", "install", update_with(box, b"DEAD")), "went back")
+        box.hear("self-test passed")
+        refused(box.ringlet("firmware", "install", update_with(box, b"DEAD")), "rolled back")
         assert box.told.count("slot b, ") == 3, box.told
         assert box.ask("/api/v1/firmware")["spare"] == "failed"
         has_data(box)
@@ -93,7 +93,7 @@ def hanging_node():
     with Box() as box:
         box.start().ready()
         with_data(box)
-        box.hear("this system works")
+        box.hear("self-test passed")
         heard = len(box.told)
         everywhere = subprocess.run(["pgrep", "-f", "^/bin/ringlet serve"], capture_output=True, text=True, check=True).stdout.split()
         own = [int(node) for node in everywhere if os.path.samefile(f"/proc/{node}/root", box.root)]
@@ -117,7 +117,7 @@ def another_network():
         box.host = "10.25.0.3"
         assert "press-8" in done(box.ringlet("firmware", host="press-8.local")).out
         settings.write_text("name = press-9\naddress = 10.26.0.3/24\n")
-        refused(box.ringlet("firmware", "network", settings), "those from before hold again")
+        refused(box.ringlet("firmware", "network", settings), "the previous settings are restored")
         assert "press-8" in done(box.ringlet("firmware", host="press-8.local")).out
 
 
@@ -139,12 +139,12 @@ def full_partition():
     with Box() as box:
         box.start().ready()
         with_data(box)
-        box.hear("this system works")
+        box.hear("self-test passed")
         box.shell("kill -STOP $(cat /run/node.pid); rm /data/ringlet/reserve; sync")
         assert box.shell("fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler; sync; stat -f -c %a /data") == "0\n"
         box.cut_power()
         box.start().ready()
-        box.hear("this system works")
+        box.hear("self-test passed")
         box.hear("is full")
         has_data(box)
         with box.connect() as cluster:
@@ -163,8 +163,8 @@ def damage_while_running():
         with_data(box)
         heard = len(box.told)
         pathlib.Path("/sys/fs/ext4", box.data.name, "trigger_fs_error").write_text("by a test")
-        box.hear("takes no more writes", after=heard)
-        box.ready(after=box.hear("mending what can be mended", after=heard).end())
+        box.hear("is read-only until a reboot", after=heard)
+        box.ready(after=box.hear("repairing the file system", after=heard).end())
         has_data(box)
         with box.connect() as cluster:
             cluster.connect().execute(ANOTHER_READING)
@@ -185,7 +185,7 @@ def damaged_partition():
         box.shell(f"dd if=/dev/zero of={file} bs=16 count=1 conv=notrunc,fsync 2>&1")
         box.cut_power()
         box.overwrite_data(bytes(8192))
-        box.start().hear("the data partition is damaged")
+        box.start().hear("the data partition is corrupt")
         box.ready()
         has_data(box)
         with box.connect() as cluster:
@@ -201,7 +201,7 @@ def lost_partition():
         box.cut_power()
         box.overwrite_data(bytes(4096))
         before = box.data.read_bytes()
-        box.start().hear("is left as it is")
+        box.start().hear("was left unchanged")
         box.cut_power()
         assert box.data.read_bytes() == before
         box.put({"reset.txt": "yes"})
@@ -240,23 +240,23 @@ def settings_by_files():
 def wrong_files():
     """Files that make no sense change nothing and say why; those of Windows' editor are understood; a password's file replaces a lost one"""
     with Box({"admin-password.txt": "one that gets lost"}) as box:
-        box.start().hear("this system works")
+        box.start().hear("self-test passed")
         box.cut_power()
         box.put({"ringlet.toml": "slow_query_ms = 700", "authority.pem": "no certificate", "network.txt": "adress = 10.25.0.9/24",
                  "network.txt.txt": "address = 10.25.0.315/24", "admin-password.txt.txt": f"{PASSWORD}\r\n".encode("utf-16")})
-        box.start().hear("this system works")
+        box.start().hear("self-test passed")
         assert box.ask("/api/v1/firmware")["network"]["address"] == "10.25.0.2/24"
         assert "adress" in box.told
-        for name, why in (("ringlet.toml", "line 1"), ("authority.pem", "no certificate"), ("network.txt", "10.25.0.315")):
+        for name, why in (("ringlet.toml", "line 1"), ("authority.pem", "no PEM certificate"), ("network.txt", "10.25.0.315")):
             assert why in (box.root / f"boot/{name}.refused.txt").read_text(), name
 
 
 @test
 def files_that_would_stop_it():
     """Settings that the node could not start with are refused, and a file whose wiping was cut is not read again"""
-    for settings, why in (('listen = "192.0.2.20"', "network.txt sets its address"), ('tls-cert = "/data/none.pem"', "none.pem")):
+    for settings, why in (('listen = "192.0.2.20"', "set its address in network.txt"), ('tls-cert = "/data/none.pem"', "none.pem")):
         with Box({"ringlet.toml": settings, "admin-password.txt.txt": bytes(20)}) as box:
-            box.start().hear("this system works")
+            box.start().hear("self-test passed")
             assert box.ask("/api/v1/firmware")["slot"] == "a"
             assert why in (box.root / "boot/ringlet.toml.refused.txt").read_text()
             assert not list(box.root.glob("boot/admin-password*"))
@@ -266,7 +266,7 @@ def files_that_would_stop_it():
 def settings_last():
     """Settings that have become others which make sense come back, and a new password holds after a cut that follows its file's wiping"""
     with Box({"ringlet.toml": 'memory = "48M"', "admin-password.txt": "one that gets lost"}) as box:
-        box.start().hear("this system works")
+        box.start().hear("self-test passed")
         box.shell("sed -i s/48/49/ /data/ringlet.toml; : >/data/network.txt; sync")
         box.cut_power()
         box.put({"admin-password.txt": PASSWORD})
@@ -276,7 +276,7 @@ def settings_last():
         box.start().hear("the moment of the cut")
         box.cut_power()
         script.write_text(whole)
-        box.start().hear("this system works")
+        box.start().hear("self-test passed")
         assert box.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20
 
 
@@ -284,12 +284,12 @@ def settings_last():
 def lost_authority():
     """Whichever file of its certificates is gone, clients trust the gateway as before"""
     with Box() as box:
-        box.start().hear("this system works")
+        box.start().hear("self-test passed")
         authority = box.authority().read_text()
         for name in box.shell("ls /data/ringlet/certs").split():
             box.shell(f"kill -STOP $(cat /run/node.pid); rm /data/ringlet/certs/{name}; sync")
             box.cut_power()
-            box.start().hear("this system works")
+            box.start().hear("self-test passed")
             assert box.authority().read_text() == authority, name
 
 

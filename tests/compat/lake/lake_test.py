@@ -109,7 +109,7 @@ def changes_since():
                          "QUALIFY row_number() OVER (PARTITION BY p, c ORDER BY export DESC) = 1) WHERE NOT _deleted").fetchall()
         expected = [(r["p"], r["c"], r["s"], r["v"]) for r in done(node.cql("SELECT p, c, s, v FROM k.wide", "--json")).rows()]
         assert sorted(now, key=str) == sorted(expected, key=str) and len(now) == 17_002, len(now)
-        assert "exported already" in done(ringlet("lake", "export", node.data / "snapshots/tuesday", "--out", folder / "lake", "--table", "k.wide")).out
+        assert "already exported" in done(ringlet("lake", "export", node.data / "snapshots/tuesday", "--out", folder / "lake", "--table", "k.wide")).out
 
 
 @test
@@ -133,7 +133,7 @@ def read_back():
         built = [json.loads(done(build("k.mixed", folder / f"{name}.parquet")).out) for name in ("duckdb", "pyarrow", "pages", "gzip", "zstd")]
         assert built[0]["rows"] == 150_000 and len({one["sha256"] for one in built}) == 1, built
         refused(build("k.mixed", folder / "brotli.parquet"), "BROTLI", "COPY (FROM")
-        refused(build("k.wide", folder / "pyarrow.parquet"), "'id' is none of its columns")
+        refused(build("k.wide", folder / "pyarrow.parquet"), "'id' is not a column of the table")
 
         done(node.cql(TABLES + INSERT))
         shown = done(node.cql("SELECT JSON * FROM k.types")).out

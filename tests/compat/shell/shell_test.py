@@ -177,7 +177,7 @@ def wide_results_and_pages():
     terminal.run("SELECT * FROM system.local;")
     assert "@ Row 1" in terminal.everything() and " key " in terminal.everything(), terminal.everything()
     terminal.type("SELECT * FROM shell_pages.t;" + ENTER)
-    terminal.expect("--- more")
+    terminal.expect("--- any key for more")
     terminal.type("q")
     terminal.prompt()
     terminal.type("\x0cTRACING ON;" + ENTER)

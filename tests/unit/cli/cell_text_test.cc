@@ -60,9 +60,10 @@ TEST_SUITE("cell_text") {
       CHECK(refused(kind, " 20260102103000").ends_with("--date-format %Y%m%d%H%M%S"));
       for (const char* text : {"", "2026-01-02", "2147483648"}) CHECK_EQ(refused(kind, text), "");
     }
-    for (const char* text : {"1767225600", "20261340", "7"}) CHECK(refused(TypeKind::date, text).contains("no date"));
+    for (const char* text : {"1767225600", "20261340", "7"})
+      CHECK(refused(TypeKind::date, text).contains("not a date"));
     for (const char* text : {"1767225600000", "20261340", "7"}) CHECK_EQ(refused(TypeKind::timestamp, text), "");
-    CHECK(refused(TypeKind::time, "1030").contains("no time of day"));
+    CHECK(refused(TypeKind::time, "1030").contains("not a time of day"));
     for (const char* text : {"0", "37800000000000", "10:30"}) CHECK_EQ(refused(TypeKind::time, text), "");
     CHECK_EQ(refused(TypeKind::bigint, "20260102"), "");
   }

@@ -76,9 +76,10 @@ TEST_SUITE("copy request") {
     CHECK(wrong.error().detail.starts_with("line 2: "));
   }
   TEST_CASE("problems speak of COPY's options, not of another command's flags") {
-    CHECK_EQ(in_words_of_copy("not UTF-8; if Windows wrote the file, say --encoding windows-1252"),
-             "not UTF-8; if Windows wrote the file, say ENCODING windows-1252");
-    CHECK_EQ(in_words_of_copy("x.csv: line 3: no (--max-errors N lets N rows be refused)"), "x.csv: line 3: no");
+    CHECK_EQ(in_words_of_copy("not valid UTF-8; for a file from Windows, try --encoding windows-1252"),
+             "not valid UTF-8; for a file from Windows, try ENCODING windows-1252");
+    CHECK_EQ(in_words_of_copy("x.csv: line 3: no (use --max-errors N to tolerate N rejected rows)"),
+             "x.csv: line 3: no");
   }
 }
 

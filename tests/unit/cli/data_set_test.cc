@@ -185,7 +185,7 @@ TEST_SUITE("data set") {
     }
     const auto sealed = seal_data_set(folder / "out");
     REQUIRE_FALSE(sealed);
-    CHECK(sealed.error().detail.ends_with("other input"));
+    CHECK(sealed.error().detail.ends_with("different schemas or input"));
   }
 
   TEST_CASE("a row that cannot be is refused with its file and line") {

@@ -35,10 +35,10 @@ TEST_SUITE("foreign forms") {
   TEST_CASE("a day that no month has is refused, and not taken for one of the next") {
     for (const char* day : {"31.02.2026", "29.02.2025", "31.04.2026"})
       for (const TypeKind kind : {TypeKind::date, TypeKind::timestamp})
-        CHECK(read({"%d.%m.%Y"}, kind, day).contains("no such day"));
+        CHECK(read({"%d.%m.%Y"}, kind, day).contains("the day does not exist"));
     CHECK_EQ(read({"%d.%m.%Y"}, TypeKind::date, "29.02.2024"), "2024-02-29");
-    CHECK(read({"%d.%m.%Y"}, TypeKind::date, "01.03.25").contains("its year is not meant"));
-    CHECK(read({"%s"}, TypeKind::timestamp, "1767312000000").contains("its year is not meant"));  // milliseconds
+    CHECK(read({"%d.%m.%Y"}, TypeKind::date, "01.03.25").contains("the year is implausible"));
+    CHECK(read({"%s"}, TypeKind::timestamp, "1767312000000").contains("the year is implausible"));  // milliseconds
     CHECK_EQ(read({"%m/%Y"}, TypeKind::date, "02/2026"), "2026-02-01");
   }
 

@@ -34,8 +34,8 @@ TEST_SUITE("import_columns") {
     CHECK_EQ(by_header("Id,sensor-id"), "0 1");
   }
   TEST_CASE("a name that fits two columns, or a column that is named twice, is refused") {
-    CHECK(by_header("id,VALUE").starts_with("'VALUE' is none of its columns (id, sensor_id, Value, value)"));
-    CHECK_EQ(by_header("id,ID"), "two fields are column id");
+    CHECK(by_header("id,VALUE").starts_with("'VALUE' is not a column of the table (id, sensor_id, Value, value)"));
+    CHECK_EQ(by_header("id,ID"), "two fields map to column id");
   }
   TEST_CASE("a first field without a name is a row number, a later one a spreadsheet's empty column") {
     CHECK_EQ(by_header(",id,sensor_id"), "~ 0 1");
@@ -44,7 +44,7 @@ TEST_SUITE("import_columns") {
   TEST_CASE("columns are named for a file without a header, and fields passed over") {
     CHECK_EQ(shown(fields_of_list("id,,value", kColumns)), "0 ~ 3");
     CHECK_EQ(shown(fields_of_list("id", kColumns)), "0");
-    CHECK(shown(fields_of_list("id,nope", kColumns)).starts_with("'nope' is none of its columns"));
+    CHECK(shown(fields_of_list("id,nope", kColumns)).starts_with("'nope' is not a column of the table"));
     const auto fields = fields_of_list("id,,value", kColumns).value();
     CHECK(is_header_of(record_of("ID,whatever,value"), fields, kColumns));
     CHECK_FALSE(is_header_of(record_of("1,2,3"), fields, kColumns));

@@ -102,7 +102,7 @@ TEST_SUITE("shell words") {
     CHECK(at_input("FORM").ends_with(": did you mean FROM?"));
     for (const char* word : {"SELECT", "customers", "a", "<EOF>"}) CHECK(at_input(word).ends_with("(...)"));
     CHECK_EQ(readable_error("line 0:-1 mismatched input '<EOF>'"),
-             "the statement ends too early: mismatched input '<EOF>'");
+             "the statement is incomplete: mismatched input '<EOF>'");
   }
   TEST_CASE("a long line is cut around the place of its error") {
     const std::string statement(300, 'a');

@@ -22,13 +22,13 @@ TEST_SUITE("http audit") {
     request.body =
         R"({"keyspace": "k", "table": "t", "name": "before", "as": {"keyspace": "k", "table": "u"}, "replace": true})";
     CHECK_EQ(audit_text(request, ada, {}),
-             "ada from 10.0.0.7: restore the snapshot \"before\" of k.t as k.u, in place of what is there");
+             "ada from 10.0.0.7: restore the snapshot \"before\" of k.t as k.u, replacing the current data");
     request.path = "/api/v1/backups";
     request.body = R"({"on": false})";
-    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: switch incremental backups off");
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: set incremental backups off");
     request.path = "/api/v1/timestamps";
     request.body = R"({"keyspace": "k", "table": "t"})";
-    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: bring down timestamps from the future of k.t");
+    CHECK_EQ(audit_text(request, ada, {}), "ada from 10.0.0.7: reset future timestamps of k.t");
     request.path = "/api/v1/flush";  // once for each table, and nothing is another than before
     CHECK_EQ(audit_text(request, ada, {}), "");
   }

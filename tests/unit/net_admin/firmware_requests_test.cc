@@ -90,7 +90,7 @@ TEST_SUITE("http firmware") {
       CHECK_EQ(co_await gateway.order(R"({"action": "install"})"), 200);
       CHECK_EQ(gateway.kept(kFirmwareOrder), "install");
       const Response response = co_await gateway.ask("GET", "/api/v1/firmware");
-      CHECK_NE(response.body.find("about to begin"), std::string::npos);
+      CHECK_NE(response.body.find("about to start"), std::string::npos);
       CHECK_NE(response.body.find("0.1.0"), std::string::npos);
     };
     sim::run_sim(1, scenario);
