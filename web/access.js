@@ -21,8 +21,8 @@ const permissionWords = (names) => names.toLowerCase().replace("select", "read")
 function may(role, permissions) {
   if (role.superuser) return "everything";
   const own = permissions.filter((p) => p.role === role.name).map((p) => `${permissionWords(p.permissions.join(", "))} in ${resourceWords(p.resource)}`);
-  const told = [...own, ...role.memberOf.map((other) => `what ${other} may`)];
-  return told.length > 0 ? told.join("; ") : "nothing yet";
+  const told = [...own, ...role.memberOf.map((other) => `the permissions of ${other}`)];
+  return told.length > 0 ? told.join("; ") : "none";
 }
 const elements = (set) => (set || "{}").slice(1, -1).split(", ").filter(Boolean).map((e) => e.replace(/^'|'$/g, "").replace(/''/g, "'"));
 
@@ -68,18 +68,18 @@ async function give(choice, role) {
 async function addRole() {
   const name = h("input", { id: "role", required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
     password = newPassword("Password");
-  const what = pick("may", [["", "nothing yet"], ...(await givable())]);
+  const what = pick("may", [["", "none"], ...(await givable())]);
   dialog(
     "Add a role",
-    [h("label", { for: "role" }, "Name"), name, password.fields, h("label", { for: "may" }, "May"), what],
+    [h("label", { for: "role" }, "Name"), name, password.fields, h("label", { for: "may" }, "Permissions"), what],
     [
       [
-        "Add it",
+        "Add role",
         async () => {
           const role = quoted(name.value.trim());
           await run(`CREATE ROLE ${role} WITH PASSWORD = ${literal(password.input.value)} AND LOGIN = true`);
           await give(what.value, role);
-          notice(`${name.value} may log in now.`);
+          notice(`${name.value} can now log in.`);
           refresh();
         },
         "main",
@@ -93,16 +93,16 @@ function switchOn() {
   const name = h("input", { id: "role", required: true, autocomplete: "username", autocapitalize: "off", spellcheck: "false" }),
     password = newPassword("Password");
   dialog(
-    "Switch passwords on",
+    "Enable authentication",
     [
-      h("p", {}, "From then on everybody has to log in, programs too. You become the first administrator. It cannot be switched off again."),
+      h("p", {}, "All users and programs will have to log in, and you become the first administrator. This cannot be undone."),
       h("label", { for: "role" }, "Your name"),
       name,
       password.fields,
     ],
     [
       [
-        "Switch them on",
+        "Enable",
         async () => {
           await ask("/api/v1/claim", { name: name.value.trim(), password: password.input.value });
           location.reload();
@@ -116,29 +116,29 @@ function switchOn() {
 function changePassword(role) {
   const password = newPassword("Password");
   dialog(
-    h("span", {}, "New password of ", say(role.name)),
+    h("span", {}, "New password for ", say(role.name)),
     [
       h("input", { name: "username", autocomplete: "username", value: role.name, hidden: true }),
       password.fields,
-      h("p", { class: "quiet" }, "Whoever is logged in with the old one has to log in again."),
+      h("p", { class: "quiet" }, "Users who logged in with the old password have to log in again."),
     ],
-    [["Change it", () => run(`ALTER ROLE ${quoted(role.name)} WITH PASSWORD = ${literal(password.input.value)}`).then(() => notice("It is changed.")), "main"]],
+    [["Change password", () => run(`ALTER ROLE ${quoted(role.name)} WITH PASSWORD = ${literal(password.input.value)}`).then(() => notice("Password changed.")), "main"]],
   );
 }
 const dropRole = (role) =>
   dialog(
     h("span", {}, "Drop ", say(role.name), "?"),
-    h("p", {}, "Its connections end, and what it may do is forgotten. Its data stays."),
-    [["Drop it", () => run(`DROP ROLE ${quoted(role.name)}`).then(refresh), "danger"]],
+    h("p", {}, "The role's connections are closed and its permissions are revoked. Its data is not deleted."),
+    [["Drop role", () => run(`DROP ROLE ${quoted(role.name)}`).then(refresh), "danger"]],
   );
 
 // A mark for each thing that the role may do by itself: it goes with the mark. And one choice of what it may do from now on.
 async function changeRights(role, permissions) {
   const name = quoted(role.name),
-    more = pick("more", [["", "nothing more"], ...(await givable())]);
+    more = pick("more", [["", "nothing"], ...(await givable())]);
   const given = [
     ...(role.superuser ? [[`ALTER ROLE ${name} WITH SUPERUSER = false`, "everything, as an administrator"]] : []),
-    ...role.memberOf.map((other) => [`REVOKE ${quoted(other)} FROM ${name}`, `what ${other} may`]),
+    ...role.memberOf.map((other) => [`REVOKE ${quoted(other)} FROM ${name}`, `the permissions of ${other}`]),
     ...permissions
       .filter((p) => p.role === role.name)
       .flatMap((p) =>
@@ -146,15 +146,15 @@ async function changeRights(role, permissions) {
       ),
   ].map(([takeAway, words]) => ({ takeAway, words, mark: h("input", { type: "checkbox", checked: true }) }));
   dialog(
-    h("span", {}, "What ", say(role.name), " may do"),
+    h("span", {}, "Permissions of ", say(role.name)),
     [
-      given.length > 0 && h("fieldset", { class: "marks" }, h("legend", {}, "Now"), given.map(({ words, mark }) => h("label", { class: "check" }, mark, say(words)))),
-      h("label", { for: "more" }, "And from now on"),
+      given.length > 0 && h("fieldset", { class: "marks" }, h("legend", {}, "Granted"), given.map(({ words, mark }) => h("label", { class: "check" }, mark, say(words)))),
+      h("label", { for: "more" }, "Also grant"),
       more,
     ],
     [
       [
-        "Change it",
+        "Save",
         async () => {
           await give(more.value, name);
           more.value = ""; // should the next one fail, this is done
@@ -162,7 +162,7 @@ async function changeRights(role, permissions) {
             await run(one.takeAway);
             one.mark.disabled = true;
           }
-          notice(`What ${role.name} may do is changed.`);
+          notice(`The permissions of ${role.name} were changed.`);
           refresh();
         },
         "main",
@@ -174,20 +174,20 @@ async function changeRights(role, permissions) {
 const showRole = (role, permissions) =>
   dialog(
     say(role.name),
-    h("p", {}, "May do ", say(may(role, permissions)), "."),
+    h("p", {}, "Permissions: ", say(may(role, permissions)), "."),
     [
-      role.name !== live.me.role && ["Change rights…", () => void setTimeout(changeRights, 0, role, permissions)],
+      role.name !== live.me.role && ["Change permissions…", () => void setTimeout(changeRights, 0, role, permissions)],
       role.login && ["New password…", () => void setTimeout(changePassword, 0, role)],
-      role.name !== live.me.role && ["Drop it…", () => void setTimeout(dropRole, 0, role)],
+      role.name !== live.me.role && ["Drop role…", () => void setTimeout(dropRole, 0, role)],
     ].filter(Boolean),
   );
 
 function head(known) {
   if (live.me.state === "open")
-    return heading("Passwords are off.", "Whoever reaches this node from its own machine may do everything.", button("Switch passwords on…", switchOn, "main"));
-  if (known) return heading("Access", `${many(known.roles.length, "role")}, and what each may do.`, button("Add a role", addRole, "main"));
+    return heading("Authentication is off.", "Every user and program on the node's machine has full access.", button("Enable authentication…", switchOn, "main"));
+  if (known) return heading("Access", `${many(known.roles.length, "role")} with these permissions.`, button("Add a role", addRole, "main"));
   const me = { name: live.me.role };
-  return heading(["You are ", say(me.name), "."], "An administrator says what you may do.", button("New password…", () => changePassword(me)));
+  return heading(["You are ", say(me.name), "."], "An administrator manages your permissions.", button("New password…", () => changePassword(me)));
 }
 
 export async function accessView() {
@@ -196,7 +196,7 @@ export async function accessView() {
     h(
       "tr",
       {},
-      h("th", { scope: "row" }, button(say(r.name), () => showRole(r, known.permissions), "link"), !r.login && h("small", {}, "does not log in")),
+      h("th", { scope: "row" }, button(say(r.name), () => showRole(r, known.permissions), "link"), !r.login && h("small", {}, "cannot log in")),
       h("td", {}, say(may(r, known.permissions))),
     );
   return {
@@ -208,7 +208,7 @@ export async function accessView() {
         h(
           "table",
           { class: "list" },
-          h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Role"), h("th", { scope: "col" }, "May"))),
+          h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Role"), h("th", { scope: "col" }, "Permissions"))),
           h("tbody", {}, known.roles.map(line)),
         ),
       papers,

@@ -1,5 +1,5 @@
 // Snapshots and backups: what there is, what runs, and the way back. The work belongs to the node, so that a reload finds it again.
-import { button, card, h, heading, notice, say } from "./elements.js";
+import { button, card, h, heading, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
 import { bytes, date, many, short, span, when } from "./words.js";
@@ -15,7 +15,7 @@ const folderName = (text) =>
     .slice(0, 100);
 
 // What the node itself took, in words: dropped-2026-12-24-17.38-orders. Of a keyspace, the end is its name.
-const fates = { dropped: "dropped", truncated: "emptied", replaced: "replaced" };
+const fates = { dropped: "dropped", truncated: "truncated", replaced: "replaced" };
 function title({ name, tables = [] }) {
   const [, fate, of] = /^(dropped|truncated|replaced)-\d[\d.-]*-(\w+)/.exec(name) || [],
     keyspaces = new Set(tables.map((t) => t.keyspace));
@@ -40,15 +40,15 @@ function grouped(snapshots) {
 function wayBack(snapshots) {
   const whole = snapshots.filter((snapshot) => snapshot.whole).map((snapshot) => Date.now() - snapshot.taken_ms);
   if (whole.length > 0) {
-    const farther = whole.length > 1 ? `, or as far as ${span(Math.max(...whole))}` : "";
-    return [`You can go back ${span(Math.min(...whole))}${farther}.`, "Snapshots lie on the nodes' own disks: copy the data folder's snapshots/ elsewhere for the day a disk dies."];
+    const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
+    return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, "Snapshots are stored on the nodes' own disks. To survive a disk failure, copy snapshots/ from the data directory to another device."];
   }
   const some = snapshots.some((snapshot) => !snapshot.damage);
-  return [some ? "Only single tables can be brought back." : "There is no way back yet.", "A snapshot of everything takes moments, and no space at first."];
+  return [some ? "Only individual tables can be restored." : "There is nothing to restore from yet.", "A full snapshot is quick and initially uses no extra disk space."];
 }
 
 // In a ring, which nodes lack it.
-const gaps = { damaged: "damaged on", missing: "missing on", silent: "not known of" };
+const gaps = { damaged: "corrupt on", missing: "missing on", silent: "unknown on" };
 const onNodes = ({ nodes = [] }) => {
   const lacking = nodes.filter((node) => node.state !== "whole").map((node) => `${gaps[node.state]} ${node.address}`);
   return nodes.length === 0 ? "" : lacking.length === 0 ? ` on ${many(nodes.length, "node")}` : `, ${lacking.join(", ")}`;
@@ -56,25 +56,25 @@ const onNodes = ({ nodes = [] }) => {
 
 export function takeSnapshot(scope = {}) {
   const now = new Date();
-  const name = h("input", { id: "name", autocomplete: "off", value: `before I change something, ${date(now)} ${now.toTimeString().slice(0, 5).replace(":", ".")}` });
+  const name = h("input", { id: "name", autocomplete: "off", value: `manual ${date(now)} ${now.toTimeString().slice(0, 5).replace(":", ".")}` });
   const folder = h("small", {});
-  const tell = () => (folder.textContent = `It will be called ${folderName(name.value) || "by its time"}.`);
+  const tell = () => (folder.textContent = `The snapshot will be named ${folderName(name.value) || "after the current time"}.`);
   name.addEventListener("input", tell);
   tell();
   dialog(
-    scope.table ? h("span", {}, "Take a snapshot of ", say(`${scope.keyspace}.${scope.table}`)) : "Take a snapshot of everything",
+    scope.table ? h("span", {}, "Take a snapshot of ", say(`${scope.keyspace}.${scope.table}`)) : "Take a full snapshot",
     [
-      h("p", {}, "It takes moments, and no space at first: the files are shared until they change."),
+      h("p", {}, "A snapshot is quick and initially uses no extra space, because it shares its files with the live tables."),
       h("label", { for: "name" }, "Name"),
       name,
       folder,
     ],
     [
       [
-        "Take it",
+        "Take snapshot",
         async () => {
           const { snapshot } = await ask("/api/v1/snapshots", { name: folderName(name.value), ...scope });
-          notice(`${snapshot.name} is taken: ${many(snapshot.tables.length, "table")}, ${bytes(snapshot.bytes)}${onNodes(snapshot)}.`);
+          notice(`Created ${snapshot.name}: ${many(snapshot.tables.length, "table")}, ${bytes(snapshot.bytes)}${onNodes(snapshot)}.`);
           document.dispatchEvent(new Event("refresh"));
         },
         "main",
@@ -88,7 +88,7 @@ function restore(snapshot, backups, began) {
   const what = h(
     "select",
     { id: "what" },
-    h("option", { value: "" }, `Everything in it: ${many(tables.length, "table")}`),
+    h("option", { value: "" }, `The whole snapshot: ${many(tables.length, "table")}`),
     tables.map((t, i) => h("option", { value: i }, `${t.keyspace}.${t.table}`)),
   );
   if (tables.length === 1) what.value = 0;
@@ -104,26 +104,26 @@ function restore(snapshot, backups, began) {
     aside.disabled = !chosen();
     if (!chosen() && aside.checked) over.checked = true;
     asideWords.textContent = chosen()
-      ? `As ${asideName()}. You see every row of then, and lose nothing of now.`
-      : "For one table at a time: choose it above.";
+      ? `Creates ${asideName()} with the snapshot's rows. The current table is not changed.`
+      : "Choose a single table above to use this option.";
   };
   what.addEventListener("change", tell);
   tell();
   dialog(
     h("span", {}, "Restore ", say(title(snapshot))),
     [
-      h("label", { for: "what" }, "What"),
+      h("label", { for: "what" }, "Tables"),
       what,
       h(
         "fieldset",
         { class: "cards" },
-        h("legend", {}, "Where to"),
-        card(over, "Into today's tables", h("small", {}, "What was written or deleted since then wins. A table that is gone is made again.")),
-        card(instead, "Instead of what they hold today", h("small", {}, "The tables are then what they were. What they hold now goes to a snapshot first.")),
-        card(aside, "Beside today's table", asideWords),
+        h("legend", {}, "Destination"),
+        card(over, "Merge into the current tables", h("small", {}, "Newer writes and deletes take precedence. Dropped tables are recreated.")),
+        card(instead, "Replace the current data", h("small", {}, "The tables return to their state in the snapshot. Their current data is saved in a snapshot first.")),
+        card(aside, "Restore as a new table", asideWords),
       ),
-      backups && snapshot.backup_run > 0 && h("label", {}, since, h("span", {}, "With the incremental backups since then")),
-      h("label", {}, incomplete, h("span", {}, "What can be read, where something is damaged or missing")),
+      backups && snapshot.backup_run > 0 && h("label", {}, since, h("span", {}, "Include later incremental backups")),
+      h("label", {}, incomplete, h("span", {}, "Restore the readable data even if files are corrupt or missing")),
     ],
     [
       [
@@ -148,13 +148,13 @@ function restore(snapshot, backups, began) {
 const remove = (snapshot, then) =>
   dialog(
     h("span", {}, "Delete ", say(title(snapshot)), "?"),
-    h("p", {}, `${snapshot.alone_bytes ? `${bytes(snapshot.alone_bytes)} become free` : "It frees nothing: its files are in use elsewhere"}. It cannot be brought back.`),
+    h("p", {}, `${snapshot.alone_bytes ? `This frees ${bytes(snapshot.alone_bytes)}` : "This frees no space, because the snapshot's files are still in use"}. It cannot be undone.`),
     [
       [
-        "Delete it",
+        "Delete snapshot",
         async () => {
           const { left_on: left } = await ask("/api/v1/snapshots", { name: snapshot.name }, "DELETE");
-          notice(left ? `It is deleted, but ${left.join(", ")} did not answer.` : "It is deleted.");
+          notice(left ? `Snapshot deleted, except on ${left.join(", ")}, which did not respond.` : "Snapshot deleted.");
           then();
         },
         "danger",
@@ -165,17 +165,17 @@ const remove = (snapshot, then) =>
 const names = { snapshot: "Taking", restore: "Restoring", delete: "Deleting", clear: "Clearing backups" };
 function work(running) {
   const away = (running.nodes || []).filter((node) => node.step === "does not answer").map((node) => node.address);
-  const line = `${names[running.kind] || running.kind}${running.name && ` ${running.name}`}: ${Math.floor(running.percent)} %${away.length > 0 ? `, waits for ${away.join(", ")}` : ""}`;
+  const line = `${names[running.kind] || running.kind}${running.name && ` ${running.name}`}: ${Math.floor(running.percent)} %${away.length > 0 ? `, waiting for ${away.join(", ")}` : ""}`;
   return h("div", { class: "work" }, h("span", {}, say(line)), h("progress", { max: 100, value: running.percent, "aria-label": line }));
 }
 function outcome(last) {
-  if (last.error) return h("p", { class: "failed", role: "alert" }, say(`The restore of ${last.name} failed: ${last.error}`));
+  if (last.error) return h("p", { class: "failed", role: "alert" }, prose(`The restore of ${last.name} failed: ${last.error}`));
   const size = last.restored.reduce((sum, t) => sum + t.bytes, 0);
   const hidden = last.restored.reduce((sum, t) => sum + t.hidden_rows, 0);
-  const told = [`${last.name} is restored: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || [])];
-  if (hidden > 0) told.push(`Newer deletions hide ${many(hidden, "row")} of it: restore it again, instead of what the tables hold today.`);
-  if (last.waits_for) told.push(`${last.waits_for.join(", ")} did not answer: that part follows by itself.`);
-  if (last.kept) told.push(`What was there before is kept for ${many(last.kept.hours, "hour")}, as ${last.kept.snapshot}.`);
+  const told = [`Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || [])];
+  if (hidden > 0) told.push(`Newer deletes hide ${many(hidden, "restored row")}. To recover them, restore again and choose "Replace the current data".`);
+  if (last.waits_for) told.push(`${last.waits_for.join(", ")} did not respond. That part of the restore will resume automatically.`);
+  if (last.kept) told.push(`The previous data is kept for ${many(last.kept.hours, "hour")}, as ${last.kept.snapshot}.`);
   return h("div", { class: "work" }, h("span", { class: "done" }, say(told.join(" "))));
 }
 
@@ -200,13 +200,13 @@ export async function backupsView() {
             h(
               "details",
               { "data-of": name, open: open.has(name) },
-              h("summary", {}, many(older.length, "earlier one")),
+              h("summary", {}, many(older.length, "older snapshot")),
               h("ul", { class: "rows" }, older.map((snapshot) => h("li", {}, about(snapshot)))),
             ),
         ),
       ),
     );
-    if (state.snapshots.length === 0) list.append(h("li", { class: "nothing" }, "There is none yet."));
+    if (state.snapshots.length === 0) list.append(h("li", { class: "nothing" }, "No snapshots yet."));
     top.replaceChildren(heading(...wayBack(state.snapshots), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
   }
   const about = (snapshot, head) => [
@@ -218,7 +218,7 @@ export async function backupsView() {
         "p",
         { class: "quiet" },
         snapshot.damage
-          ? say(`It cannot be read: ${snapshot.damage}`)
+          ? say(`This snapshot cannot be read: ${snapshot.damage}`)
           : `${when(snapshot.taken_ms)}. ${many(snapshot.tables.length, "table")}, ${bytes(snapshot.bytes)}; deleting it frees ${bytes(snapshot.alone_bytes)}${onNodes(snapshot)}`,
       ),
     ),
@@ -253,9 +253,9 @@ export async function backupsView() {
   const switchLine = () => {
     const b = state.backups;
     const told = b.on
-      ? `Incremental backups are on${b.since_ms ? ` since ${when(b.since_ms)}` : ""}: ${short(b.files)} files, ${bytes(b.bytes)}. A restore can take them along.`
-      : "Incremental backups are off: a restore brings back what a snapshot has, and nothing later.";
-    return h("div", { class: "switch" }, h("p", { class: "quiet" }, say(told)), mayManage() && button(b.on ? "Switch off" : "Switch on", switchBackups, "plain"));
+      ? `Incremental backups are on${b.since_ms ? ` since ${when(b.since_ms)}` : ""}: ${short(b.files)} files, ${bytes(b.bytes)}. A restore can include them.`
+      : "Incremental backups are off, so data written after a snapshot cannot be restored.";
+    return h("div", { class: "switch" }, h("p", { class: "quiet" }, say(told)), mayManage() && button(b.on ? "Turn off" : "Turn on", switchBackups, "plain"));
   };
   await show();
   await watch();

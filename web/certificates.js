@@ -1,5 +1,5 @@
 // The certificates that clients see and trust, until when they hold, and the way to new ones.
-import { button, download, h, notice, say } from "./elements.js";
+import { button, download, h, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { many } from "./words.js";
 
@@ -15,7 +15,7 @@ function row(paper, use) {
     h(
       "td",
       { class: "figure" },
-      days < 0 ? h("em", { class: "flag" }, "ended") : days < 30 ? h("em", { class: "flag" }, `in ${many(days, "day")}`) : longDate(paper.valid_until_ms),
+      days < 0 ? h("em", { class: "flag" }, "expired") : days < 30 ? h("em", { class: "flag" }, `in ${many(days, "day")}`) : longDate(paper.valid_until_ms),
     ),
   );
 }
@@ -24,30 +24,30 @@ export async function certificates() {
   const { node, authority, brought, file, trouble } = await ask("/api/v1/certificates");
   const renew = async () => {
     await ask("/api/v1/certificates", { action: "renew" });
-    notice("New connections get the new certificate.");
+    notice("Certificate renewed. New connections use it.");
     document.dispatchEvent(new Event("refresh"));
   };
   return h(
     "section",
     { "aria-label": "Certificates" },
     h("h2", {}, "Certificates"),
-    h("p", { class: "quiet" }, brought ? say(`You brought them: ${file}. The node takes a new one as soon as the file changes.`) : "The node makes its own, and a new one in time. Clients have to trust the authority."),
-    trouble && h("p", { class: "warned" }, say(trouble)),
+    h("p", { class: "quiet" }, brought ? say(`The node uses your certificate in ${file}, and reloads it when the file changes.`) : "The node issues and renews its own certificate. Clients have to trust its certificate authority (CA)."),
+    trouble && h("p", { class: "warned" }, prose(trouble)),
     h(
       "table",
       { class: "list" },
       h(
         "thead",
         {},
-        h("tr", {}, h("th", { scope: "col" }, "For"), h("th", { scope: "col", class: "wide" }, "Hosts"), h("th", { scope: "col", class: "figure" }, "Ends")),
+        h("tr", {}, h("th", { scope: "col" }, "Subject"), h("th", { scope: "col", class: "wide" }, "Hosts"), h("th", { scope: "col", class: "figure" }, "Expires")),
       ),
-      h("tbody", {}, row(node, "shown to clients"), authority && row(authority, "signs the other")),
+      h("tbody", {}, row(node, "presented to clients"), authority && row(authority, "certificate authority")),
     ),
     h(
       "div",
       { class: "tools below" },
-      authority?.pem && button("Save the authority as ca.pem", () => download("ca.pem", authority.pem)),
-      !brought && mayManage() && button("Make a new certificate", renew, "plain"),
+      authority?.pem && button("Download ca.pem", () => download("ca.pem", authority.pem)),
+      !brought && mayManage() && button("Renew the certificate", renew, "plain"),
     ),
   );
 }

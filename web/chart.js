@@ -43,7 +43,7 @@ export function chart({ title, series, words, limit, axis, floor = 1 }) {
   const picture = s("svg", { "aria-hidden": "true" }),
     value = h("p", { class: "reading" }),
     top = h("span", { class: "axis-top" });
-  const cursor = cursorOver(points, `${title}: look back`, (index) => {
+  const cursor = cursorOver(points, `${title}: choose a time`, (index) => {
     live.back = points - 1 - index;
     redraw();
   });
@@ -79,7 +79,7 @@ export function chart({ title, series, words, limit, axis, floor = 1 }) {
     picture.replaceChildren(...drawn);
     top.textContent = axis(most);
     const lost = live.lostSince > 0 && live.back === 0;
-    const told = lost ? [["no answer", ""]] : words(...lines.map((line) => line[at]), known);
+    const told = lost ? [["no response", ""]] : words(...lines.map((line) => line[at]), known);
     value.replaceChildren(
       ...told.flatMap(([shown, rest, key]) =>
         [key && h("i", { class: `key ${key}` }), h("b", {}, shown), ` ${rest} `].filter(Boolean),
@@ -100,7 +100,7 @@ export function flashChart(budget) {
     value = h("p", { class: "reading" });
   const label = h("span", { class: budget ? "axis-budget" : "axis-top" }, budget ? `budget, ${bytes(budget)} a day` : "");
   let at = count - 1;
-  const cursor = cursorOver(count, "Flash written: look at another day", (index) => {
+  const cursor = cursorOver(count, "Flash written: choose a day", (index) => {
     at = index;
     draw();
   });
@@ -129,9 +129,9 @@ export function flashChart(budget) {
     );
     if (!budget) label.textContent = bytes(most);
     const day = days[at];
-    const over = budget && day?.total > budget ? ", over the budget" : "";
-    let told = ["Not known", `${count - 1 - at} days ago`];
-    if (live.lostSince > 0 && at === count - 1) told = ["no answer", ""];
+    const over = budget && day?.total > budget ? ", over budget" : "";
+    let told = ["No data", `${count - 1 - at} days ago`];
+    if (live.lostSince > 0 && at === count - 1) told = ["no response", ""];
     else if (day) told = [bytes(day.total), at === count - 1 ? "today" : `on ${date(day.at_ms)}${over}`];
     value.replaceChildren(h("b", {}, told[0]), " " + told[1]);
     cursor.value = at;

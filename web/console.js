@@ -3,7 +3,7 @@
 // A view is { element, ready?, tick?, look?, judged?, refresh? }: made once when the reader comes; ready() when it is in the page, tick()
 // each second, look() when the reader looks elsewhere in the charts, judged() when the node's health has changed, refresh() when
 // something was changed here.
-import { button, byId, choice, h, heading, icon, link, notice, remember, say } from "./elements.js";
+import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
 import { accessView } from "./access.js";
 import { ask, beat, live, mayManage } from "./node.js";
 import { backupsView, takeSnapshot } from "./backups.js";
@@ -53,7 +53,7 @@ function top() {
   byId("top").replaceChildren(
     link(
       "health",
-      { class: "brand", "aria-label": `${name}: ${found ? "something is wrong" : "all is well"}` },
+      { class: "brand", "aria-label": `${name}: ${found ? "needs attention" : "healthy"}` },
       mark,
       h("b", {}, say(name)),
     ),
@@ -66,10 +66,10 @@ function top() {
       "button",
       { type: "button", class: "find", onclick: palette, "aria-keyshortcuts": "Control+K" },
       icon("search"),
-      h("span", {}, "Find or do"),
+      h("span", {}, "Search"),
       h("kbd", {}, "Ctrl K"),
     ),
-    h("button", { type: "button", class: "plain me", onclick: you, "aria-label": "You" }, live.me.role ? live.me.role.slice(0, 1).toUpperCase() : icon("you")),
+    h("button", { type: "button", class: "plain me", onclick: you, "aria-label": "Account" }, live.me.role ? live.me.role.slice(0, 1).toUpperCase() : icon("you")),
   );
 }
 
@@ -86,9 +86,9 @@ function strip() {
 }
 
 function trouble(error) {
-  if (error.status === 403 && !mayManage()) return heading("You may not see this.", "Only an administrator may.");
-  if (error instanceof SyntaxError || error instanceof URIError) return heading("This address leads nowhere.", "Choose a view instead.");
-  return [heading("The node could not answer this.", say(error.message)), button("Try again", go, "main")];
+  if (error.status === 403 && !mayManage()) return heading("Access denied.", "Only an administrator can open this view.");
+  if (error instanceof SyntaxError || error instanceof URIError) return heading("Page not found.", "Choose a view from the menu.");
+  return [heading("The request failed.", prose(error.message)), button("Try again", go, "main")];
 }
 
 async function go() {
@@ -97,7 +97,7 @@ async function go() {
   const [, id = "health", rest = ""] = /^#\/([a-z]*)\/?(.*)$/.exec(location.hash) || [],
     name = places[id] ? id : "health";
   const moved = main.childElementCount > 0;
-  const slow = setTimeout(() => mine === turn && main.replaceChildren(h("h1", { class: "waiting" }, "Asking the node…")), 300);
+  const slow = setTimeout(() => mine === turn && main.replaceChildren(h("h1", { class: "waiting" }, "Loading…")), 300);
   let next;
   try {
     if (!live.health) await enter();
@@ -132,11 +132,11 @@ function palette() {
   const to = (id) => () => (location.hash = "#/" + id);
   find([
     ...ways().map(([id, [label]]) => [label, "view", to(id)]),
-    ...(mayManage() ? [["Take a snapshot", "do", () => takeSnapshot()]] : []),
-    [live.paused ? "Go on" : "Pause", "do", () => ((live.paused = !live.paused), redraw())],
+    ...(mayManage() ? [["Take a snapshot", "action", () => takeSnapshot()]] : []),
+    [live.paused ? "Resume" : "Pause", "action", () => ((live.paused = !live.paused), redraw())],
     ["Dark", "theme", () => theme("dark")],
     ["Light", "theme", () => theme("light")],
-    ["Keys", "help", showKeys],
+    ["Keyboard shortcuts", "help", showKeys],
   ]);
 }
 
@@ -156,9 +156,9 @@ function you() {
   ];
   const colours = choice(
     "theme",
-    "Colours",
+    "Theme",
     [
-      ["auto", "As the system"],
+      ["auto", "System"],
       ["light", "Light"],
       ["dark", "Dark"],
     ],
@@ -166,13 +166,13 @@ function you() {
     theme,
   );
   dialog(
-    live.me.state === "in" ? say(live.me.role) : "You",
+    live.me.state === "in" ? say(live.me.role) : "Account",
     [
-      live.me.state === "open" && h("p", { class: "quiet" }, "Passwords are off on this node: nobody has to log in."),
+      live.me.state === "open" && h("p", { class: "quiet" }, "Authentication is off on this node."),
       colours,
-      h("label", { class: "check" }, letters, " Single letters are keys"),
+      h("label", { class: "check" }, letters, " Enable single-key shortcuts"),
     ],
-    [["Keys", () => void setTimeout(showKeys)], ...(live.me.state === "in" ? [out] : [])],
+    [["Keyboard shortcuts", () => void setTimeout(showKeys)], ...(live.me.state === "in" ? [out] : [])],
   );
 }
 

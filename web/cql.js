@@ -59,12 +59,12 @@ const named = (text, before) =>
 export function weight(statement) {
   const { text, words } = statement,
     has = (word) => words.includes(word);
-  if (words[0] === "TRUNCATE") return { does: "Empty", table: named(text, "TRUNCATE\\s+TABLE") || named(text, "TRUNCATE"), loses: true };
+  if (words[0] === "TRUNCATE") return { does: "Truncate", table: named(text, "TRUNCATE\\s+TABLE") || named(text, "TRUNCATE"), loses: true };
   if (words[0] === "DROP" && ["TABLE", "COLUMNFAMILY", "KEYSPACE"].includes(words[1]))
     return { does: "Drop", table: named(text, `DROP\\s+${words[1]}`), keyspace: words[1] === "KEYSPACE", loses: true };
   if (words[0] !== "SELECT" || has("LIMIT")) return null;
   const folds = /\b(count|min|max|avg|sum)\s*\(/i.test(text);
-  if (has("FILTERING") || (folds && !has("WHERE"))) return { does: "Read all of", table: named(text, "FROM"), loses: false };
+  if (has("FILTERING") || (folds && !has("WHERE"))) return { does: "Scan", table: named(text, "FROM"), loses: false };
   return null;
 }
 

@@ -1,6 +1,6 @@
 // Dialogs: the platform's own, so that focus, Escape and the backdrop are right. A dialog that changes something says in its button
 // what it does, and stays open with the node's words when that fails.
-import { h, icon, notice, say } from "./elements.js";
+import { h, icon, notice, prose } from "./elements.js";
 
 // buttons: [[label, run, class], ...]. run() may return false to stay open, or a promise: the dialog waits for it. The button with a class
 // is what the Enter key presses, once the fields are filled in as they have to be.
@@ -18,7 +18,7 @@ export function dialog(title, content, buttons = []) {
       if ((await run()) !== false) made.close();
     } catch (error) {
       wrong.hidden = false;
-      wrong.replaceChildren(say(error.message));
+      wrong.replaceChildren(prose(error.message));
     }
     pressed.disabled = false;
   }
@@ -69,7 +69,7 @@ export async function copy(text) {
     field.select();
     const copied = document.execCommand("copy");
     field.remove();
-    if (!copied) throw new Error("This browser does not let the page copy.");
+    if (!copied) throw new Error("The browser blocked access to the clipboard.");
   }
   notice("Copied.");
 }

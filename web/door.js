@@ -1,12 +1,12 @@
 // The two doors: a new node's first administrator, and the login. Behind neither is a number told.
-import { h, newPassword, say } from "./elements.js";
+import { h, newPassword, prose } from "./elements.js";
 import { ask, live } from "./node.js";
 import { ring } from "./ring.js";
 
 const field = (id, label, attributes, hint) => [
   h("label", { for: id }, label),
   h("input", { id, name: id, required: true, ...attributes, "aria-describedby": hint && `${id}-hint` }),
-  hint && h("p", { class: "quiet", id: `${id}-hint` }, hint),
+  hint && h("p", { class: "quiet", id: `${id}-hint` }, prose(hint)),
 ];
 
 export function door(entered) {
@@ -28,7 +28,7 @@ export function door(entered) {
           entered();
         } catch (error) {
           wrong.hidden = false;
-          wrong.replaceChildren(say(error.message));
+          wrong.replaceChildren(prose(error.message));
           press.disabled = false;
         }
       },
@@ -38,7 +38,7 @@ export function door(entered) {
         "code",
         "Code",
         { autocomplete: "one-time-code", spellcheck: "false", class: "code" },
-        "The node printed it when it started. Its log has it too: journalctl -u ringlet",
+        "The node prints the code when it starts. It is also in the log: `journalctl -u ringlet`",
       ),
       field("name", "Your name", { autocomplete: "username", autocapitalize: "off" }),
       newPassword("New password").fields,
@@ -63,8 +63,8 @@ export function door(entered) {
           "p",
           { class: "lead" },
           claim
-            ? "Whoever has its code becomes its first administrator. Until then it takes no data."
-            : "With the name and password that an administrator gave you.",
+            ? "Enter its claim code to become the first administrator. The node accepts no data until then."
+            : "Use the name and password that an administrator gave you.",
         ),
         form,
       ),

@@ -30,6 +30,9 @@ export function say(text) {
   return h("bdi", {}, parts.map((part, i) => (i % 2 === 0 ? part : h("span", { class: "unseen" }, shown(part)))));
 }
 
+// The node's advice marks commands with backticks. They are shown as code; everything stays text.
+export const prose = (text) => String(text).split(/`([^`]+)`/).map((part, i) => (i % 2 === 0 ? part && say(part) : h("code", { class: "inline" }, say(part))));
+
 const icons = {
   ring: "M12 3a9 9 0 1 0 9 9M15.5 3.7A9 9 0 0 1 20.3 8.5",
   health: "M3 12h4l3-7 4 14 3-7h4",
@@ -60,7 +63,7 @@ export const heading = (title, lead, ...actions) =>
 
 let noticeTimer = 0;
 export function notice(text) {
-  byId("notice").replaceChildren(h("p", {}, say(text)));
+  byId("notice").replaceChildren(h("p", {}, prose(text)));
   clearTimeout(noticeTimer);
   noticeTimer = setTimeout(() => byId("notice").replaceChildren(), 5000);
 }
@@ -132,8 +135,8 @@ export function newPassword(label) {
     "aria-describedby": "new-password-hint",
   });
   const seen = h("input", { type: "checkbox", onchange: () => (input.type = seen.checked ? "text" : "password") });
-  const hint = h("p", { class: "quiet", id: "new-password-hint" }, "Ten characters or more. Four words are good.");
-  return { input, fields: [h("label", { for: "new-password" }, label), input, hint, h("label", { class: "check" }, seen, " Show it")] };
+  const hint = h("p", { class: "quiet", id: "new-password-hint" }, "Use at least ten characters, for example four words.");
+  return { input, fields: [h("label", { for: "new-password" }, label), input, hint, h("label", { class: "check" }, seen, " Show password")] };
 }
 
 // Kept by this browser; one that keeps nothing forgets it with the page.

@@ -6,20 +6,20 @@ import { schema } from "./schema.js";
 // views: the names of those that the reader has.
 export const keys = (views) =>
   dialog(
-    "Keys",
+    "Keyboard shortcuts",
     h(
       "dl",
       { class: "keys" },
       [
-        ["Ctrl K", "find or do anything"],
+        ["Ctrl K", "search views, tables and actions"],
         ["/", "search in this view"],
         [`G then ${views.map((name) => name[0]).join(" ")}`, `go to ${views.join(", ")}`],
-        ["Ctrl Enter", "run what is selected, or everything"],
+        ["Ctrl Enter", "run the selection, or all statements"],
         ["Ctrl Space", "complete the word"],
-        ["Left, Right", "on a chart: look back"],
-        ["Arrows, Enter", "in rows: walk; show a value whole"],
-        ["Esc", "close, or go back to now"],
-        ["?", "this list"],
+        ["Left, Right", "in a chart: move through time"],
+        ["Arrows, Enter", "in results: move between cells; show the full value"],
+        ["Esc", "close, or return to the current time"],
+        ["?", "show this list"],
       ].map(([key, text]) => h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, text))),
     ),
   );
@@ -27,14 +27,14 @@ export const keys = (views) =>
 // actions: [[name, kind, run], ...]; tables join them when the node has told them.
 export function find(actions) {
   if (document.querySelector("dialog[open]")) return;
-  const list = h("ul", { role: "listbox", id: "found", "aria-label": "Found" });
+  const list = h("ul", { role: "listbox", id: "found", "aria-label": "Results" });
   const input = h("input", {
     type: "text",
     role: "combobox",
     "aria-expanded": "true",
     "aria-controls": "found",
-    "aria-label": "Find or do",
-    placeholder: "A view, a table, something to do",
+    "aria-label": "Search",
+    placeholder: "A view, a table or an action",
     autocomplete: "off",
   });
   let shown = [],
@@ -79,7 +79,7 @@ export function find(actions) {
     event.preventDefault();
     show();
   });
-  const made = dialog("Find or do", [input, list]);
+  const made = dialog("Search", [input, list]);
   made.classList.add("palette");
   show();
   input.focus();

@@ -1,5 +1,5 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
-import { button, choice, h, icon, link, say } from "./elements.js";
+import { button, choice, h, icon, link, prose, say } from "./elements.js";
 import { ask, beat, live, load, mayCreate, shownHistory } from "./node.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
@@ -15,10 +15,10 @@ export const requestsOf = (i, ago) => live.recent?.series.requests.at(-1 - ago) 
 
 export const lost = () => ({
   level: "bad",
-  title: "This page has lost the node.",
+  title: "The console cannot reach the node.",
   since_ms: live.lostSince,
-  means: "It may be down, or the way to it. What you see below is from then.",
-  todo: "The page asks again every second. If it stays so, look at the machine's power and network.",
+  means: "The node or the network may be down. The figures below are the last ones received.",
+  todo: "The console retries every second. If this continues, check the machine's power and network.",
 });
 // What is just good to know ("note") is among the checks already.
 const troubles = () => live.health?.findings.filter((f) => f.level !== "note") || [];
@@ -31,17 +31,17 @@ function words(found, isEmpty, address) {
     return [
       found.since_ms > 0 && h("p", { class: "since" }, sinceWords(found)),
       h("h1", {}, say(found.title)),
-      h("p", { class: "lead" }, say(found.means)),
-      h("p", { class: "todo" }, say(found.todo)),
+      h("p", { class: "lead" }, prose(found.means)),
+      h("p", { class: "todo" }, prose(found.todo)),
       found.action?.go && h("a", { class: "button main", href: found.action.go }, say(found.action.label)),
     ];
   if (isEmpty)
     return [
       h("h1", {}, "Ready for your first table."),
-      h("p", { class: "lead" }, "Any Cassandra driver connects to ", say(address), `, port ${live.health.cql_port}.${mayCreate() ? " Or begin here:" : ""}`),
+      h("p", { class: "lead" }, "Connect any Cassandra driver to ", say(address), `, port ${live.health.cql_port}.${mayCreate() ? " Or start here:" : ""}`),
       mayCreate() && link("query/first", { class: "button main" }, "Create a table"),
     ];
-  return [h("h1", {}, "All is well."), h("p", { class: "lead" }, "Nothing needs you.")];
+  return [h("h1", {}, "All is well."), h("p", { class: "lead" }, "No action is needed.")];
 }
 
 function verdict(dial, isEmpty, address) {
@@ -56,7 +56,7 @@ function verdict(dial, isEmpty, address) {
         h(
           "ul",
           { class: "also" },
-          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", say(f.todo))),
+          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", prose(f.todo))),
         ),
       live.lostSince === 0 &&
         h(
@@ -70,17 +70,17 @@ function verdict(dial, isEmpty, address) {
 }
 
 function chartsOf({ memory_limit, disk_total }, budget) {
-  const unknown = [["Not known", ""]];
+  const unknown = [["No data", ""]];
   return [
     chart({
       title: "Requests",
       series: [["requests", "first"]],
       axis: short,
       floor: 10,
-      words: (r) => (r === null ? unknown : [[number(r), "a second"]]),
+      words: (r) => (r === null ? unknown : [[number(r), "per second"]]),
     }),
     chart({
-      title: "Time to answer",
+      title: "Latency",
       series: [
         ["p99", "second"],
         ["p50", "first"],
@@ -99,13 +99,13 @@ function chartsOf({ memory_limit, disk_total }, budget) {
       series: [["errors", "wrong"]],
       axis: short,
       floor: 10,
-      words: (e) => (e === null ? unknown : [e === 0 ? ["None", ""] : [e < 1 ? e.toFixed(2) : number(e), "a second"]]),
+      words: (e) => (e === null ? unknown : [e === 0 ? ["0", "per second"] : [e < 1 ? e.toFixed(2) : number(e), "per second"]]),
     }),
     chart({
       title: "Memory",
       series: [["memory", "first"]],
       limit: memory_limit,
-      axis: (v) => (v === memory_limit ? `cap ${bytes(v)}` : bytes(v)),
+      axis: (v) => (v === memory_limit ? `limit ${bytes(v)}` : bytes(v)),
       words: (m) => (m === null ? unknown : [[bytes(m), "used"]]),
     }),
     disk_total &&
@@ -147,13 +147,13 @@ export async function health() {
     top.className = `verdict ${worst()?.level || "good"}`;
     top.replaceChildren(...verdict(dial, isEmpty, nodes[0].address));
   };
-  const range = choice("span", "How far back", spans, live.step, async (step) => {
+  const range = choice("span", "Time range", spans, live.step, async (step) => {
     live.step = step;
     if (step > 1) await load(step).catch(() => {});
     draw();
   });
   function draw() {
-    pause.replaceChildren(icon(live.paused ? "play" : "pause"), live.paused ? "Go on" : "Pause");
+    pause.replaceChildren(icon(live.paused ? "play" : "pause"), live.paused ? "Resume" : "Pause");
     const history = shownHistory();
     if (!history) return;
     for (const c of charts) c.draw();
@@ -174,7 +174,7 @@ export async function health() {
       top,
       h(
         "section",
-        { class: "history", "aria-label": "The last minutes" },
+        { class: "history", "aria-label": "Recent history" },
         h("header", {}, range, time, pause),
         h("div", { class: "charts" }, charts.map((c) => c.element)),
       ),

@@ -1,5 +1,5 @@
 // The node's log: what changed and what went wrong, newest first, going on by itself.
-import { button, choice, download, h, heading, say } from "./elements.js";
+import { button, choice, download, h, heading, prose, say } from "./elements.js";
 import { ask, live } from "./node.js";
 import { when } from "./words.js";
 
@@ -13,7 +13,7 @@ const line = (e) =>
     { class: e.level },
     h("time", { datetime: new Date(e.time_ms).toISOString() }, when(e.time_ms, true)),
     h("b", {}, say(e.component)),
-    h("span", {}, ranks[e.level] > 0 && h("em", { class: "flag" }, e.level), say(e.text)),
+    h("span", {}, ranks[e.level] > 0 && h("em", { class: "flag" }, e.level), prose(e.text)),
   );
 
 export async function logView() {
@@ -24,13 +24,13 @@ export async function logView() {
     search = h("input", {
       type: "search",
       id: "search",
-      placeholder: "Find in the log",
-      "aria-label": "Find in the log",
+      placeholder: "Search the log",
+      "aria-label": "Search the log",
       oninput: () => show(),
     });
   const which = choice(
     "level",
-    "Which",
+    "Level",
     [
       [0, "All"],
       [1, "Warnings"],
@@ -46,7 +46,7 @@ export async function logView() {
     const word = search.value.toLowerCase();
     const kept = lines.filter((e) => ranks[e.level] >= least && `${e.component} ${e.text}`.toLowerCase().includes(word));
     list.replaceChildren(...kept.slice(-shownMost).reverse().map(line));
-    if (kept.length === 0) list.append(h("li", { class: "nothing" }, word ? `No line has "${search.value}" in it.` : "Nothing of this kind. That is good."));
+    if (kept.length === 0) list.append(h("li", { class: "nothing" }, word ? `No entries contain "${search.value}".` : "No entries at this level."));
   }
   async function go() {
     const news = await ask(`/api/v1/log?after=${last}`);
@@ -59,7 +59,7 @@ export async function logView() {
     download("ringlet.log", lines.map((e) => `${new Date(e.time_ms).toISOString()} ${e.level} ${e.component}: ${JSON.stringify(e.text)}\n`).join(""));
   show();
   return {
-    element: h("div", {}, heading("Log", null, button("Save as a file", save)), h("div", { class: "tools" }, search, which), list),
+    element: h("div", {}, heading("Log", null, button("Download", save)), h("div", { class: "tools" }, search, which), list),
     tick: () => ++ticks % 5 === 0 && live.lostSince === 0 && go().catch(() => {}),
   };
 }

@@ -22,7 +22,7 @@ export const mayCreate = () => live.me.state === "open" || live.me.may_create ==
 
 export class Refused extends Error {
   constructor(status, body) {
-    super(body.error || `the node answers with status ${status}`);
+    super(body.error || `The node returned HTTP status ${status}.`);
     Object.assign(this, { status, body });
   }
 }
@@ -42,7 +42,7 @@ export async function ask(path, body, method = body === undefined ? "GET" : "POS
       signal: waits ? AbortSignal.timeout(path === "/api/v1/query" ? 30000 : 10000) : undefined,
     });
   } catch {
-    throw new Error("The node does not answer.");
+    throw new Error("The node is not responding.");
   }
   const text = await answer.text();
   let json;

@@ -1,5 +1,5 @@
 // The rows of an answer: page by page on the page, and all of them as a file.
-import { button, card, download, h, notice, say } from "./elements.js";
+import { button, card, download, h, notice, prose } from "./elements.js";
 import { ask } from "./node.js";
 import { dialog } from "./dialog.js";
 import { csv, json, sheet } from "./formats.js";
@@ -11,9 +11,9 @@ const savedPageRows = 1000,
   savedRowsMost = 100000,
   savedCharactersMost = 50e6; // the browser holds them all
 const files = [
-  ["csv", "CSV", "Each value as it is in the table: for programs.", csv],
-  ["csv", "CSV for a spreadsheet", "A text that it would run as a formula begins with an apostrophe.", sheet],
-  ["json", "JSON", "Numbers are numbers, collections are lists and objects.", json],
+  ["csv", "CSV", "Exact values, for use in programs.", csv],
+  ["csv", "CSV for a spreadsheet", "Text that would run as a formula is prefixed with an apostrophe.", sheet],
+  ["json", "JSON", "Numbers stay numbers; collections become arrays and objects.", json],
 ];
 const sizeOf = (rows) => rows.flat().reduce((sum, value) => sum + (value?.length || 0), 0);
 
@@ -23,7 +23,7 @@ function save(columns, known, state, page) {
     told = h("p", { class: "quiet", role: "status" }, state ? `All rows, ${number(savedRowsMost)} at most.` : many(known.length, "row"));
   const made = dialog(
     "Save the rows",
-    [h("fieldset", { class: "cards" }, h("legend", { class: "hidden" }, "As"), files.map(([, name, words], i) => card(choices[i], name, h("small", {}, words)))), told],
+    [h("fieldset", { class: "cards" }, h("legend", { class: "hidden" }, "Format"), files.map(([, name, words], i) => card(choices[i], name, h("small", {}, words)))), told],
     [
       [
         "Save",
@@ -41,7 +41,7 @@ function save(columns, known, state, page) {
             told.textContent = `${many(rows.length, "row")} so far`;
           }
           download(`rows.${ending}`, write(columns, rows));
-          notice(next ? `The first ${many(rows.length, "row")} are saved. ringlet export takes any number.` : `${many(rows.length, "row")} saved.`);
+          notice(next ? `Saved the first ${many(rows.length, "row")}. Use \`ringlet export\` for more.` : `${many(rows.length, "row")} saved.`);
         },
         "main",
       ],
@@ -65,7 +65,7 @@ export function pages(answer, question, label) {
       take(await page(state, pageRows));
     } catch (error) {
       wrong.hidden = false;
-      wrong.replaceChildren(say(error.message));
+      wrong.replaceChildren(prose(error.message));
     }
     next.disabled = false;
   });

@@ -1,7 +1,7 @@
 // The query editor: statements in, what came of each out, and what was run before.
 //
 // An address may bring a text into the editor, and no more: any page and any letter can hold a link. Only what the reader starts is run.
-import { button, h, remember, say, tabbed } from "./elements.js";
+import { button, h, prose, remember, say, tabbed } from "./elements.js";
 import { ask } from "./node.js";
 import { dialog } from "./dialog.js";
 import { draft, keepDraft, keepPast, past, tellPastAnew } from "./kept.js";
@@ -15,7 +15,7 @@ import { waterfall } from "./waterfall.js";
 const heavyRows = 100000, // fewer are read without a question
   openMost = 10; // answers, of all those to several statements
 const levels = ["LOCAL_QUORUM", "LOCAL_ONE", "ONE", "TWO", "THREE", "QUORUM", "EACH_QUORUM", "ALL", "ANY", "SERIAL", "LOCAL_SERIAL"];
-const start = "-- what this machine does, from its own telemetry\nSELECT * FROM telemetry.latest;";
+const start = "-- The latest metrics of this machine\nSELECT * FROM telemetry.latest;";
 
 // A table to begin with, under a name that is free, in the reader's own keyspace if there is one.
 function firstTable(tables) {
@@ -29,8 +29,8 @@ function firstTable(tables) {
 
 // Of what a statement takes away.
 function keptWords({ hours, refused }) {
-  if (hours === 0) return "The node keeps no snapshot of it: it cannot be brought back.";
-  return refused ? `No snapshot keeps it, for ${refused}: it cannot be brought back.` : `A snapshot keeps it for ${many(hours, "hour")}: see Backups.`;
+  if (hours === 0) return "Automatic snapshots are off, so this cannot be undone.";
+  return refused ? `No automatic snapshot will be taken (${refused}), so this cannot be undone.` : `You can restore it under Backups for ${many(hours, "hour")}.`;
 }
 
 // True: nothing speaks against running it, or the reader wants it all the same.
@@ -47,30 +47,30 @@ async function agreed(statement) {
   const kept = heavy.loses && size > 0 ? keptWords((await ask("/api/v1/status")).auto_snapshots) : "";
   return new Promise((answer) => {
     const about = heavy.loses
-      ? `${hit.length === 0 ? "What it holds" : `${heavy.keyspace ? `${many(hit.length, "table")} with ` : ""}${bytes(size)}`} goes. ${kept}`
-      : `This reads all ${short(rows)} rows, ${bytes(size)}, and other requests will feel it. With a LIMIT, or with the partition key in WHERE, it reads little.`;
+      ? `This deletes ${hit.length === 0 ? "all its data" : `${heavy.keyspace ? `${many(hit.length, "table")} with ` : ""}${bytes(size)}`}. ${kept}`
+      : `This reads all ${short(rows)} rows (${bytes(size)}) and may slow down other requests. To read less, add a LIMIT or restrict the partition key.`;
     dialog(h("span", {}, `${heavy.does} `, say(heavy.table || "it"), "?"), h("p", {}, about), [
-      [heavy.loses ? `${heavy.does} it` : "Read it all", () => answer(true), heavy.loses ? "danger" : "main"],
+      [heavy.loses ? heavy.does : "Run anyway", () => answer(true), heavy.loses ? "danger" : "main"],
     ]).addEventListener("close", () => answer(false));
   });
 }
 
 // Without comments; what looks like one inside a string stays.
 const inOneLine = (text) => text.replace(/('(?:[^']|'')*')|(--|\/\/).*/g, "$1").replace(/\s+/g, " ").trim().slice(0, 200);
-const failure = (words) => h("p", { class: "failed", role: "alert" }, say(words));
+const failure = (words) => h("p", { class: "failed", role: "alert" }, prose(words));
 
 // What came of a statement that was done: { told, body }.
 function outcome(answer, question) {
-  const rows = answer.columns.length > 0 ? pages(answer, question, "Rows of the answer") : null;
+  const rows = answer.columns.length > 0 ? pages(answer, question, "Result rows") : null;
   const tabs = {
     ...(rows && { Rows: () => rows.element }),
-    ...(answer.trace && { "Where the time went": () => waterfall(answer.trace, answer.micros) }),
+    ...(answer.trace && { Trace: () => waterfall(answer.trace, answer.micros) }),
   };
   return {
     told: [rows ? rows.told : h("b", {}, "Done"), ` in ${millis(answer.micros / 1000)}`],
     tools: rows?.tools,
     counted: rows?.counted,
-    body: [...answer.warnings.map((warning) => h("p", { class: "warned" }, say(warning))), Object.keys(tabs).length > 0 && tabbed(tabs)].filter(Boolean),
+    body: [...answer.warnings.map((warning) => h("p", { class: "warned" }, prose(warning))), Object.keys(tabs).length > 0 && tabbed(tabs)].filter(Boolean),
   };
 }
 const toldOf = (came) => came.told[0].textContent.toLowerCase();
@@ -99,7 +99,7 @@ export async function queryView(path) {
       "section",
       { class: "result", "aria-label": "Result" },
       foreign
-        ? h("p", { class: "warned" }, "This text came with a link. Read all of it before you run it.")
+        ? h("p", { class: "warned" }, "This text came from a link. Read all of it before you run it.")
         : h("p", { class: "nothing" }, "Run a statement to see its rows here."),
     ),
     list = h("ol", { class: "past" }),
@@ -168,7 +168,7 @@ export async function queryView(path) {
     const left = all.length - done - (told === "failed" ? 1 : 0);
     if (several) told = [`${done} done`, told === "failed" && "1 failed", left > 0 && `${left} not run`].filter(Boolean).join(", ");
     sum.append(h("b", {}, `${all.length} statements: `), told);
-    if (!several && left > 0) result.append(h("p", { class: "nothing" }, "It was not run."));
+    if (!several && left > 0) result.append(h("p", { class: "nothing" }, "The statement was not run."));
     running = false;
     result.removeAttribute("aria-busy");
     keepPast(chosen.text, told);

@@ -27,7 +27,7 @@ function nameOf(member, middle) {
     s(
       "text",
       { class: "ring-rack", ...at, y: top + 16 },
-      member.state !== "down" ? `${member.rack}, ${Math.round(member.owns * 100)} %` : "no answer",
+      member.state !== "down" ? `${member.rack}, ${Math.round(member.owns * 100)} %` : "down",
     ),
   ];
 }
@@ -92,7 +92,7 @@ export function ring(nodes, { labels = false, resting = false, told, requestsOf 
     const sum = counted.reduce((all, one) => all + (one || 0), 0);
     big.textContent = sum >= 1e5 ? short(sum) : number(sum);
     const name = looked === null ? "" : nodes[looked].name;
-    small.textContent = looked === null ? "requests a second" : name.length > 22 ? name.slice(0, 21) + "…" : name;
+    small.textContent = looked === null ? "requests per second" : name.length > 22 ? name.slice(0, 21) + "…" : name;
   }
   return { element: picture, draw, look };
 }

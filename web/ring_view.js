@@ -9,11 +9,11 @@ import { uplinksPart } from "./uplinks.js";
 import { bytes, many, number, span, when } from "./words.js";
 
 function stateOf(n) {
-  if (n.state === "down") return `no answer since ${when(n.since_ms)}`;
+  if (n.state === "down") return `down since ${when(n.since_ms)}`;
   if (n.trouble) return n.trouble;
-  if (n.state === "replacing") return "fetches what its place held before";
-  if (n.state === "joining") return n.progress ? `joins: ${Math.round(n.progress * 100)} % of its tables are here` : "joins";
-  return n.since_ms ? `up for ${span(Date.now() - n.since_ms)}` : "answers";
+  if (n.state === "replacing") return "replacing a node: streaming its data";
+  if (n.state === "joining") return n.progress ? `joining: ${Math.round(n.progress * 100)} % of the tables streamed` : "joining";
+  return n.since_ms ? `up for ${span(Date.now() - n.since_ms)}` : "up";
 }
 
 function facts(n, copies) {
@@ -22,10 +22,10 @@ function facts(n, copies) {
     ["Rack", `${n.rack} in ${n.data_center}`],
     ["Address", n.address],
     n.version && ["Version", n.version],
-    ["Owns", n.owns === 1 ? "all keys" : `${(n.owns * 100).toFixed(1)} % of the keys; holds ${Math.round(Math.min(1, n.owns * copies) * 100)} % with copies of others`],
+    ["Owns", n.owns === 1 ? "all keys" : `${(n.owns * 100).toFixed(1)} % of the keys; holds ${Math.round(Math.min(1, n.owns * copies) * 100)} % including replicas`],
     n.disk_total && ["Disk", `${bytes(n.disk_used)} of ${bytes(n.disk_total)} used`],
-    n.memory_limit && ["Memory", `may use ${bytes(n.memory_limit)}`],
-    ["Id", n.host_id],
+    n.memory_limit && ["Memory", `limit ${bytes(n.memory_limit)}`],
+    ["Host ID", n.host_id],
   ].filter(Boolean);
   return h("dl", { class: "facts" }, told.map(([term, text]) => h("div", {}, h("dt", {}, term), h("dd", {}, say(text)))));
 }
@@ -38,7 +38,7 @@ export async function ringView() {
   const dial = ring(nodes, {
     labels: !alone && innerWidth > 720,
     requestsOf,
-    told: `Ring of ${many(nodes.length, "node")}. The list beside it says the same.`,
+    told: `Ring of ${many(nodes.length, "node")}. The list of nodes has the same information.`,
   });
   const [uplinks, rollups] = await Promise.all([uplinksPart(), rollupsPart()]);
   const rates = nodes.map(() => h("td", { class: "figure wide" }));
@@ -51,7 +51,7 @@ export async function ringView() {
         "th",
         { scope: "row" },
         button(say(n.name), () => showNode(n, copies), "link"),
-        h("small", {}, n.state !== "down" ? say(n.address) : `no answer for ${span(Date.now() - n.since_ms)}`),
+        h("small", {}, n.state !== "down" ? say(n.address) : `down for ${span(Date.now() - n.since_ms)}`),
       ),
       rates[i],
       h("td", { class: "figure" }, `${(n.owns * 100).toFixed(0)} %`),
@@ -88,10 +88,10 @@ export async function ringView() {
       "div",
       {},
       heading(
-        alone ? "One node holds everything." : `${up === nodes.length ? "All " : `${up} of `}${nodes.length} nodes answer.`,
+        alone ? "This node stores all data." : `${up === nodes.length ? "All " : `${up} of `}${nodes.length} nodes are up.`,
         alone
-          ? "There is one copy of each row: take snapshots, and keep them elsewhere."
-          : `Each row has ${copies} copies, in different racks where there are enough.`,
+          ? "Each row has one replica. Take snapshots and copy them to another device."
+          : `Each row has ${many(copies, "replica")}${copies > 1 ? ", in different racks where possible" : ""}.`,
       ),
       h(
         "div",
@@ -100,7 +100,7 @@ export async function ringView() {
           "div",
           { class: "picture" },
           dial.element,
-          h("p", { class: "legend" }, "Each arc is a node, as long as its share of the data. Each mark is one second of its requests."),
+          h("p", { class: "legend" }, "Each arc is a node, sized by its share of the data. Each mark shows its requests in one second."),
         ),
         alone ? h("div", {}, h("h2", {}, say(nodes[0].name)), facts(nodes[0], 1)) : h("div", {}, list()),
       ),

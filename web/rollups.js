@@ -1,5 +1,5 @@
 // Which tables are filled with a row for each window of time of another, and how far each is. `ringlet rollup` makes and removes them.
-import { h, say } from "./elements.js";
+import { h, prose, say } from "./elements.js";
 import { ask } from "./node.js";
 import { many } from "./words.js";
 
@@ -13,8 +13,8 @@ const line = (r) =>
       "div",
       {},
       h("h3", {}, say(`${r.keyspace}.${r.into}: ${r.state}`)),
-      h("p", { class: "quiet" }, say(`A row for every ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the start, ${r.open_windows} open.`)),
-      r.trouble && h("p", { class: "failed" }, say(r.trouble)),
+      h("p", { class: "quiet" }, say(`One row per ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} open.`)),
+      r.trouble && h("p", { class: "failed" }, prose(r.trouble)),
     ),
   );
 

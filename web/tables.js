@@ -1,5 +1,5 @@
 // Tables: any number of them. The node sorts and cuts; only rows in sight are asked for and drawn. And one table by itself.
-import { button, h, heading, icon, link, say, tabbed } from "./elements.js";
+import { button, h, heading, icon, link, prose, say, tabbed } from "./elements.js";
 import { ask, mayCreate, mayManage } from "./node.js";
 import { copy, dialog } from "./dialog.js";
 import { openQuery } from "./query.js";
@@ -33,7 +33,7 @@ function row(t, most) {
       "th",
       { scope: "row" },
       link(toTable(t), {}, h("span", { class: "keyspace" }, say(t.keyspace), "."), say(t.table)),
-      t.damaged_sstables > 0 && h("em", { class: "flag" }, `${many(t.damaged_sstables, "file")} damaged`),
+      t.damaged_sstables > 0 && h("em", { class: "flag" }, `${many(t.damaged_sstables, "corrupt file")}`),
     ),
     columns.slice(1).map(([, , word], i) => h("td", { class: classOf(i + 1) }, word(t), i === 0 && bar)),
   );
@@ -109,7 +109,7 @@ export async function tablesView(path) {
     for (let i = first; i < last; i++) shown.push(rows.get(i) ? row(rows.get(i), most) : room(1));
     body.replaceChildren(...[room(first), ...shown, room(found - last)].filter(Boolean));
     if (found === 0)
-      body.append(h("tr", {}, h("td", { colspan: columns.length, class: "nothing" }, `No table has "${search.value}" in its name.`)));
+      body.append(h("tr", {}, h("td", { colspan: columns.length, class: "nothing" }, `No table name contains "${search.value}".`)));
   }
   box.append(
     h("table", { class: "list" }, h("caption", { class: "hidden" }, "Tables"), h("thead", {}, h("tr", {}, heads)), body),
@@ -141,10 +141,10 @@ async function tableView(keyspace, name) {
   const table = answer.tables.find((t) => t.keyspace === keyspace && t.table === name);
   if (!table && !all.has(key))
     return {
-      element: h("div", {}, heading("There is no such table.", say(key)), link("tables", { class: "button" }, "All tables")),
+      element: h("div", {}, heading("Table not found.", say(key)), link("tables", { class: "button" }, "All tables")),
     };
-  const rows = await rowsOf(key).catch((error) => h("p", { class: "failed", role: "alert" }, say(error.message)));
-  const kinds = { partition_key: "partition key", clustering: "clustering", static: "one for the partition", regular: "" };
+  const rows = await rowsOf(key).catch((error) => h("p", { class: "failed", role: "alert" }, prose(error.message)));
+  const kinds = { partition_key: "partition key", clustering: "clustering", static: "static", regular: "" };
   const columnsTab = () =>
     h(
       "table",
@@ -163,7 +163,7 @@ async function tableView(keyspace, name) {
             {},
             h("th", { scope: "row" }, say(c.name)),
             h("td", {}, h("code", {}, say(c.type))),
-            h("td", {}, kinds[c.kind] + (c.order === "desc" ? ", newest or greatest first" : "")),
+            h("td", {}, kinds[c.kind] + (c.order === "desc" ? ", descending" : "")),
           ),
         ),
       ),
@@ -171,7 +171,7 @@ async function tableView(keyspace, name) {
   // A table that the node makes up as it is read has none.
   const facts = table && [
     [bytes(table.sstable_bytes), `in ${many(table.sstables, "file")}`],
-    [bytes(table.memtable_bytes), "in memory, not yet in a file"],
+    [bytes(table.memtable_bytes), "in memory, not yet flushed"],
     [short(table.rows_stored), `${plural(table.rows_stored, "row")} in files`],
     [short(table.tombstones), plural(table.tombstones, "tombstone")],
   ];
@@ -188,7 +188,7 @@ async function tableView(keyspace, name) {
       heading(
         h("span", {}, h("span", { class: "keyspace" }, say(keyspace), "."), say(name)),
         null,
-        button("Query it", () => openQuery(`SELECT * FROM ${key} LIMIT 100;`), "main"),
+        button("Query", () => openQuery(`SELECT * FROM ${key} LIMIT 100;`), "main"),
         button("Definition", definition),
         table && mayManage() && button("Take a snapshot", () => takeSnapshot({ keyspace, table: name })),
       ),

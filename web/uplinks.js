@@ -1,24 +1,24 @@
 // Where this node's rows flow on to, and how far each uplink is. `ringlet uplink` makes and removes them.
-import { button, h, say } from "./elements.js";
+import { button, h, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { bytes, many, when } from "./words.js";
 
 const askEvery = 5; // seconds
 
 function waiting(u) {
-  if (u.waiting_rows === 0) return "nothing waits";
+  if (u.waiting_rows === 0) return "no backlog";
   return `${many(u.waiting_rows, "row")} waiting${u.waiting_since_ms ? `, the oldest since ${when(u.waiting_since_ms)}` : ""} (${bytes(u.waiting_bytes)} of ${bytes(u.keep_bytes)})`;
 }
 function never(u) {
   const told = [];
-  if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} waited in vain`);
-  if (u.refused_rows > 0) told.push(`${many(u.refused_rows, "row")} refused there`);
-  return told.length > 0 && `${told.join("; ")}. They are still here.`;
+  if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written from ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} dropped from the backlog`);
+  if (u.refused_rows > 0) told.push(`${many(u.refused_rows, "row")} rejected by the target`);
+  return told.length > 0 && `${told.join("; ")}. They were not deleted here.`;
 }
 
 export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
-  const ringNote = h("p", { class: "quiet" }, "An uplink sends the rows that its own node holds: in a ring, add it on every node.");
+  const ringNote = h("p", { class: "quiet" }, "An uplink sends only the rows of its own node. In a ring, add it on every node.");
   const part = h("section", { class: "uplinks" }, h("h2", {}, "Uplinks"), list, ringNote);
   let ticks = 0;
   const change = (u, what) => async () => {
@@ -34,15 +34,15 @@ export async function uplinksPart() {
         "div",
         {},
         h("h3", {}, say(`${u.name}: ${u.state}`)),
-        h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.to[0].host}. ${many(u.sent_rows, "row")} sent since the start; ${waiting(u)}.`)),
-        u.trouble && h("p", { class: "failed" }, say(u.trouble)),
+        h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.to[0].host}. ${many(u.sent_rows, "row")} sent since the node started; ${waiting(u)}.`)),
+        u.trouble && h("p", { class: "failed" }, prose(u.trouble)),
         lost && h("p", { class: "failed" }, lost),
       ),
       h(
         "div",
         { class: "actions" },
-        mayManage() && lost && button("I have noted it", change(u, { noted: true })),
-        mayManage() && (u.state === "paused" ? button("Go on", change(u, { paused: false })) : button("Pause", change(u, { paused: true }), "plain")),
+        mayManage() && lost && button("Acknowledge", change(u, { noted: true })),
+        mayManage() && (u.state === "paused" ? button("Resume", change(u, { paused: false })) : button("Pause", change(u, { paused: true }), "plain")),
       ),
     );
   };

@@ -22,7 +22,7 @@ export function waterfall({ id, events }, micros) {
       h("td", { class: "wide" }, bar),
     );
   };
-  const heads = ["At", "Where", "What"].map((name) => h("th", { scope: "col" }, name));
+  const heads = ["Time", "Source", "Event"].map((name) => h("th", { scope: "col" }, name));
   return h(
     "div",
     {},

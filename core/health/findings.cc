@@ -27,9 +27,9 @@ Finding finding(HealthLevel level, std::string title, std::string means, std::st
 
 std::string were(uint64_t count, const char* what) { return counted(count, what) + (count == 1 ? " was" : " were"); }
 
-constexpr const char* kMakeRoom = "Delete snapshots that nothing needs, or give the disk more room.";
+constexpr const char* kMakeRoom = "Delete snapshots that you do not need, or enlarge the disk.";
 
-constexpr const char* kSaidUntilSnapshot = "This is said until a snapshot of everything is taken: `ringlet snapshot`.";
+constexpr const char* kSaidUntilSnapshot = "To clear this finding, take a full snapshot with `ringlet snapshot`.";
 
 Finding against_writes(Finding found) {
   found.stops_writes = true;
@@ -45,62 +45,61 @@ Finding with_snapshots(Finding found) {
 Found disk_full(Facts facts) {
   if (!facts.disk_full) return {};
   return against_writes(with_snapshots(
-      finding(HealthLevel::bad, "The disk is full. Writes are refused.",
-              "Reads and deletes go on. Writing resumes by itself as soon as there is room.", kMakeRoom)));
+      finding(HealthLevel::bad, "The disk is full. Writes are rejected.",
+              "Stored data is intact, and reads and deletes still work. Writes resume as soon as there is free space.",
+              kMakeRoom)));
 }
 
 Found disk_guardrail(Facts facts) {
   if (facts.disk_full || !facts.disk || facts.disk->total_bytes == 0) return {};
   const uint64_t percent = 100 - facts.disk->free_bytes * 100 / facts.disk->total_bytes;
   if (percent <= facts.disk_percent_max) return {};
-  return against_writes(
-      with_snapshots(finding(HealthLevel::bad, "The disk is fuller than its guardrail allows. Writes are refused.",
-                             std::to_string(percent) + " % are used; data_disk_usage_percentage_fail_threshold is " +
-                                 std::to_string(facts.disk_percent_max) + ".",
-                             kMakeRoom)));
+  return against_writes(with_snapshots(finding(
+      HealthLevel::bad, "Disk usage is above its guardrail. Writes are rejected.",
+      "Stored data is intact. The disk is " + std::to_string(percent) +
+          " % full, and `data_disk_usage_percentage_fail_threshold` is " + std::to_string(facts.disk_percent_max) + ".",
+      kMakeRoom)));
 }
 
 bool stores_nothing(Facts facts) { return facts.data_gone || !facts.write_error.empty(); }
 
 Found writes_fail(Facts facts) {
   if (facts.data_gone)
-    return against_writes(finding(HealthLevel::bad, "The data directory is gone.",
-                                  "Writes are refused, or do not outlive the node's end, and reads fail one by one.",
-                                  "Leave the node running, and take out what it still reads: `ringlet export`."));
+    return against_writes(
+        finding(HealthLevel::bad, "The data directory is missing.",
+                "New writes are rejected or will be lost when the node stops, and more and more reads will fail.",
+                "Do not stop the node. Save the tables that it can still read with `ringlet export`."));
   if (facts.write_error.empty() || facts.disk_full || !facts.disk) return {};
-  return against_writes(
-      finding(HealthLevel::bad, "Writes fail: the disk stores nothing.",
-              facts.write_error + ". What was not on the disk before is in memory alone, if anywhere.",
-              "Look at the disk, and at what the system's log says of it. The node goes on trying."));
+  return against_writes(finding(HealthLevel::bad, "Writes fail because of a disk error.",
+                                facts.write_error + ". Data that had not reached the disk is lost if the node stops.",
+                                "Check the disk and the kernel log. The node keeps retrying."));
 }
 
 Found data_moved(Facts facts) {
   if (!facts.data_moved || facts.data_gone) return {};
-  return finding(
-      HealthLevel::bad, "The data directory is not in its place any more.",
-      "The node goes on in the one that it began with, wherever that is now. Its next start would not find it.",
-      "Stop the node, put the directory back, and start it again.");
+  return finding(HealthLevel::bad, "The data directory was moved.",
+                 "The node still writes to the moved directory, but will not find its data at the next start.",
+                 "Stop the node, move the directory back, and start the node again.");
 }
 
 Found lost_files(Facts facts) {
   if (facts.lost_files == 0 || stores_nothing(facts)) return {};
-  return finding(HealthLevel::bad, were(facts.lost_files, "file") + " deleted under the running node.",
-                 "It still has what was in them, and writes it again. Until then this is lost where the node ends.",
-                 "Leave the node running, and see to it that the disk has room.");
+  return finding(HealthLevel::bad, were(facts.lost_files, "file") + " deleted while the node was running.",
+                 "The node is rewriting the deleted files. If it stops first, their data is lost.",
+                 "Keep the node running, and make sure that the disk has free space.");
 }
 
 Found disk_silent(Facts facts) {
   if (facts.disk) return {};
-  return finding(HealthLevel::bad, "The disk does not answer.", facts.disk.error().detail + ".",
-                 "Look at the disk, and at what the system's log says of it.");
+  return finding(HealthLevel::bad, "The disk is not responding.",
+                 facts.disk.error().detail + ". Reads and writes may fail.", "Check the disk and the kernel log.");
 }
 
 Found flush_fails(Facts facts) {
   if (facts.flush_error.empty() || facts.disk_full || !facts.disk || stores_nothing(facts)) return {};
-  return finding(
-      HealthLevel::bad, "New data does not get out of memory.",
-      facts.flush_error + ". The commit log still takes what is written; once memory is full, writes are refused.",
-      "Look at the disk, and at who may write into the data directory. The node goes on trying.");
+  return finding(HealthLevel::bad, "Memtables cannot be flushed to disk.",
+                 facts.flush_error + ". Writes still go to the commit log, but will be rejected once memory is full.",
+                 "Check the disk and the permissions of the data directory. The node keeps retrying.");
 }
 
 Found disk_nearly_full(Facts facts) {
@@ -108,41 +107,41 @@ Found disk_nearly_full(Facts facts) {
   const bool soon = facts.disk_seconds_left && *facts.disk_seconds_left < kDiskDaysLeast * kDay;
   if (!soon && facts.disk->free_bytes >= facts.disk->total_bytes / 100 * kDiskShareLeast) return {};
   if (facts.disk->free_bytes == 0)
-    return with_snapshots(finding(HealthLevel::warn, "The disk has no room left.",
-                                  "The node lives on what it has kept back for this. After that, writes are refused.",
+    return with_snapshots(finding(HealthLevel::warn, "The disk has no free space.",
+                                  "The node is using its reserved space. When that runs out, writes will be rejected.",
                                   kMakeRoom));
-  const std::string when = facts.disk_seconds_left ? "At the pace of late it is full in " +
+  const std::string when = facts.disk_seconds_left ? "At the current rate it will be full in " +
                                                          rough_span(*facts.disk_seconds_left) + ". Then writes"
                                                    : "Once it is full, writes";
   return with_snapshots(finding(HealthLevel::warn,
-                                "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " are free.",
-                                when + " are refused.", kMakeRoom));
+                                "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " free.",
+                                when + " will be rejected.", kMakeRoom));
 }
 
 Found failed_syncs(Facts facts) {
   if (facts.failed_syncs == 0 || stores_nothing(facts)) return {};
   return finding(
-      HealthLevel::warn, "The disk failed to store something.",
-      "It happened " + counted(facts.failed_syncs, "time") +
-          " since the start. What was in it is written again elsewhere, before anybody is told that it is safe.",
-      "A disk that does this is often near its end: see to a backup on another one.");
+      HealthLevel::warn, "The disk reported a write error.",
+      "An fsync failed " + counted(facts.failed_syncs, "time") +
+          " since the node started. The node rewrites the affected data to a new file before it acknowledges it.",
+      "The disk may be failing. Copy a backup to another device, and plan to replace the disk.");
 }
 
 Found damaged_files(Facts facts) {
   if (facts.damaged_files == 0) return {};
-  return finding(HealthLevel::bad, counted(facts.damaged_files, "file") + " of the data cannot be read.",
-                 "Reads that need what is damaged fail. Everything else is whole.",
-                 "`ringlet verify` names what is damaged, `ringlet scrub` saves what can be read; a snapshot may have "
-                 "all of it.");
+  return finding(HealthLevel::bad, counted(facts.damaged_files, "data file") + " cannot be read.",
+                 "Reads that need the corrupt parts fail. All other data is intact.",
+                 "Run `ringlet verify` to list the corrupt files and `ringlet scrub` to salvage the readable rows. A "
+                 "snapshot may have the rest.");
 }
 
 Found log_holes(Facts facts) {
   if (facts.log_holes.empty()) return {};
   std::string where;
   for (const std::string& hole : facts.log_holes) where += (where.empty() ? "" : "; ") + hole;
-  Finding found = finding(HealthLevel::bad, "The commit log was damaged.",
-                          "Writes from before a start may be missing: " + where + ".",
-                          std::string("A snapshot or a backup may have them. ") + kSaidUntilSnapshot);
+  Finding found = finding(
+      HealthLevel::bad, "The commit log was corrupt.", "Writes from before a restart may be missing: " + where + ".",
+      std::string("Restore them from a snapshot or a backup if you have one. ") + kSaidUntilSnapshot);
   found.since = facts.log_holes_since;
   return found;
 }
@@ -150,18 +149,17 @@ Found log_holes(Facts facts) {
 Found quarantined_files(Facts facts) {
   if (facts.quarantined_files == 0) return {};
   return finding(
-      HealthLevel::warn, counted(facts.quarantined_files, "file") + " in quarantine.",
-      "They were damaged, or are not this node's, and are not read.",
-      "Restore a snapshot of what is missing. Delete them from quarantine/ in the data directory when nobody "
-      "misses anything.");
+      HealthLevel::warn, were(facts.quarantined_files, "file") + " quarantined.",
+      "Quarantined files are corrupt or belong to another node. Queries do not read them.",
+      "If rows are missing, restore a snapshot. Then delete the files from `quarantine/` in the data directory.");
 }
 
 Found partition_damaged(Facts facts) {
   if (!facts.partition_was_damaged) return {};
   return finding(
-      HealthLevel::warn, "The data partition was damaged.",
-      "A start has mended its file system. Rows or settings may be missing, also where nothing else tells of it.",
-      "Compare the tables with another copy, and replace the card. This is told for a week.");
+      HealthLevel::warn, "The data partition was corrupt.",
+      "The file system was repaired at boot. Rows or settings may be missing even if no other finding reports it.",
+      "Compare the tables with another copy, and replace the memory card. This finding clears after a week.");
 }
 
 Found scrub_losses(Facts facts) {
@@ -171,20 +169,21 @@ Found scrub_losses(Facts facts) {
     if (!(tables + ",").contains(table + ",")) tables += (tables.empty() ? "" : ", ") + table;
     losses += (losses.empty() ? "" : "; ") + table + ": " + loss;
   }
-  Finding found = finding(HealthLevel::warn, "Data of " + tables + " was damaged.",
-                          "Scrub saved what could be read. " + losses + ".",
-                          "A snapshot may have the rest: `ringlet restore`. This is said until the "
-                          "table is restored, or a snapshot of everything is taken.");
+  Finding found = finding(HealthLevel::warn, "Corrupt data was lost from " + tables + ".",
+                          "Scrub salvaged the readable rows. " + losses + ".",
+                          "Restore the rest from a snapshot with `ringlet restore`. This finding clears when you "
+                          "restore the table or take a full snapshot.");
   found.since = facts.scrub_losses_since;
-  found.action_label = "See the snapshots";
+  found.action_label = "Show snapshots";
   found.action_way = "#/backups";
   return found;
 }
 
 Found rebuilt(Facts facts) {
   if (facts.rebuilt_why.empty()) return {};
-  Finding found = finding(HealthLevel::warn, "The node's own records were made anew.", facts.rebuilt_why + ".",
-                          std::string("See whether all tables are there. ") + kSaidUntilSnapshot);
+  Finding found = finding(HealthLevel::warn, "The node's metadata was rebuilt.",
+                          facts.rebuilt_why + ". Tables or settings may be missing.",
+                          std::string("Check with `ringlet tables` that all tables exist. ") + kSaidUntilSnapshot);
   found.since = facts.rebuilt_since;
   return found;
 }
@@ -192,66 +191,71 @@ Found rebuilt(Facts facts) {
 Found clock_behind(Facts facts) {
   if (!facts.clock_behind) return {};
   return finding(HealthLevel::warn, "The clock is behind the data.",
-                 "There are writes from a time that this machine's clock has not reached.",
-                 "Set the clock; `ringlet clock` says more.");
+                 "Stored writes have timestamps later than this machine's clock, so rows may expire late.",
+                 "Set the system clock. `ringlet clock` shows the details.");
 }
 
 Found clocks_differ(Facts facts) {
   constexpr int64_t kSecondsApartMax = 10;
   const int64_t apart_s = std::abs(facts.other_time_ahead_s);
   if (apart_s <= kSecondsApartMax) return {};
-  return finding(
-      HealthLevel::warn,
-      "The clock of node " + facts.node_of_other_time + " is " + rough_span(static_cast<double>(apart_s)) +
-          (facts.other_time_ahead_s > 0 ? " ahead of" : " behind") + " this node's.",
-      "Rows expire at different times. What a clock stamps that is over an hour ahead wins over later writes.",
-      "Run an NTP client on every node.");
+  return finding(HealthLevel::warn,
+                 "The clock of node " + facts.node_of_other_time + " is " + rough_span(static_cast<double>(apart_s)) +
+                     (facts.other_time_ahead_s > 0 ? " ahead of" : " behind") + " this node's.",
+                 "Rows expire at different times on different nodes. Writes timestamped by a clock that is over an "
+                 "hour ahead override later writes.",
+                 "Run an NTP client on every node.");
 }
 
 Found clock_untrusted(Facts facts) {
   if (facts.clock_trusted || facts.clock_behind) return {};
-  return finding(HealthLevel::note, "Nothing says whether the clock is right.",
-                 "The system does not report that its clock is kept in time.",
-                 "Run an NTP client, or vouch for the clock: `ringlet clock trust`.");
+  return finding(HealthLevel::note, "The clock is not known to be synchronized.",
+                 "The system reports no time synchronization. Write timestamps and expiry depend on this clock.",
+                 "Run an NTP client, or confirm that the time is correct with `ringlet clock trust`.");
 }
 
 Found data_from_future(Facts facts) {
   if (facts.future_files == 0 || facts.clock_behind) return {};
-  return finding(HealthLevel::warn, "There is data from the future.",
-                 counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
-                     " writes with a later time than now: newer writes do not win over them.",
-                 "`ringlet clock` says more; `ringlet clock repair` brings them down to now.");
+  return finding(
+      HealthLevel::warn, "Some data has timestamps in the future.",
+      counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
+          " writes with future timestamps. New writes and deletes to the same cells have no effect.",
+      "Check the time with `ringlet clock`. If it is correct, `ringlet clock repair` resets those timestamps to now.");
 }
 
 Found flash_over_budget(Facts facts) {
   if (facts.flash_budget == 0 || facts.flash_last_day <= facts.flash_budget) return {};
-  return finding(HealthLevel::warn, "More was written to flash than its budget allows.",
-                 byte_size(facts.flash_last_day) + " in the last day, of " + byte_size(facts.flash_budget) +
-                     ". Merges of files wait, and reads may become slower.",
-                 "Write less, or allow more with --flash-write-budget.");
+  return finding(HealthLevel::warn, "The daily flash write budget is exceeded.",
+                 byte_size(facts.flash_last_day) + " was written in the last day, and the budget is " +
+                     byte_size(facts.flash_budget) +
+                     ". No data is at risk, but compactions are postponed and reads may slow down.",
+                 "Write less, or raise `--flash-write-budget`.");
 }
 
 Found card_worn(Facts facts) {
   const bool says_so = facts.card_used_percent.value_or(0) >= kCardUsedMost;
   if (!says_so && facts.card_seconds_left.value_or(1e18) > kCardDaysLeft * kDay) return {};
   const std::string when = facts.card_seconds_left
-                               ? "At the pace of late it is worn out in " + rough_span(*facts.card_seconds_left)
-                               : "It wears";
-  return finding(HealthLevel::warn, "The memory card is near the end of its life.",
-                 when + (says_so ? ", and says itself that its life is nearly used." : ", as cheap cards go."),
-                 "Put another one in its place in time, with a snapshot of this node's data. A --flash-write-budget "
-                 "makes it last longer.");
+                               ? "At the current write rate it will wear out in " + rough_span(*facts.card_seconds_left)
+                               : "It is wearing out";
+  return finding(
+      HealthLevel::warn, "The memory card is near the end of its life.",
+      when + (says_so ? ", and it reports that its life is nearly used up." : ", assuming a low-cost card.") +
+          " A worn card can lose data.",
+      "Copy a snapshot to another device and replace the card soon. Setting `--flash-write-budget` extends its life.");
 }
 
 Found backups_gap(Facts facts) {
   if (!facts.backups_on || (facts.backups_made && facts.backups_gap_why.empty())) return {};
-  Finding found =
-      facts.backups_made
-          ? finding(HealthLevel::warn, "Incremental backups have a gap.",
-                    "They are made again, and lack what was flushed meanwhile: " + facts.backups_gap_why + ".",
-                    "Take a snapshot of everything, `ringlet snapshot`: it starts a whole backup.")
-          : finding(HealthLevel::warn, "Incremental backups are not made.", facts.backups_why + ".",
-                    "They begin again by themselves. Take a snapshot then: it starts a whole backup.");
+  Finding found = facts.backups_made
+                      ? finding(HealthLevel::warn, "Incremental backups have a gap.",
+                                "Backups have resumed, but lack the data that was flushed during the gap: " +
+                                    facts.backups_gap_why + ".",
+                                "Take a full snapshot with `ringlet snapshot` to start a complete backup.")
+                      : finding(HealthLevel::warn, "Incremental backups have stopped.",
+                                facts.backups_why + ". New data is not backed up.",
+                                "They resume automatically once the cause is fixed. Then take a full snapshot to start "
+                                "a complete backup.");
   found.since = facts.backups_made ? facts.backups_gap_since : facts.backups_since;
   return found;
 }
@@ -261,11 +265,13 @@ Found certificate_ends(Facts facts) {
   const int64_t left = facts.certificate_ends->raw - to_seconds(facts.now).raw;
   if (left > (facts.certificate_brought ? kBroughtEndsDays : kOwnEndsDays) * kDay) return {};
   const std::string todo = facts.certificate_brought
-                               ? "Put a new one in its file's place: the node takes it without a restart."
-                               : "`ringlet cert renew` makes a new one.";
-  if (left <= 0) return finding(HealthLevel::bad, "The certificate has ended.", "Clients refuse the node.", todo);
-  return finding(HealthLevel::warn, "The certificate ends in " + rough_span(static_cast<double>(left)) + ".",
-                 "After that, clients refuse the node.", todo);
+                               ? "Replace the certificate file. The node reloads it without a restart."
+                               : "Renew it with `ringlet cert renew`.";
+  if (left <= 0)
+    return finding(HealthLevel::bad, "The certificate has expired.",
+                   "Clients that verify it cannot connect. Stored data is not affected.", todo);
+  return finding(HealthLevel::warn, "The certificate expires in " + rough_span(static_cast<double>(left)) + ".",
+                 "After that, clients that verify it cannot connect.", todo);
 }
 
 std::string all_silent(Facts facts) {
@@ -281,33 +287,32 @@ Found requests_timed_out(Facts facts) {
   if (!late.empty())
     return finding(
         HealthLevel::warn, title,
-        "There was no answer in time from " + late + ". A write among them may have happened or not.",
-        "`ringlet ring` shows who answers now, and `ringlet status --host` with an address how that node is. "
-        "Where it runs, its disk is busy, or the network between is not whole.");
-  return finding(HealthLevel::warn, title,
-                 "Their clients got no answer in time. A write among them may have happened or not.",
-                 "Scans of many rows are the usual cause: ask by partition key, or in smaller pages. If writes are "
-                 "among them, the disk is slow.");
+        "No response arrived in time from " + late + ". A write that timed out may or may not have been applied.",
+        "Run `ringlet ring` to see which nodes are up. If the slow node is up, check its disk load, its network and "
+        "`ringlet status --host ADDRESS`.");
+  return finding(HealthLevel::warn, title, "A write that timed out may or may not have been applied.",
+                 "Scans of many rows are the usual cause: query by partition key, or use smaller pages. If writes time "
+                 "out, check whether the disk is slow.");
 }
 
 Found requests_refused(Facts facts) {
   if (facts.refusals == 0 || facts.disk_full) return {};
-  return finding(HealthLevel::warn, were(facts.refusals, "request") + " refused in the last 5 minutes.",
-                 "The node had no room for more at the time, in memory or on the disk.",
-                 "Where the disk has room now: send fewer at once, or give the node more with --memory.");
+  return finding(HealthLevel::warn, were(facts.refusals, "request") + " rejected in the last 5 minutes.",
+                 "The node was short of memory or disk space. Clients have to retry rejected writes.",
+                 "If the disk has free space, send fewer concurrent requests or raise `--memory`.");
 }
 
 Found left_ring(Facts facts) {
   if (!facts.has_left_ring) return {};
   return finding(HealthLevel::bad, "This node has left its ring.",
-                 "It owns nothing any more, and requests to it fail: the ring's other nodes have its data.",
-                 "Stop it. To join again, it begins with an empty data directory.");
+                 "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
+                 "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation.");
 }
 
 Found ring_looks_here(Facts facts) {
   if (!facts.looked_for) return {};
   const auto& [means, todo] = *facts.looked_for;
-  return against_writes(finding(HealthLevel::bad, "The nodes of a ring look here for one of theirs.", means, todo));
+  return against_writes(finding(HealthLevel::bad, "A ring expects one of its nodes at this address.", means, todo));
 }
 
 Found nodes_silent(Facts facts) {
@@ -316,12 +321,10 @@ Found nodes_silent(Facts facts) {
   const bool one = facts.silent_nodes.size() == 1;
   return finding(
       HealthLevel::warn,
-      one ? "A node of the ring does not answer: " + all + "."
-          : counted(facts.silent_nodes.size(), "node") + " of the ring do not answer: " + all + ".",
-      "What they miss is kept for them for a while. Requests that need more copies than there are now fail.",
-      "Start them, or look at the network between. `ringlet ring` shows all nodes; one that will not come "
-      "back is taken out by `ringlet decommission`, and one that has lost its data comes back empty with what "
-      "`ringlet invite --replace` prints.");
+      one ? "A node is down: " + all + "." : counted(facts.silent_nodes.size(), "node") + " are down: " + all + ".",
+      "Missed writes are stored as hints for a limited time. Requests that need more replicas than are up fail.",
+      "Start the node or check the network. Replace a node that has lost its data with `ringlet invite --replace`, and "
+      "remove one that is permanently down with `ringlet decommission`.");
 }
 
 std::string in_a_row(const std::vector<std::string>& all) {
@@ -332,25 +335,26 @@ std::string in_a_row(const std::vector<std::string>& all) {
 
 Found uplinks_stuck(Facts facts) {
   if (facts.stuck_uplinks.empty()) return {};
-  return finding(HealthLevel::warn, "An uplink does not get through.", in_a_row(facts.stuck_uplinks) + ".",
-                 "What is written waits for it, within its bounds, and is sent once the way is free. `ringlet uplink` "
-                 "says how much there is.");
+  return finding(
+      HealthLevel::warn, "An uplink is stalled.",
+      in_a_row(facts.stuck_uplinks) + ". New rows wait in the backlog; beyond its limits the oldest are never sent.",
+      "Fix the cause, and the uplink resumes by itself. `ringlet uplink` shows the backlog.");
 }
 
 Found uplink_losses(Facts facts) {
   if (facts.uplink_losses.empty()) return {};
-  return finding(
-      HealthLevel::warn, "An uplink has rows that never arrived.",
-      in_a_row(facts.uplink_losses) + ". They are still here.",
-      "`ringlet uplink` says from when they are, `ringlet uplink refused NAME` shows those that the target did "
-      "not take; `ringlet uplink noted NAME` ends this.");
+  return finding(HealthLevel::warn, "An uplink did not deliver some rows.",
+                 in_a_row(facts.uplink_losses) + ". The target lacks these rows; they were not deleted here.",
+                 "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
+                 "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
 }
 
 Found memory_near_cap(Facts facts) {
   if (!facts.memory_resident || *facts.memory_resident < facts.memory_limit / 100 * kMemoryShareMost) return {};
-  return finding(HealthLevel::warn, "The node is at the cap of its memory.",
-                 byte_size(*facts.memory_resident) + " are in use, of " + byte_size(facts.memory_limit) + ".",
-                 "Give it more with --memory, or connect fewer clients.");
+  return finding(HealthLevel::warn, "The node is at its memory limit.",
+                 byte_size(*facts.memory_resident) + " of " + byte_size(facts.memory_limit) +
+                     " is in use. Stored data is not at risk, but requests may be rejected.",
+                 "Raise `--memory`, or connect fewer clients.");
 }
 
 }  // namespace
@@ -361,8 +365,8 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"disk_full", disk_full},
      {"disk_guardrail", disk_guardrail, true},
      {"disk_silent", disk_silent, true},
-     {"writes_fail", writes_fail, true, "writes are stored again"},
-     {"data_moved", data_moved, true, "the data directory is in its place again"},
+     {"writes_fail", writes_fail, true, "writes succeed again"},
+     {"data_moved", data_moved, true, "the data directory is back at its path"},
      {"lost_files", lost_files},
      {"flush_fails", flush_fails},
      {"damaged_files", damaged_files},
@@ -378,7 +382,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
      {"data_from_future", data_from_future},
      {"backups_gap", backups_gap},
-     {"uplinks_stuck", uplinks_stuck, true, "uplinks get through again"},
+     {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
      {"uplink_losses", uplink_losses},
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},

@@ -33,7 +33,7 @@ void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, Timestamp now, Hea
       facts.stuck_uplinks.push_back(name + ": " + report.trouble);
     if (report.losses.rows + report.refused_rows > 0)
       facts.uplink_losses.push_back(name + ": " + counted(report.losses.rows, "row") + " lost, " +
-                                    grouped(report.refused_rows) + " refused");
+                                    grouped(report.refused_rows) + " rejected");
   }
 }
 

@@ -138,7 +138,7 @@ Result<History> History::decode(BytesView bytes, Timestamp now) {
     for (uint64_t i = 0; i < std::min<uint64_t>(missed, kPoints); ++i) grain.push(unknown);
   }
   if (!makes_sense || in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: what was kept of the charts is not readable");
+    return fail(Errc::corrupt, "metadata.db: the stored chart history is corrupt");
   return history;
 }
 

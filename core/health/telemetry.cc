@@ -15,12 +15,13 @@ constexpr std::string_view kKeyspace =
 constexpr std::string_view kReadings =
     "CREATE TABLE IF NOT EXISTS telemetry.readings (host text, metric text, day date, at timestamp, value double, "
     "PRIMARY KEY ((host, metric, day), at)) WITH CLUSTERING ORDER BY (at DESC) "
-    "AND comment = 'what this node''s host was doing, every few seconds' AND default_time_to_live = 604800 "
+    "AND comment = 'Host metrics of each node, sampled every 5 seconds' AND default_time_to_live = 604800 "
     "AND gc_grace_seconds = 3600 AND compaction = {'class': 'TimeWindowCompactionStrategy', "
     "'compaction_window_unit': 'DAYS', 'compaction_window_size': '1'}";
 constexpr std::string_view kLatest =
     "CREATE TABLE IF NOT EXISTS telemetry.latest (host text, metric text, at timestamp, value double, unit text, "
-    "PRIMARY KEY (host, metric)) WITH comment = 'the newest value of each metric' AND default_time_to_live = 604800 "
+    "PRIMARY KEY (host, metric)) WITH comment = 'The latest value of each host metric' AND default_time_to_live = "
+    "604800 "
     "AND gc_grace_seconds = 3600";
 constexpr std::string_view kInsertReading =
     "INSERT INTO telemetry.readings (host, metric, day, at, value) VALUES (?, ?, ?, ?, ?)";

@@ -12,13 +12,13 @@ namespace {
 constexpr double kLongSeconds = 10 * 365.0 * 86400;  // nobody plans further
 
 HealthCheck disk_check(const HealthFacts& facts) {
-  if (!facts.disk) return {"Disk", "does not answer", "bad"};
+  if (!facts.disk) return {"Disk", "not responding", "bad"};
   if (facts.disk_full) return {"Disk", "full", "bad"};
-  if (facts.data_gone || !facts.write_error.empty()) return {"Disk", "takes no writes", "bad"};
+  if (facts.data_gone || !facts.write_error.empty()) return {"Disk", "writes fail", "bad"};
   const std::string free = byte_size(facts.disk->free_bytes) + " free";
   if (!facts.disk_seconds_left) return {"Disk", free + " of " + byte_size(facts.disk->total_bytes), "good"};
-  if (*facts.disk_seconds_left > kLongSeconds) return {"Disk", free + ", for years at this pace", "good"};
-  return {"Disk", free + ", lasts " + rough_span(*facts.disk_seconds_left) + " at this pace", "good"};
+  if (*facts.disk_seconds_left > kLongSeconds) return {"Disk", free + ", enough for years at this rate", "good"};
+  return {"Disk", free + ", lasts " + rough_span(*facts.disk_seconds_left) + " at this rate", "good"};
 }
 
 HealthCheck flash_check(const HealthFacts& facts) {
@@ -27,22 +27,22 @@ HealthCheck flash_check(const HealthFacts& facts) {
   text += " written in the last day";
   if (facts.card_seconds_left)
     text += *facts.card_seconds_left > kLongSeconds
-                ? ", for years at this pace"
-                : ", lasts " + rough_span(*facts.card_seconds_left) + " at this pace";
+                ? ", the card lasts for years at this rate"
+                : ", the card lasts " + rough_span(*facts.card_seconds_left) + " at this rate";
   return {"Flash", text, "good"};
 }
 
 HealthCheck clock_check(const HealthFacts& facts) {
   if (facts.clock_behind) return {"Clock", "behind the data", "warn"};
-  if (facts.clock_trusted) return {"Clock", "right", "good"};
-  return {"Clock", "nothing says whether it is right", "quiet"};
+  if (facts.clock_trusted) return {"Clock", "synchronized", "good"};
+  return {"Clock", "not known to be synchronized", "quiet"};
 }
 
 HealthCheck backups_check(const HealthFacts& facts) {
-  if (!facts.backups_on) return {"Backups", "incremental ones are off", "quiet"};
-  if (!facts.backups_made) return {"Backups", "on, and not made", "warn"};
+  if (!facts.backups_on) return {"Backups", "incremental backups off", "quiet"};
+  if (!facts.backups_made) return {"Backups", "on, but stopped", "warn"};
   if (!facts.backups_gap_why.empty()) return {"Backups", "on, with a gap", "warn"};
-  return {"Backups", "incremental ones are on", "good"};
+  return {"Backups", "incremental backups on", "good"};
 }
 
 }  // namespace

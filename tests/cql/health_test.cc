@@ -91,7 +91,7 @@ TEST_SUITE("health of a node") {
           co_await scene.pass(seconds(6));
           const http::Response sick = co_await watched.get("/healthz");
           CHECK_EQ(sick.status, 503);
-          CHECK_EQ(nlohmann::json::parse(sick.body)["why"], "New data does not get out of memory.");
+          CHECK_EQ(nlohmann::json::parse(sick.body)["why"], "Memtables cannot be flushed to disk.");
           CHECK(found(watched.monitor.latest(), "flush_fails"));
           scene.node.auto_snapshots().set_hours(0);
           (void)co_await scene.rows("TRUNCATE t");  // nothing is left that could not be flushed
@@ -126,7 +126,7 @@ TEST_SUITE("health of a node") {
       CHECK_EQ((co_await watched.get("/healthz")).status, 200);
       CHECK_EQ((co_await watched.get("/readyz")).status, 200);
       CHECK(std::ranges::any_of(scene.world.log.lines,
-                                [](const LogLine& line) { return line.text == "writes are stored again"; }));
+                                [](const LogLine& line) { return line.text == "writes succeed again"; }));
       (void)co_await scene.rows("INSERT INTO t (k) VALUES (1)");
       co_await watched.monitor.stop();
     });

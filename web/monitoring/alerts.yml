@@ -1,4 +1,4 @@
-# Alerts of Ringlet nodes. The node judges itself: see `ringlet status`, or /api/v1/health, for what a finding means and what to do.
+# Prometheus alerts for Ringlet nodes. Each node evaluates its own health; `ringlet status` and /api/v1/health explain each finding.
 groups:
   - name: ringlet
     rules:
@@ -7,27 +7,27 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
+          summary: "{{ $labels.instance }} is not responding."
       - alert: RingletNotHealthy
         expr: ringlet_healthy == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not healthy."
-          description: "`ringlet status` on that node says why, and what to do."
+          description: "Run 'ringlet status' on that node to see the cause and the fix."
       - alert: RingletFinding
         expr: ringlet_finding{code!="clock_untrusted"} == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.code }}"
-          description: "`ringlet status` on that node says what it means, and what to do."
+          description: "Run 'ringlet status' on that node, or open http://{{ $labels.instance }}/#/manual/troubleshooting#{{ $labels.code }}"
       - alert: RingletDiskFullSoon
         expr: predict_linear(ringlet_disk_free_bytes[6h], 3 * 86400) < 0
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full within three days at this pace."
+          summary: "The disk of {{ $labels.instance }} will be full within three days at the current rate."
       - alert: RingletErrors
         expr: >
           sum by (instance) (rate(ringlet_statement_errors_total{error!="invalid"}[5m]))
@@ -35,10 +35,10 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} fails more than one statement in a hundred."
+          summary: "More than 1 % of statements fail on {{ $labels.instance }}."
       - alert: RingletSlow
         expr: histogram_quantile(0.99, sum by (instance, kind, le) (rate(ringlet_statement_seconds_bucket{kind!="other"}[5m]))) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One {{ $labels.kind }} in a hundred takes more than a second on {{ $labels.instance }}."
+          summary: "The p99 latency of {{ $labels.kind }} statements is above one second on {{ $labels.instance }}."

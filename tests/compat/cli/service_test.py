@@ -49,12 +49,12 @@ def deleted_files_are_noticed():
         with node:
             assert sorted(row["k"] for row in done(node.cql("SELECT k FROM k.t", "--json")).rows()) == [1, 2, 3]
             (folder / "data").rename(folder / "moved")
-            eventually(lambda: "not in its place" in ringlet("status", "--http-port", node.http_port).out)
+            eventually(lambda: "The data directory was moved" in ringlet("status", "--http-port", node.http_port).out)
             (folder / "moved").rename(folder / "data")
             eventually(lambda: ringlet("status", "--http-port", node.http_port).code == 0)
             shutil.rmtree(folder / "data")
             eventually(lambda: node.cql("INSERT INTO k.t (k) VALUES (4)").code != 0)
-            assert "The data directory is gone" in ringlet("status", "--http-port", node.http_port).out
+            assert "The data directory is missing" in ringlet("status", "--http-port", node.http_port).out
 
 
 @test

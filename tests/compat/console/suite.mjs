@@ -40,7 +40,7 @@ test("The charts tell rates, times to answer, errors and flash, for five minutes
   await cql("SELECT * FROM nowhere.at_all").catch(() => {});
   const page = await open();
   const reading = (title) => page.locator(".chart", { has: page.getByRole("heading", { name: title, exact: true }) }).locator(".reading");
-  for (const title of ["Requests", "Time to answer", "Errors", "Memory", "Disk", "Flash written"]) await reading(title).waitFor();
+  for (const title of ["Requests", "Latency", "Errors", "Memory", "Disk", "Flash written"]) await reading(title).waitFor();
   await page.locator(".chart", { hasText: "Errors" }).locator(".line.wrong").first().waitFor({ state: "attached" });
   must(/B today/.test(await reading("Flash written").textContent()), await reading("Flash written").textContent());
   for (const span of ["1 hour", "1 day", "7 days", "5 minutes"]) {
@@ -63,10 +63,11 @@ test("An answer that comes late leaves no gap in the charts: the page asks for w
 test("What the node finds is said in its own words, on every page", async () => {
   const page = await open("/", { before: (p) => p.route("**/api/v1/health", async (route) => {
     const answer = await route.fetch();
-    const finding = { level: "bad", code: "disk_full", title: "The disk is full.", since_ms: Date.now() - 60000, means: "m.", todo: "t.", action: null };
+    const finding = { level: "bad", code: "disk_full", title: "The disk is full.", since_ms: Date.now() - 60000, means: "m.", todo: "Run `ringlet <b>x</b>` now.", action: null };
     await route.fulfill({ response: answer, json: { ...(await answer.json()), healthy: false, findings: [finding] } });
   }) });
   await page.getByRole("heading", { level: 1, name: "The disk is full." }).waitFor();
+  same([await page.locator(".todo").textContent(), await page.locator(".todo code").textContent()], ["Run ringlet <b>x</b> now.", "ringlet <b>x</b>"]);
   await page.goto(`${base}/#/tables`);
   await page.locator(".strip", { hasText: "The disk is full." }).waitFor();
   must((await page.title()).startsWith("The disk is full."), await page.title());
@@ -83,7 +84,7 @@ test("On a gateway an update is chosen and sent in pieces, and installed then", 
   }) });
   await page.getByText("Version 0.1.0 for press runs in slot a.").waitFor();
   await page.getByRole("button", { name: "Install an update…" }).click();
-  await page.getByLabel("Its file").setInputFiles({ name: "x.update", mimeType: "application/octet-stream", buffer: Buffer.alloc(600000) });
+  await page.getByLabel("Update file").setInputFiles({ name: "x.update", mimeType: "application/octet-stream", buffer: Buffer.alloc(600000) });
   await page.getByRole("button", { name: "Install", exact: true }).click();
   await page.getByText("about to begin").waitFor();
   same(sent, [["/api/v1/firmware/update?at=0", 524288], ["/api/v1/firmware/update?at=524288", 75712], ["/api/v1/firmware", 20]]);
@@ -122,12 +123,12 @@ test("A gateway's network is changed from the page, and kept by who reaches it t
     const json = { version: "0.1.0", board: "press", slot: "a", spare: "none", doing: onTrial ? "trying" : "", trouble: "", network, network_on_trial: onTrial };
     await route.fulfill({ json });
   }) });
-  await page.getByRole("button", { name: "Change the network…" }).click();
-  same(await page.getByLabel("Its name").inputValue(), "press-7");
-  await page.getByLabel("Its address").fill(" 192.168.1.20/24");
-  await page.getByRole("button", { name: "Try it" }).click();
-  await page.getByRole("button", { name: "Keep the network's new settings" }).click();
-  await page.getByRole("button", { name: "Change the network…" }).waitFor();
+  await page.getByRole("button", { name: "Change network settings…" }).click();
+  same(await page.getByLabel("Host name").inputValue(), "press-7");
+  await page.getByLabel("IP address").fill(" 192.168.1.20/24");
+  await page.getByRole("button", { name: "Apply" }).click();
+  await page.getByRole("button", { name: "Confirm the new network settings" }).click();
+  await page.getByRole("button", { name: "Change network settings…" }).waitFor();
   same(orders, [{ action: "network", network: { name: "press-7", address: "192.168.1.20/24", router: "", dns: "", time: "" } }, { action: "keep" }]);
 });
 
@@ -154,7 +155,7 @@ test("A statement typed with the help of completion answers rows, and says where
   await page.getByText("The first 100 rows", { exact: true }).waitFor();
   await page.getByRole("button", { name: "More rows" }).click();
   await page.getByText("120 rows").waitFor();
-  await page.getByRole("tab", { name: "Where the time went" }).click();
+  await page.getByRole("tab", { name: "Trace" }).click();
   must((await page.locator(".waterfall tbody tr").count()) > 1, "the trace is empty");
   const [file] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Save for OpenTelemetry" }).click()]);
   const [span] = JSON.parse(readFileSync(await file.path(), "utf8")).resourceSpans[0].scopeSpans[0].spans;
@@ -186,7 +187,7 @@ test("Every table can be found from everywhere, the node's own telemetry too", a
   const page = await open("/#/log");
   await page.locator(".log li").first().waitFor();
   await page.keyboard.press("Control+k");
-  await page.getByRole("combobox", { name: "Find or do" }).fill("telemetry.lat");
+  await page.getByRole("combobox", { name: "Search" }).fill("telemetry.lat");
   await page.getByRole("option", { name: "telemetry.latest" }).click();
   await page.getByRole("heading", { name: "telemetry.latest" }).waitFor();
 });
@@ -198,7 +199,7 @@ test("A link brings a text into the editor, and nothing runs before the reader s
   page.on("request", (request) => request.method() !== "GET" && asked.push(request.postData()));
   const text = `CREATE TABLE ${space}.by_a_link (id int PRIMARY KEY)`;
   await page.goto(`${base}/#/query/${encodeURIComponent(text)}`);
-  await page.getByText("This text came with a link.").waitFor();
+  await page.getByText("This text came from a link.").waitFor();
   same(await page.getByRole("textbox", { name: "CQL" }).inputValue(), text);
   await page.waitForResponse("**/api/v1/history*"); // the page has had the time to do more
   same(asked.filter((body) => !body.includes("system_schema")), []);
@@ -206,7 +207,7 @@ test("A link brings a text into the editor, and nothing runs before the reader s
   await page.goto(`${base}/#/query`);
   same(await page.getByRole("textbox", { name: "CQL" }).inputValue(), "SELECT my_own_text");
   await page.goto(`${base}/#/query/${encodeURIComponent(text)}`);
-  await page.getByText("This text came with a link.").waitFor();
+  await page.getByText("This text came from a link.").waitFor();
   await page.getByRole("button", { name: "Run" }).click();
   await page.getByText("Done in").waitFor();
 });
@@ -214,7 +215,7 @@ test("A link brings a text into the editor, and nothing runs before the reader s
 test("What was typed is there again, but no password", async () => {
   const page = await open("/#/query");
   const pad = page.getByRole("textbox", { name: "CQL" });
-  for (const [typed, found] of [["SELECT draft", "SELECT draft"], ["ALTER ROLE nobody WITH PASSWORD = 'not to be seen'", "-- what"]]) {
+  for (const [typed, found] of [["SELECT draft", "SELECT draft"], ["ALTER ROLE nobody WITH PASSWORD = 'not to be seen'", "-- The latest"]]) {
     await pad.fill(typed);
     await page.keyboard.press("Control+Enter");
     await page.getByRole("alert").first().waitFor();
@@ -272,7 +273,7 @@ test("What would drop a table asks first", async () => {
   const page = await open("/#/query");
   await page.getByRole("textbox", { name: "CQL" }).fill(`DROP TABLE ${space}.made`);
   await page.keyboard.press("Control+Enter");
-  await page.getByRole("dialog").getByText("A snapshot keeps it for 24 hours").waitFor();
+  await page.getByRole("dialog").getByText("You can restore it under Backups for 24 hours").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Close" }).click();
   await cql(`SELECT * FROM ${space}.made`);
 });
@@ -303,7 +304,7 @@ test("All rows are saved, not only those in sight, and as the reader wants them"
   };
   const rows = JSON.parse(await saved("JSON"));
   same([rows.length, rows.find((row) => row.note === "=1+1")], [121, { at: 1, note: "=1+1" }]);
-  must((await saved("CSV Each value")).includes('"=1+1"'), "the text is changed");
+  must((await saved("CSV Exact values")).includes('"=1+1"'), "the text is changed");
   must((await saved("CSV for a spreadsheet")).includes("\"'=1+1\""), "a formula is let through");
 });
 
@@ -315,7 +316,7 @@ test("A node that is gone is told with its icon and for how long, and found agai
   await page.getByText(/for ([2-9]|\d\d) seconds/).waitFor();
   must(await page.locator(".brand img").evaluate((image) => image.naturalWidth > 0), "the icon is broken");
   await page.unroute(gone);
-  await page.getByRole("heading", { name: "This page has lost the node." }).waitFor({ state: "detached" });
+  await page.getByRole("heading", { name: "The console cannot reach the node." }).waitFor({ state: "detached" });
   complaints.length = 0; // the browser's, about each request
 });
 
@@ -339,18 +340,18 @@ test("A snapshot is taken, and a table that was emptied comes back from it", asy
   const page = await open("/#/backups");
   await page.getByRole("button", { name: "Take a snapshot" }).click();
   await page.getByLabel("Name").fill("vor dem Übel");
-  await page.getByRole("button", { name: "Take it" }).click();
+  await page.getByRole("button", { name: "Take snapshot" }).click();
   const line = page.getByRole("listitem").filter({ hasText: "vor-dem-Ubel" });
   await line.waitFor();
   await cql(`TRUNCATE ${space}.readings`);
   await line.getByRole("button", { name: "Restore" }).click();
-  await page.getByLabel("What", { exact: true }).selectOption(`${space}.readings`);
-  await page.getByText("Beside today's table").click();
+  await page.getByRole("dialog").getByLabel("Tables", { exact: true }).selectOption(`${space}.readings`);
+  await page.getByText("Restore as a new table").click();
   await page.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
-  await page.getByText("vor-dem-Ubel is restored: 1 table").waitFor();
+  await page.getByText("Restored vor-dem-Ubel: 1 table").waitFor();
   same((await cql(`SELECT count(*) FROM ${space}.readings_restored`)).rows, [["121"]]);
   await line.getByRole("button", { name: "Delete" }).click();
-  await page.getByRole("button", { name: "Delete it" }).click();
+  await page.getByRole("button", { name: "Delete snapshot" }).click();
   await line.waitFor({ state: "detached" });
 });
 
@@ -364,10 +365,10 @@ test("What the node kept by itself stands together by table, and only a snapshot
       json = await answer.json();
     await route.fulfill({ response: answer, json: { ...json, snapshots: json.snapshots.filter((s) => !s.whole) } });
   }) });
-  await page.getByRole("heading", { name: "Only single tables can be brought back." }).waitFor();
-  const group = page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: `${space}.hundred, before it was emptied` }) });
+  await page.getByRole("heading", { name: "Only individual tables can be restored." }).waitFor();
+  const group = page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: `${space}.hundred, before it was truncated` }) });
   same(await group.count(), 1);
-  await group.getByText("2 earlier ones").click();
+  await group.getByText("2 older snapshots").click();
   same(await group.getByRole("button", { name: "Restore" }).count(), 3);
 });
 

@@ -19,8 +19,8 @@ test("Semicolons part statements, but not inside texts, comments and batches", (
 
 test("What loses data or reads everything is known before it runs", () => {
   const of = (text) => weight(statements(text)[0]);
-  same(of("TRUNCATE TABLE a.b"), { does: "Empty", table: "a.b", loses: true });
-  same(of("truncate \"A\".b;"), { does: "Empty", table: "\"A\".b", loses: true });
+  same(of("TRUNCATE TABLE a.b"), { does: "Truncate", table: "a.b", loses: true });
+  same(of("truncate \"A\".b;"), { does: "Truncate", table: "\"A\".b", loses: true });
   same(of("DROP KEYSPACE IF EXISTS a"), { does: "Drop", table: "a", keyspace: true, loses: true });
   same(of("SELECT count(*) FROM a.b").table, "a.b");
   same(of("SELECT * FROM a.b WHERE c = 1 ALLOW FILTERING").loses, false);
@@ -47,7 +47,7 @@ test("What the node complains of is found in the statement, if it is there once"
   same(marked("Table 'shop.orders' doesn't exist"), text.indexOf("orders"));
   same(marked("keyspace shop does not exist"), text.indexOf("shop"));
   same(marked('Invalid STRING constant (ten) for "at" of type int'), text.indexOf("'ten'"));
-  same(marked("The node does not answer."), null);
+  same(marked("The node is not responding."), null);
 });
 
 test("What was given on something can be taken away from it by name", () => {

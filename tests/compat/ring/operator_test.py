@@ -245,7 +245,7 @@ def told():
         fill(ring)
         three.kill()
         for other in (one, two):
-            until("its status names the dead node", lambda: f"does not answer: {three.address}" in other.ask("status").out)
+            until("its status names the dead node", lambda: f"is down: {three.address}" in other.ask("status").out)
             assert f"node {three.address} does not answer any more" in other.words()
         assert (metric(one, f'peer_up{{peer="{three.address}"}}'), metric(one, f'peer_up{{peer="{two.address}"}}')) == (0, 1)
         done(one.ask("cql", "-e", "INSERT INTO shop.orders (id, v) VALUES (0, 'missed')"))

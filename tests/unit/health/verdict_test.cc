@@ -167,7 +167,7 @@ TEST_SUITE("health verdict") {
     HealthFacts facts = well();
     facts.scrub_losses = {{"iot.a", "4 of 9 rows could not be read"}, {"iot.b", "what it held is lost"}};
     const Finding told = judge(facts).findings.front();
-    CHECK_EQ(told.title, "Data of iot.a, iot.b was damaged.");
+    CHECK_EQ(told.title, "Corrupt data was lost from iot.a, iot.b.");
     CHECK(told.means.contains("iot.a: 4 of 9 rows could not be read; iot.b: what it held is lost."));
     CHECK(judge(facts).healthy());
   }
@@ -176,6 +176,6 @@ TEST_SUITE("health verdict") {
     HealthFacts facts = well();
     CHECK_EQ(judge(facts).checks.front().text, "60.0 MiB free of 100.0 MiB");
     facts.disk_seconds_left = 425 * 86400.0;
-    CHECK_EQ(judge(facts).checks.front().text, "60.0 MiB free, lasts 14 months at this pace");
+    CHECK_EQ(judge(facts).checks.front().text, "60.0 MiB free, lasts 14 months at this rate");
   }
 }
