@@ -16,3 +16,19 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   ringlet_optimise(-Oz ${RINGLET_SMALLEST_FOLDERS})
   set_source_files_properties(cli/serve/small_blocks.cc PROPERTIES COMPILE_OPTIONS -O2)  # the allocator of every request
 endif()
+
+# ringlet_unoptimised_cases(executable...): their *_test.cc files get -O0, which compiles in half the time (-O1 saves almost nothing). The
+# product and the tests' helpers stay optimised. The helpers are linked first because the linker keeps the first copy of an inline function.
+function(ringlet_unoptimised_cases)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
+    return()
+  endif()
+  foreach(target IN LISTS ARGN)
+    get_target_property(helpers ${target} SOURCES)
+    set(cases ${helpers})
+    list(FILTER helpers EXCLUDE REGEX "_test\\.cc$")
+    list(FILTER cases INCLUDE REGEX "_test\\.cc$")
+    set_target_properties(${target} PROPERTIES SOURCES "${helpers};${cases}")
+    set_property(SOURCE ${cases} APPEND PROPERTY COMPILE_OPTIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${target}>:-O0>")
+  endforeach()
+endfunction()
