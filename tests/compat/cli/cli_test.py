@@ -134,7 +134,7 @@ def status_and_tables():
     assert status["clients"]["requests"] > 0 and status["engine"]["writes"] > 0
     told = done(ringlet("status", *ADMIN)).out
     assert status["health"]["healthy"] and status["node"]["host_id"] in told, told
-    headline = next((f["title"] for f in status["health"]["findings"] if f["level"] != "note"), "All is well.")
+    headline = next((f["title"] for f in status["health"]["findings"] if f["level"] != "note"), "The node is healthy.")
     assert told.startswith(headline + "\n"), told
     tables = {(t["keyspace"], t["table"]): t for t in json.loads(done(ringlet("tables", *ADMIN, "--json")).out)["tables"]}
     assert tables["cli_numbers", "t"]["memtable_bytes"] > 0
@@ -173,7 +173,7 @@ def data_from_the_future():
     done(cql(f"CREATE TABLE cli_future.t (k int PRIMARY KEY, v text); INSERT INTO cli_future.t (k, v) VALUES (1, 'x') USING TIMESTAMP {ahead}"))
     done(ringlet("flush", "cli_future.t", *ADMIN))
     assert json.loads(done(ringlet("clock", *ADMIN, "--json")).out)["future_sstables"] >= 1
-    assert "an operator said so" in done(ringlet("clock", "trust", *ADMIN)).out
+    assert "an operator confirmed it" in done(ringlet("clock", "trust", *ADMIN)).out
     done(ringlet("clock", "repair", *ADMIN))
     assert "future" not in done(ringlet("clock", *ADMIN)).out
     done(cql("UPDATE cli_future.t SET v = 'new' WHERE k = 1"))
@@ -209,7 +209,7 @@ def work_on_files():
     assert http_request("DELETE", "/api/v1/compaction")[0] == 405
     done(ringlet("compact", "--rate", "64M", *ADMIN))
     assert ringlet("compact", "--rate", "fast", *ADMIN).code == 2
-    assert "2.0 GiB a day" in done(ringlet("compact", "--flash-write-budget", "2G", *ADMIN)).out
+    assert "2.0 GiB per day" in done(ringlet("compact", "--flash-write-budget", "2G", *ADMIN)).out
     flash = json.loads(http_request("GET", "/api/v1/status")[1])["flash"]
     assert flash["write_budget"] == 2 << 30 and not flash["over_budget"], flash
     causes = ["log", "flush", "compaction", "metadata", "restore"]
@@ -240,16 +240,16 @@ def work_side_by_side():
     done(ringlet("compact", "--rate", "8K", *ADMIN))
     try:
         slow = subprocess.Popen([BINARY, "compact", "cli_beside.t", *ADMIN], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        while "at work      compact of cli_beside.t" not in done(ringlet("status", *ADMIN)).out:
+        while "running      compact of cli_beside.t" not in done(ringlet("status", *ADMIN)).out:
             assert slow.poll() is None, slow.communicate()
         done(ringlet("flush", "cli_beside.t", *ADMIN))
         done(ringlet("flush", *ADMIN))
-        refused(ringlet("scrub", "cli_beside.t", *ADMIN), "compact of cli_beside.t is at work", "--cancel")
+        refused(ringlet("scrub", "cli_beside.t", *ADMIN), "compact of cli_beside.t is already running", "--cancel")
         assert slow.poll() is None, slow.communicate()
         assert done(ringlet("compact", "--cancel", *ADMIN)).out == "cancelled compact of cli_beside.t\n"
         out, error = slow.communicate(timeout=30)
         assert slow.returncode == 1 and "compact of cli_beside.t was cancelled" in error, (out, error)
-        assert done(ringlet("compact", "--cancel", *ADMIN)).out == "nothing was at work\n"
+        assert done(ringlet("compact", "--cancel", *ADMIN)).out == "nothing was running\n"
     finally:
         done(ringlet("compact", "--rate", "64M", *ADMIN))
     done(ringlet("compact", "cli_beside.t", *ADMIN))
@@ -513,7 +513,7 @@ def newer_and_damaged_files():
             assert sick.code == 1 and sick.out.startswith("1 data file cannot be read.\n"), sick
             assert ringlet("status", "--json", "--http-port", node.http_port).code == 1
             assert http_status(node, "/healthz") == 503 and http_status(node, "/readyz") == 200
-            refused(ringlet("verify", "k.t", "--http-port", node.http_port), "1 file is damaged")
+            refused(ringlet("verify", "k.t", "--http-port", node.http_port), "1 file is corrupt")
         sstable.write_bytes(whole)
         metadata = data / "metadata.db"
         kept = metadata.read_bytes()

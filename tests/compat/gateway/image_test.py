@@ -120,7 +120,7 @@ def power_cuts():
                 gateway.cut_power()
                 cut_starts += 1
             times.append(gateway.start().ready())
-            assert "partition is damaged" not in gateway.told, gateway.told
+            assert "partition is corrupt" not in gateway.told, gateway.told
             session = gateway.connect().connect()
             for device, load in list(ledger.items())[0 if len(ledger) in (KILLS, KILLS // 2) else -1:]:
                 rows = {row.at: row.value for row in session.execute("SELECT at, value FROM plant.readings WHERE device = %s", (device,))}
@@ -142,7 +142,7 @@ def updates():
             session = cluster.connect()
             make_table(session)
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'before')")
-        gateway.hear("this system works")
+        gateway.hear("self-test passed")
         damaged = bytearray(UPDATE.read_bytes())
         damaged[1000] ^= 1
         (gateway.folder / "damaged").write_bytes(damaged)
@@ -170,7 +170,7 @@ def cut_updates():
         def begin_update():
             """The slot that has started, and works."""
             gateway.put({"new.update": UPDATE.read_bytes()})
-            gateway.start().hear("this system works")
+            gateway.start().hear("self-test passed")
             gateway.hear("installing the update")
             return re.findall(r"slot ([ab]), ", gateway.told)[-1]
 
@@ -179,7 +179,7 @@ def cut_updates():
             before, began, heard = begin_update(), time.monotonic(), len(gateway.told)
             gateway.hear("U-Boot", after=heard)
             written = time.monotonic()
-            gateway.hear("this system works", after=heard)
+            gateway.hear("self-test passed", after=heard)
             kept = time.monotonic()
             assert gateway.ask("/api/v1/firmware")["slot"] != before
             with gateway.connect() as cluster:
@@ -195,7 +195,7 @@ def cut_updates():
             time.sleep(rng.uniform(0, rng.choice([writing_s, writing_s, all_s])))
             gateway.cut_power()
             in_new_start += "U-Boot" in gateway.told[heard:]
-            assert "other slot takes over" not in gateway.told, gateway.told
+            assert "falling back to the other slot" not in gateway.told, gateway.told
         whole_update()
         print(f"{CUTS} updates cut, {in_new_start} of them in the new system's start; the slots that started: {slots}", flush=True)
 
@@ -205,14 +205,14 @@ def broken_updates():
     """An update that does not start is given up after three tries, and the old system serves"""
     with Gateway() as gateway:
         gateway.start().ready()
-        gateway.hear("this system works")
+        gateway.hear("self-test passed")
         with open(gateway.card, "rb") as card:
             card.seek(48 << 20)
             slot = bytearray(card.read(SLOT_BYTES))
         slot[:4096] = bytes(4096)
         sizes = slot[BOOT_AT + 4:BOOT_AT + 4096].replace(b"root_crc", b"none_crc")  # so that U-Boot lets the kernel find out
         slot[BOOT_AT:BOOT_AT + 4096] = struct.pack("<I", zlib.crc32(sizes)) + sizes
-        refused(gateway.ringlet("firmware", "install", signed_update(gateway, bytes(slot))), "went back")
+        refused(gateway.ringlet("firmware", "install", signed_update(gateway, bytes(slot))), "rolled back")
         assert gateway.told.count("slot b, ") == 3, gateway.told
         assert gateway.ask("/api/v1/firmware")["spare"] == "failed"
 
@@ -221,7 +221,7 @@ def broken_updates():
 def lost_state():
     """An update on a new card's boot partition is installed; with the note of slots and the first slot's kernel lost, the second slot starts"""
     with Gateway({"admin-password.txt": PASSWORD, "new.update": UPDATE.read_bytes()}) as gateway:
-        gateway.start().hear("this system works", after=gateway.hear("slot b, ").end())
+        gateway.start().hear("self-test passed", after=gateway.hear("slot b, ").end())
         gateway.cut_power()
         with open(gateway.card, "r+b") as card:
             for at in (14 << 20, SLOT_AT + BOOT_AT):
@@ -236,22 +236,22 @@ def decayed_slot():
     """A system that has worked, and in which one bit has changed since, gives way to the other slot's"""
     for at in (2 << 20, BOOT_AT + (2 << 20)):  # in the root, and in the kernel
         with Gateway({"admin-password.txt": PASSWORD, "new.update": UPDATE.read_bytes()}) as gateway:
-            gateway.start().hear("this system works", after=gateway.hear("slot b, ").end())
+            gateway.start().hear("self-test passed", after=gateway.hear("slot b, ").end())
             assert gateway.ask("/api/v1/firmware")["slot"] == "b"
             gateway.cut_power()
             with open(gateway.card, "r+b", buffering=0) as card:
                 place = SLOT_AT + SLOT_BYTES + at
                 os.pwrite(card.fileno(), bytes([os.pread(card.fileno(), 1, place)[0] ^ 1]), place)
-            gateway.start().hear("this system works")
+            gateway.start().hear("self-test passed")
             told = gateway.ask("/api/v1/firmware")
-            assert (told["slot"], told["spare"]) == ("a", "failed") and "this slot is damaged" in gateway.told, told
+            assert (told["slot"], told["spare"]) == ("a", "failed") and "this slot is corrupt" in gateway.told, told
 
 
 @test
 def damaged_blocks():
     """With a block of any folder on the way to its rows, of its journal, its authority or of its settings spoiled, it says so and is what it was"""
     with Gateway({"admin-password.txt": PASSWORD, "network.txt": "name = press-7", "ringlet.toml": 'memory = "48M"'}) as gateway:
-        gateway.start().hear("this system works")
+        gateway.start().hear("self-test passed")
         authority = gateway.authority().read_text()
         with gateway.connect() as cluster:
             session = cluster.connect()
@@ -266,7 +266,7 @@ def damaged_blocks():
             gateway.cut_power()
             gateway.spoil(paths)
             gateway.start().hear(words)
-            gateway.hear("this system works", after=gateway.told.rindex("Starting kernel"))
+            gateway.hear("self-test passed", after=gateway.told.rindex("Starting kernel"))
             assert gateway.authority().read_text() == authority and gateway.ask("/api/v1/firmware")["network"]["name"] == "press-7", paths
             assert gateway.ask("/api/v1/status")["memory"]["limit_bytes"] == 48 << 20, paths
             with gateway.connect() as cluster:
@@ -332,7 +332,7 @@ def time_of_peer():
         with Gateway({"ringlet.toml": f'advertise = "{own}"\njoin = "10.0.2.2:{peer_port}"\ntoken = "{token}"\n'}) as gateway:
             gateway.peer_address = own
             for clock in ("2040-01-01T00:00:00", "1970-01-01T00:00:00"):
-                gateway.start("-rtc", f"base={clock}").hear("the clock was set by that of the node at 10.0.2.2")
+                gateway.start("-rtc", f"base={clock}").hear("set the clock from the node at 10.0.2.2")
                 gateway.ready()
                 told = gateway.ask("/api/v1/clock")
                 assert told["trusted"] and abs(told["now_ms"] / 1000 - time.time()) < 60, told
@@ -350,7 +350,7 @@ def another_network():
         assert kept["network"]["name"] == "press-8" and not kept["network_on_trial"], kept
         assert gateway.find("press-8.local") == "10.0.2.15"
         settings.write_text("name = press-9\naddress = 10.0.2.99/24\n")  # where nobody is forwarded to
-        refused(gateway.ringlet("firmware", "network", settings), "those from before hold again")
+        refused(gateway.ringlet("firmware", "network", settings), "the previous settings are restored")
         assert gateway.ask("/api/v1/firmware")["network"]["name"] == "press-8"
 
 

@@ -139,12 +139,12 @@ def lost_data():
         used = done(one.ask("invite")).out.strip()
         refused = ringlet("serve", "--data", three.data, "--listen", three.address, *FLAGS, "--join", one.address, "--token", used)
         assert refused.code == 1 and f"ringlet invite --replace {three.address}" in refused.err, refused
-        assert f"{three.address}: its data is lost" in one.ask("ring").out
+        assert f"{three.address}: it appears to have lost its data" in one.ask("ring").out
         until("its status says so", lambda: f"{three.address}, which has lost its data" in one.ask("status").out)
 
         shutil.rmtree(three.data)                # without --join it is a ring of its own
         three.start()
-        until("the second finds a stranger there", lambda: f"{three.address}: its data is lost" in two.ask("ring").out)
+        until("the second finds a stranger there", lambda: f"{three.address}: it appears to have lost its data" in two.ask("ring").out)
         until("the stranger is told", lambda: f"ringlet invite --replace {three.address}" in three.words())
         until("it takes no client for the other's", lambda: refuses(three))
         assert three.ask("status").code == 1
