@@ -6,8 +6,8 @@ import zlib
 from rules.layers import folder_table
 from tree import Rule
 
-TOP = {".ci", ".clang-format", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "README.md", "cli", "core",
-       "firmware", "net", "tests", "toolchains", "web"}
+TOP = {".ci", ".clang-format", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "README.md", "SECURITY.md",
+       "cli", "core", "firmware", "net", "tests", "toolchains", "web"}
 TESTS = {"bench", "compat", "cql", "crash", "fuzz", "golden", "groups", "raft", "sim", "tidy", "unit"}
 WITHOUT_README = {".ci", "tests/groups"}  # one script; one file for each line of tests/groups.txt
 
@@ -35,17 +35,23 @@ def check_readmes(tree):
 PATH = re.compile(r"(?<![\w./-])((?:\.ci|cli|core|firmware|net|tests|toolchains|web)/[\w./-]*)")
 
 
+MAP = "web/docs/development.md"
+
+
 def check_map(tree):
-    """Every path that README.md names exists; every top folder is on the map."""
-    text, found = tree.texts.get("README.md") or "", []
-    for number, line in enumerate(text.splitlines(), 1):
-        for path in PATH.findall(line):
-            path = path.rstrip("./")
-            if path not in tree.texts and not any(p.startswith(path + "/") for p in tree.texts):
-                found.append(f"README.md:{number}: names {path}, which does not exist")
+    """Every path that a Markdown file names exists; every top folder is on the map."""
+    known = set(tree.texts) | {p[:at] for p in tree.texts for at, letter in enumerate(p) if letter == "/"}
+    found = []
+    for page in tree.paths(".md"):
+        for number, line in enumerate((tree.texts[page] or "").splitlines(), 1):
+            for path in PATH.findall(line):
+                path = path.rstrip("./")
+                # A header and its source go by their common stem; capitals stand for a name.
+                if not {path, path + ".h"} & known and not re.search(r"/[A-Z]{3,}(?![A-Z.])", path):
+                    found.append(f"{page}:{number}: names {path}, which does not exist")
     for folder in sorted(folders_of(tree, 1)):
-        if f"\n{folder}/ " not in text and not folder.startswith("."):
-            found.append(f"README.md:1: the map leaves out {folder}/")
+        if f"\n{folder}/ " not in (tree.texts.get(MAP) or "") and not folder.startswith("."):
+            found.append(f"{MAP}:1: the map leaves out {folder}/")
     return found
 
 
@@ -89,8 +95,9 @@ RULES = [
     Rule("the folders of core, net and tests are as agreed", check_second_level,
          [{"core/utils/planted.cc": "\n"}, {"tests/misc/planted.cc": "\n"}]),
     Rule("every folder has a README.md", check_readmes, [{"core/cluster2/planted.cc": "\n"}, {"firmware2/planted.cc": "\n"}]),
-    Rule("the README names only what exists, and every top folder", check_map,
-         [{"README.md": "see core/base/nowhere.cc\n"}, {"README.md": "no map\n", "core/planted.cc": "\n"}]),
+    Rule("the docs name only what exists, and the map every top folder", check_map,
+         [{"README.md": "see core/base/nowhere.cc\n"}, {MAP: "\nweb/ \nsee core/base/nowhere.cc\n"}, {MAP: "\nweb/ \n", "core/planted.cc": "\n"}],
+         {MAP: "\nweb/ the console, in web/docs\n"}),
     Rule("the index of formats tells their versions", check_formats,
          [{"core/FORMATS.md": "| a | b | 7 | `core/planted.h` |\n", "core/planted.h": "// A, version 8\n"},
           {"core/FORMATS.md": "| a | 7 | `core/nowhere.h` |\n"}]),
