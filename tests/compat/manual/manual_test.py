@@ -1,0 +1,66 @@
+"""manual_test.py [PAGE...]: each page's examples work as written and print what the page shows. run.sh gives it a private network."""
+
+import os
+import sys
+from contextlib import closing
+from pathlib import Path
+
+from examples import Command, Step, steps_of
+from terminal import ExampleFailed, Terminal
+
+ROOT = Path(__file__).resolve().parents[3]
+TUTORIAL = ROOT / "web/docs/tutorial.md"
+
+
+def tutorial_up_to(comment: str) -> list[Step]:
+    before, found, _ = TUTORIAL.read_text().partition(f"<!-- {comment} -->")
+    assert found, f"the tutorial has lost its comment: {comment}"
+    return steps_of(before)
+
+
+def preparation_for(page: Path) -> list[Step]:
+    """What a reader has done before starting on this page."""
+    if page == TUTORIAL:
+        return []
+    if page == ROOT / "README.md":
+        return steps_of(TUTORIAL.read_text())[:1]  # a fresh node, as toolchains/run.sh leaves one
+    if page.name == "connect.md":
+        return tutorial_up_to("The connection examples start from here.")
+    return tutorial_up_to("The examples of other pages start from here.")
+
+
+def page_works(page: Path) -> bool:
+    with closing(Terminal(Path(os.environ["RINGLET_BINARY"]), Path(os.environ["RINGLET_DRIVERS"]))) as terminal:
+        for source, steps in ((TUTORIAL, preparation_for(page)), (page, steps_of(page.read_text()))):
+            try:
+                for step in steps:
+                    terminal.follow(step)
+            except ExampleFailed as error:
+                print(f"FAILED: the examples of {page.name} work\n{source.relative_to(ROOT)}, {error}", flush=True)
+                return False
+    return True
+
+
+def comparison_notices_differences() -> bool:
+    command = Command(1, "true", ["a | 1...", "...", "end"])
+    right = ["a | 1\nend\n", "\n a  |  12\nx\ny\nend"]
+    wrong = ["", "a | 2\nend\n", "a | 1\n", "x\na | 1\nend\n", "a | 1\nend\nmore\n"]
+    holds = all(map(command.matches, right)) and not any(map(command.matches, wrong)) and not Command(1, "true", []).matches("error\n")
+    if not holds:
+        print("FAILED: output that differs from the page is noticed")
+    return holds
+
+
+def main() -> int:
+    pages = [page for page in [ROOT / "README.md", *sorted(ROOT.glob("web/docs/*.md"))] if "```console\n" in page.read_text()]
+    assert ROOT / "README.md" in pages and TUTORIAL in pages
+    if unknown := set(sys.argv[1:]) - {page.stem for page in pages}:
+        sys.exit(f"no page with examples is named {', '.join(sorted(unknown))}")
+    chosen = [page for page in pages if not sys.argv[1:] or page.stem in sys.argv[1:]]
+    results = [comparison_notices_differences(), *map(page_works, chosen)]
+    print(f"{sum(results)} passed, {results.count(False)} failed")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

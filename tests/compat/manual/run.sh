@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# run.sh [PAGE...]: runs the examples of README.md and web/docs as they are written, with RINGLET_BINARY (build/release/ringlet).
+set -euo pipefail
+# shellcheck source=tests/compat/lib.sh
+source "$(dirname "$0")/../lib.sh"
+
+need ip iproute2
+need curl curl
+need jq jq
+need go golang-go ca-certificates
+need npm nodejs npm
+
+# The connection examples get the drivers that the other suites pin. The folder `drivers` holds what a reader's project would.
+python_with "$here/../python/requirements.txt" python
+RINGLET_CACHE=$root/build/cache/java java_with "$here/../java/pom.xml" manual
+mkdir -p drivers
+ln -sfn "$root/build/cache/java/manual/lib" drivers/lib
+cp "$here"/../go/go.{mod,sum} "$here"/../node/package{,-lock}.json drivers
+export GOMODCACHE=$root/build/cache/go/modules GOCACHE=$root/build/cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
+if stale installed drivers/go.sum drivers/package-lock.json || [ ! -d "$GOMODCACHE" ]; then
+  (cd drivers && go mod download && npm ci --no-audit --no-fund --loglevel=error)
+  fresh installed drivers/go.sum drivers/package-lock.json
+fi
+
+export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet} RINGLET_DRIVERS=$PWD/drivers
+PATH=$(dirname "$python"):$PATH
+
+# The examples use the default ports and addresses in 10.0.0.0/24, so they run only in a network namespace that has nothing but loopback.
+private_network=(unshare --net)
+[ "$(id -u)" = 0 ] || private_network+=(--map-root-user)
+"${private_network[@]}" true || die "the manual's examples need a network namespace: run as root, or allow user namespaces"
+exec "${private_network[@]}" bash -c 'ip link set lo up &&
+  for last in 7 8 9; do ip address add "10.0.0.$last/32" dev lo; done && exec "$@"' manual "$python" -B "$here/manual_test.py" "$@"
