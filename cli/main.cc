@@ -6,6 +6,7 @@
 #include "cli/shell/terminal/terminal.h"
 #include "cli/version.h"
 #include "cli/words/nearest.h"
+#include "core/base/error_payload.h"
 
 namespace ringlet::cli {
 namespace {
@@ -56,7 +57,7 @@ int run(const std::vector<std::string_view>& words) {
   if (verb == nullptr) return no_such_command(line, name);
   if (const Status parsed = verb->parse(std::span(words).subspan(1)); !parsed)
     return wrong_usage(parsed.error().detail +
-                       (parsed.error().detail.contains("did you mean") ? "" : "; see `ringlet help " + name + "`"));
+                       (parsed.error().payload.get<Advice>() != nullptr ? "" : "; see `ringlet help " + name + "`"));
   if (!verb->wants_help()) return verb->run();
   std::fputs(help_text(verb->usage(), help_width()).c_str(), stdout);
   return kDone;

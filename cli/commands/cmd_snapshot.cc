@@ -118,7 +118,7 @@ int take(const SnapshotWork& work) {
   Json body = {{"name", work.name}, {"keyspace", keyspace}};
   if (!table.empty()) body["table"] = table;
   auto answer = ask_watched(work.admin, "/api/v1/snapshots", body.dump());
-  if (!answer && answer.error().detail.starts_with("there is no keyspace"))
+  if (!answer && answer.error().code == Errc::not_found && !work.target.empty())
     answer.error().detail += "; --name " + work.target + " gives a snapshot of everything this name";
   bool has_gaps = false;
   const auto print = [&](const Json& json) {

@@ -7,6 +7,7 @@
 
 #include "cli/words/nearest.h"
 #include "core/base/ascii.h"
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 
 namespace ringlet::cli {
@@ -198,7 +199,8 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
       if (!known->usage().positional)
         names.insert(names.end(), known->usage().names.begin(), known->usage().names.end());
     const std::string meant = did_you_mean(std::string(name), names);
-    return fail(Errc::config, "unknown flag " + std::string(name) + meant);
+    const std::string problem = "unknown flag " + std::string(name);
+    return meant.empty() ? fail(Errc::config, problem) : fail(with_advice(Errc::config, problem, meant));
   }
   if (!argument->has_value()) {
     if (name_size != word.size()) return fail(Errc::config, std::string(name) + " takes no value");

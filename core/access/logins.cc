@@ -110,8 +110,8 @@ Task<Status> Logins::make_administrator(std::string name, std::string password) 
     co_return fail(Errc::invalid, "an administrator needs a name and a password");
   CO_TRY(const std::string hashed, co_await hash(std::move(password)));
   const auto propose = [&]() -> Task<Status> {
-    Status done = fail(Errc::busy, "");
-    while (!done && done.error().code == Errc::busy) {
+    Status done = fail(Errc::schema_conflict, "");
+    while (!done && done.error().code == Errc::schema_conflict) {
       const SchemaRef schema = catalog_.schema();
       if (schema->access) {
         done = fail(Errc::exists, "this node has an administrator already");

@@ -429,7 +429,7 @@ Task<Status> Restore::make_schema() {
     if (command.changes.empty()) co_return co_await wait_until_in_force(schema->version);
     const std::vector<CatalogChange> changes = command.changes;
     const auto done = co_await parts_.catalog.propose(std::move(command));
-    if (!done && (done.error().code != Errc::busy || tries == kSchemaTriesMax)) co_return fail(done.error());
+    if (!done && (done.error().code != Errc::schema_conflict || tries == kSchemaTriesMax)) co_return fail(done.error());
     if (!done) continue;
     for (const CatalogChange& change : changes) {
       if (const auto* keyspace = std::get_if<PutKeyspace>(&change))

@@ -54,7 +54,7 @@ void add(const std::string& address, const RestoreReport& one, RestoreReport& al
 }
 
 bool comes_back(const Error& error) {
-  return error.code == Errc::busy || error.code == Errc::cancelled || error.code == Errc::timeout ||
+  return is_conflict(error.code) || error.code == Errc::cancelled || error.code == Errc::timeout ||
          error.code == Errc::unavailable;
 }
 

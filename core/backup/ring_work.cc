@@ -13,7 +13,7 @@ namespace {
 constexpr uint8_t kVersion = 1;
 constexpr size_t kChecksumBytes = 4;
 
-// A code on the wire is its place here: frozen. What is not here travels as the first.
+// A code on the wire is its place here: frozen. Every conflict travels as busy, and any other code that is not here as the first.
 constexpr Errc kCodes[] = {Errc::io,       Errc::not_found, Errc::exists,  Errc::busy,        Errc::cancelled,
                            Errc::no_space, Errc::corrupt,   Errc::invalid, Errc::unavailable, Errc::timeout};
 
@@ -200,7 +200,7 @@ Result<RingQuestion> decode_ring_question(BytesView bytes) {
 Bytes encode_ring_answer(const RingAnswer& answer) {
   return framed(answer.index(), [&](ByteWriter& out) {
     if (const auto* refused = std::get_if<Error>(&answer)) {
-      const auto* code = std::ranges::find(kCodes, refused->code);
+      const auto* code = std::ranges::find(kCodes, is_conflict(refused->code) ? Errc::busy : refused->code);
       out.u8(static_cast<uint8_t>(code == std::end(kCodes) ? 0 : code - std::begin(kCodes)));
       out.sized_bytes(refused->detail);
     }

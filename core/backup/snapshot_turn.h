@@ -13,7 +13,7 @@ class SnapshotTurn {
     TRY_STATUS(snapshots.going_on());
     if (snapshots.work_)
       return fail(Errc::busy, std::string("a ") + snapshots.work_->told.kind + " (" + snapshots.work_->told.name +
-                                  ") is at work; try again when it is done");
+                                  ") is in progress; try again when it has finished");
     return std::unique_ptr<SnapshotTurn>(new SnapshotTurn(snapshots, kind, name));
   }
   // Of tables that the schema has lost since `before`, and the engines still have.

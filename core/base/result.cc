@@ -3,8 +3,9 @@
 
 namespace ringlet {
 
-Error::Error(Errc code, std::string detail, std::vector<std::string> arguments)
-    : code(code), detail(std::move(detail)), arguments(std::move(arguments)) {}
+Error::Error(Errc code, std::string detail) : code(code), detail(std::move(detail)) {}
+Error::Error(Errc code, std::string detail, ErrorPayload payload)
+    : code(code), detail(std::move(detail)), payload(std::move(payload)) {}
 Error::Error() = default;
 Error::Error(const Error&) = default;
 Error::Error(Error&&) noexcept = default;
@@ -14,8 +15,8 @@ Error::~Error() = default;
 
 std::unexpected<Error> fail(Errc code, const char* detail) { return fail(code, std::string(detail)); }
 std::unexpected<Error> fail(Errc code, std::string detail) { return fail(Error(code, std::move(detail))); }
-std::unexpected<Error> fail(Errc code, std::string detail, std::vector<std::string> arguments) {
-  return fail(Error(code, std::move(detail), std::move(arguments)));
+std::unexpected<Error> fail(Errc code, std::string detail, ErrorPayload payload) {
+  return fail(Error(code, std::move(detail), std::move(payload)));
 }
 std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
 

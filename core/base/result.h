@@ -17,16 +17,21 @@ namespace ringlet {
 
 // For the program; Error::detail is for people. Where a client sees the error, net/cql maps the code to the protocol's.
 enum class Errc : uint8_t {
-  // the medium and the process
+  // the disk and the process
   corrupt,    // bytes that fail their checksum or make no sense: unknown, never "absent"
   io,         // the disk answered with an error
   no_space,   // the disk is full
   not_found,  // no such file
   exists,     // such a file is already there
-  busy,       // held by another process
+  // conflicts, which pass: see is_conflict()
+  busy,             // another operation is in progress
+  locked,           // another process holds the lock or the port
+  stale_ring,       // the request was routed by another version of the ring than the replica has: route it again
+  schema_conflict,  // the change was planned against an older schema: plan it again
+  would_block,      // the operation cannot complete without waiting: use its waiting form
   // requests
   cancelled,   // the caller went away or the node stops
-  timeout,     // the deadline passed: for a write, nobody knows whether it happened. Arguments of a write: its type
+  timeout,     // the deadline passed: for a write, nobody knows whether it happened
   overloaded,  // a bound was reached
   // what a client is told
   invalid,          // 0x2200
@@ -34,19 +39,46 @@ enum class Errc : uint8_t {
   unauthorized,     // 0x2100
   bad_credentials,  // 0x0100
   config,           // 0x2300
-  already_exists,   // 0x2400  arguments: keyspace, table ("" for a keyspace)
-  unprepared,       // 0x2500  arguments: the id's bytes
+  already_exists,   // 0x2400
+  unprepared,       // 0x2500
   protocol,         // 0x000A
-  unavailable,      // 0x1000  arguments: consistency code, required, alive (decimal)
+  unavailable,      // 0x1000
   truncate_failed,  // 0x1003
-  function_failed,  // 0x1400  arguments: keyspace, function, argument types...
+  function_failed,  // 0x1400
   tombstones,       // 0x1300 with reason 1: a read met more tombstones than it may
+};
+
+// Peer messages, the CQL protocol and HTTP each have one code for all of these.
+constexpr bool is_conflict(Errc code) { return code >= Errc::busy && code <= Errc::would_block; }
+
+struct Error;
+struct Timeout;
+
+// Nothing, or one of the types in core/base/error_payload.h. Include that header to set or read a payload.
+class ErrorPayload {
+ public:
+  ErrorPayload() = default;
+  template <class T>
+  ErrorPayload(T value);
+  ErrorPayload(const ErrorPayload& other);
+  ErrorPayload(ErrorPayload&& other) noexcept : value_(std::exchange(other.value_, nullptr)) {}
+  ErrorPayload& operator=(ErrorPayload other) noexcept;
+  ~ErrorPayload();
+
+  template <class T>
+  const T* get() const;  // null unless the payload is a T
+
+ private:
+  friend Timeout& timeout_of(Error& error);
+  struct Value;
+  Value* value_ = nullptr;
 };
 
 struct Error {
   // Not inline: thousands of places pass errors on, and copies of this code in each would be a twentieth of the binary.
   Error();
-  Error(Errc code, std::string detail, std::vector<std::string> arguments = {});
+  Error(Errc code, std::string detail);
+  Error(Errc code, std::string detail, ErrorPayload payload);
   Error(const Error&);
   Error(Error&&) noexcept;
   Error& operator=(const Error&);
@@ -54,8 +86,8 @@ struct Error {
   ~Error();
 
   Errc code{};
-  std::string detail;                  // names what, where and what to do
-  std::vector<std::string> arguments;  // what the protocol wants beside the message, as listed at the code
+  std::string detail;  // for people: what failed, why, and what to do. No code depends on its wording
+  ErrorPayload payload;
 };
 
 template <class T>
@@ -64,7 +96,7 @@ using Status = Result<void>;
 
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, const char* detail);
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail);
-[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail, std::vector<std::string> arguments);
+[[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail, ErrorPayload payload);
 [[gnu::cold]] std::unexpected<Error> fail(Error error);
 
 }  // namespace ringlet

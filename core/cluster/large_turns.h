@@ -26,7 +26,7 @@ class LargeTurns {
     Task<Status> begin(size_t bytes, const RequestContext& context) {
       const auto has_room = [&] { return all_.bytes_ == 0 || all_.bytes_ + bytes <= context.memory->bytes() / 8; };
       const bool in_time = co_await all_.line_.wait(has_room, context.deadline);
-      if (!in_time) co_return timed_out(0, 1, "other large requests came before this one");
+      if (!in_time) co_return timed_out(0, 1, "timed out waiting for earlier large requests");
       all_.bytes_ += bytes_ = bytes;
       co_return Status{};
     }

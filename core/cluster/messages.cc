@@ -38,9 +38,9 @@ constexpr uint8_t kPageReversed = 1, kMore = 2;                                 
 constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;            // of a welcome
 constexpr size_t kChecksumBytes = 4, kAddressBytesMax = 300;
 
-// A code on the wire is its place here: frozen. What is not here travels as the first.
+// A code on the wire is its place here: frozen. Every conflict travels as stale_ring, and any other code that is not here as the first.
 constexpr Errc kCodes[] = {Errc::io,         Errc::corrupt,      Errc::no_space,   Errc::timeout,
-                           Errc::overloaded, Errc::invalid,      Errc::busy,       Errc::tombstones,
+                           Errc::overloaded, Errc::invalid,      Errc::stale_ring, Errc::tombstones,
                            Errc::cancelled,  Errc::unauthorized, Errc::unavailable};
 
 template <class Body>
@@ -180,7 +180,7 @@ Result<CountCommand> read_count(ByteReader& in) {
 }
 
 void write_refusal(const Error& error, ByteWriter& out) {
-  const auto* code = std::ranges::find(kCodes, error.code);
+  const auto* code = std::ranges::find(kCodes, is_conflict(error.code) ? Errc::stale_ring : error.code);
   out.u8(static_cast<uint8_t>(code == std::end(kCodes) ? 0 : code - std::begin(kCodes)));
   out.sized_bytes(error.detail);
 }

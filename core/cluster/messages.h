@@ -114,7 +114,7 @@ Bytes encode_welcome(const KnownVersions& known, Welcome welcome);
 Bytes encode_owing(const KnownVersions& known);
 Bytes encode_digest(const KnownVersions& known, PageDigest digest);
 Bytes encode_page(const KnownVersions& known, const ReplicaPage& page, bool reversed);
-Bytes encode_refusal(const KnownVersions& known, const Error& error);  // without its arguments
+Bytes encode_refusal(const KnownVersions& known, const Error& error);  // without its payload
 
 Result<PeerMessage> decode_message(BytesView bytes);  // Errc::corrupt
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/quorum_page.h"
@@ -26,7 +27,7 @@ struct PaxosTurns::Round {
 
 // The acceptor has done nothing.
 static bool was_not_heard(Errc code) {
-  return code == Errc::unavailable || code == Errc::busy || code == Errc::overloaded || code == Errc::invalid;
+  return code == Errc::unavailable || code == Errc::stale_ring || code == Errc::overloaded || code == Errc::invalid;
 }
 
 PaxosTurns::PaxosTurns(Replicas& replicas, Mutation partition, Consistency serial,
@@ -82,10 +83,11 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
     round->agreed.push_back(std::move(answer->acceptor));
     round->quorum.answered(from);
   } else {
-    const Errc code = answer ? Errc::busy : answer.error().code;  // busy, cancelled: one of us knows a newer ring
+    const Errc code =
+        answer ? Errc::stale_ring : answer.error().code;  // stale_ring, cancelled: one of us knows a newer ring
     const bool is_newcomer =
         round->placement->ring().node(from).state == RingNode::State::joining;  // who is let off soon
-    const bool may_agree_later = code == Errc::busy || code == Errc::cancelled || is_newcomer;
+    const bool may_agree_later = code == Errc::stale_ring || code == Errc::cancelled || is_newcomer;
     if (may_agree_later) ++round->refused;
     if (answer) round->highest = std::max(round->highest, answer->acceptor.promised);
     if (!answer && round->problem.empty()) round->problem = answer.error().detail;
@@ -121,11 +123,11 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request::Kind kind, pa
   co_return round;
 }
 
-// The fourth and fifth argument are this file's own: "unknown" where nobody can say what was decided, and the level that was not met.
-std::unexpected<Error> PaxosTurns::give_up(uint32_t received, std::string detail, const char* outcome) const {
-  return fail(Errc::timeout, std::move(detail),
-              {"", std::to_string(received), std::to_string(required()), outcome,
-               std::to_string(static_cast<uint16_t>(serial_))});
+std::unexpected<Error> PaxosTurns::give_up(uint32_t received, std::string detail, bool outcome_unknown) const {
+  return fail(
+      Errc::timeout, std::move(detail),
+      Timeout{
+          .received = received, .required = required(), .consistency = serial_, .outcome_unknown = outcome_unknown});
 }
 
 std::unexpected<Error> PaxosTurns::too_few(const Round& round) const {
@@ -134,9 +136,9 @@ std::unexpected<Error> PaxosTurns::too_few(const Round& round) const {
                                          std::to_string(round.quorum.required()) +
                                          " replicas have agreed to a conditional write or serial read",
                                      round.problem);
-  std::vector<std::string>& arguments = late.error().arguments;
-  arguments[2] = std::to_string(required());
-  arguments[4] = std::to_string(static_cast<uint16_t>(serial_));
+  Timeout& timeout = timeout_of(late.error());
+  timeout.required = required();
+  timeout.consistency = serial_;
   return late;
 }
 
@@ -203,7 +205,8 @@ Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
 Result<bool> PaxosTurns::look_for_own() {
   if (open_.empty() || decided_ == decided_before_) return false;
   if (std::ranges::find(open_, decided_) == open_.end())
-    return give_up(0, "whether this conditional write was applied cannot be said: others came after it", "unknown");
+    return give_up(0, "whether this conditional write was applied cannot be said: others came after it",
+                   /*outcome_unknown=*/true);
   own_ = {};
   return true;
 }

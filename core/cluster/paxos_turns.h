@@ -59,7 +59,7 @@ class PaxosTurns {
   Task<Status> pause();
   Task<Result<bool>> finish(paxos::Unfinished left);
   Result<bool> look_for_own();
-  std::unexpected<Error> give_up(uint32_t received, std::string detail, const char* outcome = "") const;
+  std::unexpected<Error> give_up(uint32_t received, std::string detail, bool outcome_unknown = false) const;
   std::unexpected<Error> too_few(const Round& round) const;
   uint32_t required() const { return replicas_needed(serial_, placement_->factors().total); }
 

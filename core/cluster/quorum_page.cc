@@ -39,9 +39,9 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
   if (replicas.is_current(*round->placement))
     answer = co_await replicas.read(round->placement->ring().node(from), command, round->deadline);
   else
-    answer = fail(Errc::busy, "the ring has changed");
+    answer = fail(Errc::stale_ring, "the ring has changed");
   if (!answer) {
-    if (answer.error().code == Errc::busy) round->outdated = true;
+    if (answer.error().code == Errc::stale_ring) round->outdated = true;
     round->quorum.failed(from, answer.error().code);
     ++round->failures;
     if (round->problem.empty()) round->problem = answer.error().detail;
@@ -236,7 +236,7 @@ std::unexpected<Error> too_few(const Round& round) {
   auto late = round.quorum.timed_out(
       round.placement->ring(), std::to_string(received) + " of " + std::to_string(required) + " replicas have answered",
       round.problem);
-  if (round.outdated) late.error().code = Errc::busy;
+  if (round.outdated) late.error().code = Errc::stale_ring;
   return late;
 }
 

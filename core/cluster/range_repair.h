@@ -14,7 +14,7 @@ struct RangeRepaired {
 };
 
 // On success all owners hold the same of the range, as far as nobody has written since. Errc::unavailable or timeout: one of them does not
-// answer. Errc::busy: the ring has changed. `range` lies within one of the placement's.
+// answer. Errc::stale_ring: the ring has changed. `range` lies within one of the placement's.
 // Each page has a deadline, the whole has none: an error of `may_go_on`, which is asked before each page, ends it.
 Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, TableId table,
                                          ReadRange range, const std::function<Status()>& may_go_on);

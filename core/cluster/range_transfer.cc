@@ -197,7 +197,7 @@ Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, 
     const RequestContext context = replicas.context_until(began + kPatience);
     CO_TRY(const ReplicaPage page,
            co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context));
-    if (!replicas.is_current(*range.placement)) co_return fail(Errc::busy, "the ring has changed");
+    if (!replicas.is_current(*range.placement)) co_return fail(Errc::stale_ring, "the ring has changed");
     CopyWrites writes(replicas, replicas.now() + kPatience, Traffic::bulk);
     for (const NodeIndex node : range.nodes.joining)
       co_await writes.send(range.placement->ring().node(node), writes_of(page.fragments, command.table));

@@ -19,7 +19,7 @@ namespace ringlet {
 class RangeTransfer {
  public:
   // All tables of the schema, as far as earlier calls for this version of the ring have not brought them. Nobody waits for owners that are
-  // said to be dead; what those alone had is lost. Errc::busy: there is a newer ring.
+  // said to be dead; what those alone had is lost. Errc::stale_ring: there is a newer ring.
   Task<Status> bring_all(Replicas& replicas, LocalStore& local, RingRef ring, SchemaRef schema);
   // What this node holds of the table, and others own, goes to those: a restore has brought it. With `former`, only what this node owns
   // under that replication.

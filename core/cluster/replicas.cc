@@ -79,7 +79,7 @@ Task<Result<PeerMessage>> Replicas::ask(const RingNode& node, Bytes message, Ins
   CO_TRY(PeerMessage decoded, decode_message(*answer));
   if (auto* refused = std::get_if<Error>(&decoded.body)) {
     hear_refusal(*refused, decoded.known);
-    if (refused->code == Errc::busy && decoded.known.ring <= asked_under)
+    if (refused->code == Errc::stale_ring && decoded.known.ring <= asked_under)
       refused->code = Errc::timeout;  // it is behind
     co_return fail(std::move(*refused));
   }
@@ -95,11 +95,11 @@ Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMuta
     if (what.decided) {
       paxos::Request commit{paxos::Request::Kind::commit, {*what.decided, std::move(copy)}, {}};
       CO_TRY(const auto written, co_await ask_own(std::move(commit), context));
-      CO_TRY_STATUS(check_still(what.under, Errc::busy));
+      CO_TRY_STATUS(check_still(what.under, Errc::stale_ring));
       co_return kNoTimestamp;
     }
     CO_TRY_STATUS(co_await own_.write(std::move(copy), context, false));
-    CO_TRY_STATUS(check_still(what.under, Errc::busy));
+    CO_TRY_STATUS(check_still(what.under, Errc::stale_ring));
     co_return kNoTimestamp;  // it has got its place here
   }
   CO_TRY(const PeerMessage answer, co_await ask(to, what.message, deadline, traffic));
@@ -418,7 +418,7 @@ Task<void> Replicas::catch_up(KnownVersions theirs, Instant deadline) {
     (void)co_await stopped_.wait_until(std::min(deadline, now() + millis(kPeerNewsMillis)));
 }
 
-// After something was done. A write may be repeated under the newer ring, and is told Errc::busy; whoever agreed to a conditional write may
+// After something was done. A write may be repeated under the newer ring, and is told Errc::stale_ring; whoever agreed to a conditional write may
 // have agreed, which `cancelled` says.
 Status Replicas::check_still(RingVersion under, Errc otherwise) const {
   if (member_.newest_ring.load() <= under.raw) return {};
@@ -429,9 +429,9 @@ Status Replicas::check_known(const KnownVersions& theirs, bool is_of_batch) cons
   const KnownVersions ours = known();
   if (theirs.ring != ours.ring && !is_of_batch &&
       !PLANTED(older_ring_is_good_enough))  // whoever holds a batch need not own anything in it
-    return fail(Errc::busy, "asked under version " + std::to_string(theirs.ring.raw) +
-                                " of the ring, this node knows " + std::to_string(ours.ring.raw));
-  if (theirs.schema > ours.schema) return fail(Errc::busy, "this node does not have the newest schema yet");
+    return fail(Errc::stale_ring, "asked under version " + std::to_string(theirs.ring.raw) +
+                                      " of the ring, this node knows " + std::to_string(ours.ring.raw));
+  if (theirs.schema > ours.schema) return fail(Errc::stale_ring, "this node does not have the newest schema yet");
   if (is_said_dead(*ring(), member_.info.host_id)) return fail(Errc::timeout, "this node is being let go as dead");
   return {};
 }
@@ -482,7 +482,7 @@ Task<Bytes> Replicas::answer(PeerRequest request) {
   const bool writes = agreement != nullptr || std::holds_alternative<Mutation>(message->body) ||
                       std::holds_alternative<Writes>(message->body);
   auto done = co_await carry_out(*std::move(message), request.deadline);
-  const Status still = writes ? check_still(under, agrees ? Errc::cancelled : Errc::busy) : Status{};
+  const Status still = writes ? check_still(under, agrees ? Errc::cancelled : Errc::stale_ring) : Status{};
   if (done && !still)
     co_return encode_refusal({RingVersion{member_.newest_ring.load()}, known().schema}, still.error());
   co_return done ? *std::move(done) : encode_refusal(known(), done.error());

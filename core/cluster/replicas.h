@@ -3,7 +3,7 @@
 //
 // Always holds
 //   - nobody answers under another version of the ring than the one that was asked under: who is behind catches up first, and who asked
-//     under an older one asks anew (Errc::busy), by what the newer one says, also where it was heard of meanwhile. So nothing is written or
+//     under an older one asks anew (Errc::stale_ring), by what the newer one says, also where it was heard of meanwhile. So nothing is written or
 //     read by two views of who owns what, and who takes over a range finds there all that was acknowledged
 //   - what still runs when a client has its answer belongs to behind(), and has a deadline of its own
 // The shard's executor only.

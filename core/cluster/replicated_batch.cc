@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/ring_limits.h"
 #include "core/storage/log/batch_record.h"
 
@@ -65,7 +66,7 @@ Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, Bytes rec
   holders.confirmed = round->confirmed;
   if (holders.confirmed > 0 || holders.asked.empty()) co_return holders;
   co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + round->problem,
-                 {"BATCH_LOG", "0", "1"});
+                 Timeout{.write_type = WriteType::batch_log, .required = 1});
 }
 
 void end_batch(Replicas& replicas, const Uuid& id, const BatchHolders& holders) {

@@ -29,7 +29,7 @@ Task<Status> count_on_replicas(Replicas& replicas, PlacementRef placement, Count
   while (placement) {
     if (replicas.is_current(*placement)) {
       Status counted = co_await count_once(replicas, placement, command, context);
-      if (counted || counted.error().code != Errc::busy) co_return counted;
+      if (counted || counted.error().code != Errc::stale_ring) co_return counted;
     }
     placement = co_await replicas.placement_after(std::move(placement), command.increments.table, context.deadline);
   }

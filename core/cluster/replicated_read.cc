@@ -89,7 +89,7 @@ class ReplicatedStream final : public FragmentStream {
         break;
       }
       PlacementRef newer;
-      if (page.error().code == Errc::busy) {
+      if (page.error().code == Errc::stale_ring) {
         page.error().code = Errc::timeout;
         newer = co_await replicas_.placement_after(placement_, table_, context.deadline);
       }

@@ -105,7 +105,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   } else {
     const Errc why = outcome.error().code;
     if (problem.empty()) problem = outcome.error().detail;
-    if (why == Errc::busy || node.state == RingNode::State::joining) outdated = true;
+    if (why == Errc::stale_ring || node.state == RingNode::State::joining) outdated = true;
     if (!hints_count()) quorum.failed(replica, why);
     replicas.behind().spawn(keep_hint(shared_from_this(), replica, why));
   }
@@ -114,7 +114,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
 
 void WriteRound::written(const Status& status) {
   const RoundRef held = std::move(held_for_engine);
-  const Status outcome = status ? replicas.check_still(what.under, Errc::busy) : status;
+  const Status outcome = status ? replicas.check_still(what.under, Errc::stale_ring) : status;
   copied(*own, outcome ? Result<Timestamp>(kNoTimestamp) : fail(outcome.error()));
   replicas.behind().leave();
 }
@@ -193,7 +193,7 @@ Task<void> wait_for_answers(Replicas& replicas, WriteRound& round) {
   }
 }
 
-// The write that has to follow, if any. Errc::busy: the ring is a newer one or will soon be.
+// The write that has to follow, if any. Errc::stale_ring: the ring is a newer one or will soon be.
 Task<Result<Mutation>> outcome_of(WriteRound& round) {
   co_await wait_for_answers(round.replicas, round);
   leave_behind(round);
@@ -206,7 +206,7 @@ Task<Result<Mutation>> outcome_of(WriteRound& round) {
       round.placement->ring(),
       "the write is known to be on " + std::to_string(received) + " of " + std::to_string(required) + " replicas",
       round.problem);
-  if (round.outdated) late.error().code = Errc::busy;
+  if (round.outdated) late.error().code = Errc::stale_ring;
   co_return late;
 }
 
@@ -231,7 +231,7 @@ Task<Result<Mutation>> write_by_newest_ring(Replicas& replicas, PlacementRef pla
     }
     if (round) {
       auto written = co_await outcome_of(*round);
-      if (written || written.error().code != Errc::busy) co_return written;
+      if (written || written.error().code != Errc::stale_ring) co_return written;
       last = std::move(written).error();
       last->code = Errc::timeout;
       has_begun = true;

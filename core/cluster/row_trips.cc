@@ -109,7 +109,7 @@ Task<void> RowTrips::travel(std::shared_ptr<Trip> trip) {
 
 Task<void> RowTrips::ask(std::shared_ptr<Trip> trip) {
   if (trip->ring != replicas_.ring())
-    trip->told = fail(Errc::busy, "the ring has changed");
+    trip->told = fail(Errc::stale_ring, "the ring has changed");
   else
     trip->told =
         co_await replicas_.read_rows(trip->ring->node(trip->peer), trip->asked, trip->began + seconds(kPeerSecondsMax));

@@ -62,7 +62,7 @@ Task<void> WriteTrips::depart_after_turn() {
 
 Status WriteTrips::check_ring(const Trip& trip) const {
   if (trip.ring->version() == replicas_.ring()->version()) return {};
-  return fail(Errc::busy, "the ring has changed");
+  return fail(Errc::stale_ring, "the ring has changed");
 }
 
 Task<void> WriteTrips::travel(std::shared_ptr<Trip> trip) {

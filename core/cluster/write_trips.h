@@ -4,7 +4,7 @@
 // Always holds
 //   - each waiter is told once, by its deadline or kTripDeadlinesApartMillis after, and never before the call returns
 //   - the peer sees the writes in the order of send(), and that order alone says which of them came too late
-//   - no write leaves under another version of the ring than the one that chose its replicas: Errc::busy
+//   - no write leaves under another version of the ring than the one that chose its replicas: Errc::stale_ring
 // The shard's executor only. Whoever sends bounds how much is under way.
 #pragma once
 

@@ -46,7 +46,7 @@ Task<Status> DataSets::propose(Plan plan) {
     if (command.changes.empty()) co_return Status{};
     const auto done = co_await node_.catalog().propose(std::move(command));
     if (done) co_return Status{};
-    if (done.error().code != Errc::busy || tries == kPlansMax) co_return fail(done.error());
+    if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
   }
 }
 

@@ -80,7 +80,7 @@ class Disk {
   virtual Result<bool> in_place() { return true; }                    // does place() still lead to the data directory?
   virtual uint64_t failed_syncs() const { return 0; }  // of files and folders, since it was opened; from any thread
   virtual Result<std::unique_ptr<DirectoryLock>> lock(
-      const std::string& path) = 0;  // Errc::busy when another process has it
+      const std::string& path) = 0;  // Errc::locked when another process has it
 };
 
 }  // namespace ringlet

@@ -70,7 +70,7 @@ class Net {
 class NetWithoutPeers final : public Net {
  public:
   Task<Result<Bytes>> call(NodeId, Traffic, Bytes, Instant) override {
-    co_return fail(Errc::unavailable, "this node is alone: there is nobody to ask");
+    co_return fail(Errc::unavailable, "this node is standalone and has no peers");
   }
   void serve(NodeId, PeerService&) override {}
   Task<void> stop() override { co_return; }

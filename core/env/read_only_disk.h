@@ -16,7 +16,7 @@ class ReadOnlyDisk : public Disk {
 
  protected:
   static std::unexpected<Error> refused(const std::string& path) {
-    return fail(Errc::invalid, path + " is only looked at");
+    return fail(Errc::invalid, path + "  is open read-only");
   }
 };
 

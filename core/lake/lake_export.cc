@@ -43,8 +43,8 @@ class TableExport {
     CO_TRY_STATUS(disk_.make_directory(path));
     const std::string lock_path = path + "/.export" + writer_ + ".lock";
     const auto lock = disk_.lock(lock_path);
-    if (!lock && lock.error().code == Errc::busy)
-      co_return fail(Errc::busy, "this part of " + path + " is being exported already");
+    if (!lock && lock.error().code == Errc::locked)
+      co_return fail(Errc::locked, "this part of " + path + " is being exported already");
     if (!lock) co_return fail(lock.error());
     auto report = co_await run_locked(path);
     (void)disk_.remove(lock_path);

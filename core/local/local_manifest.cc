@@ -1,5 +1,6 @@
 // The manifest's tables: live and dead sstables, and how far each shard's records are flushed. One edit is one
 // transaction.
+#include "core/base/error_payload.h"
 #include "core/local/local_tables.h"
 
 namespace ringlet::local_tables {
@@ -46,7 +47,8 @@ Result<ManifestState> manifest(SqliteDatabase& database) {
   TRY(auto identity, database.query("SELECT manifest, edits FROM identity"));
   TRY(const bool known, identity.step());
   if (!known || identity.bytes_at(0).size() != 16)
-    return fail(Errc::corrupt, "metadata.db has lost its manifest's id: a start makes it anew from the other files");
+    return fail(with_advice(Errc::corrupt, "metadata.db has lost its manifest's id",
+                            ": a start makes it anew from the other files"));
   state.id = uuid_from_bytes(identity.bytes_at(0));
   state.edits = identity.number_at(1);
   TRY(auto live, database.query("SELECT file, table_id, level, bytes, shard, shard_count, first_token, last_token "

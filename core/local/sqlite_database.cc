@@ -133,7 +133,7 @@ Error SqliteDatabase::error(const std::string& doing) {
   const int code = sqlite3_extended_errcode(connection_);
   const std::string what = path_ + ": " + doing + ": ";
   if (auto cause = vfs_.take_error())
-    return {cause->code, cause->detail.starts_with(path_) ? cause->detail : what + cause->detail, {}};
+    return {cause->code, cause->detail.starts_with(path_) ? cause->detail : what + cause->detail, cause->payload};
   return {code_of(code), what + sqlite3_errmsg(connection_), {}};
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/error_payload.h"
 #include "core/local/sqlite_log.h"
 
 namespace ringlet {
@@ -35,8 +36,8 @@ Result<size_t> SqliteFile::read_pages(uint64_t offset, std::span<char> out) {
     TRY(const size_t bytes, file_->read_now(number * kSqlitePageBytes, page));
     if (bytes < kSqlitePageBytes) return done;
     if (load_little<uint64_t>(page + kPayloadBytes) != page_checksum(page, number))
-      return fail(Errc::corrupt, path_ + ": page " + std::to_string(number + 1) +
-                                     " fails its checksum: a start makes it anew from the other files");
+      return fail(with_advice(Errc::corrupt, path_ + ": page " + std::to_string(number + 1) + " fails its checksum",
+                              ": a start makes it anew from the other files"));
     const size_t part = std::min(kSqlitePageBytes - skip, out.size() - done);
     std::copy_n(page + skip, part, out.data() + done);
     done += part;

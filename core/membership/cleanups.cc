@@ -95,7 +95,7 @@ Task<void> Cleanups::keep() {
     }
     if (co_await news_.wait_until(env_.clock.now() + pause)) continue;
     const Status done = co_await clean_up_owed();
-    const bool failed = !done && done.error().code != Errc::busy && done.error().code != Errc::not_found && !stopping_;
+    const bool failed = !done && !is_conflict(done.error().code) && done.error().code != Errc::not_found && !stopping_;
     pause = failed ? std::min(Duration{2 * pause.nanos}, kPauseMax) : kCleanupAfter;
     if (failed)
       env_.log.warning(

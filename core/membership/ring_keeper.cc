@@ -81,7 +81,7 @@ Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, std::optional<NodeId> r
     if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
     command.changes.emplace_back(PutNode{guest});
     const auto done = co_await catalog_.propose(std::move(command));
-    if (!done && done.error().code != Errc::busy) co_return fail(done.error());
+    if (!done && done.error().code != Errc::schema_conflict) co_return fail(done.error());
   }
 }
 
@@ -349,7 +349,7 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   if (placed == nullptr && !co_await has_heard(std::get<DropNode>(*next).node, *ring)) co_return pause;
   env_.log.info("ring", news_of(*next, *ring, replicas_->health()));
   const auto done = co_await catalog_.propose({base, {*std::move(next)}});
-  co_return done || done.error().code == Errc::busy ? Duration{} : pause;
+  co_return done || done.error().code == Errc::schema_conflict ? Duration{} : pause;
 }
 
 // True as well for who does not answer.
@@ -372,7 +372,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
   bringing_ = true;
   RingNode moving = *std::ranges::find_if(ring->nodes(), &RingNode::is_moving);
   const SchemaRef schema = catalog_.schema();
-  Status brought = fail(Errc::busy, "the ring has changed");
+  Status brought = fail(Errc::stale_ring, "the ring has changed");
   if (co_await catalog_.ring() == ring) brought = co_await transfer_.bring_all(*replicas_, local_, ring, schema);
   if (brought) {
     moving.state = moving.state == State::joining     ? State::joined
@@ -394,7 +394,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
                     " are lost");
   if (brought && moving.state == State::normal)
     env_.log.info("ring", "this node has fetched what its place held before");
-  if (!brought && brought.error().code != Errc::busy && !stopping_) {
+  if (!brought && !is_conflict(brought.error().code) && !stopping_) {
     const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
     env_.log.warning("ring", "not all data is where it belongs yet, its transfer goes on: " + brought.error().detail +
                                  (may_be_stuck ? ". If another node is dead for good, stop this one, let both go by "
@@ -474,7 +474,7 @@ Task<Status> RingKeeper::let_go(std::string which) {
     if (!is_joining) CO_TRY_STATUS(make_way(*ring, leaving, command));
     const auto done = co_await catalog_.propose(std::move(command));
     if (done) co_return Status{};
-    if (done.error().code != Errc::busy) co_return fail(done.error());
+    if (done.error().code != Errc::schema_conflict) co_return fail(done.error());
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/ring_limits.h"
 #include "core/env/run_on.h"
 
@@ -100,11 +101,12 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
     (void)co_await news_.wait_until(std::min(deadline, now + millis(kCatalogRetryMillis)));
   }
   const std::string why = "schema and roles change when more than half of the ring's nodes reach one another; ";
-  const std::string majority = std::to_string(members_.voters.size() / 2 + 1);
+  const auto majority = static_cast<uint32_t>(members_.voters.size() / 2 + 1);
+  constexpr Consistency kSerial{8};  // core/ring, which names the levels, is above this folder
   if (under_way)
     co_return fail(Errc::timeout, why + "they have not taken this change yet, and still may",
-                   {"SIMPLE", "0", majority});
-  co_return fail(Errc::unavailable, why + "nothing was changed", {"8", majority, "0"});
+                   Timeout{.write_type = WriteType::simple, .required = majority});
+  co_return fail(Errc::unavailable, why + "nothing was changed", Unavailable{kSerial, majority, 0});
 }
 
 // REQUIRES: steps_ is held.

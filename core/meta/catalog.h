@@ -42,7 +42,7 @@ class Catalog {
     spread_ = std::move(spread);
   }
 
-  // From any executor; resumes there. The new schema, durable and in force on every shard of every node that is alive. Errc::busy: planned against
+  // From any executor; resumes there. The new schema, durable and in force on every shard of every node that is alive. Errc::schema_conflict: planned against
   // another version, plan again. Within kCatalogSecondsMax; without a majority of the ring's nodes Errc::unavailable, and nothing is
   // changed, or Errc::timeout, and nobody knows.
   Task<Result<SchemaRef>> propose(CatalogCommand command);

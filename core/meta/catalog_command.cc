@@ -348,7 +348,7 @@ bool exchanges_data_sets(const CatalogCommand& command) {
 }  // namespace
 
 Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command) {
-  if (schema.version != command.base) return fail(Errc::busy, "the schema has changed meanwhile");
+  if (schema.version != command.base) return fail(Errc::schema_conflict, "the schema has changed meanwhile");
   auto next = std::make_shared<Schema>(schema);
   next->version = SchemaVersion{schema.version.raw + 1};
   for (const CatalogChange& change : command.changes)

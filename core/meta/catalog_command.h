@@ -71,7 +71,7 @@ struct CatalogState {
   RingRef ring = nullptr;  // null: there is one node, which is alone
 };
 
-// The next schema, version base + 1. Errc::busy where `schema` is not at `base` (plan again); Errc::invalid where a change
+// The next schema, version base + 1. Errc::schema_conflict where `schema` is not at `base` (plan again); Errc::invalid where a change
 // does not fit (a bug of the planner, or a damaged log). PutTable: the table's `version` becomes the new one.
 Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& command);
 Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command);  // what concerns the nodes is passed over

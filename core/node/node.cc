@@ -78,7 +78,7 @@ static Task<Result<std::unique_ptr<DirectoryLock>>> lock_directory(Env& env) {
   const Instant end = env.clock.now() + kPatience;
   while (true) {
     auto lock = env.disk.lock("LOCK");
-    if (lock || lock.error().code != Errc::busy || env.clock.now() >= end) co_return lock;
+    if (lock || lock.error().code != Errc::locked || env.clock.now() >= end) co_return lock;
     co_await Executor::current()->sleep_until(env.clock.now() + kBetweenLooks);
   }
 }

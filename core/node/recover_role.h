@@ -8,7 +8,7 @@
 
 namespace ringlet {
 
-// On Env::shards[0], in place of a node. Errc::busy while one runs on the directory. Makes the role where there is none.
+// On Env::shards[0], in place of a node. Errc::locked while one runs on the directory. Makes the role where there is none.
 Task<Status> recover_role(Env& env, std::string name, std::string password);
 
 }  // namespace ringlet

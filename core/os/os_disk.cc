@@ -206,8 +206,8 @@ Result<std::unique_ptr<DirectoryLock>> OsDisk::lock(const std::string& path) {
   const std::string holder = holder_of(fd);
   close(fd);
   if (error_number != EWOULDBLOCK) return system_failure(error_number, "lock", full_path(path));
-  return fail(Errc::busy, root_ + " is in use: " + full_path(path) + " is held by " + holder +
-                              " (stop it, or choose another --data directory)");
+  return fail(Errc::locked, root_ + " is in use: " + full_path(path) + " is held by " + holder +
+                                " (stop it, or choose another --data directory)");
 }
 
 }  // namespace ringlet

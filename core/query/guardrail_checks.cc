@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/cql/expr/multi_cell.h"
 #include "core/cql/plan/modify_operations.h"
 #include "core/cql/plan/restriction.h"
@@ -125,9 +126,9 @@ Status check_filtering(const cql::SelectPlan& plan, const Guardrails& guardrails
 }
 
 void fit_filtering_advice(Error& refusal, const Guardrails& guardrails) {
-  if (guardrails.allows_filtering() || refusal.detail != cql::kNeedsFiltering) return;
-  refusal.detail.resize(refusal.detail.find('.'));
-  refusal.detail +=
+  if (guardrails.allows_filtering() || refusal.payload.get<NeedsFiltering>() == nullptr) return;
+  refusal.detail =
+      std::string(cql::kMightFilter) +
       ". Executing this query despite the performance unpredictability with ALLOW FILTERING has been disabled by the "
       "allow_filtering_enabled property in cassandra.yaml";
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/cluster/replicas.h"
@@ -174,8 +175,9 @@ void Processor::note_end(Instant begun, const PreparedStatement& statement, cons
   if (!done && done.error().code == Errc::timeout) {
     const Duration took = services_.env.clock.now() - begun;
     done.error().detail += " (after " + time_span(static_cast<double>(took.nanos) / 1e9) + ")";
-    if (done.error().arguments.size() < 3)
-      done.error().detail += ": ask for less at once";  // else replicas are missing
+    const Timeout& timeout = timeout_of(done.error());
+    const bool waited_for_replicas = timeout.required || !timeout.late_nodes.empty();
+    if (!waited_for_replicas) done.error().detail += ": ask for less at once";
   }
   if (!done && done.error().code == Errc::corrupt) name_table(done.error().detail, *schema());
   services_.troubles.ended(
@@ -361,7 +363,7 @@ Task<Status> Processor::truncate_by_new_id(TableRef table) {
     CatalogCommand command{known->version, {PutTable{std::move(emptied)}}};
     const auto done = co_await services_.catalog.propose(std::move(command));
     if (done) co_return Status{};
-    if (done.error().code != Errc::busy) co_return fail(Errc::truncate_failed, done.error().detail);
+    if (done.error().code != Errc::schema_conflict) co_return fail(Errc::truncate_failed, done.error().detail);
   }
 }
 

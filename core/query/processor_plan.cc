@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "core/base/error_payload.h"
 #include "core/base/limits.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/data/change_log.h"
@@ -70,7 +71,7 @@ std::unexpected<Error> unprepared(BytesView id) {
       "Prepared query with ID " + to_hex(id) +
           " not found (either the query was not prepared on this host (maybe the host has been restarted?) or you have "
           "prepared too many queries and it has been evicted from the internal cache)",
-      {Bytes(id)});
+      Unprepared{Bytes(id)});
 }
 
 std::vector<TableRef> tables_of(const PreparedStatement& statement) {

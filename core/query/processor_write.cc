@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/error_payload.h"
 #include "core/cluster/replicas.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/syntax/hide_passwords.h"
@@ -22,11 +23,11 @@ void give_up_after(std::optional<int64_t> timeout_ns, RequestContext& context) {
 }
 
 // The native protocol's write type: drivers decide by it whether a write that timed out may be sent again.
-std::string write_type_of(const WriteRequest& request) {
+WriteType write_type_of(const WriteRequest& request) {
   const auto any = [&](auto&& is) { return std::ranges::any_of(request.parts, is); };
-  if (any([](const WriteRequest::Part& part) { return part.plan->conditional(); })) return "CAS";
-  if (any([](const WriteRequest::Part& part) { return part.plan->is_counter(); })) return "COUNTER";
-  return !request.is_batch ? "SIMPLE" : request.logged ? "BATCH" : "UNLOGGED_BATCH";
+  if (any([](const WriteRequest::Part& part) { return part.plan->conditional(); })) return WriteType::cas;
+  if (any([](const WriteRequest::Part& part) { return part.plan->is_counter(); })) return WriteType::counter;
+  return !request.is_batch ? WriteType::simple : request.logged ? WriteType::batch : WriteType::unlogged_batch;
 }
 
 DiskLevel fullest_replica(const cql::BoundModify& write, const Placement& placement, const RingMember& member) {
@@ -101,9 +102,8 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {
-    std::vector<std::string>& arguments = done.error().arguments;
-    arguments.resize(std::max<size_t>(arguments.size(), 1));
-    if (arguments.front() != "BATCH_LOG") arguments.front() = write_type_of(request);  // BATCH promises the rest
+    std::optional<WriteType>& type = timeout_of(done.error()).write_type;
+    if (type != WriteType::batch_log) type = write_type_of(request);  // BATCH promises the rest
   }
   co_return done;
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "core/base/error_payload.h"
 #include "core/cluster/paxos_acceptor.h"
 #include "core/data/value_index.h"
 #include "core/local/schema_log.h"
@@ -227,9 +228,6 @@ Task<Result<std::unique_ptr<LocalStore>>> open_whole(Env& env) {
   co_return fail(whole.error());
 }
 
-// What was wrong, without what a start will do about it: this is the start.
-std::string without_advice(const std::string& why) { return why.substr(0, why.find(": a start makes it anew")); }
-
 }  // namespace
 
 Task<Result<std::unique_ptr<LocalStore>>> open_or_rebuild(Env& env, RebuildReport& report) {
@@ -239,7 +237,7 @@ Task<Result<std::unique_ptr<LocalStore>>> open_or_rebuild(Env& env, RebuildRepor
   Rebuild rebuild(env, report);
   if (const Status rebuilt = co_await rebuild.run(); !rebuilt)
     co_return fail(rebuilt.error().code, why + "; " + rebuilt.error().detail);
-  report.why = without_advice(why);
+  report.why = without_advice(opened.error());  // the advice is to start the node, and this is that start
   co_return co_await LocalStore::open(env);
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/error_payload.h"
+
 namespace ringlet {
 
 const char* to_string(Consistency level) {
@@ -49,11 +51,11 @@ std::unexpected<Error> unavailable(Consistency level, uint32_t needed, uint32_t 
   return fail(
       Errc::unavailable,
       std::string("Cannot achieve consistency level ") + to_string(level) + (center.empty() ? "" : " in DC " + center),
-      {std::to_string(static_cast<uint16_t>(level)), std::to_string(needed), std::to_string(alive)});
+      Unavailable{level, needed, alive});
 }
 
 std::unexpected<Error> timed_out(uint32_t received, uint32_t required, std::string detail) {
-  return fail(Errc::timeout, std::move(detail), {"", std::to_string(received), std::to_string(required)});
+  return fail(Errc::timeout, std::move(detail), Timeout{.received = received, .required = required});
 }
 
 static Status check_alive(Consistency level, uint32_t factor, uint32_t alive) {

@@ -31,8 +31,7 @@ uint32_t replicas_needed(Consistency level, uint32_t replication_factor);
 std::unexpected<Error> unavailable(Consistency level, uint32_t needed, uint32_t alive,
                                    const std::string& data_center = {});
 
-// The answer where a request has waited for more replicas than have answered. Its arguments: nothing (a write puts its type there),
-// received, required.
+// The answer where a request has waited for more replicas than have answered. Its payload is a Timeout.
 std::unexpected<Error> timed_out(uint32_t received, uint32_t required, std::string detail);
 
 // Errc::invalid for a level that makes no sense there (reads at ANY, writes at SERIAL); Errc::unavailable with the

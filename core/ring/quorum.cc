@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/planted.h"
 
 namespace ringlet {
@@ -131,8 +132,6 @@ uint32_t Quorum::received() const {
   return sum;
 }
 
-constexpr size_t kLateNodes = 5;  // among a timeout's arguments, behind those that the protocol wants
-
 std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, const std::string& problem) const {
   std::string late;
   const NodeSet waited_for = verdict() == Verdict::impossible ? failed_ : asked_;  // the others have had no time yet
@@ -144,18 +143,15 @@ std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, con
   const auto is_lost = [this](const Part& part) { return count(part.replicas & (answered_ | ~broken_)) < part.needed; };
   if (std::ranges::any_of(parts_, is_lost))
     for (size_t i = 0; i < ring.nodes().size(); ++i)
-      if ((broken_ & ~answered_).test(i)) error.error().arguments.push_back(ring.nodes()[i].address);
+      if ((broken_ & ~answered_).test(i)) timeout_of(error.error()).broken_replicas.push_back(ring.nodes()[i].address);
   return error;
 }
 
-void blame(Error& timeout, std::string nodes) {
-  timeout.arguments.resize(kLateNodes + 1);
-  timeout.arguments[kLateNodes] = std::move(nodes);
-}
+void blame(Error& timeout, std::string nodes) { timeout_of(timeout).late_nodes = std::move(nodes); }
 
 std::string late_nodes(const Error& error) {
-  return error.code == Errc::timeout && error.arguments.size() > kLateNodes ? error.arguments[kLateNodes]
-                                                                            : std::string();
+  const auto* timeout = error.payload.get<Timeout>();
+  return error.code == Errc::timeout && timeout != nullptr ? timeout->late_nodes : std::string();
 }
 
 }  // namespace ringlet

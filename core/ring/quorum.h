@@ -45,7 +45,7 @@ class Quorum {
   uint32_t received() const;  // at most what is required
 
   // Errc::timeout, where a request has waited for more replicas than have answered. `what` is known of those that have; `problem`: what another
-  // said, if anything. Where broken replicas alone are why the level cannot be met, their addresses are the error's last arguments: clients
+  // said, if anything. Where broken replicas alone are why the level cannot be met, their addresses are in the error's payload: clients
   // are then told of a failure, not of a timeout.
   std::unexpected<Error> timed_out(const Ring& ring, std::string what, const std::string& problem) const;
 

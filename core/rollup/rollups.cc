@@ -65,7 +65,7 @@ Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t ev
     CatalogCommand command{schema->version, {PutTable{with_rollup_seconds(*table, every_seconds)}}};
     const auto done = co_await node_.catalog().propose(std::move(command));
     if (done) break;
-    if (done.error().code != Errc::busy || tries == kPlansMax) co_return fail(done.error());
+    if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
   }
   is_woken_ = true;
   changed_.notify_all();

@@ -54,7 +54,8 @@ class Shards {
     Executor& home = *Executor::current();
     if (shard.visitors.fetch_add(1, std::memory_order_relaxed) >= kShardRequestsMax) {
       shard.visitors.fetch_sub(1, std::memory_order_relaxed);
-      co_return fail(Errc::overloaded, "shard " + std::to_string(id.raw) + " has too many requests on their way to it");
+      co_return fail(Errc::overloaded,
+                     "shard " + std::to_string(id.raw) + "  has too many queued requests; try again later");
     }
     co_await shard.executor.hop();
     auto result = co_await work(shard);

@@ -221,7 +221,7 @@ class Engine {
   // `promised`: the mutation belongs to a logged batch whose record is durable, so a full disk does not refuse it.
   Task<Status> apply(Mutation mutation, const RequestContext& context, bool promised = false);
   // Like apply(), but never suspends: `waiter` is told what came of it, possibly before this returns. An error returned means that
-  // nothing was done and `waiter` is not told: Errc::busy where apply() would wait for room, merges or space.
+  // nothing was done and `waiter` is not told: Errc::would_block where apply() would wait for room, merges or space.
   Status enter(const Mutation& mutation, WriteWaiter& waiter);
   // Errc::invalid: the mutation would make a row larger than row_bytes_max. To be asked before a client's write, where
   // may_have_large_rows(), which any thread may call. Writes that are under way together do not see each other.

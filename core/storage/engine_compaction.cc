@@ -5,6 +5,7 @@
 // How many run at once in the whole node is CompactionBudget's to say, and each plans only when its turn has come.
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/storage/change_log_plan.h"
@@ -226,10 +227,10 @@ Task<Status> Engine::compact_all(StoreRef store) {
 void Engine::leave_out(TableStore& store, const std::vector<FileId>& damaged, const Error& error) {
   for (const FileId id : damaged)
     if (store.damaged.insert(id).second)
-      env_.log.error("storage",
-                     error.detail + "; merges of " + store.table->keyspace + "." + store.table->name +
-                         " leave the file out" +
-                         (error.detail.contains("`ringlet ") ? "" : ": `ringlet scrub` saves what can be read of it"));
+      env_.log.error(
+          "storage",
+          error.detail + "; merges of " + store.table->keyspace + "." + store.table->name + " leave the file out" +
+              (error.payload.get<Advice>() != nullptr ? "" : ": `ringlet scrub` saves what can be read of it"));
 }
 
 // --- what planning needs to know --------------------------------------------------------------------------------------

@@ -110,10 +110,10 @@ Task<Result<FileWorkReport>> Engine::verify_files(StoreRef store) {
   if (!ran) co_return fail(ran.error());
   // A file that a merge or a read could not read may be whole now: the medium failed once, or somebody has put the file back.
   std::set<FileId> whole = store->damaged_files();
-  for (auto& [id, what] : *ran) {
+  for (auto& [id, error] : *ran) {
     whole.erase(id);
-    leave_out(*store, {id}, {Errc::corrupt, what, {}});
-    report.damage.push_back(std::move(what));
+    leave_out(*store, {id}, error);
+    report.damage.push_back(std::move(error.detail));
   }
   for (const FileId id : whole) store->damaged.erase(id);
   CO_TRY_STATUS(co_await open_again(store, std::move(whole)));

@@ -1,6 +1,7 @@
 // The engine's way to flash: start-up, flushing, stopping.
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/base/murmur3.h"
 #include "core/base/must.h"
 #include "core/base/planted.h"
@@ -24,21 +25,17 @@ constexpr uint64_t kFileIdsAtOnce = 64;
 // The error that reads get where a live file cannot be opened.
 Error why_unreadable(const std::string& path, const Error& error) {
   if (error.code == Errc::not_found)
-    return {Errc::corrupt,
-            path +
-                " is missing, though metadata.db lists it: put it back and run `ringlet verify`, or accept the loss of "
-                "what it held with `ringlet scrub`",
-            {}};
+    return with_advice(Errc::corrupt, path + " is missing, though metadata.db lists it",
+                       ": put it back and run `ringlet verify`, or accept the loss of "
+                       "what it held with `ringlet scrub`");
   if (error.code == Errc::io)
-    return {Errc::corrupt,
-            error.detail +
-                ": look at the disk; once it can be read again, `ringlet verify` lets the file in without a restart",
-            {}};
-  return {Errc::corrupt,
-          error.detail +
-              "; `ringlet verify` looks whether it can be read again, `ringlet scrub` sets it aside with what it "
-              "held",
-          {}};
+    return with_advice(
+        Errc::corrupt, error.detail,
+        ": look at the disk; once it can be read again, `ringlet verify` lets the file in without a restart");
+  return with_advice(
+      Errc::corrupt, error.detail,
+      "; `ringlet verify` looks whether it can be read again, `ringlet scrub` sets it aside with what it "
+      "held");
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
 Status Engine::enter(const Mutation& mutation, WriteWaiter& waiter) {
   must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
-    return fail(Errc::busy, "the write has to wait");
+    return fail(Errc::would_block, "the write has to wait");
   return join_group(mutation, waiter);
 }
 

@@ -25,6 +25,10 @@ int status_of(Errc code) {
       return 404;
     case Errc::exists:
     case Errc::busy:
+    case Errc::locked:
+    case Errc::stale_ring:
+    case Errc::schema_conflict:
+    case Errc::would_block:
     case Errc::already_exists:
       return 409;
     case Errc::overloaded:

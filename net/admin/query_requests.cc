@@ -2,8 +2,7 @@
 // cells would take ten times their memory.
 #include "net/admin/query_requests.h"
 
-#include <charconv>
-
+#include "core/base/error_payload.h"
 #include "core/base/json.h"
 #include "core/data/json.h"
 #include "core/data/text_value.h"
@@ -114,16 +113,10 @@ std::string answer_text(const QueryResult& result, const Trace* trace, Duration 
   return out + "}\n";
 }
 
-// "line 1:9 no viable alternative ..." says where the error is.
 Response refuse_statement(const Error& error) {
-  unsigned line = 0, column = 0;
-  const std::string_view text = error.detail;
-  if (error.code != Errc::syntax || !text.starts_with("line ")) return refuse(error);
-  const char* end = text.data() + text.size();
-  const auto after_line = std::from_chars(text.data() + 5, end, line);
-  if (after_line.ec != std::errc{} || after_line.ptr == end || *after_line.ptr != ':') return refuse(error);
-  if (std::from_chars(after_line.ptr + 1, end, column).ec != std::errc{}) return refuse(error);
-  return {.status = 400, .body = dump(Json{{"error", error.detail}, {"line", line}, {"column", column}})};
+  const auto* at = error.payload.get<SyntaxPosition>();
+  if (error.code != Errc::syntax || at == nullptr) return refuse(error);
+  return {.status = 400, .body = dump(Json{{"error", error.detail}, {"line", at->line}, {"column", at->column}})};
 }
 
 class Queries {

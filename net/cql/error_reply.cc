@@ -1,8 +1,7 @@
 // Maps our errors to the protocol's codes, and writes each code's extra fields for each version.
 #include "net/cql/error_reply.h"
 
-#include <charconv>
-
+#include "core/base/error_payload.h"
 #include "core/base/utf8.h"
 #include "net/cql/inet.h"
 #include "net/cql/notation.h"
@@ -17,6 +16,10 @@ ErrorCode error_code(Errc code, bool is_write) {
     case Errc::not_found:
     case Errc::exists:
     case Errc::busy:
+    case Errc::locked:
+    case Errc::stale_ring:
+    case Errc::schema_conflict:
+    case Errc::would_block:
     case Errc::cancelled:
       return ErrorCode::server_error;
     case Errc::timeout:
@@ -53,46 +56,61 @@ ErrorCode error_code(Errc code, bool is_write) {
 
 // --- from our errors -------------------------------------------------------------------------------------------------
 
-static std::string argument(const Error& error, size_t i) {
-  return i < error.arguments.size() ? error.arguments[i] : std::string();
+static const char* protocol_name(WriteType type) {
+  switch (type) {
+    case WriteType::simple:
+      break;
+    case WriteType::batch:
+      return "BATCH";
+    case WriteType::unlogged_batch:
+      return "UNLOGGED_BATCH";
+    case WriteType::counter:
+      return "COUNTER";
+    case WriteType::batch_log:
+      return "BATCH_LOG";
+    case WriteType::cas:
+      return "CAS";
+  }
+  return "SIMPLE";
 }
 
-static int32_t number(const Error& error, size_t i, int32_t otherwise) {
-  const std::string text = argument(error, i);
-  int32_t value = otherwise;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return value;
+static void add_timeout(const Timeout& timeout, ErrorReply& reply) {
+  if (timeout.write_type) {
+    reply.code = ErrorCode::write_timeout;
+    reply.write_type = protocol_name(*timeout.write_type);
+  }
+  reply.received = static_cast<int32_t>(timeout.received);
+  if (timeout.required) reply.required = static_cast<int32_t>(*timeout.required);
+  reply.data_present = reply.received > 0;
+  reply.consistency = timeout.consistency.value_or(reply.consistency);
+  for (const std::string& address : timeout.broken_replicas)
+    reply.failures.push_back({address_bytes(address), FailureReason::unknown});
+  if (!reply.failures.empty())
+    reply.code = reply.code == ErrorCode::write_timeout ? ErrorCode::write_failure : ErrorCode::read_failure;
+  if (timeout.write_type && timeout.outcome_unknown) reply.code = ErrorCode::cas_write_unknown;
 }
 
 ErrorReply error_reply(const Error& error, const ErrorContext& context) {
-  const bool write_timed_out = error.code == Errc::timeout && !argument(error, 0).empty();  // with its write type
-  ErrorReply reply{.code = error_code(error.code, context.is_write || write_timed_out),
+  ErrorReply reply{.code = error_code(error.code, context.is_write),
                    .message = error.detail,
                    .consistency = context.consistency,
                    .required = context.required};
-  if (error.code == Errc::timeout) {
-    if (write_timed_out) reply.write_type = error.arguments.front();
-    reply.received = number(error, 1, 0);
-    reply.required = number(error, 2, context.required);
-    reply.data_present = reply.received > 0;
-    constexpr size_t kBrokenReplicas = 6;  // core/ring/quorum.h
-    for (size_t i = kBrokenReplicas; i < error.arguments.size(); ++i)
-      reply.failures.push_back({address_bytes(error.arguments[i]), FailureReason::unknown});
-    if (!reply.failures.empty())
-      reply.code = reply.code == ErrorCode::write_timeout ? ErrorCode::write_failure : ErrorCode::read_failure;
-    // Of conditional writes and serial reads (core/cluster/paxos_turns.cc).
-    if (write_timed_out && argument(error, 3) == "unknown") reply.code = ErrorCode::cas_write_unknown;
-    reply.consistency = static_cast<Consistency>(number(error, 4, static_cast<int32_t>(context.consistency)));
-  } else if (error.code == Errc::unavailable) {
-    reply.consistency = static_cast<Consistency>(number(error, 0, static_cast<int32_t>(context.consistency)));
-    reply.required = number(error, 1, context.required);
-    reply.received = number(error, 2, 0);
-  } else if (error.code == Errc::already_exists || error.code == Errc::function_failed) {
-    reply.keyspace = argument(error, 0);
-    reply.name = argument(error, 1);
-    for (size_t i = 2; i < error.arguments.size(); ++i) reply.argument_types.push_back(error.arguments[i]);
-  } else if (error.code == Errc::unprepared) {
-    reply.id = argument(error, 0);
+  if (const auto* timeout = error.payload.get<Timeout>(); timeout != nullptr && error.code == Errc::timeout) {
+    add_timeout(*timeout, reply);
+  } else if (const auto* unavailable = error.payload.get<Unavailable>();
+             unavailable != nullptr && error.code == Errc::unavailable) {
+    reply.consistency = unavailable->consistency;
+    reply.required = static_cast<int32_t>(unavailable->required);
+    reply.received = static_cast<int32_t>(unavailable->alive);
+  } else if (const auto* exists = error.payload.get<AlreadyExists>()) {
+    reply.keyspace = exists->keyspace;
+    reply.name = exists->table;
+  } else if (const auto* function = error.payload.get<FunctionFailure>()) {
+    reply.keyspace = function->keyspace;
+    reply.name = function->name;
+    reply.argument_types = function->argument_types;
+  } else if (const auto* unprepared = error.payload.get<Unprepared>()) {
+    reply.id = unprepared->id;
   } else if (error.code == Errc::tombstones) {
     reply.failures = {{context.node_address, FailureReason::too_many_tombstones}};
   }

@@ -15,7 +15,7 @@ namespace ringlet {
 
 class CqlServer {
  public:
-  // On shard 0's executor. Errc::busy when the port is taken: names address and port.
+  // On shard 0's executor. Errc::locked when the port is taken: names address and port.
   static Result<std::unique_ptr<CqlServer>> open(Node& node, std::vector<LoopExecutor*> loops, const std::string& host,
                                                  uint16_t port, TlsServer* tls = nullptr);  // null: plain alone
   ~CqlServer();

@@ -20,7 +20,7 @@ namespace ringlet::http {
 
 class HttpServer {
  public:
-  // On the loop's thread. Errc::busy when the port is taken: names address and port.
+  // On the loop's thread. Errc::locked when the port is taken: names address and port.
   static Result<std::unique_ptr<HttpServer>> open(LoopExecutor& loop, const std::string& host, uint16_t port,
                                                   Handler handler, TlsServer* tls = nullptr);  // null: plain alone
   uint16_t port() const { return listener_->port(); }

@@ -81,8 +81,8 @@ Result<Socket> open_to_listen(const std::string& host, uint16_t port) {
   set_option(socket.fd(), SOL_SOCKET, SO_REUSEADDR);  // a restart need not wait for old connections to be forgotten
   const bool bound = bind(socket.fd(), address.raw(), address.size) == 0 && listen(socket.fd(), SOMAXCONN) == 0;
   if (!bound && errno == EADDRINUSE)
-    return fail(Errc::busy, "cannot listen on " + text_of(address) +
-                                ": the address is in use (stop the program that has it, or choose another port)");
+    return fail(Errc::locked, "cannot listen on " + text_of(address) +
+                                  ": the address is in use (stop the program that has it, or choose another port)");
   if (!bound && errno == EADDRNOTAVAIL)
     return fail(Errc::io,
                 "cannot listen on " + text_of(address) + ": this machine has no such address (see `ip address`)");

@@ -30,7 +30,7 @@ class Socket {
 
 class TcpListener {
  public:
-  // Port 0 takes any free one. Errc::busy when the address is taken; the error names address and port.
+  // Port 0 takes any free one. Errc::locked when the address is taken; the error names address and port.
   static Result<std::unique_ptr<TcpListener>> open(LoopExecutor& loop, const std::string& host, uint16_t port);
 
   // Errc::cancelled after stop(); Errc::overloaded when the system is out of descriptors or memory: wait a little, go on.

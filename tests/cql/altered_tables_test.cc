@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/cql/with_node.h"
+#include "tests/sim/payloads.h"
 
 using namespace ringlet;
 using namespace ringlet::cqltest;
@@ -41,7 +42,7 @@ Task<void> alter_and_execute(NodeScene& scene) {
     const auto refused = co_await select.execute();
     REQUIRE_FALSE(refused.has_value());
     CHECK_EQ(refused.error().code, Errc::unprepared);
-    CHECK_EQ(refused.error().arguments, std::vector<std::string>{select.id});
+    CHECK(has_payload(refused.error(), Unprepared{select.id}));
     co_await select.prepare();
     const auto answered = co_await select.execute();
     REQUIRE(answered.has_value());

@@ -4,6 +4,7 @@
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "tests/cql/with_node.h"
+#include "tests/sim/payloads.h"
 
 using namespace ringlet;
 using namespace ringlet::cqltest;
@@ -11,7 +12,7 @@ using namespace ringlet::cqltest;
 namespace {
 
 // While somebody else's read-before-write has the partition.
-void gives_up_after(Duration time, const std::string& write, const std::string& type) {
+void gives_up_after(Duration time, const std::string& write, WriteType type) {
   with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY, l list<int>)", "INSERT INTO t (k, l) VALUES (1, [1])"}},
             [&](NodeScene& scene) -> Task<void> {
               const TableId table = scene.node.catalog().schema()->table("test", "t")->id;
@@ -24,7 +25,7 @@ void gives_up_after(Duration time, const std::string& write, const std::string& 
               const Instant begun = scene.world.clock.now();
               const Error error = co_await scene.error(write);
               CHECK_EQ(error.code, Errc::timeout);
-              CHECK_EQ(error.arguments, std::vector{type});
+              CHECK(has_payload(error, Timeout{.write_type = type}));
               CHECK(error.detail.contains(" ms): ask for less at once"));
               CHECK(scene.world.clock.now() - begun >= time);
               CHECK(scene.world.clock.now() - begun < seconds(1));
@@ -38,13 +39,14 @@ TEST_SUITE("batch timeouts") {
     gives_up_after(millis(20),
                    "BEGIN BATCH UPDATE t USING TIMEOUT 5s SET l[0] = 2 WHERE k = 1; "
                    "UPDATE t USING TIMEOUT 20ms SET l[0] = 3 WHERE k = 1 APPLY BATCH",
-                   "BATCH");
+                   WriteType::batch);
   }
   TEST_CASE("a batch gives up after its own time") {
-    gives_up_after(millis(20), "BEGIN BATCH USING TIMEOUT 20ms UPDATE t SET l[0] = 2 WHERE k = 1 APPLY BATCH", "BATCH");
+    gives_up_after(millis(20), "BEGIN BATCH USING TIMEOUT 20ms UPDATE t SET l[0] = 2 WHERE k = 1 APPLY BATCH",
+                   WriteType::batch);
   }
   TEST_CASE("a write that gives up says of which type it is, as drivers want to know before they send it again") {
-    gives_up_after(millis(20), "UPDATE t USING TIMEOUT 20ms SET l[0] = 2 WHERE k = 1", "SIMPLE");
-    gives_up_after(millis(20), "UPDATE t USING TIMEOUT 20ms SET l = [2] WHERE k = 1 IF EXISTS", "CAS");
+    gives_up_after(millis(20), "UPDATE t USING TIMEOUT 20ms SET l[0] = 2 WHERE k = 1", WriteType::simple);
+    gives_up_after(millis(20), "UPDATE t USING TIMEOUT 20ms SET l = [2] WHERE k = 1 IF EXISTS", WriteType::cas);
   }
 }

@@ -51,7 +51,7 @@ class ReadOnlyDisk final : public Disk {
   Status sync_directory(const std::string&) override { return refused(); }
   Result<std::vector<std::string>> list(const std::string&) override { return std::vector<std::string>{}; }
   Result<DiskSpace> space() override { return DiskSpace{}; }
-  Result<std::unique_ptr<DirectoryLock>> lock(const std::string&) override { return fail(Errc::busy, "read only"); }
+  Result<std::unique_ptr<DirectoryLock>> lock(const std::string&) override { return fail(Errc::locked, "read only"); }
 
  private:
   static Status refused() { return fail(Errc::io, "read only"); }

@@ -162,7 +162,7 @@ class Ring3 {
 
  private:
   Task<void> change(raft::Members members) {
-    Status done = fail(Errc::busy, "");
+    Status done = fail(Errc::schema_conflict, "");
     while (!done) {
       done = co_await machines[0]->catalog->change_members(members);
       co_await sleep(millis(100));

@@ -6,6 +6,7 @@
 #include "core/membership/repairs.h"
 #include "core/ring/quorum.h"
 #include "tests/sim/cluster_trouble.h"
+#include "tests/sim/payloads.h"
 #include "tests/sim/register_oracle.h"
 #include "tests/sim/row_help.h"
 
@@ -292,15 +293,15 @@ TEST_CASE("sim: a level that needs replicas that are down is refused at once, wi
     co_await cluster.crash(2);
     const Status timed_out = co_await cluster.write(0, scene.oracle.mutation(scene.oracle.draw(scene.dice)));
     CHECK_EQ(timed_out.error().code, Errc::timeout);
-    CHECK_EQ(timed_out.error().arguments[1], "1");
-    CHECK_EQ(timed_out.error().arguments[2], "2");
+    CHECK_EQ(payload_of<Timeout>(timed_out.error()).received, 1u);
+    CHECK_EQ(payload_of<Timeout>(timed_out.error()).required.value_or(0), 2u);
     for (const size_t gone : {1, 2})
       CHECK_NE(late_nodes(timed_out.error()).find(cluster.world(gone).net.address()), std::string::npos);
     co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(5));
     const Instant asked = cluster.scheduler.now();
     const Status refused = co_await cluster.write(0, scene.oracle.mutation(scene.oracle.draw(scene.dice)));
     CHECK_EQ(refused.error().code, Errc::unavailable);
-    CHECK_EQ(refused.error().arguments, std::vector<std::string>{"4", "2", "1"});
+    CHECK(has_payload(refused.error(), Unavailable{Consistency::quorum, 2, 1}));
     CHECK((cluster.scheduler.now() - asked < millis(1)));
     co_await cluster.wake(1, 0);
     co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(5));

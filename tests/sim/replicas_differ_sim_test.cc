@@ -5,6 +5,7 @@
 #include "core/membership/ring_keeper.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
+#include "tests/sim/payloads.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/statement_scene.h"
 #include "tests/sim/storm.h"
@@ -300,7 +301,7 @@ TEST_CASE("sim: a write that cannot be kept promises nothing") {
     CHECK_FALSE(co_await scene.cluster.query(0, "UPDATE k.n SET v = v + 1 WHERE k = 1", Consistency::any));
     scene.cut_off(0);
     const auto batch = co_await scene.cluster.query(0, kBatch);
-    CHECK_EQ(batch ? "" : batch.error().arguments.at(0), "BATCH_LOG");
+    CHECK((!batch && payload_of<Timeout>(batch.error()).write_type == WriteType::batch_log));
   });
 }
 
@@ -376,7 +377,7 @@ TEST_CASE("sim: a node that hears nothing of the others begins no logged batch t
     scene.cut_off(0);
     for (int attempt = 0; attempt < 2; ++attempt) {  // the first one finds out that the others are silent
       const auto batch = co_await scene.cluster.query(0, kBatch);
-      CHECK_EQ(batch ? "" : batch.error().arguments.at(0), "BATCH_LOG");
+      CHECK((!batch && payload_of<Timeout>(batch.error()).write_type == WriteType::batch_log));
     }
   });
 }

@@ -1,6 +1,7 @@
 // The short ways of prepared statements in a ring answer what the long ones do. Storms take them, too.
 #include <doctest/doctest.h>
 
+#include "tests/sim/payloads.h"
 #include "tests/sim/prepared_client.h"
 #include "tests/sim/statement_scene.h"
 
@@ -169,7 +170,8 @@ TEST_CASE(
     const auto answer = co_await client.run(scene.cluster, 0, "SELECT v FROM k.t WHERE k = 1", Consistency::quorum);
     REQUIRE_FALSE(answer);
     CHECK_EQ(answer.error().code, Errc::timeout);
-    CHECK_EQ(answer.error().arguments.at(1) + " of " + answer.error().arguments.at(2), "1 of 2");
+    CHECK_EQ(payload_of<Timeout>(answer.error()).received, 1u);
+    CHECK_EQ(payload_of<Timeout>(answer.error()).required.value_or(0), 2u);
     CHECK_LT((scene.cluster.scheduler.now() - asked).nanos, seconds(kPeerSecondsMax + 1).nanos);
   });
 }

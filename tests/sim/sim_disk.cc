@@ -369,7 +369,7 @@ Result<std::unique_ptr<DirectoryLock>> SimDisk::lock(const std::string& path) {
     state_.change_names({place.folder, place.name, place.inode});
   }
   TRY_STATUS(end(plan, path));
-  if (!locked_.insert(path).second) return fail(Errc::busy, path + " is held by another process");
+  if (!locked_.insert(path).second) return fail(Errc::locked, path + " is held by another process");
   return std::make_unique<SimLock>(*this, path, life_);
 }
 

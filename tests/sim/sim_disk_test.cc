@@ -232,7 +232,7 @@ TEST_SUITE("sim_disk") {
 
   TEST_CASE_FIXTURE(Fixture, "files and locks of an earlier life are dead, and its lock is free") {
     auto lock = disk.lock("LOCK").value();
-    CHECK_EQ(disk.lock("LOCK").error().code, Errc::busy);
+    CHECK_EQ(disk.lock("LOCK").error().code, Errc::locked);
     auto file = durable_file("a", "x");
     disk.crash();
     disk.restart(0);
@@ -240,7 +240,7 @@ TEST_SUITE("sim_disk") {
     auto next = disk.lock("LOCK");
     CHECK(next);
     lock.reset();  // must not free the new life's lock
-    CHECK_EQ(disk.lock("LOCK").error().code, Errc::busy);
+    CHECK_EQ(disk.lock("LOCK").error().code, Errc::locked);
     CHECK_EQ(content("a"), "x");
   }
 

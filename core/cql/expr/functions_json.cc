@@ -1,4 +1,5 @@
 // to_json(x) and from_json(text): signatures made from the argument, or from the type that is wanted.
+#include "core/base/error_payload.h"
 #include "core/cql/expr/functions.h"
 #include "core/data/json_value.h"
 
@@ -30,7 +31,7 @@ FunctionRef json_function(const std::string& name, const std::vector<ArgumentPro
     const std::string why =
         (json ? "" : "Could not decode JSON string '" + std::string(*a[0]) + "': ") + value.error().detail;
     return fail(Errc::function_failed, "execution of 'system.fromjson[text]' failed: " + why,
-                {"system", "fromjson", "text"});
+                FunctionFailure{"system", "fromjson", {"text"}});
   };
   return function;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/error_payload.h"
 #include "core/cql/expr/functions.h"
 #include "core/cql/expr/number.h"
 #include "core/cql/syntax/render.h"
@@ -154,7 +155,7 @@ FunctionRef arithmetic_function(ArithmeticOperator op, const TypeRef& left, cons
     return fail(Errc::function_failed,
                 "the operation '" + left_name + " " + std::string(to_cql(op)) + " " + right_name +
                     "' failed: " + value.error().detail,
-                {"system", std::string(to_cql(op)), left_name, right_name});
+                FunctionFailure{"system", std::string(to_cql(op)), {left_name, right_name}});
   };
   return function;
 }

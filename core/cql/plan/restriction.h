@@ -52,10 +52,8 @@ Result<TupleValues> evaluate_tuple(const TupleTerm& term, std::span<const Column
 // A filter's value that is null or unset; `what`: "value", "map key", "map value".
 std::unexpected<Error> unsupported_value(const TermValue& value, const char* what, const Column& column);
 
-inline constexpr const char* kNeedsFiltering =
-    "Cannot execute this query as it might involve data filtering and thus may have unpredictable performance. If you "
-    "want "
-    "to execute this query despite the performance unpredictability, use ALLOW FILTERING";
+inline constexpr const char* kMightFilter =
+    "Cannot execute this query as it might involve data filtering and thus may have unpredictable performance";
 
 // Of an INSERT or UPDATE of rows. In a compact table those may lack their last clustering columns.
 inline bool names_written_rows(const RestrictionRules& rules) {

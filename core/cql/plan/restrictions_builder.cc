@@ -1,12 +1,20 @@
 // Relations to Restrictions: merged by column, then checked against the key (cql-grammar section 5).
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/cql/expr/nearness.h"
 #include "core/cql/plan/index_rules.h"
 #include "core/cql/plan/relations.h"
 #include "core/cql/syntax/render.h"
 
 namespace ringlet::cql {
+
+static std::unexpected<Error> needs_filtering() {
+  return fail(Errc::invalid,
+              std::string(kMightFilter) +
+                  ". If you want to execute this query despite the performance unpredictability, use ALLOW FILTERING",
+              NeedsFiltering{});
+}
 
 using Kind = Restriction::Kind;
 
@@ -143,7 +151,7 @@ class RestrictionsBuilder {
     if ((whole_key || !token_) &&
         std::ranges::any_of(partition_, [](const Owned& r) { return r && r->kind == Kind::in; }))
       return invalid("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported");
-    if (!filtering_ && !answered) return invalid(kNeedsFiltering);
+    if (!filtering_ && !answered) return needs_filtering();
     filtering_ = out_.uses_index_ = true;
     return {};
   }
@@ -179,7 +187,7 @@ class RestrictionsBuilder {
     }
     out_.is_key_range_ = !direct;
     if (any && !direct) {
-      if (!filtering_) return invalid(kNeedsFiltering);
+      if (!filtering_) return needs_filtering();
       out_.filters_ = true;
     }
     return {};
@@ -246,13 +254,13 @@ class RestrictionsBuilder {
       if (rules_.distinct && r->columns[0]->kind != ColumnKind::static_)
         return invalid(
             "SELECT DISTINCT with WHERE clause only supports restriction by partition key and/or static columns.");
-    if (!filtering_) return invalid(kNeedsFiltering);
+    if (!filtering_) return needs_filtering();
     out_.filters_ = true;
     return {};
   }
 
   Status check_filtering() const {
-    if (is_select() && !filtering_ && out_.is_key_range_ && !clustering_.empty()) return invalid(kNeedsFiltering);
+    if (is_select() && !filtering_ && out_.is_key_range_ && !clustering_.empty()) return needs_filtering();
     return {};
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/error_payload.h"
 #include "core/base/limits.h"
 #include "core/base/utf8.h"
 
@@ -121,7 +122,7 @@ Cursor::Cursor(std::string_view text) : text_(text), lexer_(text) {
   }
   if (const size_t good = valid_utf8_prefix(text); good != text.size()) {
     token_.text = text_.substr(good);
-    fail({Errc::syntax, place_of(token_) + " the statement is not valid UTF-8: see byte " + std::to_string(good)});
+    fail_at(token_, "the statement is not valid UTF-8: see byte " + std::to_string(good));
     return;
   }
   token_ = lex();
@@ -250,7 +251,7 @@ void Cursor::fail_expecting(std::string_view what) {
 void Cursor::fail_saying(std::string_view message) {
   if (failed()) return;
   if (token_.kind == TokenKind::invalid) return fail_invalid_token();
-  fail({Errc::syntax, place_of(token_) + " " + std::string(message) + snippet_around(token_)});
+  fail_at(token_, std::string(message) + snippet_around(token_));
 }
 
 void Cursor::fail_invalid_token() {
@@ -259,9 +260,10 @@ void Cursor::fail_invalid_token() {
   again.next();
   const std::string_view problem = again.problem();
   const bool unended = problem.find("<EOF>") != std::string_view::npos;  // told where the text ends, not where it began
-  std::string message = (unended ? place_of(text_.size()) : place_of(token_)) + " " + std::string(problem);
+  std::string message(problem);
   if (message.ends_with("character")) message += " '" + std::string(token_.text) + "'";
-  fail({Errc::syntax, std::move(message)});
+  if (unended) return fail_at(text_.size(), message);
+  fail_at(token_, message);
 }
 
 void Cursor::fail(Error error) {
@@ -272,17 +274,19 @@ void Cursor::fail(Error error) {
 }
 
 // Past the last token there is no line, as Cassandra has it.
-std::string Cursor::place_of(const Token& token) const {
-  if (token.kind == TokenKind::end && token.text.data() == text_.data() + text_.size()) return "line 0:-1";
-  return place_of(static_cast<size_t>(token.text.data() - text_.data()));
+void Cursor::fail_at(const Token& token, const std::string& message) {
+  if (token.kind == TokenKind::end && token.text.data() == text_.data() + text_.size())
+    return fail({Errc::syntax, "line 0:-1 " + message});
+  fail_at(static_cast<size_t>(token.text.data() - text_.data()), message);
 }
 
-std::string Cursor::place_of(size_t at) const {
-  const std::string_view before = text_.substr(0, at);
+void Cursor::fail_at(size_t offset, const std::string& message) {
+  const std::string_view before = text_.substr(0, offset);
   const auto line = 1 + std::ranges::count(before, '\n');
   const std::string_view last_line = before.substr(before.rfind('\n') + 1);  // npos + 1 is 0
   const auto column = std::ranges::count_if(last_line, [](char c) { return !continues_character(c); });
-  return "line " + std::to_string(line) + ":" + std::to_string(column);
+  fail({Errc::syntax, "line " + std::to_string(line) + ":" + std::to_string(column) + " " + message,
+        SyntaxPosition{static_cast<size_t>(line), static_cast<size_t>(column)}});
 }
 
 std::string Cursor::snippet_around(const Token& token) const {

@@ -65,8 +65,8 @@ class Cursor {
   Token lex();
   void fail_invalid_token();
   void descend(int levels);
-  std::string place_of(const Token& token) const;  // "line 1:7"
-  std::string place_of(size_t at) const;
+  void fail_at(const Token& token, const std::string& message);  // prefixes "line 1:7 "
+  void fail_at(size_t offset, const std::string& message);
   size_t snippet_begin(size_t offset) const;
   std::string snippet_around(const Token& token) const;  // " (SELECT * [FORM]...)"
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <span>
 
+#include "core/base/error_payload.h"
 #include "core/base/limits.h"
 #include "core/cql/expr/type_resolver.h"
 #include "core/data/data_set.h"
@@ -205,7 +206,7 @@ SchemaPlan plan_create_table(const cql::CreateTable& create, const Schema& schem
     if (create.if_not_exists) return std::nullopt;
     return fail(Errc::already_exists,
                 "Cannot add already existing table \"" + table->name + "\" to keyspace \"" + table->keyspace + "\"",
-                {table->keyspace, table->name});
+                AlreadyExists{table->keyspace, table->name});
   }
   TRY_STATUS(check_table_name(table->keyspace, table->name));
   if (count_tables(schema) >= kTablesMax)

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/error_payload.h"
 #include "core/base/limits.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/statement_properties.h"
@@ -135,7 +136,8 @@ SchemaPlan plan_create_keyspace(const cql::CreateKeyspace& create, const Schema&
   const KeyspaceRef known = schema.keyspace(create.name);
   if (replicated_system || (known && !is_own_telemetry(*known))) {
     if (create.if_not_exists) return std::nullopt;
-    return fail(Errc::already_exists, "Cannot add existing keyspace \"" + create.name + "\"", {create.name, ""});
+    return fail(Errc::already_exists, "Cannot add existing keyspace \"" + create.name + "\"",
+                AlreadyExists{create.name, ""});
   }
   if (!known && schema.keyspaces.size() >= kKeyspacesMax)
     return fail(Errc::invalid, "there may be at most " + std::to_string(kKeyspacesMax) + " keyspaces: drop one first");

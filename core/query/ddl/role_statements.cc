@@ -80,7 +80,7 @@ Task<Result<QueryResult>> run_role_statement(const cql::Statement& statement, Sh
       services.access_changed();
       co_return QueryResult{VoidResult{}, std::move(planned.warnings)};
     }
-    if (done.error().code != Errc::busy) co_return fail(done.error());
+    if (done.error().code != Errc::schema_conflict) co_return fail(done.error());
     if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many changes of roles at once: try again");
   }
 }

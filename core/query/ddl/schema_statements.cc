@@ -224,7 +224,7 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     auto done = co_await catalog.propose(std::move(planned->command));
     if (done) co_return QueryResult{std::move(planned->change), std::move(planned->warnings)};
     // propose() waits its turn, so the change that was faster is in force here by now.
-    if (done.error().code != Errc::busy) co_return fail(std::move(done).error());
+    if (done.error().code != Errc::schema_conflict) co_return fail(std::move(done).error());
     if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many schema changes at once: try again");
   }
 }

@@ -268,15 +268,15 @@ Task<Status> check_file(FileCheckWork on, FileId id) {
 
 }  // namespace
 
-Task<Result<std::vector<std::pair<FileId, std::string>>>> run_verify(Disk& disk, const Clock& clock, VerifyWork work) {
-  std::vector<std::pair<FileId, std::string>> damage;
+Task<Result<std::vector<std::pair<FileId, Error>>>> run_verify(Disk& disk, const Clock& clock, VerifyWork work) {
+  std::vector<std::pair<FileId, Error>> damage;
   CompactionPause pause(clock, {work.budget, work.cancelled, work.threads, false});
   const FileCheckWork on{disk, clock, work, pause};
   for (const FileId id : work.files) {
     const Status checked = co_await check_file(on, id);
     if (checked) continue;
     if (checked.error().code == Errc::cancelled) co_return fail(checked.error());
-    damage.emplace_back(id, checked.error().detail);
+    damage.emplace_back(id, checked.error());
   }
   co_return damage;
 }

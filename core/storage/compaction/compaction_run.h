@@ -83,6 +83,6 @@ struct VerifyWork {
   MergeThreads threads = {};
   CompactionProgress* progress = nullptr;  // of bytes on flash
 };
-Task<Result<std::vector<std::pair<FileId, std::string>>>> run_verify(Disk& disk, const Clock& clock, VerifyWork work);
+Task<Result<std::vector<std::pair<FileId, Error>>>> run_verify(Disk& disk, const Clock& clock, VerifyWork work);
 
 }  // namespace ringlet

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/storage/sstable/bloom.h"
 
@@ -48,9 +49,9 @@ bool sound(const Footer& f) {
 }  // namespace
 
 std::unexpected<Error> corrupt_sstable(const std::string& path, uint64_t offset, std::string_view what) {
-  return fail(Errc::corrupt,
-              path + " at offset " + std::to_string(offset) + ": " + std::string(what) +
-                  (path.starts_with("sstables/") ? "; `ringlet scrub` saves what can be read of it" : ""));
+  const std::string problem = path + " at offset " + std::to_string(offset) + ": " + std::string(what);
+  if (!path.starts_with("sstables/")) return fail(Errc::corrupt, problem);
+  return fail(with_advice(Errc::corrupt, problem, "; `ringlet scrub` saves what can be read of it"));
 }
 
 uint64_t block_seed(FileId id, const Uuid& manifest) { return hash64(manifest.bytes(), id.raw); }

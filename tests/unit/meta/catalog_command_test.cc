@@ -77,7 +77,7 @@ TEST_SUITE("catalog_command") {
     CHECK_EQ(schema->version.raw, 1);
     const auto again = apply(*schema, make_all());
     REQUIRE_FALSE(again.has_value());
-    CHECK((again.error().code == Errc::busy));
+    CHECK((again.error().code == Errc::schema_conflict));
   }
 
   TEST_CASE("a change that does not fit fails the whole command") {

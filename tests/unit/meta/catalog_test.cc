@@ -68,7 +68,7 @@ TEST_SUITE("catalog") {
       REQUIRE(co_await catalog.propose(put_keyspace(catalog, "a")));
       const auto late = co_await catalog.propose(second);
       REQUIRE_FALSE(late);
-      CHECK_EQ(late.error().code, Errc::busy);
+      CHECK_EQ(late.error().code, Errc::schema_conflict);
       CHECK_EQ(opened.carried_out, std::vector<uint64_t>{1});
       CHECK(co_await opened.local->close());
     };

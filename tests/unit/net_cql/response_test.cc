@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/error_payload.h"
 #include "net/cql/error_reply.h"
 #include "net/cql/frame_writer.h"
 #include "tests/unit/net_cql/wire_test_help.h"
@@ -121,45 +122,49 @@ TEST_SUITE("net_cql error_reply") {
     CHECK_EQ(error_code(Errc::timeout, true), ErrorCode::write_timeout);
     CHECK_EQ(error_code(Errc::timeout, false), ErrorCode::read_timeout);
     CHECK_EQ(error_code(Errc::no_space, true), ErrorCode::server_error);
-    CHECK_EQ(error_reply({Errc::timeout, "x", {"CAS"}}, {}).code, ErrorCode::write_timeout);
-    CHECK_EQ(error_reply({Errc::timeout, "x", {"CAS"}}, {}).write_type, "CAS");
-    const auto written = error_reply({Errc::timeout, "x", {"SIMPLE", "1", "2"}}, context);
+    CHECK_EQ(error_reply({Errc::timeout, "x", Timeout{.write_type = WriteType::cas}}, {}).code,
+             ErrorCode::write_timeout);
+    CHECK_EQ(error_reply({Errc::timeout, "x", Timeout{.write_type = WriteType::cas}}, {}).write_type, "CAS");
+    const auto written = error_reply({Errc::timeout, "x", Timeout{WriteType::simple, 1, 2}}, context);
     CHECK_EQ(written.write_type, "SIMPLE");
     CHECK_EQ(written.received, 1);
     CHECK_EQ(written.required, 2);
-    const auto read = error_reply({Errc::timeout, "x", {"", "1", "2"}}, {});
+    const auto read = error_reply({Errc::timeout, "x", Timeout{std::nullopt, 1, 2}}, {});
     CHECK_EQ(read.code, ErrorCode::read_timeout);
     CHECK_EQ(read.received, 1);
     CHECK(read.data_present);
-    for (const auto& [type, code] :
-         {std::pair("SIMPLE", ErrorCode::write_failure), std::pair("", ErrorCode::read_failure)}) {
-      const auto broken = error_reply({Errc::timeout, "x", {type, "1", "2", "", "", "", "10.0.0.7"}}, {});
+    for (const auto& [type, code] : {std::pair(std::optional(WriteType::simple), ErrorCode::write_failure),
+                                     std::pair(std::optional<WriteType>(), ErrorCode::read_failure)}) {
+      const auto broken =
+          error_reply({Errc::timeout, "x",
+                       Timeout{.write_type = type, .received = 1, .required = 2, .broken_replicas = {"10.0.0.7"}}},
+                      {});
       CHECK_EQ(broken.code, code);
       REQUIRE_EQ(broken.failures.size(), 1);
       CHECK_EQ(broken.failures[0].address, Bytes("\x0A\0\0\7", 4));
     }
-    const auto unavailable = error_reply({Errc::unavailable, "x", {"4", "2", "1"}}, context);
+    const auto unavailable = error_reply({Errc::unavailable, "x", Unavailable{Consistency::quorum, 2, 1}}, context);
     CHECK_EQ(unavailable.consistency, Consistency::quorum);
     CHECK_EQ(unavailable.required, 2);
     CHECK_EQ(unavailable.received, 1);
-    const auto exists = error_reply({Errc::already_exists, "x", {"ks", ""}}, context);
+    const auto exists = error_reply({Errc::already_exists, "x", AlreadyExists{"ks", ""}}, context);
     CHECK_EQ(exists.keyspace, "ks");
     CHECK_EQ(exists.name, "");
-    CHECK_EQ(error_reply({Errc::unprepared, "x", {std::string("\0\1", 2)}}, context).id, Bytes("\0\1", 2));
+    CHECK_EQ(error_reply({Errc::unprepared, "x", Unprepared{std::string("\0\1", 2)}}, context).id, Bytes("\0\1", 2));
     const auto tombstones = error_reply({Errc::tombstones, "x", {}}, context);
     CHECK_EQ(tombstones.code, ErrorCode::read_failure);
     REQUIRE_EQ(tombstones.failures.size(), 1);
     CHECK_EQ(tombstones.failures[0].reason, FailureReason::too_many_tombstones);
-    const auto function = error_reply({Errc::function_failed, "x", {"ks", "f", "int"}}, context);
+    const auto function = error_reply({Errc::function_failed, "x", FunctionFailure{"ks", "f", {"int"}}}, context);
     CHECK_EQ(function.argument_types, std::vector<std::string>{"int"});
   }
 
-  TEST_CASE("arguments that are missing or no numbers give an error all the same") {
+  TEST_CASE("an error without its payload, or with another one, is still sent") {
     Bytes bytes;
     ByteWriter out(bytes);
     for (const Errc code : {Errc::unavailable, Errc::already_exists, Errc::unprepared, Errc::function_failed})
-      for (const auto& arguments : {std::vector<std::string>{}, std::vector<std::string>{"x", "y", "z"}})
-        for (const Version version : kVersions) write_error(error_reply({code, "m", arguments}, {}), version, out);
+      for (const ErrorPayload& payload : {ErrorPayload(), ErrorPayload(Advice{"x"})})
+        for (const Version version : kVersions) write_error(error_reply({code, "m", payload}, {}), version, out);
     CHECK(!bytes.empty());
   }
 

@@ -139,7 +139,7 @@ TEST_SUITE("os_disk") {
     auto held = disk->lock("LOCK").value();
     auto other = OsDisk::open(folder.path + "/data").value();
     const Error error = other->lock("LOCK").error();
-    CHECK_EQ(error.code, Errc::busy);
+    CHECK_EQ(error.code, Errc::locked);
     CHECK_NE(error.detail.find("held by process " + std::to_string(getpid())), std::string::npos);
     held.reset();
     CHECK(other->lock("LOCK"));

@@ -1,6 +1,7 @@
 #include "core/query/ddl/schema_statements.h"
 
 #include "core/base/limits.h"
+#include "tests/sim/payloads.h"
 #include "tests/unit/query/schema_help.h"
 
 using namespace ringlet;
@@ -69,10 +70,10 @@ TEST_SUITE("schema_statements") {
     const auto again = bench.plan("CREATE TABLE t (k int PRIMARY KEY)");
     REQUIRE_FALSE(again.has_value());
     CHECK_EQ(again.error().code, Errc::already_exists);
-    CHECK_EQ(again.error().arguments, std::vector<std::string>{"ks", "t"});
+    CHECK(has_payload(again.error(), AlreadyExists{"ks", "t"}));
     const auto keyspace = bench.plan(kCreateKs);
     REQUIRE_FALSE(keyspace.has_value());
-    CHECK_EQ(keyspace.error().arguments, std::vector<std::string>{"ks", ""});
+    CHECK(has_payload(keyspace.error(), AlreadyExists{"ks", ""}));
   }
 
   TEST_CASE("a command carries its whole outcome: applied twice from the same schema it gives the same bytes") {
@@ -95,7 +96,7 @@ TEST_SUITE("schema_statements") {
     REQUIRE_EQ(bench.run("CREATE TABLE other (k int PRIMARY KEY)"), "");
     const auto late = apply(bench.schema(), (*planned)->command);
     REQUIRE_FALSE(late.has_value());
-    CHECK_EQ(late.error().code, Errc::busy);
+    CHECK_EQ(late.error().code, Errc::schema_conflict);
   }
 
   TEST_CASE("a column added again has its id back, and what was written of it up to the drop stays hidden") {

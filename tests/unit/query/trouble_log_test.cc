@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/error_payload.h"
 #include "core/env/task_group.h"
 #include "tests/sim/sim_world.h"
 
@@ -91,8 +92,8 @@ TEST_SUITE("the log of troubles") {
   TEST_CASE("who did not answer in time is named") {
     std::string of_late;
     const auto lines = told([&](TroubleLog& log, Instant now) {
-      const Error one{Errc::timeout, "too late", {"", "1", "2", "", "", "10.0.0.8"}};
-      const Error two{Errc::timeout, "too late", {"", "0", "2", "", "", "10.0.0.8, 10.0.0.9"}};
+      const Error one{Errc::timeout, "too late", Timeout{.received = 1, .required = 2, .late_nodes = "10.0.0.8"}};
+      const Error two{Errc::timeout, "too late", Timeout{.required = 2, .late_nodes = "10.0.0.8, 10.0.0.9"}};
       log.ended(now - seconds(2), kInsert, &one);
       for (const Error* error : {&one, &two, &two}) log.ended(now, kInsert, error);
       of_late = log.late_nodes(seconds(300));

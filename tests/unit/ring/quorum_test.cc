@@ -1,6 +1,7 @@
 // Every consistency level against the numbers of Cassandra 5.
 #include "core/ring/quorum.h"
 
+#include "tests/sim/payloads.h"
 #include "tests/unit/cluster/ring_help.h"
 
 using namespace ringlet;
@@ -84,13 +85,12 @@ TEST_SUITE("quorum") {
       quorum.answered(node(0));
       quorum.failed(node(1), second);
       quorum.failed(node(2), third);
-      const auto arguments = quorum.timed_out(placement.ring(), "too few", "full").error().arguments;
-      return std::vector<std::string>(arguments.begin() + 6, arguments.end());
+      return payload_of<Timeout>(quorum.timed_out(placement.ring(), "too few", "full").error()).broken_replicas;
     };
     const auto address = [&](int number) { return placement.ring().node(node(number)).address; };
     CHECK_EQ(broken(Consistency::quorum, Errc::no_space, Errc::corrupt), std::vector{address(1), address(2)});
     CHECK(broken(Consistency::quorum, Errc::no_space, Errc::timeout).empty());
-    CHECK(broken(Consistency::quorum, Errc::overloaded, Errc::busy).empty());
+    CHECK(broken(Consistency::quorum, Errc::overloaded, Errc::stale_ring).empty());
     CHECK_EQ(broken(Consistency::all, Errc::no_space, Errc::timeout), std::vector{address(1)});
   }
 
@@ -141,14 +141,14 @@ TEST_SUITE("quorum") {
     REQUIRE_FALSE(quorum);
     CHECK_EQ(quorum.error().code, Errc::unavailable);
     CHECK_EQ(quorum.error().detail, "Cannot achieve consistency level QUORUM");
-    CHECK_EQ(quorum.error().arguments, std::vector<std::string>{"4", "4", "3"});
+    CHECK(has_payload(quorum.error(), Unavailable{Consistency::quorum, 4, 3}));
     const Status each = write_at(Consistency::each_quorum, both).check_alive(nodes({0, 1, 2, 3}));
     REQUIRE_FALSE(each);
     CHECK_EQ(each.error().detail, "Cannot achieve consistency level EACH_QUORUM in DC dc2");
-    CHECK_EQ(each.error().arguments, std::vector<std::string>{"7", "2", "1"});
+    CHECK(has_payload(each.error(), Unavailable{Consistency::each_quorum, 2, 1}));
     const Status elsewhere = write_at(Consistency::local_one, both, "dc9").check_alive(nodes({0, 1, 2, 3, 4, 5}));
     REQUIRE_FALSE(elsewhere);
-    CHECK_EQ(elsewhere.error().arguments, std::vector<std::string>{"10", "1", "0"});
+    CHECK(has_payload(elsewhere.error(), Unavailable{Consistency::local_one, 1, 0}));
   }
 
   TEST_CASE("a write needs one answer more for each node that takes over, a read none") {

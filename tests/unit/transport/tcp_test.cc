@@ -189,7 +189,7 @@ TEST_SUITE("tcp") {
       co_return TcpListener::open(on, "127.0.0.1", first->port()).error();
     };
     const Error error = run_and_wait(loop, twice(loop));
-    CHECK_EQ(error.code, Errc::busy);
+    CHECK_EQ(error.code, Errc::locked);
     CHECK_NE(error.detail.find("127.0.0.1:"), std::string::npos);
   }
 
