@@ -53,6 +53,8 @@ class Catalog {
   Task<Bytes> hear(PeerRequest message);               // from any executor; the answer is a receipt
   Task<Status> change_members(raft::Members members);  // as raft.h says; Errc::unavailable: another node leads
   bool leads() const { return raft_ && raft_->leads(); }
+  std::optional<NodeId> leader() const { return leader_; }
+  Task<Status> hand_over(NodeId to) { return take(raft::HandOver{to}); }  // starts a leadership transfer
   const raft::Members& members() const { return members_; }
   bool proposes() const { return !proposals_.empty(); }  // somebody here waits for a change
 
