@@ -70,7 +70,7 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
   if (!access && !required_) co_return Identity{};
   if (!access)
     co_return fail(Errc::bad_credentials,
-                   "this node has no administrator yet: claim it with the code that its start printed");
+                   "this node has no administrator yet: claim it with the code that it printed at startup");
   const Role* role = access->find(request.name);
   const Bytes digest = digest_of(request, role);
   bool right = false;
@@ -114,7 +114,7 @@ Task<Status> Logins::make_administrator(std::string name, std::string password) 
     while (!done && done.error().code == Errc::schema_conflict) {
       const SchemaRef schema = catalog_.schema();
       if (schema->access) {
-        done = fail(Errc::exists, "this node has an administrator already");
+        done = fail(Errc::exists, "this node already has an administrator");
         break;
       }
       Role administrator{.id = Access{}.next_role, .name = name, .login = true, .superuser = true, .password = hashed};
@@ -123,7 +123,7 @@ Task<Status> Logins::make_administrator(std::string name, std::string password) 
       const auto proposed = co_await catalog_.propose(std::move(command));
       done = proposed ? Status{} : fail(proposed.error());
     }
-    if (done) env_.log.info(kComponent, "'" + name + "' is the first administrator: passwords are on");
+    if (done) env_.log.info(kComponent, "'" + name + "' is the first administrator: authentication is now required");
     co_return done;
   };
   co_return co_await run_on(owner_, propose);
@@ -140,9 +140,9 @@ Task<Status> Logins::claim(std::string code, LoginRequest administrator) {
   if (tries && !right) source.wrong += 1;
   co_await home.hop();
   if (!tries) co_return fail(Errc::bad_credentials, "too many wrong codes: wait a minute, then try again");
-  if (!right) co_return fail(Errc::bad_credentials, "this is not the claim code that the node's start printed");
+  if (!right) co_return fail(Errc::bad_credentials, "wrong claim code: use the code that the node printed at startup");
   if (administrator.password.size() < kClaimPasswordBytesLeast)
-    co_return fail(Errc::invalid, "an administrator's password has at least " +
+    co_return fail(Errc::invalid, "an administrator's password must have at least " +
                                       std::to_string(kClaimPasswordBytesLeast) + " characters");
   co_return co_await make_administrator(std::move(administrator.name), std::move(administrator.password));
 }
@@ -223,7 +223,7 @@ void Logins::tell_refused(const LoginRequest& request, const char* why) {
   uint64_t told = kRefusalsTold;
   while (told < times) told *= 10;
   if (times > kRefusalsTold && told != times) return;
-  const std::string so_often = times > kRefusalsTold ? " (" + std::to_string(times) + " times by now)" : "";
+  const std::string so_often = times > kRefusalsTold ? " (" + std::to_string(times) + " times so far)" : "";
   env_.log.warning(kComponent, "login refused: " + who_is(request) + why + so_often);
 }
 
@@ -260,7 +260,7 @@ Task<Result<bool>> Logins::check_by_hashing(const LoginRequest& request, std::st
   }
   const auto others = hashing_of_.find(request.address);
   if (hashing_ >= kLoginsHashingMax || (others != hashing_of_.end() && others->second >= kLoginsHashingOfAddressMax))
-    co_return fail(Errc::overloaded, "too many logins at once: try again in a moment");
+    co_return fail(Errc::overloaded, "too many concurrent logins: try again in a moment");
   const auto hashing = std::make_shared<Hashing>();
   in_flight_[digest] = hashing;
   ++hashing_;
@@ -280,7 +280,7 @@ Task<Result<bool>> Logins::check_by_hashing(const LoginRequest& request, std::st
 
 Task<Result<std::string>> Logins::hash(std::string password) {
   if (password.size() > kPasswordBytesMax)
-    co_return fail(Errc::invalid, "a password has at most " + std::to_string(kPasswordBytesMax) + " bytes");
+    co_return fail(Errc::invalid, "a password can have at most " + std::to_string(kPasswordBytesMax) + " bytes");
   Executor& home = *Executor::current();
   co_await owner_.hop();
   co_await one_change_.acquire();

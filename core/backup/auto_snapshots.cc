@@ -79,23 +79,23 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
   if (!co_await snapshots_.hold_anything(*tables)) co_return std::string();
   const std::string whose = scope.table.empty() ? "the keyspace " + scope.keyspace : scope.keyspace + "." + scope.table;
   if (const auto now = co_await space(); now && is_short_of_space(*now)) {
-    const std::string why = "No snapshot keeps what " + whose + " held: " + kShortOfSpace;
+    const std::string why = "No snapshot was taken of " + whose + ": " + kShortOfSpace;
     env_.log.warning("backup", why);
     co_return why;
   }
   const auto taken = co_await snapshots_.take_before(what, scope);
   if (!taken)
     co_return fail(taken.error().code,
-                   "the snapshot that is taken before data goes (auto-snapshot-hours) failed: " + taken.error().detail);
+                   "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
   if (keeper_) co_await keeper_(taken->name, scope);
   co_await remove_outlived();
   const int64_t until_ms = env_.clock.wall().raw / 1000 + int64_t{hours_} * kHourMs;
   const uint64_t damaged = taken->damaged_files();
-  co_return "What " + whose + " held is kept until " + timestamp_text(until_ms).substr(0, 16) +
+  co_return "A snapshot of " + whose + " is kept until " + timestamp_text(until_ms).substr(0, 16) +
       " UTC: `ringlet restore " + taken->name +
-      (damaged == 0 ? "` brings it back"
-                    : " --incomplete` brings back what can be read: " + counted(damaged, "file") +
-                          (damaged == 1 ? " is" : " are") + " damaged");
+      (damaged == 0 ? "` restores it"
+                    : " --incomplete` restores what is readable: " + counted(damaged, "file") +
+                          (damaged == 1 ? " is" : " are") + " corrupt");
 }
 
 Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef before) {
@@ -106,7 +106,7 @@ Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef
                                                    : co_await snapshots_.take_lost(what, table, std::move(before));
   if (!kept)
     env_.log.warning("backup",
-                     "No snapshot keeps what " + table->keyspace + "." + table->name + " held: " + kept.error().detail);
+                     "No snapshot was taken of " + table->keyspace + "." + table->name + ": " + kept.error().detail);
   co_await remove_outlived();
 }
 

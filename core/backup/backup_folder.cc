@@ -139,7 +139,7 @@ bool BackupWriter::is_there() const { return disk_.exists(log_path(kBackupsFolde
 
 Status BackupWriter::append(const BackupRecord& record) {
   if (log_->bytes() > kBackupLogBytesMax)
-    return fail(Errc::invalid, "too many files were backed up since the last snapshot: take one");
+    return fail(Errc::invalid, "too many files were backed up since the last snapshot: take a new snapshot");
   Bytes payload;
   TRY_STATUS(log_->append(encode_backup_record(record, payload)));
   ++records_;

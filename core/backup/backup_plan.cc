@@ -27,7 +27,7 @@ class Plan {
       for (const auto& [table_name, table] : keyspace->tables) wanted_.insert(table->id);
     latest_ = snapshot_.schema;
     if (snapshot_.backups.number == 0)
-      missing(snapshot_.taken_at, first_after(), "no backups were made when the snapshot was taken");
+      missing(snapshot_.taken_at, first_after(), "incremental backups were off when the snapshot was taken");
     follow();
     settle_schema();
     settle_files();
@@ -46,8 +46,8 @@ class Plan {
   };
 
   void missing(Timestamp from, Timestamp to, const std::string& why) {
-    const std::string end = to == Timestamp{INT64_MAX} ? " on" : " to " + utc_text(to);
-    plan_.missing.push_back("what was flushed from " + utc_text(from) + end + " (" + why + ")");
+    const std::string end = to == Timestamp{INT64_MAX} ? " onward" : " to " + utc_text(to);
+    plan_.missing.push_back("the data flushed from " + utc_text(from) + end + " (" + why + ")");
   }
 
   bool counts(uint64_t number, const BackupRun& run) const {
@@ -72,7 +72,7 @@ class Plan {
       ++plan_.runs;
     }
     if (before == nullptr && snapshot_.backups.number != 0)
-      missing(snapshot_.taken_at, Timestamp{INT64_MAX}, "the run of backups that began with the snapshot is not there");
+      missing(snapshot_.taken_at, Timestamp{INT64_MAX}, "the backup run that began with the snapshot is missing");
   }
 
   void check_link(const BackupRun* before, const BackupRun& run) {
@@ -80,15 +80,15 @@ class Plan {
     const Timestamp until = run.records.front().at;
     if (before == nullptr) {
       if (snapshot_.backups.number != 0 && begins.place != snapshot_.backups)
-        missing(snapshot_.taken_at, until, "the run of backups that began with the snapshot is not there");
+        missing(snapshot_.taken_at, until, "the backup run that began with the snapshot is missing");
       return;
     }
     if (begins.previous.number == 0) {
       missing(begins.missing_since.raw == 0 ? before->records.back().at : begins.missing_since, until, begins.why);
     } else if (begins.previous != before->begins().place) {
-      missing(before->records.back().at, until, "a run of backups is not there");
+      missing(before->records.back().at, until, "a backup run is missing");
     } else if (begins.previous_records != before->records.size()) {
-      missing(before->records.back().at, until, "the log of the run before lost its end");
+      missing(before->records.back().at, until, "the log of the previous backup run is truncated");
     }
   }
 
@@ -106,7 +106,7 @@ class Plan {
   void take_restored(const BackupPlace& place, Timestamp at) {
     const auto run = runs_.find(place.number);
     if (run == runs_.end() || run->second.begins().place != place)
-      return missing(at, at, "what a restore brought then is not there");
+      return missing(at, at, "the data of a restore at that time is missing");
     for (const BackupRecord& record : run->second.records)
       if (const auto* file = std::get_if<SnapshotFile>(&record.what)) take(*file, place.number);
   }
@@ -185,7 +185,7 @@ class Plan {
         const auto last = std::ranges::find_if(marks_.rbegin(), marks_.rend(),
                                                [&](const Mark& mark) { return mark.what.table == table->id; });
         plan_.left_out.push_back(table->keyspace + "." + table->name + " was truncated at " + utc_text(last->at) +
-                                 ": what it held before is not restored");
+                                 ": its earlier data is not restored");
       }
     }
   }

@@ -62,7 +62,7 @@ Task<Status> Backups::open_here(const ManifestState& manifest, std::optional<boo
   for (const FlushedThrough& note : manifest.flushed)
     if (note.shard_count == 0) truncated_[{note.table, note.shard}] = note;
   if (!on_ && !broken_known_) {
-    why_ = "they were switched off";
+    why_ = "they were turned off";
     CO_TRY_STATUS(co_await make_known());
   }
   if (on_ && !writer_) co_await begin_after_gap();
@@ -86,7 +86,7 @@ Result<std::optional<BackupRun>> Backups::find_last_run(const std::vector<uint64
 Task<Status> Backups::go_on_from_last(const ManifestState& manifest) {
   CO_TRY(const auto numbers, backup_run_numbers(env_.disk, kBackupsFolder));
   const auto run = find_last_run(numbers);
-  why_ = "they were switched on";
+  why_ = "they were turned on";
   if (last_.number == 0) co_return Status{};
   CO_TRY(const auto broken, co_await local_.setting(broken_key(last_)));
   if (broken && broken->size() >= 8) {
@@ -95,7 +95,7 @@ Task<Status> Backups::go_on_from_last(const ManifestState& manifest) {
     co_return Status{};
   }
   broken_known_ = false;
-  why_ = run ? "metadata.db was made anew" : run.error().detail;
+  why_ = run ? "metadata.db was rebuilt" : run.error().detail;
   if (!run) co_return Status{};
   since_ = (*run)->records.back().at;
   if ((*run)->begins().manifest != manifest.id || !on_) co_return Status{};
@@ -129,7 +129,8 @@ Task<Result<Backups::TakenOver>> Backups::take_over(const BackupRun& run, const 
   CO_TRY(const auto there, files_in_backup_run(env_.disk, kBackupsFolder, last_.number));
   for (const auto& [id, path] : there) {
     if (recorded.contains(id)) continue;
-    if (live.contains(id)) co_return fail(Errc::corrupt, path + " is not in the log beside it, which must be damaged");
+    if (live.contains(id))
+      co_return fail(Errc::corrupt, path + " is not listed in its backup log, which must be corrupt");
     CO_TRY_STATUS(env_.disk.remove(path));  // its flush was cut off, and is made again
   }
   for (FlushedThrough note : manifest.flushed) {
@@ -157,7 +158,7 @@ Task<Result<Backups::TakenOver>> Backups::take_over(const BackupRun& run, const 
 Status Backups::room_for_more() {
   TRY(const DiskSpace space, env_.disk.space());
   if (!is_short_of_space(space)) return {};
-  return fail(Errc::no_space, "the disk is short of space (less than an eighth of it is free)");
+  return fail(Errc::no_space, "the disk is low on space (less than an eighth of it is free)");
 }
 
 Task<Result<BackupPlace>> Backups::next_place() {
@@ -191,7 +192,7 @@ Task<Status> Backups::begin_run(std::optional<uint64_t> records_of_last) {
   }
   CO_TRY(const BackupPlace place, co_await next_place());
   // No suspension from here on: what is linked from now on is linked into the new one.
-  if (rolls && !writer_) co_return fail(Errc::cancelled, "the run before ended meanwhile");
+  if (rolls && !writer_) co_return fail(Errc::cancelled, "the previous backup run ended in the meantime");
   if (rolls) records_of_last = writer_->records();
   BackupBegins begins = begins_at(place);
   if (records_of_last) {
@@ -210,8 +211,7 @@ Task<Status> Backups::begin_run(std::optional<uint64_t> records_of_last) {
   broken_known_ = false;
   if (ends_gap) {
     gap_->ended_by = place.number;
-    env_.log.info(kComponent,
-                  "incremental backups are made again: a snapshot of everything, taken now, makes them whole");
+    env_.log.info(kComponent, "incremental backups have resumed: take a full snapshot now to close the gap");
   }
   if (!records_of_last) since_ = now();
   why_.clear();
@@ -232,9 +232,9 @@ void Backups::break_run(const std::string& why) {
   writer_.reset();
   since_ = now();
   why_ = why;
-  env_.log.warning(kComponent, "incremental backups stop: " + why +
-                                   ". They begin again as soon as they can; take a snapshot then, for what is flushed "
-                                   "meanwhile is in none of them");
+  env_.log.warning(kComponent, "incremental backups have stopped: " + why +
+                                   ". They resume as soon as possible; take a snapshot then, because data flushed in "
+                                   "the meantime is not backed up");
 }
 
 // Notes in metadata.db that the last run is broken. Until this has succeeded, every commit of a file must carry that
@@ -265,7 +265,7 @@ Task<void> Backups::look_after_files() {
   const auto look = [&]() -> Task<void> {
     co_await one_at_a_time_.acquire();
     if (writer_ && !writer_->is_there()) {
-      break_run("somebody has deleted the files of backups under the running node");
+      break_run("backup files were deleted while the node was running");
       co_await begin_after_gap();
     }
     one_at_a_time_.release();
@@ -295,12 +295,12 @@ Task<Status> Backups::switch_here(bool on) {
     const bool was_whole = writer_ != nullptr;
     writer_.reset();
     if (was_whole) since_ = now();
-    why_ = "they were switched off";
+    why_ = "they were turned off";
     co_return co_await make_known();
   }
   on_ = on;
   co_await begin_after_gap();
-  if (on && !writer_) co_return fail(Errc::no_space, "backups are on, and wait: " + waits_);
+  if (on && !writer_) co_return fail(Errc::no_space, "backups are on but cannot start yet: " + waits_);
   co_return Status{};
 }
 
@@ -445,7 +445,7 @@ void check_link(const BackupBegins& begins, const std::optional<RunBefore>& befo
   if (there && begins.previous_records == before->records) return;
   line.goes_on = false;
   line.missing_since = before->last;
-  line.why = there ? "the log of the run before lost its end" : "a run of backups is not there";
+  line.why = there ? "the log of the previous backup run is truncated" : "a backup run is missing";
 }
 
 BackupRunReport report_of(Disk& disk, uint64_t number, const std::set<FileId>& live, std::optional<RunBefore>& before,
@@ -484,7 +484,7 @@ BackupRunReport report_of(Disk& disk, uint64_t number, const std::set<FileId>& l
 Task<BackupState> Backups::state() {
   const auto look = [&] {
     BackupState now{on_, writer_ != nullptr, last_, since_, why_};
-    if (!waits_.empty()) now.why += "; they cannot begin again: " + waits_;
+    if (!waits_.empty()) now.why += "; they cannot resume: " + waits_;
     if (now.linking && gap_) {
       now.gap_since = gap_->since;
       now.gap_why = gap_->why;

@@ -91,9 +91,10 @@ Status Restore::read() {
   std::string lack;
   for (size_t i = 0; i < std::min<size_t>(told_.missing.size(), 3); ++i)
     lack += (i == 0 ? "" : "; ") + told_.missing[i];
-  return fail(Errc::invalid,
-              "the backups since the snapshot " + request_.snapshot + " lack " + lack +
-                  ". Nothing was restored: restore what there is with --incomplete, or the snapshot alone");
+  return fail(
+      Errc::invalid,
+      "the backups since the snapshot " + request_.snapshot + " are missing " + lack +
+          ". Nothing was restored: use --incomplete to restore what is available, or restore only the snapshot");
 }
 
 // Reads the backups that were copied here beside the snapshot, else this node's own, and merges them into the
@@ -111,7 +112,7 @@ Status Restore::read_backups() {
     if (auto run = read_backup_run(disk, backups_, number))
       runs[number] = *std::move(run);
     else
-      damage.push_back("a run of them: " + run.error().detail);
+      damage.push_back("a backup run: " + run.error().detail);
   }
   // Where the last log ends in no whole record, a crash cut that off, or it was damaged since. A file that no record
   // names tells that it was damaged.
@@ -119,7 +120,7 @@ Status Restore::read_backups() {
     const uint64_t last = runs.rbegin()->first;
     TRY(const auto there, files_in_backup_run(disk, backups_, last));
     for (const auto& [id, path] : there)
-      if (!runs.at(last).tells_of(id)) damage.push_back("the record of " + path + ": the log beside it lost its end");
+      if (!runs.at(last).tells_of(id)) damage.push_back("the record of " + path + ": its backup log is truncated");
   }
   BackupPlan plan = plan_backups(snapshot_, runs, request_.undo_losses);
   snapshot_ = std::move(plan.merged);
@@ -175,14 +176,16 @@ Status Restore::refuse_damage() const {
   if (first == copies_.end()) return {};
   const auto count = std::ranges::count_if(first, copies_.end(), [](const Copy& copy) { return !copy.damage.empty(); });
   return fail(Errc::corrupt,
-              first->damage + (count == 1 ? "" : "; and " + counted(count - 1, "more file") + " cannot be read whole") +
-                  ". Nothing was restored: with --incomplete, all that can be read is");
+              first->damage +
+                  (count == 1 ? "" : "; and " + counted(count - 1, "more file") + " cannot be read completely") +
+                  ". Nothing was restored: use --incomplete to restore what is readable");
 }
 
 Task<Status> Restore::check(const SnapshotFile& file) {
   const std::string path = path_of(file);
   CO_TRY(const uint64_t hash, read_footer_hash(parts_.env.disk, path, file.bytes));
-  if (hash != file.footer_hash) co_return fail(Errc::corrupt, path + ": not the file that the snapshot was made of");
+  if (hash != file.footer_hash)
+    co_return fail(Errc::corrupt, path + ": this is not the file that the snapshot recorded");
   CO_TRY(const auto reader, SstableReader::open_at(parts_.env.disk, path, file.id));
   made_by_.insert(reader->manifest());
   CO_TRY(const auto whole, reader->check());
@@ -201,12 +204,11 @@ Status Restore::make_room() const {
   for (const Copy& copy : copies_) wanted += copy.file->bytes;
   TRY(const DiskSpace space, parts_.env.disk.space());
   if (request_.replace && parts_.keeps_lost() && is_short_of_space(space))
-    return fail(
-        Errc::no_space,
-        "less than an eighth of the disk is free: no snapshot can keep what the restore would replace. Make room, or "
-        "TRUNCATE the tables and restore into them");
+    return fail(Errc::no_space,
+                "less than an eighth of the disk is free, so no snapshot can be taken of the data that the restore "
+                "would replace. Free some space, or TRUNCATE the tables and restore into them");
   if (wanted < space.free_bytes) return {};
-  return fail(Errc::no_space, "the restore needs " + std::to_string(wanted) + " bytes, and " +
+  return fail(Errc::no_space, "the restore needs " + std::to_string(wanted) + " bytes, but only " +
                                   std::to_string(space.free_bytes) + " are free on the disk of the data directory");
 }
 
@@ -332,8 +334,8 @@ Task<Status> Restore::refuse_to_empty() {
     const std::vector<TableRef> table = {replaced_by(target)};
     if (any || !lacks || !table.front() || !co_await all_.hold_anything(table)) continue;
     const std::string name = target.to->keyspace + "." + target.to->name;
-    co_return fail(Errc::corrupt, "nothing of " + name + " could be read, and --replace would leave the table empty. " +
-                                      "Nothing was restored: where that is meant, TRUNCATE " + name + " first");
+    co_return fail(Errc::corrupt, "no rows of " + name + " could be read, and --replace would leave the table empty. " +
+                                      "Nothing was restored: if that is intended, TRUNCATE " + name + " first");
   }
   co_return Status{};
 }
@@ -352,7 +354,7 @@ Task<Status> Restore::keep_what_goes() {
     for (const TableRef& table : tables) parts_.is_kept(table->id);
   if (!kept)
     co_return fail(kept.error().code,
-                   "nothing was restored: the snapshot of what it would replace failed: " + kept.error().detail);
+                   "nothing was restored: the snapshot of the data to be replaced failed: " + kept.error().detail);
   told_.kept = kept->name;
   co_return Status{};
 }

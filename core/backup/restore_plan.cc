@@ -17,7 +17,7 @@ std::string full_name(const Table& table) { return table.keyspace + "." + table.
 std::unexpected<Error> unlike(const Table& to, const std::string& what) {
   return fail(Errc::invalid,
               full_name(to) + " differs from the snapshot's table: " + what +
-                  ". Restore under another name with --as, or drop the table first: it is then made as it was");
+                  ". Restore under another name with --as, or drop the table first so that the restore recreates it");
 }
 
 Status check_keys(const char* what, const std::vector<Column>& from, const std::vector<Column>& in, const Table& to) {
@@ -25,15 +25,15 @@ Status check_keys(const char* what, const std::vector<Column>& from, const std::
     return a.descending == b.descending && same_type(*a.type, *b.type);
   };
   if (std::ranges::equal(from, in, same)) return {};
-  return unlike(to, std::string("its ") + what + " is another one");
+  return unlike(to, std::string("its ") + what + " is different");
 }
 
 Status check_cells(const std::vector<Column>& columns, const Table& to) {
   for (const Column& column : columns) {
     const Column* there = to.find(column.id);
     if (there == nullptr || there->name != column.name || there->kind != column.kind)
-      return unlike(to, "column '" + column.name + "' is missing or another one there");
-    if (!same_type(*there->type, *column.type)) return unlike(to, "column '" + column.name + "' has another type");
+      return unlike(to, "column '" + column.name + "' is missing or different");
+    if (!same_type(*there->type, *column.type)) return unlike(to, "column '" + column.name + "' has a different type");
   }
   return {};
 }
@@ -41,7 +41,7 @@ Status check_cells(const std::vector<Column>& columns, const Table& to) {
 // Checks that the files of `from` can be read as `to`. For the same table, though altered since, the keys are enough:
 // its column numbers keep their columns, and it knows which were dropped.
 Status check_same_columns(const Table& from, const Table& to, bool is_same = false) {
-  if (from.is_counter != to.is_counter) return unlike(to, "one of them holds counters");
+  if (from.is_counter != to.is_counter) return unlike(to, "only one of them is a counter table");
   TRY_STATUS(check_keys("partition key", from.partition_key, to.partition_key, to));
   TRY_STATUS(check_keys("clustering", from.clustering, to.clustering, to));
   if (from.id == to.id || is_same) return {};
@@ -50,7 +50,7 @@ Status check_same_columns(const Table& from, const Table& to, bool is_same = fal
   for (const DroppedColumn& gone : from.dropped) {  // its files may still hold cells of it
     const Column* there = to.find(gone.id);
     if ((there != nullptr && there->name != gone.name) || to.dropped_at(gone.id) < gone.dropped_at)
-      return unlike(to, "column '" + gone.name + "' was dropped from the snapshot's");
+      return unlike(to, "column '" + gone.name + "' was dropped from the snapshot's table");
   }
   return {};
 }
@@ -77,8 +77,9 @@ bool has_index(const Schema& schema, const std::string& keyspace, const std::str
 Result<TableRef> new_table(const Table& from, const std::string& keyspace, const std::string& name,
                            const Schema& schema, TableId id) {
   if (keyspace != from.keyspace && names_user_type(from))
-    return fail(Errc::invalid,
-                full_name(from) + " has columns of user types, which belong to its keyspace: restore it there");
+    return fail(
+        Errc::invalid,
+        full_name(from) + " has columns of user types, which belong to its keyspace: restore it into that keyspace");
   auto table = std::make_shared<Table>(from);
   table->id = id;
   table->keyspace = keyspace;
@@ -102,7 +103,7 @@ Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& requ
                                 const std::function<TableId()>& new_id) {
   const std::string& keyspace = request.as_keyspace.empty() ? from->keyspace : request.as_keyspace;
   const std::string& name = request.as_table.empty() ? from->name : request.as_table;
-  if (is_system_keyspace(keyspace)) return fail(Errc::invalid, "nothing can be restored into the keyspace " + keyspace);
+  if (is_system_keyspace(keyspace)) return fail(Errc::invalid, "cannot restore into the system keyspace " + keyspace);
   TRY_STATUS(check_keyspace_name(keyspace));
   TRY_STATUS(check_table_name(keyspace, name));
   RestoreTarget target{.from = from};
@@ -110,7 +111,7 @@ Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& requ
   if (TableRef there = schema.table(keyspace, name)) {
     if (is_data_set(there->id))
       return fail(Errc::invalid,
-                  full_name(*there) + " holds a data set, which is only read: restore under another name with --as");
+                  full_name(*there) + " holds a data set, which is read-only: restore under another name with --as");
     const bool is_made = there->id == id;  // by another node, or before this one had to begin again
     TRY_STATUS(check_same_columns(*from, *there, is_made));
     if (request.of_ring && request.replace && !is_made) return emptied(from, there, id);
@@ -135,7 +136,7 @@ Status add_surroundings(const Keyspace& from, const Table& table, const Schema& 
       changes.push_back(PutType{table.keyspace, name, type});
     else if (!same_type(*known->second, *type))
       return fail(Errc::invalid, "the type " + table.keyspace + "." + name +
-                                     " is not what it was at the snapshot: tables that are missing cannot be made");
+                                     " has changed since the snapshot, so the missing tables cannot be recreated");
   }
   return {};
 }
@@ -145,7 +146,8 @@ Status add_surroundings(const Keyspace& from, const Table& table, const Schema& 
 Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot, const RestoreRequest& request,
                                                 const Schema& schema, const std::function<TableId()>& new_id) {
   if (!request.as_table.empty() && request.table.empty())
-    return fail(Errc::invalid, "another name can be given to one table only: say which one of the snapshot");
+    return fail(Errc::invalid,
+                "only a single table can be restored under another name: specify which table of the snapshot");
   std::vector<RestoreTarget> targets;
   for (const auto& [name, keyspace] : snapshot.schema->keyspaces) {
     if (!request.keyspace.empty() && name != request.keyspace) continue;
@@ -159,7 +161,7 @@ Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot
   }
   if (!targets.empty() || request.keyspace.empty()) return targets;
   return fail(Errc::not_found, "the snapshot " + request.snapshot + (request.backups ? " with its backups" : "") +
-                                   " holds nothing of " + request.keyspace +
+                                   " does not contain " + request.keyspace +
                                    (request.table.empty() ? "" : "." + request.table));
 }
 
@@ -176,13 +178,14 @@ Result<CatalogCommand> restore_schema(const SnapshotManifest& snapshot, const st
     }
     if (there && target.instead_of && there->id == target.instead_of->id) {
       if (there->version != target.instead_of->version)
-        return fail(Errc::invalid, full_name(*there) + " was altered meanwhile: nothing was restored");
+        return fail(Errc::invalid, full_name(*there) + " was altered during the restore: nothing was restored");
       command.changes.push_back(PutTable{target.to});
       continue;
     }
     if (!target.is_new)
-      return fail(Errc::invalid, full_name(*target.to) + " was dropped meanwhile: nothing was restored");
-    if (there) return fail(Errc::invalid, full_name(*target.to) + " was created meanwhile: nothing was restored");
+      return fail(Errc::invalid, full_name(*target.to) + " was dropped during the restore: nothing was restored");
+    if (there)
+      return fail(Errc::invalid, full_name(*target.to) + " was created during the restore: nothing was restored");
     const KeyspaceRef from = snapshot.schema->keyspace(target.from->keyspace);
     TRY_STATUS(add_surroundings(*from, *target.to, schema, keyspaces, command.changes));
     command.changes.push_back(PutTable{target.to});

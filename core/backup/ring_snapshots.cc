@@ -61,8 +61,8 @@ bool comes_back(const Error& error) {
 Error is_away(const std::string& address) {
   return {Errc::unavailable,
           "nothing was restored: node " + address +
-              " does not answer, and may have rows that no other has. Start it, or restore without it with "
-              "--incomplete: it gets what the others have when it is back",
+              " is unreachable and may have rows that no other node has. Start it, or use --incomplete to restore "
+              "without it; it then receives the other nodes' data when it is back",
           {}};
 }
 
@@ -137,7 +137,7 @@ Task<Result<RingAnswer>> RingSnapshots::ask(const RingNode& node, const RingQues
   }
   const Replicas* replicas = parts_.replicas();
   if (replicas != nullptr && replicas->health().is_down(node.id))
-    co_return fail(Errc::unavailable, "it does not answer");
+    co_return fail(Errc::unavailable, "it is unreachable");
   CO_TRY(const Bytes answer,
          co_await parts_.env.net.call(node.id, Traffic::bulk, encode_ring_question(question), deadline));
   co_return decode_ring_answer(answer);
@@ -165,7 +165,7 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
     CO_TRY(const auto known, co_await list());
     const auto there = std::ranges::find(known, name, [](const SnapshotOfRing& one) { return one.all.name; });
     if (there != known.end())
-      co_return fail(Errc::exists, "there is a snapshot " + name + " already: delete it, or choose another name");
+      co_return fail(Errc::exists, "the snapshot " + name + " already exists: delete it, or choose another name");
   }
   SnapshotOfRing taken{{.name = name, .whole = true}, {}};
   std::optional<Error> refused;
@@ -180,11 +180,11 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
     }
     auto* why = one.answer ? std::get_if<Error>(&*one.answer) : &one.answer.error();
     here.state = one.answer ? SnapshotOnNode::State::missing : SnapshotOnNode::State::silent;
-    here.why = why == nullptr ? "it answers something else" : why->detail;
+    here.why = why == nullptr ? "it sent an unexpected response" : why->detail;
     if (why != nullptr && (!refused || one.node.id == parts_.info.host_id)) refused = std::move(*why);
     taken.all.whole = false;
   }
-  if (!any) co_return fail(refused ? *std::move(refused) : Error{Errc::io, "no node has taken it", {}});
+  if (!any) co_return fail(refused ? *std::move(refused) : Error{Errc::io, "no node could take the snapshot", {}});
   co_return taken;
 }
 
@@ -261,7 +261,8 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request) {
   CO_TRY_STATUS(check_snapshot_name(request.snapshot));
   if (led_ && !led_->ended) {
     if (is_at_work(*led_))
-      co_return fail(Errc::busy, "a restore (" + led_->request.snapshot + ") is at work; try again when it is done");
+      co_return fail(Errc::busy,
+                     "a restore (" + led_->request.snapshot + ") is in progress; try again when it has finished");
     led_->refused = true;  // it waits for nodes that are away: this one takes its place
   }
   const auto dice = parts_.env.rng.stream("ring-restore");
@@ -318,7 +319,7 @@ Task<Status> RingSnapshots::copy_everywhere(Led& led) {
   TaskGroup copying;
   for (Follower& follower : led.followers) copying.spawn(bring_to(Stage::copy, led, follower));
   co_await copying.join();
-  Status done = stopping_ ? fail(Errc::cancelled, "the node stops: nothing was restored") : Status{};
+  Status done = stopping_ ? fail(Errc::cancelled, "the node is shutting down: nothing was restored") : Status{};
   bool any = false;
   for (const Follower& follower : led.followers) {
     any = any || !follower.problem;
@@ -341,7 +342,7 @@ Task<void> RingSnapshots::commit_everywhere(std::shared_ptr<Led> led) {
   if (!stopping_ && led_ == led) {
     (void)co_await parts_.local.set_setting(kSetting, {});  // where that fails, the next start asks all once more
     parts_.env.log.info("backup",
-                        "the snapshot " + led->request.snapshot + " is restored on every node that has a part of it");
+                        "the snapshot " + led->request.snapshot + " was restored on every node that has a part of it");
   }
   led->ended = true;
   news_.notify_all();
@@ -365,7 +366,7 @@ Task<void> RingSnapshots::bring_to(Stage stage, Led& led, Follower& follower) {
     } else {
       auto* refused = answer ? std::get_if<Error>(&*answer) : &answer.error();
       follower.problem =
-          refused != nullptr ? std::move(*refused) : Error{Errc::corrupt, "it answers something else", {}};
+          refused != nullptr ? std::move(*refused) : Error{Errc::corrupt, "it sent an unexpected response", {}};
       const RingRef ring = co_await parts_.catalog.ring();
       const bool is_waited_for = stage == Stage::commit ? ring && ring->find(follower.node.id)
                                                         : now < (answer ? began : heard) + kAnswerWithin;
@@ -444,13 +445,13 @@ RingAnswer RingSnapshots::take_part(RestorePart asked) {
   const bool is_known = own_ && own_->asked.request.of_ring == asked.request.of_ring;
   if (!is_known) {
     if (own_ && time_uuid_ticks(*asked.request.of_ring) < time_uuid_ticks(*own_->asked.request.of_ring))
-      return Error{Errc::invalid, "a later restore has taken its place", {}};
+      return Error{Errc::invalid, "a later restore has superseded this one", {}};
     if (own_ && !own_->ended) {
       if (own_->asked.stage == Stage::copy && now >= own_->heard + kLeaderGone) own_->asked.stage = Stage::give_up;
       own_->news.notify_all();
-      return Error{Errc::busy, "it is at another restore", {}};
+      return Error{Errc::busy, "another restore is in progress there", {}};
     }
-    if (asked.stage == Stage::give_up || stopping_) return Error{Errc::cancelled, "there is nothing to give up", {}};
+    if (asked.stage == Stage::give_up || stopping_) return Error{Errc::cancelled, "there is no restore to cancel", {}};
     own_ = std::make_unique<OwnPart>(std::move(asked), now);
     running_.spawn(restore_here());
     return own_->state;
@@ -490,11 +491,11 @@ Task<Status> RingSnapshots::wait_for_others() {
   while (own_->asked.stage == Stage::copy) {
     const Instant end = own_->heard + kLeaderSilentMax;
     if (stopping_ || parts_.env.clock.now() >= end)
-      co_return fail(Errc::cancelled, "nothing was restored: the node that leads the restore says nothing more");
+      co_return fail(Errc::cancelled, "nothing was restored: the node that coordinates the restore stopped responding");
     (void)co_await own_->news.wait_until(end);
   }
   if (own_->asked.stage == Stage::commit) co_return Status{};
-  co_return fail(Errc::cancelled, "nothing was restored: another node could not do its part");
+  co_return fail(Errc::cancelled, "nothing was restored: the restore failed on another node");
 }
 
 // Rows whose owners are others than when the snapshot was taken. And a repair finds what other replicas lack.
@@ -511,7 +512,7 @@ Task<void> RingSnapshots::hand_over(RestoreReport& report) {
     }
     if (given || replicas == nullptr) continue;
     report.missing.push_back("rows of " + table.keyspace + "." + table.table +
-                             " that belong to other nodes now: " + given.error().detail + "; restore it again");
+                             " that now belong to other nodes: " + given.error().detail + "; restore it again");
   }
 }
 

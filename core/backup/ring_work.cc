@@ -28,13 +28,13 @@ Bytes framed(size_t kind, Body body) {
   return bytes;
 }
 
-std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer's message about snapshots makes no sense"); }
+std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer's snapshot message is malformed"); }
 
 // The kind, from 0.
 Result<uint8_t> open_frame(ByteReader& in) {
   const auto checksum = in.little<uint32_t>();
   if (in.bad() || checksum != checksum32(in.rest(), kVersion)) return malformed();
-  if (in.u8() != kVersion) return fail(Errc::corrupt, "a peer speaks another version about snapshots");
+  if (in.u8() != kVersion) return fail(Errc::corrupt, "a peer's snapshot message has an unsupported version");
   return static_cast<uint8_t>(in.u8() - 1);
 }
 

@@ -63,8 +63,8 @@ Status check_snapshot_name(const std::string& name) {
   });
   if (plain && !name.empty() && name.size() <= kSnapshotNameCharsMax && name.front() != '.' && name.back() != '.')
     return {};
-  return fail(Errc::invalid, "a snapshot's name is made of letters, digits, '_', '-' and '.', and at most " +
-                                 std::to_string(kSnapshotNameCharsMax) + " of them (got '" + name + "')");
+  return fail(Errc::invalid, "a snapshot name may contain only letters, digits, '_', '-' and '.', and at most " +
+                                 std::to_string(kSnapshotNameCharsMax) + " characters (got '" + name + "')");
 }
 
 bool is_auto_snapshot(const std::string& name) {
@@ -88,7 +88,7 @@ Status begin_snapshot(Disk& disk, const std::string& name) {
   TRY(const bool there, disk.exists(snapshot_folder(name)));
   if (there) {
     TRY(const bool half, is_half(disk, name));
-    if (!half) return fail(Errc::exists, "there is a snapshot " + name + " already: delete it, or choose another name");
+    if (!half) return fail(Errc::exists, "the snapshot " + name + " already exists: delete it, or choose another name");
     TRY_STATUS(remove_half(disk, name));
   }
   TRY_STATUS(disk.make_directory(snapshot_folder(name)));
@@ -148,7 +148,7 @@ Result<SnapshotManifest> read_snapshot(Disk& disk, const std::string& name) {
   TRY(const bool there, disk.exists(snapshot_folder(name)));
   if (!there) return no_such(name);
   TRY(const bool whole, disk.exists(path));
-  if (!whole) return fail(Errc::corrupt, snapshot_folder(name) + " has no manifest: it is no whole snapshot");
+  if (!whole) return fail(Errc::corrupt, snapshot_folder(name) + " has no manifest: the snapshot is incomplete");
   TRY(const Bytes bytes, read_file_now(disk, path, kSnapshotManifestBytesMax));
   return decode_snapshot(bytes, path);
 }
@@ -157,7 +157,7 @@ Result<uint64_t> read_footer_hash(Disk& disk, const std::string& path, uint64_t 
   TRY(auto file, disk.open(path, OpenMode::read));
   TRY(const uint64_t size, file->size_now());
   if (size != bytes || size < kFooterBytes)
-    return fail(Errc::corrupt, path + ": cut short or grown since it was written");
+    return fail(Errc::corrupt, path + ": its size has changed since it was written");
   char footer[kFooterBytes];
   TRY(const size_t read, file->read_now(size - kFooterBytes, footer));
   return hash64({footer, read});

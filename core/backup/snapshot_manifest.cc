@@ -77,11 +77,11 @@ void encode_snapshot(const SnapshotManifest& manifest, Bytes& bytes) {
 
 Result<SnapshotManifest> decode_snapshot(BytesView bytes, const std::string& path) {
   if (bytes.size() < kHeadBytes + kHashBytes || !bytes.starts_with(kMagic))
-    return damaged(path, "not a snapshot's manifest, or cut short");
+    return damaged(path, "not a snapshot manifest, or truncated");
   const auto version = load_little<uint32_t>(bytes.data() + kMagic.size());
   const size_t body_end = bytes.size() - kHashBytes;
   if (load_little<uint64_t>(bytes.data() + body_end) != hash_of(bytes.substr(0, body_end)))
-    return damaged(path, "it fails its checksum");
+    return damaged(path, "checksum mismatch");
   if (version != kVersion)
     return fail(Errc::invalid, path + ": format version " + std::to_string(version) + ", this program reads version " +
                                    std::to_string(kVersion));
@@ -93,12 +93,12 @@ Result<SnapshotManifest> decode_snapshot(BytesView bytes, const std::string& pat
   manifest.backups = decode_backup_place(in);
   TRY(manifest.schema, decode_schema(in.sized_bytes()));
   const uint64_t files = in.unsigned_vint();
-  if (in.bad() || files > in.left() / kFileBytesLeast) return damaged(path, "it makes no sense");
+  if (in.bad() || files > in.left() / kFileBytesLeast) return damaged(path, "the manifest is malformed");
   for (uint64_t n = 0; n < files; ++n) manifest.files.push_back(decode_snapshot_file(in));
-  if (in.bad() || !in.done()) return damaged(path, "it makes no sense");
+  if (in.bad() || !in.done()) return damaged(path, "the manifest is malformed");
   for (const SnapshotFile& file : manifest.files)
     if (!manifest.schema->table(file.table) || file.shard >= file.shard_count)
-      return damaged(path, "it makes no sense");
+      return damaged(path, "the manifest is malformed");
   return manifest;
 }
 

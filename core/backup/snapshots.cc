@@ -82,7 +82,7 @@ std::optional<SnapshotProgress> Snapshots::progress() const {
 
 Status Snapshots::going_on() const {
   if (!stopping_.load(std::memory_order_relaxed)) return {};
-  return fail(Errc::cancelled, "the node stops: nothing was done");
+  return fail(Errc::cancelled, "the node is shutting down: nothing was done");
 }
 
 Task<void> Snapshots::stop() {
@@ -96,15 +96,16 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
   CO_TRY_STATUS(check_snapshot_name(name));
   if (is_auto_snapshot(name))
     co_return fail(Errc::invalid,
-                   "names that begin with dropped-, truncated- or replaced- are those of snapshots that the node "
-                   "takes by itself, and removes: choose another one than " +
+                   "names that begin with dropped-, truncated- or replaced- are reserved for automatic snapshots: "
+                   "choose a name other than " +
                        name);
   CO_TRY(const auto tables, tables_in(scope));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", name));
   CO_TRY(auto taken, co_await take_tables(name, tables, scope.keyspace.empty()));
   if (const uint64_t damaged = taken.damaged_files(); damaged > 0)
-    parts_.env.log.warning("backup", "the snapshot " + name + " has " + counted(damaged, "damaged file") +
-                                         ": a restore brings what can be read of " + (damaged == 1 ? "it" : "them"));
+    parts_.env.log.warning("backup", "the snapshot " + name + " has " + counted(damaged, "corrupt file") +
+                                         ": a restore recovers only the readable rows of " +
+                                         (damaged == 1 ? "it" : "them"));
   if (scope.keyspace.empty()) {
     co_await parts_.backups.base_taken(taken.backup_run);
     co_await parts_.known_damage.accept_losses();
@@ -314,8 +315,9 @@ Task<Result<uint64_t>> Snapshots::clear_backups(std::string before) {
     if (!manifest) co_return fail(manifest.error());
     number = manifest->backups.number;
     if (number == 0)
-      co_return fail(Errc::invalid, "backups were off when the snapshot " + before +
-                                        " was taken: nobody knows which of them are older; name a later one, or none");
+      co_return fail(Errc::invalid,
+                     "backups were off when the snapshot " + before +
+                         " was taken, so it is unknown which backups are older: specify a later snapshot, or none");
   }
   co_return co_await parts_.backups.clear(number);
 }
@@ -331,7 +333,7 @@ Task<Result<RestoreReport>> Snapshots::restore(RestoreRequest request, BeforeCom
   auto restored = co_await work.run();
   if (!restored) co_return restored;
   for (const std::string& missing : restored->missing)
-    parts_.env.log.warning("backup", "the restore of the snapshot " + name + " lacks " + missing);
+    parts_.env.log.warning("backup", "the restore of the snapshot " + name + " is missing " + missing);
   for (const SnapshotTable& table : restored->tables) co_await parts_.known_damage.restored(table.id);
   co_return restored;
 }

@@ -22,8 +22,7 @@ namespace __gnu_cxx {
 void __verbose_terminate_handler();
 void __verbose_terminate_handler() {
   const std::type_info* type = abi::__cxa_current_exception_type();
-  std::fprintf(stderr, "ringlet: internal error: an exception that nobody caught, of type %s\n",
-               type ? type->name() : "(none)");
+  std::fprintf(stderr, "ringlet: internal error: uncaught exception of type %s\n", type ? type->name() : "(none)");
   std::abort();
 }
 }  // namespace __gnu_cxx

@@ -16,7 +16,7 @@ Result<Bound> bound_at(const Table& table, BytesView position) {
     bound.values.push_back(std::move(value));
   }
   bound.after = in.rest() == kPositionEnd;
-  if (in.bad() || (!in.done() && !bound.after)) return fail(Errc::corrupt, "a range's bound makes no sense");
+  if (in.bad() || (!in.done() && !bound.after)) return fail(Errc::corrupt, "a range bound is malformed");
   return bound;
 }
 

@@ -40,7 +40,7 @@ bool unpack_lz4(BytesView packed, size_t bytes_max, Bytes& out, BytesView dictio
 }  // namespace
 
 std::unexpected<Error> DataFile::damaged(const std::string& what) const {
-  return fail(Errc::corrupt, path_ + " is damaged: " + what);
+  return fail(Errc::corrupt, path_ + " is corrupt: " + what);
 }
 
 Result<std::unique_ptr<DataFile>> DataFile::open(Disk& disk, const FileName& name) {
@@ -59,7 +59,7 @@ Result<std::unique_ptr<DataFile>> DataFile::open(Disk& disk, const FileName& nam
   if (data->checksums_.empty()) return data;
   if (data->checksums_.size() < kCrcBytes * (pieces + 1) ||
       load_big<uint32_t>(data->checksums_.data()) != kPlainPieceBytes)
-    return data->damaged("CRC.db does not belong to it");
+    return data->damaged("CRC.db does not match it");
   data->checksums_.erase(0, kCrcBytes);
   return data;
 }
@@ -79,7 +79,7 @@ Status DataFile::read_compression(BytesView info, Era era) {
   const auto chunks = in.big<int32_t>();
   if (in.bad() || chunks < 0 || in.left() / kOffsetBytes < static_cast<size_t>(chunks) || data_bytes < 0 ||
       chunk_bytes <= 0 || static_cast<size_t>(chunk_bytes) > kChunkBytesMax)
-    return damaged("CompressionInfo.db makes no sense");
+    return damaged("CompressionInfo.db is malformed");
   compressor.erase(0, compressor.rfind('.') + 1);
   constexpr std::pair<const char*, Compressor> kClasses[] = {
       {"LZ4Compressor", Compressor::lz4},       {"LZ4WithDictsCompressor", Compressor::lz4},
@@ -89,9 +89,10 @@ Status DataFile::read_compression(BytesView info, Era era) {
   for (const auto& [name, known] : kClasses)
     if (compressor == name) compressor_ = known;
   if (compressor_ == Compressor::none)
-    return fail(Errc::invalid, path_ + " is compressed by " + compressor +
-                                   ", which is not read here. In Cassandra: ALTER TABLE ... WITH compression = "
-                                   "{'class': 'LZ4Compressor'}, then nodetool upgradesstables -a, and a new snapshot");
+    return fail(Errc::invalid,
+                path_ + " is compressed with " + compressor +
+                    ", which is not supported. In Cassandra, run ALTER TABLE ... WITH compression = {'class': "
+                    "'LZ4Compressor'} and nodetool upgradesstables -a, then take a new snapshot");
   chunk_bytes_ = static_cast<size_t>(chunk_bytes);
   left_bytes_ = static_cast<uint64_t>(data_bytes);
   checksums_ = in.bytes(static_cast<size_t>(chunks) * kOffsetBytes);
@@ -106,7 +107,7 @@ Result<bool> DataFile::next(Bytes& out) {
 Status DataFile::read_at(uint64_t offset, size_t bytes) {
   resize_for_overwrite(stored_, bytes);
   TRY(const size_t got, file_->read_now(offset, stored_));
-  if (got < bytes) return damaged("it is cut short");
+  if (got < bytes) return damaged("it is truncated");
   read_bytes_ += bytes;
   return {};
 }
@@ -115,7 +116,7 @@ Result<bool> DataFile::next_plain(Bytes& out) {
   const size_t bytes = std::min<uint64_t>(kPlainPieceBytes, left_bytes_);
   TRY_STATUS(read_at(piece_ * kPlainPieceBytes, bytes));
   if (!checksums_.empty() && load_big<uint32_t>(checksums_.data() + piece_ * kCrcBytes) != crc32_of(stored_))
-    return damaged("the 64 KiB from byte " + std::to_string(piece_ * kPlainPieceBytes) + " on fail their checksum");
+    return damaged("the 64 KiB at byte " + std::to_string(piece_ * kPlainPieceBytes) + " fail their checksum");
   out += stored_;
   ++piece_;
   left_bytes_ -= bytes;
@@ -129,13 +130,14 @@ Result<bool> DataFile::next_chunk(Bytes& out) {
   const uint64_t end =
       piece_ + 1 == chunks ? file_bytes_ : load_big<uint64_t>(checksums_.data() + (piece_ + 1) * kOffsetBytes);
   if (begin > end || end > file_bytes_ || end - begin < kCrcBytes || end - begin > 2 * kChunkBytesMax)
-    return damaged("CompressionInfo.db does not belong to it");
+    return damaged("CompressionInfo.db does not match it");
   TRY_STATUS(read_at(begin, end - begin));
   const BytesView stored(stored_.data(), stored_.size() - kCrcBytes);
   if (load_big<uint32_t>(stored.data() + stored.size()) != crc32_of(stored))
     return damaged("the chunk at byte " + std::to_string(begin) + " fails its checksum");
   const bool is_plain = compressor_ == Compressor::noop || stored.size() >= plain_from_bytes_;
-  if (!is_plain && !unpack(stored)) return damaged("the chunk at byte " + std::to_string(begin) + " does not unpack");
+  if (!is_plain && !unpack(stored))
+    return damaged("the chunk at byte " + std::to_string(begin) + " cannot be decompressed");
   BytesView chunk = is_plain ? stored : BytesView(unpacked_);
   if (chunk.size() > left_bytes_)
     chunk = chunk.substr(0, static_cast<size_t>(left_bytes_));  // the last one may be padded

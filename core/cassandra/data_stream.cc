@@ -55,7 +55,7 @@ class DataStream final : public FragmentStream {
 
  private:
   std::unexpected<Error> damaged(const std::string& what) const {
-    return fail(Errc::corrupt, data_.path() + " is damaged: " + what);
+    return fail(Errc::corrupt, data_.path() + " is corrupt: " + what);
   }
 
   Status find_columns(const std::vector<HeaderColumn>& columns, const std::vector<Column>& known,
@@ -64,7 +64,7 @@ class DataStream final : public FragmentStream {
       const auto at = std::ranges::find(known, column.name, &Column::name);
       if (at == known.end() || (!found.empty() && at->id <= found.back().id) || at->type->kind != column.type->kind ||
           at->type->is_multi_cell() != column.type->is_multi_cell())
-        return damaged("its columns do not fit those of the others");
+        return damaged("its columns do not match those of the other files");
       found.push_back({at->id, column.type});
     }
     return {};
@@ -79,7 +79,7 @@ class DataStream final : public FragmentStream {
       window_.erase(0, at_);
       at_ = 0;
     }
-    if (window_.size() > kRowBytesMax) return damaged("a row is larger than any may be");
+    if (window_.size() > kRowBytesMax) return damaged("a row exceeds the maximum size");
     return data_.next(window_);
   }
 
@@ -170,10 +170,10 @@ class DataStream final : public FragmentStream {
     ByteReader in(key);
     for (const TypeRef& type : types) {
       const BytesView value = types.size() == 1 ? in.bytes(in.left()) : in.bytes(in.big<uint16_t>());
-      if (types.size() > 1 && in.u8() != 0) return damaged("a key makes no sense");
-      if (!validate(*type, value)) return damaged("a key is no value of its type");
+      if (types.size() > 1 && in.u8() != 0) return damaged("a key is malformed");
+      if (!validate(*type, value)) return damaged("a key is not a valid value of its type");
     }
-    return key.empty() || in.bad() || !in.done() ? damaged("a key makes no sense") : Status{};
+    return key.empty() || in.bad() || !in.done() ? damaged("a key is malformed") : Status{};
   }
 
   // --- rows and markers --------------------------------------------------------------------------------------------------
@@ -182,12 +182,12 @@ class DataStream final : public FragmentStream {
   Result<bool> next_item(Fragment& out) {
     TRY(const Head head, next_head());
     if (head.flags & row_flag::end_of_partition) {
-      if (!open_.none()) return damaged("a range deletion has no end");
+      if (!open_.none()) return damaged("a range tombstone has no end");
       inside_ = false;
       return false;
     }
     if (head.extended & ~extended_flag::static_row)
-      return fail(Errc::invalid, data_.path() + " is of a materialized view: import its base table instead");
+      return fail(Errc::invalid, data_.path() + " belongs to a materialized view: import its base table instead");
     const bool is_marker = (head.flags & row_flag::marker) != 0;
     const bool is_static = !is_marker && (head.extended & extended_flag::static_row) != 0;
     if (is_static != std::exchange(static_is_due_, false)) return damaged("a static row is out of place");
@@ -200,7 +200,7 @@ class DataStream final : public FragmentStream {
     if (head_ahead_) return *std::exchange(head_ahead_, std::nullopt);
     Head head;
     TRY_STATUS(with_bytes([&](ByteReader& in) { head = read_head(in); }));
-    if (!head.makes_sense) return damaged("a row's clustering makes no sense");
+    if (!head.makes_sense) return damaged("a row's clustering key is malformed");
     return head;
   }
 
@@ -278,7 +278,7 @@ class DataStream final : public FragmentStream {
     const bool starts = is_boundary || kind == BoundKind::start_before || kind == BoundKind::start_after;
     const Deletion first = deletion(in), second = is_boundary ? deletion(in) : first;
     if (in.bad() || !in.done() || (!ends && !starts) || ends == open_.none() || (starts && second.none()))
-      return damaged("a range deletion makes no sense");
+      return damaged("a range tombstone is malformed");
     open_ = starts ? second : Deletion{};
     return {};
   }
@@ -301,8 +301,8 @@ class DataStream final : public FragmentStream {
     complex_.clear();
     for (size_t i = 0; i < columns.size(); ++i)
       if (present[i] && !read_column(columns[i], (head.flags & row_flag::complex_deletion) != 0, in))
-        return damaged("a cell makes no sense");
-    if (in.bad() || !in.done()) return damaged("a row does not fit its size");
+        return damaged("a cell is malformed");
+    if (in.bad() || !in.done()) return damaged("a row does not match its declared size");
     row_.clear();
     RowBuilder row(row_);
     row.liveness(liveness_);

@@ -25,11 +25,11 @@ Result<std::optional<FileName>> sstable_of(std::string_view file_name) {
   const std::string_view version = stem.substr(0, stem.find('-'));
   const auto* known = std::ranges::find(kKnown, version, &Known::version);
   if (known != std::end(kKnown) && std::ranges::count(stem, '-') == 3) return FileName{std::string(stem), known->era};
-  return fail(Errc::invalid,
-              std::string(file_name) +
-                  " has a version that is not read here: those from mc to me, ms, mt, na, nb, oa and da are. "
-                  "`nodetool upgradesstables` of a Cassandra from 3.11 to 5.0 writes the table anew, and "
-                  "ScyllaDB's does where sstable_format is me");
+  return fail(
+      Errc::invalid,
+      std::string(file_name) +
+          " has an unsupported sstable version: mc to me, ms, mt, na, nb, oa and da are supported. Rewrite the table "
+          "with `nodetool upgradesstables` on Cassandra 3.11 to 5.0, or on ScyllaDB with sstable_format set to me");
 }
 
 }  // namespace ringlet::cassandra

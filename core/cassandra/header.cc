@@ -15,7 +15,7 @@ constexpr int32_t kComponentsMax = 16;
 constexpr uint64_t kColumnsRead = 65535;
 
 std::unexpected<Error> damaged(const std::string& path, const std::string& what) {
-  return fail(Errc::corrupt, path + " is damaged: " + what);
+  return fail(Errc::corrupt, path + " is corrupt: " + what);
 }
 
 // The component of kind 3, without its checksum.
@@ -24,12 +24,12 @@ Result<BytesView> header_component(BytesView file, Era era, const std::string& p
   ByteReader in(file);
   const auto count = in.big<int32_t>();
   uint32_t crc = crc32_of(file.substr(0, 4));
-  if (has_checksums && in.big<uint32_t>() != crc) return damaged(path, "its beginning fails the checksum");
-  if (count < 1 || count > kComponentsMax) return damaged(path, "it makes no sense");
+  if (has_checksums && in.big<uint32_t>() != crc) return damaged(path, "its component count fails the checksum");
+  if (count < 1 || count > kComponentsMax) return damaged(path, "its component count is invalid");
   const BytesView list = in.bytes(static_cast<size_t>(count) * 8);
   crc = crc32_of(list, crc);
   if (has_checksums && in.big<uint32_t>() != crc) return damaged(path, "its table of contents fails the checksum");
-  if (in.bad()) return damaged(path, "it is cut short");
+  if (in.bad()) return damaged(path, "it is truncated");
   size_t begin = 0, end = file.size();
   for (size_t at = 0; at < list.size(); at += 8)
     if (load_big<int32_t>(list.data() + at) == kHeaderKind) begin = load_big<uint32_t>(list.data() + at + 4);
@@ -68,7 +68,7 @@ class HeaderReader {
   }
 
  private:
-  std::unexpected<Error> cut_short() const { return damaged(path_, "its header is cut short"); }
+  std::unexpected<Error> cut_short() const { return damaged(path_, "its header is truncated"); }
 
   Result<uint64_t> count() {
     const uint64_t n = in_.unsigned_vint();
@@ -79,7 +79,7 @@ class HeaderReader {
   Result<TypeRef> type_named(BytesView name) const {
     if (in_.bad()) return cut_short();
     auto type = cql::type_of_stored_class(name);
-    if (!type) return damaged(path_, "it names a type that is not known here: " + type.error().detail);
+    if (!type) return damaged(path_, "it uses an unsupported type: " + type.error().detail);
     return type;
   }
 
@@ -174,10 +174,10 @@ Result<TableRef> table_of(const std::vector<const Header*>& headers, const Table
   for (const Header* header : headers) {
     if (header->partition_key.size() != like.partition_key.size() ||
         header->clustering.size() != like.clustering.size())
-      return fail(Errc::invalid,
-                  "the files hold a table with another key than " + like.keyspace + "." + like.name +
-                      " has. If it was made WITH COMPACT STORAGE, end that in Cassandra first: ALTER TABLE ... DROP "
-                      "COMPACT STORAGE, then nodetool upgradesstables -a");
+      return fail(Errc::invalid, "the primary key in the files differs from that of " + like.keyspace + "." +
+                                     like.name +
+                                     ". If the source table has COMPACT STORAGE, first run ALTER TABLE ... DROP "
+                                     "COMPACT STORAGE and nodetool upgradesstables -a in Cassandra");
     for (size_t i = 0; i < like.partition_key.size(); ++i) table->partition_key[i].type = header->partition_key[i];
     for (size_t i = 0; i < like.clustering.size(); ++i) {
       table->clustering[i].type = header->clustering[i].type;

@@ -62,7 +62,7 @@ Result<FragmentPage> FragmentPage::checked(BytesView packed, bool reversed) {
   BytesView prefix;
   Fragment last, next;
   for (bool first = true; !in.done(); first = false, last = next) {
-    if (!unpack(in, next)) return fail(Errc::corrupt, "a page of fragments is cut short");
+    if (!unpack(in, next)) return fail(Errc::corrupt, "a page of fragments is truncated");
     if (next.kind == Fragment::Kind::partition) {
       if (partition_prefix_bytes(next.prefix) != next.prefix.size() || next.prefix <= prefix)
         return fail(Errc::corrupt, "partitions of a page are out of order");
@@ -122,8 +122,8 @@ Task<Result<FragmentPage>> take_all(FragmentStream& stream, size_t bytes_max, co
     }
     page.add(fragment);
     if (page.bytes() > bytes_max)
-      co_return fail(Errc::invalid, "the rows that this write has to read first take more than " +
-                                        std::to_string(bytes_max) + " bytes: write fewer of them at once");
+      co_return fail(Errc::invalid, "the rows that this write must read first exceed " + std::to_string(bytes_max) +
+                                        " bytes: write fewer rows per statement");
   }
 }
 

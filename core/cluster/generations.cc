@@ -27,7 +27,7 @@ Result<GenerationList> decode_generation_list(ByteReader& in) {
   const uint64_t count = in.unsigned_vint();
   while (list.size() < std::min<uint64_t>(count, kGenerationsMax)) list.push_back(Timestamp{in.signed_vint()});
   if (in.bad() || list.empty() || list.size() != count || list.front().raw <= 0 || !std::ranges::is_sorted(list))
-    return fail(Errc::corrupt, "a node's generations make no sense");
+    return fail(Errc::corrupt, "a node's generation list is malformed");
   return list;
 }
 
@@ -70,10 +70,9 @@ bool may_hold_deleted_rows(const GenerationList& list, Timestamp known, Timestam
 }
 
 std::string too_old_copy(const std::string& address) {
-  return "this data directory is an old copy, which could bring back rows that were deleted since: the node begins "
-         "with an empty --data, "
-         "--join and the token that `ringlet invite --replace " +
-         address + "` prints on another node while this one is stopped";
+  return "this data directory is an outdated copy and could resurrect deleted rows. Stop this node, run `ringlet "
+         "invite --replace " +
+         address + "` on another node, then start this one with an empty --data, --join and that token";
 }
 
 Task<Status> Generations::open(LocalStore& local) {

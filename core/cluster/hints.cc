@@ -97,7 +97,7 @@ Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
     unwritten_bytes_ -= bytes;
     ++forgotten_;
     lose_here(node);
-    co_return fail(Errc::overloaded, "this node keeps no more hints");
+    co_return fail(Errc::overloaded, "this node cannot store more hints");
   }
   if (!PLANTED(hint_dropped)) batch->hints.emplace_back(node, std::move(mutation));
   if (batch->bytes >= kHintFileBytes) due_.notify_all();
@@ -209,7 +209,8 @@ std::vector<Hint> Hints::read_oldest(const NodeId& node) {
     if (file.damaged) {
       ++forgotten_;
       lose_here(node);
-      env_.log.warning("node", path + " is damaged: a node that was away lacks writes until they are read or repaired");
+      env_.log.warning("node",
+                       path + " is corrupt: a node that was down is missing writes until they are read or repaired");
     }
     if (!file.hints.empty()) return std::move(file.hints);
     drop_oldest(node);

@@ -64,7 +64,9 @@ void write_slices(const std::vector<Slice>& slices, ByteWriter& out) {
   }
 }
 
-std::unexpected<Error> malformed(const std::string& what) { return fail(Errc::corrupt, "a peer's message: " + what); }
+std::unexpected<Error> malformed(const std::string& what) {
+  return fail(Errc::corrupt, "malformed peer message: " + what);
+}
 
 // Ascending and disjoint, as ReadRange wants them.
 Result<std::vector<Slice>> read_slices(ByteReader& in) {
@@ -105,7 +107,7 @@ Result<std::vector<ValueCondition>> read_values(ByteReader& in) {
       if (!ascends || (!range.is_one() && range.last < range.first)) return malformed("values are out of order");
       condition.ranges.push_back(std::move(range));
     }
-    if (condition.ranges.empty() || of_partition > 1) return malformed("a condition without values");
+    if (condition.ranges.empty() || of_partition > 1) return malformed("a condition has no values");
     values.push_back(std::move(condition));
   }
   return values;
@@ -114,7 +116,7 @@ Result<std::vector<ValueCondition>> read_values(ByteReader& in) {
 Result<PageCommand> read_command(ByteReader& in) {
   PageCommand command;
   const BytesView table = in.bytes(16);
-  if (in.bad()) return malformed("a read is cut short");
+  if (in.bad()) return malformed("a read request is truncated");
   command.table = uuid_from_bytes(table);
   ReadRange& range = command.range;
   const uint8_t flags = in.u8();
@@ -130,10 +132,10 @@ Result<PageCommand> read_command(ByteReader& in) {
   }
   TRY(range.values, read_values(in));
   const uint64_t rows = in.unsigned_vint();
-  if (in.bad() || !in.done() || flags >= 2 * kDigest || rows > UINT32_MAX) return malformed("a read makes no sense");
+  if (in.bad() || !in.done() || flags >= 2 * kDigest || rows > UINT32_MAX) return malformed("invalid read request");
   const size_t prefix_bytes = partition_prefix_bytes(range.first_prefix);
   if (range.one_partition && (prefix_bytes == 0 || prefix_bytes != range.first_prefix.size()))
-    return malformed("a read of no partition");
+    return malformed("a read request has no valid partition key");
   command.rows_max = static_cast<uint32_t>(rows);
   return command;
 }
@@ -142,10 +144,10 @@ Result<ReplicaPage> read_page(ByteReader& in) {
   const uint8_t flags = in.u8();
   ReplicaPage page;
   page.newest_stamp = Timestamp{in.signed_vint()};
-  if (in.bad() || flags > (kPageReversed | kMore)) return malformed("a page makes no sense");
+  if (in.bad() || flags > (kPageReversed | kMore)) return malformed("invalid page");
   TRY(page.fragments, FragmentPage::checked(in.rest(), (flags & kPageReversed) != 0));
   if ((flags & kMore) == 0) return page;
-  if (page.fragments.empty()) return malformed("an empty page that goes on");
+  if (page.fragments.empty()) return malformed("an empty page has a continuation");
   page.end = end_of(page.fragments);
   return page;
 }
@@ -154,9 +156,10 @@ Result<RowsAsked> read_rows_asked(BytesView bytes) {
   RowQuestion question;
   size_t count = 0;
   for (ByteReader in(bytes); !in.done();) {
-    if (++count > kTripRequestsMax || !question.read(in)) return malformed("questions for rows make no sense");
+    if (++count > kTripRequestsMax || !question.read(in)) return malformed("invalid batch of row reads");
     const Bytes& prefix = question.range.first_prefix;
-    if (prefix.empty() || partition_prefix_bytes(prefix) != prefix.size()) return malformed("a read of no partition");
+    if (prefix.empty() || partition_prefix_bytes(prefix) != prefix.size())
+      return malformed("a read request has no valid partition key");
   }
   return RowsAsked{Bytes(bytes)};
 }
@@ -165,7 +168,7 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
   for (ByteReader in(bytes); !in.done();) {
     const uint8_t number = in.u8();
     const BytesView fragments = in.sized_bytes();
-    if (in.bad() || number >= kTripRequestsMax) return malformed("rows make no sense");
+    if (in.bad() || number >= kTripRequestsMax) return malformed("invalid batch of rows");
     TRY(const FragmentPage sound, FragmentPage::checked(fragments, false));
   }
   return RowsTold{Bytes(bytes)};
@@ -174,7 +177,7 @@ Result<RowsTold> read_rows_told(BytesView bytes) {
 Result<CountCommand> read_count(ByteReader& in) {
   const auto id = in.little<uint64_t>();
   const uint8_t level = in.u8();
-  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one)) return malformed("a count makes no sense");
+  if (in.bad() || level > static_cast<uint8_t>(Consistency::local_one)) return malformed("invalid counter update");
   TRY(Mutation increments, decode_mutation(in.rest()));
   return CountCommand{id, static_cast<Consistency>(level), std::move(increments)};
 }
@@ -208,7 +211,7 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
   while (!in.done()) {
     const uint8_t number = in.u8(), left_out = in.u8();
     const bool ascends = taken.remarks.empty() || taken.remarks.back().number < number;
-    if (!ascends || number >= kTripRequestsMax || left_out > 1) return malformed("remarks on writes make no sense");
+    if (!ascends || number >= kTripRequestsMax || left_out > 1) return malformed("invalid batch of write results");
     taken.remarks.push_back({number, left_out == 1, Timestamp{in.signed_vint()}});
   }
   return taken;
@@ -217,7 +220,8 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
 Result<Greeting> read_greeting(ByteReader& in, bool moved) {
   Greeting greeting;
   if (moved) greeting.address = in.sized_bytes();
-  if (moved && (greeting.address.empty() || greeting.address.size() > kAddressBytesMax)) return malformed("no address");
+  if (moved && (greeting.address.empty() || greeting.address.size() > kAddressBytesMax))
+    return malformed("invalid address");
   if (in.done()) return greeting;
   TRY(greeting.generations, decode_generation_list(in));
   return greeting;
@@ -233,7 +237,7 @@ Result<Welcome> read_welcome(ByteReader& in) {
   welcome.disk = static_cast<DiskLevel>((flags & ~kOldWrites) >> kDiskLevelShift);
   welcome.holds_old_writes = (flags & kOldWrites) != 0;
   const bool says_nothing = has_flags ? flags == 0 : thousandths == 0 && welcome.lacking.raw == 0;
-  if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing) return malformed("a welcome without sense");
+  if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing) return malformed("invalid heartbeat reply");
   welcome.serves_clients = (flags & kClosedToClients) == 0;
   welcome.is_full = (flags & kFull) != 0;
   welcome.thousandths = static_cast<uint16_t>(thousandths);
@@ -359,14 +363,14 @@ Result<PeerMessage> decode_message(BytesView bytes) {
   const auto checksum = in.little<uint32_t>();
   const BytesView checked = in.rest();
   const uint8_t version = in.u8();
-  if (in.bad() || checksum != checksum32(checked, version)) return malformed("its checksum does not hold");
+  if (in.bad() || checksum != checksum32(checked, version)) return malformed("checksum mismatch");
   if (version != kMessageVersion)
     return malformed("version " + std::to_string(version) + ", this node speaks " + std::to_string(kMessageVersion));
   const auto kind = static_cast<Kind>(in.u8());
   PeerMessage message;
   message.known.ring = RingVersion{in.unsigned_vint()};
   message.known.schema = SchemaVersion{in.unsigned_vint()};
-  if (in.bad()) return malformed("cut short");
+  if (in.bad()) return malformed("truncated");
   switch (kind) {
     case Kind::write: {
       TRY(message.body, decode_mutation(in.rest()));
@@ -444,9 +448,9 @@ Result<PeerMessage> decode_message(BytesView bytes) {
       message.body = read_refusal(in);
       break;
     default:
-      return malformed("of an unknown kind");
+      return malformed("unknown message type");
   }
-  if (in.bad() || !in.done()) return malformed("longer or shorter than its kind");
+  if (in.bad() || !in.done()) return malformed("wrong length for its type");
   return message;
 }
 

@@ -41,7 +41,7 @@ void encode_proposal(const Proposal& proposal, ByteWriter& out) {
 
 Result<Proposal> decode_proposal(ByteReader& in) {
   Proposal proposal{decode_id(in), {}};
-  if (in.bad()) return malformed("a proposal is cut short");
+  if (in.bad()) return malformed("a proposal is truncated");
   TRY(proposal.update, decode_mutation(in.rest()));
   return proposal;
 }
@@ -116,12 +116,12 @@ void encode_acceptor(const Acceptor& acceptor, ByteWriter& out) {
 
 Result<Acceptor> decode_acceptor(BytesView bytes) {
   ByteReader in(bytes);
-  if (in.u8() != kStateVersion) return malformed("the state of an acceptor has another version");
+  if (in.u8() != kStateVersion) return malformed("the acceptor state has an unsupported version");
   Acceptor acceptor;
   acceptor.promised = decode_ballot(in);
   acceptor.decided = decode_id(in);
   acceptor.written = Timestamp{in.signed_vint()};
-  if (in.bad()) return malformed("the state of an acceptor is cut short");
+  if (in.bad()) return malformed("the acceptor state is truncated");
   if (in.done()) return acceptor;
   TRY(acceptor.accepted, decode_proposal(in));
   return acceptor;
@@ -141,7 +141,7 @@ Result<Request> decode_request(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t kind = in.u8();
   const int64_t client_default = in.signed_vint();
-  if (in.bad() || kind > static_cast<uint8_t>(Request::Kind::leave)) return malformed("a request makes no sense");
+  if (in.bad() || kind > static_cast<uint8_t>(Request::Kind::leave)) return malformed("a request is malformed");
   Request request{static_cast<Request::Kind>(kind), {}, {}};
   if (client_default != INT64_MAX) request.client_default = client_default;
   if (request.kind == Request::Kind::learn) {
@@ -162,7 +162,7 @@ Result<Answer> decode_answer(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t agrees = in.u8();
   const Timestamp stamp{in.signed_vint()};
-  if (in.bad() || agrees > 1) return malformed("an answer makes no sense");
+  if (in.bad() || agrees > 1) return malformed("a response is malformed");
   TRY(Acceptor acceptor, decode_acceptor(in.rest()));
   return Answer{agrees == 1, stamp, std::move(acceptor)};
 }

@@ -66,7 +66,7 @@ Task<Status> PaxosTurns::wait_in_line() {
     const auto answer = co_await replicas_.ask(ring.node(*keeper), what, patience);
     if (!answer || answer->agrees) co_return Status{};
   }
-  co_return give_up(0, "other conditional writes to this partition came before, for as long as this one could wait");
+  co_return give_up(0, "timed out waiting for earlier conditional writes to this partition");
 }
 
 Consistency PaxosTurns::read_level() const {
@@ -134,7 +134,7 @@ std::unexpected<Error> PaxosTurns::too_few(const Round& round) const {
   auto late = round.quorum.timed_out(round.placement->ring(),
                                      std::to_string(round.quorum.received()) + " of " +
                                          std::to_string(round.quorum.required()) +
-                                         " replicas have agreed to a conditional write or serial read",
+                                         " replicas accepted the conditional write or serial read",
                                      round.problem);
   Timeout& timeout = timeout_of(late.error());
   timeout.required = required();
@@ -152,8 +152,8 @@ Task<Status> PaxosTurns::pause() {
   const Duration most = std::min(millis(int64_t{2} << std::min(overtaken_, 10)), millis(paxos::kPauseMillisMax));
   const Instant until = replicas_.now() + replicas_.pause(most);
   if (until >= deadline_)
-    co_return give_up(
-        0, "other conditional writes to this partition came between, " + std::to_string(overtaken_) + " times");
+    co_return give_up(0, "concurrent conditional writes to this partition preempted this request " +
+                             std::to_string(overtaken_) + " times");
   co_await Executor::current()->sleep_until(until);
   co_return context_.check();
 }
@@ -161,7 +161,7 @@ Task<Status> PaxosTurns::pause() {
 Task<Result<bool>> PaxosTurns::begin() {
   for (;;) {
     placement_ = replicas_.placement_of(partition_.table);  // the ring may be a newer one
-    if (!placement_) co_return fail(Errc::invalid, "the table is gone");
+    if (!placement_) co_return fail(Errc::invalid, "the table was dropped or truncated");
     if (!place_) CO_TRY_STATUS(co_await wait_in_line());
     ballot_ = replicas_.new_ballot(highest_);
     highest_ = ballot_;
@@ -176,7 +176,7 @@ Task<Result<bool>> PaxosTurns::begin() {
     decided_ = last->decided.first;
     const paxos::Unfinished left = paxos::unfinished(round->agreed);
     if (left.proposal != nullptr) {
-      context_.note("Finishing what another request has proposed");
+      context_.note("Finishing an incomplete Paxos round of another request");
       CO_TRY(const bool has_turn, co_await finish(left));
       if (!has_turn) continue;
     }
@@ -205,7 +205,9 @@ Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
 Result<bool> PaxosTurns::look_for_own() {
   if (open_.empty() || decided_ == decided_before_) return false;
   if (std::ranges::find(open_, decided_) == open_.end())
-    return give_up(0, "whether this conditional write was applied cannot be said: others came after it",
+    return give_up(0,
+                   "the outcome of this conditional write is unknown because later ones superseded it: read the row at "
+                   "SERIAL to check",
                    /*outcome_unknown=*/true);
   own_ = {};
   return true;

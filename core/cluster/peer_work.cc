@@ -16,7 +16,8 @@ bool PeerWork::is_new_increment(uint64_t id) {
 }
 
 Task<Status> PeerWork::hold(Shard& shard, BatchBegun batch, Instant until, const RequestContext& context) {
-  if (held_bytes_ >= kLeftBatchBytesMax) co_return fail(Errc::overloaded, "too many logged batches of others are here");
+  if (held_bytes_ >= kLeftBatchBytesMax)
+    co_return fail(Errc::overloaded, "this node holds too many logged batches for other nodes");
   CO_TRY(LoggedBatch logged, co_await shard.engine.log_batch(batch.mutations, batch.id, context));
   held_bytes_ += logged.record.size();
   held_.emplace(batch.id, Held{std::move(logged), until});

@@ -234,7 +234,7 @@ Task<Result<ReplicaPage>> read_again(Replicas& replicas, PlacementRef placement,
 std::unexpected<Error> too_few(const Round& round) {
   const uint32_t received = round.quorum.received(), required = round.quorum.required();
   auto late = round.quorum.timed_out(
-      round.placement->ring(), std::to_string(received) + " of " + std::to_string(required) + " replicas have answered",
+      round.placement->ring(), std::to_string(received) + " of " + std::to_string(required) + " replicas responded",
       round.problem);
   if (round.outdated) late.error().code = Errc::stale_ring;
   return late;
@@ -246,7 +246,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
                                            Consistency level, const PageCommand& command, const RequestContext& context,
                                            NodeSet slow) {
   const TableRef table = replicas.table(command.table);
-  if (!table) co_return fail(Errc::invalid, "the table is gone");
+  if (!table) co_return fail(Errc::invalid, "the table was dropped or truncated");
   const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
   const auto patience = replicas.speculation().patience(table->options.speculative_retry);
   const NodeSet left_out = nodes_left_out(*table, placement->ring());
@@ -302,7 +302,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
     if (replicas.now() >= deadline) break;
   }
   co_return timed_out(0, replicas_needed(level, placement->factors().total),
-                      "replicas differ, and could not be repaired in time");
+                      "the replicas differ and read repair timed out");
 }
 
 }  // namespace ringlet

@@ -32,7 +32,7 @@ Task<Result<ReplicaPage>> take_page(FragmentStream& stream, uint32_t rows_max, c
     if (fragment.kind == Fragment::Kind::partition && page.fragments.bytes() >= kPeerPageBytes) break;
     page.fragments.add(fragment);
     if (page.fragments.bytes() > kPeerMessageBytesMax / 2 && !is_row)
-      co_return fail(Errc::tombstones, "the deletions between two rows do not fit into one answer");
+      co_return fail(Errc::tombstones, "the tombstones between two rows exceed the size limit of a response");
     rows += is_row ? 1 : 0;
     if (is_row && (rows >= rows_max || page.fragments.bytes() >= kPeerPageBytes)) break;
   }
@@ -174,7 +174,7 @@ Task<Result<ReadAnswer>> Replica::lock_and_read(const ReadCommand& command, Part
   MUST(!lock.held() && command.range.one_partition);
   auto work = [&](Shard& shard) -> Task<Result<ReadAnswer>> {
     CO_TRY(auto guard, co_await shard.locks.lock(lock_order(command.table, command.range.first_prefix), context));
-    context.note("Locked the partition; reading what is there");
+    context.note("Locked the partition; reading its current rows");
     ReadAnswer answer;
     answer.stamp = shard.order.next_for(command.token, command.client_default);
     CO_TRY(answer.page, co_await read_rows(shard.engine, command, context));

@@ -63,8 +63,9 @@ ReplicatedMutation Replicas::prepare(Mutation mutation, std::optional<paxos::Pro
 
 Task<Result<PeerMessage>> Replicas::ask(const RingNode& node, Bytes message, Instant deadline, Traffic traffic) {
   const NodeId id = node.id;
-  if (health_.is_down(id)) co_return fail(Errc::unavailable, node.address + " does not answer");
-  if (asked_[id] >= kPeerRequestsMax) co_return fail(Errc::overloaded, "too much is under way to " + node.address);
+  if (health_.is_down(id)) co_return fail(Errc::unavailable, node.address + " is unreachable");
+  if (asked_[id] >= kPeerRequestsMax)
+    co_return fail(Errc::overloaded, "too many requests in flight to " + node.address);
   ++asked_[id];
   const RingVersion asked_under = known().ring;
   auto answer = co_await env_.net.call(id, traffic, std::move(message), deadline);
@@ -105,14 +106,14 @@ Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMuta
   CO_TRY(const PeerMessage answer, co_await ask(to, what.message, deadline, traffic));
   if (const auto* late = std::get_if<Late>(&answer.body)) co_return late->above;
   if (std::holds_alternative<Done>(answer.body)) co_return kNoTimestamp;
-  co_return fail(Errc::corrupt, "a peer answers a write with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a write");
 }
 
 Task<Result<WritesTaken>> Replicas::write_all(const RingNode& peer, BytesView sized_mutations, Instant deadline,
                                               Traffic traffic) {
   CO_TRY(PeerMessage answer, co_await ask(peer, encode_writes(known(), sized_mutations), deadline, traffic));
   if (auto* taken = std::get_if<WritesTaken>(&answer.body)) co_return std::move(*taken);
-  co_return fail(Errc::corrupt, "a peer answers writes with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a batch of writes");
 }
 
 bool Replicas::enter_own(Mutation& placed, WriteWaiter& waiter) {
@@ -131,7 +132,7 @@ Status Replicas::is_member(Consistency level) const {
   const NodeId& own = member_.info.host_id;
   if (!ring()->has_left(own) && !is_said_dead(*ring(), own) && !was_let_go()) return {};
   auto left = unavailable(level, 1, 0);
-  left.error().detail = "this node has left its ring: ask another one";
+  left.error().detail = "this node has left its ring: connect to another node";
   return left;
 }
 
@@ -161,7 +162,7 @@ Task<Result<paxos::Answer>> Replicas::ask(const RingNode& acceptor, const Replic
   }
   CO_TRY(PeerMessage answer, co_await ask(acceptor, what.message, deadline));
   if (auto* agreed = std::get_if<paxos::Answer>(&answer.body)) co_return std::move(*agreed);
-  co_return fail(Errc::corrupt, "a peer answers a request of Paxos with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a Paxos request");
 }
 
 Task<Result<paxos::Answer>> Replicas::ask_own(paxos::Request request, const RequestContext& context) {
@@ -176,14 +177,14 @@ Task<Result<paxos::Answer>> Replicas::ask_own(paxos::Request request, const Requ
 Task<Status> Replicas::count(const RingNode& by, const CountCommand& command, Instant deadline) {
   CO_TRY(const PeerMessage answer, co_await ask(by, encode_count(known(), command), deadline));
   if (std::holds_alternative<Done>(answer.body)) co_return Status{};
-  co_return fail(Errc::corrupt, "a peer answers an increment with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a counter update");
 }
 
 Task<Result<Mutation>> Replicas::count_own(CountCommand command, const RequestContext& context) {
   const ShardId owner = shards_.owner_of(command.increments.token);
   auto remember = [&](Shard&) -> Task<Status> {
     if (member_.work[owner.raw].is_new_increment(command.id)) co_return Status{};
-    co_return fail(Errc::timeout, "this increment has come before");
+    co_return fail(Errc::timeout, "this counter update was already received");
   };
   CO_TRY_STATUS(co_await shards_.run_on(owner, remember));
   co_return co_await own_.count(std::move(command.increments), member_.generations.counter_epoch(), context);
@@ -192,17 +193,17 @@ Task<Result<Mutation>> Replicas::count_own(CountCommand command, const RequestCo
 Task<Status> Replicas::tell_owing(const RingNode& node, Instant deadline) {
   CO_TRY(const PeerMessage answer, co_await ask(node, encode_owing(known()), deadline));
   if (std::holds_alternative<Done>(answer.body)) co_return Status{};
-  co_return fail(Errc::corrupt, "a peer answers with something else than asked for");
+  co_return fail(Errc::corrupt, "unexpected response from a peer");
 }
 
 Task<Status> Replicas::tell_of_batch(const RingNode& node, const Bytes& record, Instant deadline) {
   CO_TRY(const PeerMessage answer, co_await ask(node, encode_batch_message(known(), record), deadline));
   if (std::holds_alternative<Done>(answer.body)) co_return Status{};
-  co_return fail(Errc::corrupt, "a peer answers a batch with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a logged batch");
 }
 
 Task<Status> Replicas::keep_for(const RingNode& node, const Mutation& mutation, Hints::Until until) {
-  if (is_self(node)) co_return fail(Errc::invalid, "this node keeps no hints for itself");
+  if (is_self(node)) co_return fail(Errc::invalid, "a node does not store hints for itself");
   co_return co_await member_.hints.keep(node.id, mutation, until);
 }
 
@@ -220,7 +221,7 @@ Task<Result<ReplicaAnswer>> Replicas::read(const RingNode& from, const PageComma
   }
   if (const auto* digest = std::get_if<PageDigest>(&answer.body); digest != nullptr && command.digest)
     co_return *digest;
-  co_return fail(Errc::corrupt, "a peer answers a read with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a read");
 }
 
 Task<Result<RowsTold>> Replicas::read_rows(const RingNode& peer, const RowsAsked& asked, Instant deadline) {
@@ -228,7 +229,7 @@ Task<Result<RowsTold>> Replicas::read_rows(const RingNode& peer, const RowsAsked
   CO_TRY(PeerMessage answer, co_await ask(peer, encode_rows_asked(known(), asked), deadline));
   speculation_.answered_in(now() - began);
   if (auto* told = std::get_if<RowsTold>(&answer.body)) co_return std::move(*told);
-  co_return fail(Errc::corrupt, "a peer answers a read with something else");
+  co_return fail(Errc::corrupt, "unexpected response from a peer to a read");
 }
 
 Task<Result<ReplicaAnswer>> Replicas::read_own(const PageCommand& command, Instant deadline) {
@@ -237,14 +238,14 @@ Task<Result<ReplicaAnswer>> Replicas::read_own(const PageCommand& command, Insta
   CO_TRY(ReplicaPage page, co_await own_.read_page(home_, command, context));
   if (!command.digest) co_return std::move(page);
   const TableRef known = table(command.table);
-  if (!known) co_return fail(Errc::invalid, "the table is gone");
+  if (!known) co_return fail(Errc::invalid, "the table was dropped or truncated");
   co_return PageDigest{digest_of(page, *known, seconds_now(), command.range.reversed)};
 }
 
 Task<Result<ReplicaAnswer>> Replicas::digest_own_range(const PageCommand& command, const RequestContext& context) {
   constexpr uint32_t kRowsAhead = 1024;
   const TableRef known = table(command.table);
-  if (!known) co_return fail(Errc::invalid, "the table is gone");
+  if (!known) co_return fail(Errc::invalid, "the table was dropped or truncated");
   CO_TRY(const auto read, co_await read_own_copy(shards_, home_, command.table, command.range, kRowsAhead, context));
   const auto hash = co_await digest_of_all(read->stream(), *known, seconds_now(), context);
   co_await read->close();
@@ -294,8 +295,8 @@ Task<void> Replicas::greet_until(NodeId node, Instant deadline) {
 // A peer that has not heard yet that this node has come refuses it as well: that one's ring is older.
 void Replicas::hear_refusal(const Error& error, const KnownVersions& theirs) {
   if (error.code != Errc::unauthorized || theirs.ring <= known().ring || member_.was_let_go.exchange(true)) return;
-  env_.log.error(
-      "ring", "this node has left its ring, or was let go while it did not answer, and owns nothing any more: stop it");
+  env_.log.error("ring",
+                 "this node has left its ring, or was removed while it was unreachable, and owns no data: stop it");
 }
 
 Greeting Replicas::own_greeting() const {
@@ -383,7 +384,7 @@ Task<Status> Replicas::wait_for_told_schema(Instant deadline) {
   const KnownVersions told{known().ring, newest_told_.schema};
   co_await catch_up(told, deadline);
   if (!is_behind(told)) co_return Status{};
-  co_return fail(Errc::timeout, "this node does not have the newest schema yet");
+  co_return fail(Errc::timeout, "this node does not have the latest schema yet");
 }
 
 Task<void> Replicas::spread_news(Instant deadline) {
@@ -422,17 +423,18 @@ Task<void> Replicas::catch_up(KnownVersions theirs, Instant deadline) {
 // have agreed, which `cancelled` says.
 Status Replicas::check_still(RingVersion under, Errc otherwise) const {
   if (member_.newest_ring.load() <= under.raw) return {};
-  return fail(otherwise, "the ring has changed meanwhile");
+  return fail(otherwise, "the ring changed during the request");
 }
 
 Status Replicas::check_known(const KnownVersions& theirs, bool is_of_batch) const {
   const KnownVersions ours = known();
   if (theirs.ring != ours.ring && !is_of_batch &&
       !PLANTED(older_ring_is_good_enough))  // whoever holds a batch need not own anything in it
-    return fail(Errc::stale_ring, "asked under version " + std::to_string(theirs.ring.raw) +
-                                      " of the ring, this node knows " + std::to_string(ours.ring.raw));
-  if (theirs.schema > ours.schema) return fail(Errc::stale_ring, "this node does not have the newest schema yet");
-  if (is_said_dead(*ring(), member_.info.host_id)) return fail(Errc::timeout, "this node is being let go as dead");
+    return fail(Errc::stale_ring, "the request is for version " + std::to_string(theirs.ring.raw) +
+                                      " of the ring, but this node has version " + std::to_string(ours.ring.raw));
+  if (theirs.schema > ours.schema) return fail(Errc::stale_ring, "this node does not have the latest schema yet");
+  if (is_said_dead(*ring(), member_.info.host_id))
+    return fail(Errc::timeout, "this node was declared dead and is being removed");
   return {};
 }
 
@@ -455,7 +457,7 @@ Task<Status> Replicas::owe_repair(Instant deadline) {
   member_.owes_repair = true;
   while (member_.owes_repair && !stopping_ && now() < deadline)
     (void)co_await stopped_.wait_until(now() + kBetweenLooks);
-  if (member_.owes_repair) co_return fail(Errc::timeout, "this node has not stored yet that it needs a repair");
+  if (member_.owes_repair) co_return fail(Errc::timeout, "this node has not yet recorded that it needs a repair");
   co_return Status{};
 }
 
@@ -465,9 +467,9 @@ Task<Bytes> Replicas::answer(PeerRequest request) {
   Bytes().swap(request.bytes);  // a write may wait long for its turn
   if (!message) co_return encode_refusal(known(), message.error());
   if (!ring()->find(request.from))
-    co_return encode_refusal(known(), {Errc::unauthorized, "the node that asks is not in the ring", {}});
+    co_return encode_refusal(known(), {Errc::unauthorized, "the requesting node is not in the ring", {}});
   if (member_.is_too_old)
-    co_return encode_refusal(known(), {Errc::unavailable, "this node's data directory is too old a copy", {}});
+    co_return encode_refusal(known(), {Errc::unavailable, "this node's data directory is an outdated copy", {}});
   if (auto* greeting = std::get_if<Greeting>(&message->body))
     co_return co_await welcome(request.from, std::move(*greeting), message->known);
   if (PLANTED(older_schema_is_good_enough)) message->known.schema = std::min(message->known.schema, known().schema);
@@ -516,7 +518,7 @@ Task<Result<Bytes>> Replicas::carry_out(PeerMessage message, Instant deadline) {
   }
   if (auto* command = std::get_if<CountCommand>(&message.body)) {
     PlacementRef placement = placement_of(command->increments.table);
-    if (!placement) co_return fail(Errc::invalid, "the table is gone");
+    if (!placement) co_return fail(Errc::invalid, "the table was dropped or truncated");
     CO_TRY_STATUS(co_await count_here(*this, std::move(placement), std::move(*command), context));
     co_return encode_done(known());
   }
@@ -532,7 +534,7 @@ Task<Result<Bytes>> Replicas::carry_out(PeerMessage message, Instant deadline) {
     CO_TRY_STATUS(co_await owe_repair(deadline));
     co_return encode_done(known());
   }
-  co_return fail(Errc::corrupt, "a peer's message asks for nothing");
+  co_return fail(Errc::corrupt, "a peer's message is not a request");
 }
 
 Task<Status> Replicas::hold(BatchBegun batch, const RequestContext& context) {

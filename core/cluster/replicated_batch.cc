@@ -35,7 +35,7 @@ struct Round {
   Bytes record;
   Instant deadline;
   size_t answered = 0, confirmed = 0;
-  std::string problem = "no answer in time";
+  std::string problem = "no response in time";
   Event told{};
 };
 
@@ -65,7 +65,7 @@ Task<Result<BatchHolders>> leave_batch_with_others(Replicas& replicas, Bytes rec
   }
   holders.confirmed = round->confirmed;
   if (holders.confirmed > 0 || holders.asked.empty()) co_return holders;
-  co_return fail(Errc::timeout, "the batch could not be left with other nodes: " + round->problem,
+  co_return fail(Errc::timeout, "cannot store the batch log on other nodes: " + round->problem,
                  Timeout{.write_type = WriteType::batch_log, .required = 1});
 }
 

@@ -12,7 +12,7 @@ static Task<Status> count_once(Replicas& replicas, PlacementRef placement, const
   const ReplicaNodes nodes = placement->replicas_of(command.increments.token);
   CO_TRY_STATUS(can_be_written(replicas, *placement, command.increments.token, command.level));
   const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
-  Status counted = fail(Errc::unavailable, "no replica can be reached that would count");
+  Status counted = fail(Errc::unavailable, "no replica is reachable for the counter update");
   for (const NodeIndex index : replicas.in_order(placement->ring(), nodes.owners)) {
     const RingNode& node = placement->ring().node(index);
     if (replicas.is_self(node)) co_return co_await count_here(replicas, placement, command, context);
@@ -33,7 +33,8 @@ Task<Status> count_on_replicas(Replicas& replicas, PlacementRef placement, Count
     }
     placement = co_await replicas.placement_after(std::move(placement), command.increments.table, context.deadline);
   }
-  co_return fail(Errc::unavailable, "the nodes of the ring disagree on who counts, or the table is gone");
+  co_return fail(Errc::unavailable,
+                 "the nodes disagree on the replicas of this counter, or the table was dropped or truncated");
 }
 
 Task<Status> count_here(Replicas& replicas, PlacementRef placement, CountCommand command,

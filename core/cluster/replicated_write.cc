@@ -137,7 +137,7 @@ void write_own(const RoundRef& round, NodeIndex own) {
 void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   Replicas& replicas = round->replicas;
   const RingNode& node = round->placement->ring().node(peer);
-  if (lags) return round->copied(peer, fail(Errc::overloaded, node.address + " is too far behind"));
+  if (lags) return round->copied(peer, fail(Errc::overloaded, node.address + " is lagging too far behind"));
   round->open.set(peer.raw);
   if (round->what.message.empty())
     return replicas.write_trips().send(peer, round->what.mutation, round->deadline, Traffic::data, round);
@@ -204,7 +204,7 @@ Task<Result<Mutation>> outcome_of(WriteRound& round) {
   const uint32_t received = round.quorum.received(), required = round.quorum.required();
   auto late = round.quorum.timed_out(
       round.placement->ring(),
-      "the write is known to be on " + std::to_string(received) + " of " + std::to_string(required) + " replicas",
+      "the write was acknowledged by " + std::to_string(received) + " of " + std::to_string(required) + " replicas",
       round.problem);
   if (round.outdated) late.error().code = Errc::stale_ring;
   co_return late;
@@ -240,7 +240,8 @@ Task<Result<Mutation>> write_by_newest_ring(Replicas& replicas, PlacementRef pla
     placement = co_await replicas.placement_after(std::move(placement), mutation.table, context.deadline);
   }
   if (last) co_return fail(*std::move(last));
-  co_return timed_out(0, 1, "the nodes of the ring disagree on who holds the data, or its table is gone");
+  co_return timed_out(0, 1,
+                      "the nodes disagree on the replicas of this partition, or the table was dropped or truncated");
 }
 
 Task<Status> write_above_all(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
@@ -248,7 +249,7 @@ Task<Status> write_above_all(Replicas& replicas, PlacementRef placement, Mutatio
   CO_TRY(Mutation again, co_await write_by_newest_ring(replicas, placement, std::move(mutation), level, context, manner,
                                                        std::move(round)));
   if (again.empty()) co_return Status{};
-  context.note("A replica has seen a later timestamp: sending the write above that");
+  context.note("A replica has seen a later timestamp; resending the write with a higher one");
   const auto written =
       co_await write_by_newest_ring(replicas, std::move(placement), std::move(again), level, context, {});
   co_return written ? Status{} : begun_before(fail(written.error()));
@@ -288,7 +289,7 @@ void restamp(Mutation& mutation, Timestamp at) {
 
 Status begun_before(Status written) {
   if (written || written.error().code != Errc::unavailable) return written;
-  return timed_out(0, 1, "the write has begun and goes on: " + written.error().detail);
+  return timed_out(0, 1, "the write has started and may still be applied: " + written.error().detail);
 }
 
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,

@@ -91,7 +91,7 @@ TypeRef element_key_type(const Type& multi_cell) {
 
 Status refuse_change_log(const Table& table) {
   if (!is_change_log(table.id)) return {};
-  return fail(Errc::invalid, table.keyspace + "." + table.name + " is a CDC log, which is only read: ALTER TABLE " +
+  return fail(Errc::invalid, table.keyspace + "." + table.name + " is a CDC log, which is read-only: ALTER TABLE " +
                                  base_name_of(table) + " WITH cdc = ... changes or removes it");
 }
 
@@ -101,16 +101,17 @@ Status check_change_log(const Table& base, const Schema& schema) {
   };
   if (const TableRef there = schema.table(base.keyspace, change_log_name(base.name));
       there && !is_change_log(there->id))
-    return refuse("there is a table " + there->name + " already");
+    return refuse("the table " + there->name + " already exists");
   if (is_data_set(base.id) || is_set_aside(base.name)) return refuse("it holds a data set");
   if (base.is_counter) return refuse("it has counters");
   if (base.is_compact) return refuse("it has COMPACT STORAGE");
   if (base.name.size() + kSuffix.size() > kTableNameCharsMax) return refuse("its name is too long");
   for (const Column* column : base.star())
-    if (column->name.starts_with(kOwnPrefix)) return refuse("names of columns that begin with cdc$ are the log's");
+    if (column->name.starts_with(kOwnPrefix))
+      return refuse("column names that begin with cdc$ are reserved for the log");
   const TableRef log = make_change_log(base, nullptr);
   if (const auto twice = std::ranges::adjacent_find(log->regulars, {}, &Column::name); twice != log->regulars.end())
-    return refuse("the log would have two columns " + twice->name);
+    return refuse("the log would have two columns named " + twice->name);
   Bytes encoded;
   ByteWriter out(encoded);
   encode_table(*log, out);

@@ -8,7 +8,7 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> too_wide() { return fail(Errc::function_failed, "decimals too far apart to compute with"); }
+std::unexpected<Error> too_wide() { return fail(Errc::function_failed, "the scales of the decimals differ too much"); }
 std::unexpected<Error> by_zero(const char* words) { return fail(Errc::function_failed, words); }
 
 int64_t precision(const BigInteger& value) {  // decimal digits; 1 for zero

@@ -63,7 +63,7 @@ Status decode_ranges(ByteReader& in, std::vector<RangeWrite>& ranges) {
     range.start = in.sized_bytes();
     range.end = in.sized_bytes();
     range.deletion = decode_deletion(in);
-    if (in.bad() || range.start >= range.end || range.deletion.none()) return malformed("a range deletes nothing");
+    if (in.bad() || range.start >= range.end || range.deletion.none()) return malformed("a range tombstone is empty");
   }
   return {};
 }
@@ -172,7 +172,7 @@ Result<Mutation> decode_mutation_body(const TableId& table, BytesView body) {
   mutation.given = (flags & kGiven) != 0;
   if (flags & kHasPartitionDeletion) {
     mutation.partition_deletion = decode_deletion(in);
-    if (mutation.partition_deletion.none()) return fail(Errc::corrupt, "mutation: empty partition deletion");
+    if (mutation.partition_deletion.none()) return fail(Errc::corrupt, "mutation: empty partition tombstone");
   }
   if (flags & kHasStaticRow) {
     mutation.static_row = in.sized_bytes();
@@ -180,7 +180,7 @@ Result<Mutation> decode_mutation_body(const TableId& table, BytesView body) {
   }
   TRY_STATUS(decode_ranges(in, mutation.ranges));
   TRY_STATUS(decode_rows(in, mutation.rows));
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "mutation: cut short, or something follows it");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "mutation: wrong length");
   return mutation;
 }
 

@@ -58,8 +58,7 @@ Status split_position(const Table& table, BytesView position, BytesView as_writt
     }
   }
   if (in.bad() || !in.done())
-    return fail(Errc::corrupt,
-                "key: the clustering of " + table.keyspace + "." + table.name + " does not fit its bytes");
+    return fail(Errc::corrupt, "key: the clustering of " + table.keyspace + "." + table.name + " is malformed");
   return {};
 }
 

@@ -233,18 +233,19 @@ static bool follows(const CellView& cell, const CellView& before) {
 
 Status validate_row(BytesView encoded) {
   RowReader reader{encoded};
-  if (!complex_deletions_are_in_order(reader)) return fail(Errc::corrupt, "row: collection deletions are out of order");
+  if (!complex_deletions_are_in_order(reader))
+    return fail(Errc::corrupt, "row: collection tombstones are out of order");
   CellView cell, before;
   bool any = !reader.liveness().none() || !reader.deletion().none() || !reader.complex_deletions().empty();
   for (bool first = true; reader.next(cell); first = false) {
     if (!first && !follows(cell, before)) return fail(Errc::corrupt, "row: cells are out of order");
     if (cell.kind == CellKind::counter && !counter_valid(cell.value))
-      return fail(Errc::corrupt, "row: a counter's shards make no sense");
+      return fail(Errc::corrupt, "row: a counter's shards are malformed");
     before = cell;
     any = true;
   }
-  if (reader.bad()) return fail(Errc::corrupt, "row: malformed or cut short");
-  if (!any) return fail(Errc::corrupt, "row: holds nothing");
+  if (reader.bad()) return fail(Errc::corrupt, "row: malformed or truncated");
+  if (!any) return fail(Errc::corrupt, "row: empty");
   return {};
 }
 

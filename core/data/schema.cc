@@ -226,7 +226,7 @@ Result<TableIndex> decode_index(ByteReader& in, const Table& table) {
   index.options = decode_map(in);
   if (in.bad() || part > static_cast<uint8_t>(IndexedPart::bits) || kind > static_cast<uint8_t>(IndexKind::blooming) ||
       table.find(index.column) == nullptr)
-    return fail(Errc::corrupt, "table: an index that makes no sense");
+    return fail(Errc::corrupt, "table: malformed index");
   index.part = static_cast<IndexedPart>(part);
   index.kind = static_cast<IndexKind>(kind);
   return index;
@@ -272,7 +272,7 @@ Result<TableRef> decode_table(ByteReader& in) {
   const uint8_t version = in.u8();
   if (version != kTableVersion && version != kIndexedTableVersion) return fail(Errc::corrupt, "table: unknown version");
   const BytesView id = in.bytes(16);
-  if (in.bad()) return fail(Errc::corrupt, "table: cut short");
+  if (in.bad()) return fail(Errc::corrupt, "table: truncated");
   table.id = uuid_from_bytes(id);
   table.keyspace = in.sized_bytes();
   table.name = in.sized_bytes();
@@ -297,7 +297,7 @@ Result<TableRef> decode_table(ByteReader& in) {
     table.indexes.push_back(std::move(index));
   }
   if (in.bad() || table.partition_key.empty())
-    return fail(Errc::corrupt, "table: cut short, or without a partition key");
+    return fail(Errc::corrupt, "table: truncated, or without a partition key");
   return std::make_shared<const Table>(std::move(table));
 }
 
@@ -323,7 +323,7 @@ Result<KeyspaceRef> decode_keyspace(ByteReader& in) {
     const std::string name = type->name;
     keyspace.types.emplace(name, std::move(type));
   }
-  if (in.bad()) return fail(Errc::corrupt, "keyspace: cut short");
+  if (in.bad()) return fail(Errc::corrupt, "keyspace: truncated");
   return std::make_shared<const Keyspace>(std::move(keyspace));
 }
 

@@ -218,7 +218,7 @@ void encode_type(const Type& type, ByteWriter& out) {
 }
 
 static Result<TypeRef> decode_type_at(ByteReader& in, int depth) {
-  if (depth > kParserDepthMax) return fail(Errc::corrupt, "type: nested too deep");
+  if (depth > kParserDepthMax) return fail(Errc::corrupt, "type: nested too deeply");
   const uint8_t kind = in.u8();
   if (kind == kCustom && !in.bad()) {
     std::string name(in.sized_bytes());
@@ -238,7 +238,7 @@ static Result<TypeRef> decode_type_at(ByteReader& in, int depth) {
   if (type.kind == TypeKind::vector) type.dimension = static_cast<uint32_t>(in.unsigned_vint());
   if (type.kind == TypeKind::tuple || type.kind == TypeKind::vector) type.frozen = true;
   const bool known = type.is_collection() || type.frozen || type.kind == TypeKind::user;
-  if (in.bad() || !known || parameters > in.left()) return fail(Errc::corrupt, "type: unknown kind, or cut short");
+  if (in.bad() || !known || parameters > in.left()) return fail(Errc::corrupt, "type: unknown kind, or truncated");
   for (uint64_t i = 0; i < parameters; ++i) {
     if (type.kind == TypeKind::user) type.field_names.emplace_back(in.sized_bytes());
     TRY(TypeRef parameter, decode_type_at(in, depth + 1));

@@ -13,7 +13,7 @@ constexpr size_t kBucketDigits = 5, kHashDigits = 8, kSha256Digits = 64;
 constexpr uint64_t kFormat = 1;
 
 std::unexpected<Error> wrong(const std::string& what) {
-  return fail(Errc::invalid, "this is no manifest of a data set: " + what);
+  return fail(Errc::invalid, "invalid data set manifest: " + what);
 }
 
 const JsonValue* member(const JsonValue& object, std::string_view name, JsonValue::Kind kind) {
@@ -32,7 +32,7 @@ Result<uint64_t> number_of(const JsonValue& object, const char* name, uint64_t m
     const auto read = std::from_chars(found->text.data(), end, number);
     if (read.ec == std::errc{} && read.ptr == end && number <= most) return number;
   }
-  return wrong(std::string("\"") + name + "\" is missing, or no number that can be");
+  return wrong(std::string("\"") + name + "\" is missing or not a valid number");
 }
 
 Result<std::string> text_of(const JsonValue& object, const char* name) {
@@ -50,9 +50,9 @@ Result<DataSetFile> decode_file(const JsonValue& entry, uint8_t bits) {
   TRY(file.sha256, text_of(entry, "sha256"));
   TRY(file.bytes, number_of(entry, "bytes"));
   TRY(file.rows, number_of(entry, "rows"));
-  if (!is_hash(file.sha256)) return wrong("a file's hash is none");
+  if (!is_hash(file.sha256)) return wrong("a file's hash is invalid");
   (void)std::from_chars(name.data(), name.data() + std::min(name.size(), kBucketDigits), file.bucket);
-  if (file.name() != name || file.bucket >> bits != 0) return wrong("a file's name does not say its bucket and hash");
+  if (file.name() != name || file.bucket >> bits != 0) return wrong("a file's name does not match its bucket and hash");
   return file;
 }
 

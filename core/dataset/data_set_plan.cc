@@ -16,8 +16,9 @@ std::string full_name(const std::string& keyspace, const std::string& table) { r
 Result<TableRef> table_in_use(const Schema& schema, const std::string& keyspace, const std::string& name) {
   const TableRef table = schema.table(keyspace, name);
   if (table && !is_system_keyspace(keyspace)) return table;
-  return fail(Errc::not_found, "there is no table " + full_name(keyspace, name) +
-                                   ": make it first, with the CREATE TABLE that the data set was built with");
+  return fail(Errc::not_found,
+              "there is no table " + full_name(keyspace, name) +
+                  ": create it first, with the CREATE TABLE statement that the data set was built with");
 }
 
 // The first column that one of them has and the other has not, or has otherwise; empty: there is none.
@@ -36,7 +37,7 @@ Status check_columns(const Table& set, const Table& table) {
   const std::string column = difference(table, set);
   if (column.empty() && set.is_compact == table.is_compact) return {};
   return invalid(
-      "the data set does not fit " + full_name(table.keyspace, std::string(name_in_use(table.name))) +
+      "the data set does not match " + full_name(table.keyspace, std::string(name_in_use(table.name))) +
       (column.empty() ? "" : ": column '" + column + "' is missing in one of them, or differs in type, kind or order"));
 }
 
@@ -95,7 +96,7 @@ Result<std::set<NodeId>> nodes_to_leave_out(const Schema& schema, const Table& s
   const std::string loading = "the data set " + set_name(set.id) + " is still loading: ";
   for (const std::string& address : nodes_behind(set, ring, self))
     if (!ring || std::ranges::count(without, address) == 0)
-      return fail(Errc::busy, loading + address + " lacks some of it; see ringlet dataset status" +
+      return fail(Errc::busy, loading + address + " does not have all of it yet; see ringlet dataset status" +
                                   (ring ? ", or switch --without " + address : ""));
   if (!ring) return left_out;
   for (const RingNode& node : ring->nodes())
@@ -105,8 +106,7 @@ Result<std::set<NodeId>> nodes_to_leave_out(const Schema& schema, const Table& s
   for (const Placement::Range& range : placement.ranges())
     if (const auto owners = placement.replicas_of(range).owners;
         !owners.empty() && std::ranges::all_of(owners, is_left_out))
-      return fail(Errc::busy,
-                  loading + "no node has the rows that " + ring->node(owners.front()).address + " is to hold");
+      return fail(Errc::busy, loading + "no node has the rows that belong on " + ring->node(owners.front()).address);
   return left_out;
 }
 
@@ -131,11 +131,13 @@ std::vector<DataSetFile> files_for(const NodeId& node, const DataSetManifest& ma
 
 Result<CatalogCommand> plan_load(const Schema& schema, const DataSetWish& wish, const DataSetManifest& manifest) {
   TRY(const TableRef table, table_in_use(schema, wish.keyspace, wish.table));
-  if (table->is_counter) return invalid(full_name(wish.keyspace, wish.table) + " counts: a data set is only read");
+  if (table->is_counter)
+    return invalid(full_name(wish.keyspace, wish.table) +
+                   " is a counter table, which cannot hold a read-only data set");
   TRY_STATUS(check_columns(*manifest.table, *table));
   const TableId id = data_set_id(wish.sha256);
   CatalogCommand command{schema.version, {}};
-  if (table->id == id) return invalid("the data set " + set_name(id) + " is in use already");
+  if (table->id == id) return invalid("the data set " + set_name(id) + " is already in use");
   const auto sets = sets_beside(schema, wish.keyspace, wish.table);
   if (const auto known = std::ranges::find(sets, id, &Table::id); known != sets.end()) {
     auto note = note_of(**known);
@@ -146,11 +148,11 @@ Result<CatalogCommand> plan_load(const Schema& schema, const DataSetWish& wish, 
       command.changes.push_back(PutTable{with_note(**known, *note)});
       return command;
     }
-    return invalid("the data set " + set_name(id) + " is there already: switch to it, or remove it first");
+    return invalid("the data set " + set_name(id) + " already exists: switch to it, or remove it first");
   }
   if (sets.size() + 1 >= kDataSetsMax)
     return invalid(full_name(wish.keyspace, wish.table) + " has " + std::to_string(sets.size()) +
-                   " sets beside the one in use: remove one first");
+                   " data sets besides the one in use: remove one first");
   Table set = *manifest.table;
   set.id = id;
   set.keyspace = wish.keyspace;
@@ -185,12 +187,12 @@ Result<TableRef> set_to_use(const Schema& schema, const std::string& keyspace, c
     const bool is_it =
         set.empty() ? note && note->stage == DataSetNote::Stage::waiting : set_name(one->id).starts_with(set);
     if (!is_it) continue;
-    if (found) return invalid("several data sets of " + full_name(keyspace, table) + " could be meant: name one");
+    if (found) return invalid("several data sets of " + full_name(keyspace, table) + " match: specify one");
     found = one;
   }
   if (found) return found;
   if (!set.empty() && set_name(now->id).starts_with(set)) return now;
-  return fail(Errc::not_found, set.empty() ? "no data set waits beside " + full_name(keyspace, table)
+  return fail(Errc::not_found, set.empty() ? "no data set is waiting to be used for " + full_name(keyspace, table)
                                            : full_name(keyspace, table) + " has no data set " + set);
 }
 
@@ -198,7 +200,7 @@ Result<TableRef> set_to_go_back_to(const Schema& schema, const std::string& keys
   TRY_STATUS(table_in_use(schema, keyspace, table));
   for (const TableRef& one : sets_beside(schema, keyspace, table))
     if (const auto note = note_of(*one); note && note->stage == DataSetNote::Stage::kept) return one;
-  return fail(Errc::not_found, "nothing is kept that " + full_name(keyspace, table) + " could go back to");
+  return fail(Errc::not_found, "there is no previous data set of " + full_name(keyspace, table) + " to go back to");
 }
 
 Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, DataSetNote::Stage stage,
@@ -231,7 +233,7 @@ Result<CatalogCommand> plan_switch(const Schema& schema, const Table& next, Data
 
 Result<CatalogCommand> plan_remove(const Schema& schema, const std::string& keyspace, const std::string& table,
                                    const std::string& set) {
-  if (set.empty()) return invalid("which data set of " + full_name(keyspace, table) + "? Name it");
+  if (set.empty()) return invalid("specify which data set of " + full_name(keyspace, table) + " to remove");
   TRY(const TableRef found, set_to_use(schema, keyspace, table, set));
   if (!is_set_aside(found->name)) return invalid("the data set " + set + " is in use: switch to another one first");
   return CatalogCommand{schema.version, {DropTable{keyspace, found->name}}};

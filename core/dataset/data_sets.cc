@@ -67,12 +67,12 @@ Task<Result<std::string>> DataSets::use(std::string keyspace, std::string table,
   const RingRef ring = co_await node_.catalog().ring();
   const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef now = schema.table(next->id);
-    if (!now) return fail(Errc::not_found, "the data set " + set_name(next->id) + " was removed meanwhile");
+    if (!now) return fail(Errc::not_found, "the data set " + set_name(next->id) + " was removed in the meantime");
     TRY(const auto left_out, nodes_to_leave_out(schema, *now, ring, node_.info().host_id, without));
     return plan_switch(schema, *now, before, left_out);
   };
   CO_TRY_STATUS(co_await propose(plan));
-  node_.env().log.info("data set", keyspace + "." + table + " is now the set " + set_name(next->id));
+  node_.env().log.info("data set", keyspace + "." + table + " now uses the data set " + set_name(next->id));
   co_return set_name(next->id);
 }
 
@@ -171,8 +171,8 @@ Task<void> DataSets::keep() {
     fetch.problem = brought.error().detail;
     fetch.wait = std::clamp(Duration{2 * fetch.wait.nanos}, kFirstWait, kLongestWait);
     fetch.next_try = node_.env().clock.now() + fetch.wait;
-    node_.env().log.warning("data set", full_name(*wanted->table) + ": the set " + set_name(wanted->table->id) +
-                                            " cannot be loaded, and is tried again: " + fetch.problem);
+    node_.env().log.warning("data set", full_name(*wanted->table) + ": the data set " + set_name(wanted->table->id) +
+                                            " failed to load and will be retried: " + fetch.problem);
   }
 }
 
@@ -205,7 +205,7 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
     return plan_ready(schema, set, node_.info().host_id, ring);
   };
   CO_TRY_STATUS(co_await propose(plan));
-  node_.env().log.info("data set", full_name(*wanted.table) + ": the set " + set_name(set) + " is loaded: " +
+  node_.env().log.info("data set", full_name(*wanted.table) + ": the data set " + set_name(set) + " is loaded: " +
                                        counted(manifest.rows, "row") + ", " + byte_size(manifest.bytes()));
   co_return Status{};
 }
@@ -237,13 +237,13 @@ Result<DataSetManifest> DataSets::read_manifest(DataSetSource& source, Bytes& sh
     if (text.size() > kDataSetManifestBytesMax) return fail(Errc::invalid, "the manifest of the data set is too large");
     if (piece.empty()) break;
   }
-  if (stopping_) return fail(Errc::cancelled, "the node stops");
+  if (stopping_) return fail(Errc::cancelled, "the node is shutting down");
   Sha256 hash;
   hash.add(text);
   Bytes found;
   MUST(from_hex(hash.finish_as_hex(), found));
   if (!sha256.empty() && sha256 != found)
-    return fail(Errc::invalid, "the source holds another data set by now: " + set_name(data_set_id(found)));
+    return fail(Errc::invalid, "the source now holds a different data set: " + set_name(data_set_id(found)));
   sha256 = found;
   return decode_data_set(text);
 }
@@ -270,9 +270,9 @@ Status DataSets::check_space(const std::vector<DataSetFile>& files) const {
   TRY(const DiskSpace space, node_.env().disk.space());
   const uint64_t free = space.free_bytes - std::min(space.free_bytes, space.total_bytes / 8);
   if (wanted <= free) return {};
-  return fail(Errc::no_space, "it needs " + byte_size(wanted) + ", and " + byte_size(free) +
-                                  " are free beside the eighth of the disk that stays so: make room, or remove a set "
-                                  "that is kept");
+  return fail(Errc::no_space,
+              "it needs " + byte_size(wanted) + ", but only " + byte_size(free) +
+                  " are available (an eighth of the disk is reserved): free some space, or remove an old data set");
 }
 
 Task<Status> DataSets::pace(uint64_t bytes, uint64_t bytes_per_second) {
@@ -287,7 +287,7 @@ Task<Status> DataSets::pace(uint64_t bytes, uint64_t bytes_per_second) {
   for (Instant now = clock.now(); now + millis(1) < when && !stopping_; now = clock.now())
     co_await executor.sleep_until(std::min(when, now + kLookUpAfter));
   co_await executor.yield_if_due();
-  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
   co_return Status{};
 }
 
@@ -316,8 +316,8 @@ Task<Result<uint64_t>> DataSets::mend(TableRef set) {
   const auto opened = co_await open(wanted.note.source, wanted.note.sha256);
   if (!opened)
     co_return fail(opened.error().code,
-                   "the data set is damaged, and cannot be fetched again: " + opened.error().detail +
-                       "; publish it to " + wanted.note.source + " once more, or load another one");
+                   "the data set is corrupt and cannot be fetched again: " + opened.error().detail +
+                       "; publish it to " + wanted.note.source + " again, or load another one");
   CO_TRY(const ManifestState own, co_await node_.local().manifest());
   Fetch fetch;
   for (const ManifestFile& old : damaged)
@@ -325,7 +325,7 @@ Task<Result<uint64_t>> DataSets::mend(TableRef set) {
       if (file.bucket == bucket_of(old.first_token, opened->manifest.bits))
         CO_TRY_STATUS(co_await add_file(wanted, *opened->source, file, own.id, fetch, old.id));
   node_.env().log.warning("data set",
-                          full_name(*set) + ": fetched " + counted(damaged.size(), "damaged file") + " again");
+                          full_name(*set) + ": fetched " + counted(damaged.size(), "corrupt file") + " again");
   co_return uint64_t{damaged.size()};
 }
 
@@ -375,7 +375,8 @@ Task<Result<uint32_t>> DataSets::copy(DataSetSource& source, const DataSetFile& 
     CO_TRY_STATUS(co_await pace(piece.size(), wanted.note.bytes_per_second));
   }
   if (at != file.bytes || hash.finish_as_hex() != file.sha256)
-    co_return fail(Errc::corrupt, file.name() + " at " + wanted.note.source + " is not what the manifest says");
+    co_return fail(Errc::corrupt,
+                   file.name() + " at " + wanted.note.source + " does not match the size or hash in the manifest");
   CO_TRY_STATUS(to->sync_now());
   to->drop_cached_now();  // or read_back() would see the page cache
   co_return checksum.value();
@@ -395,7 +396,7 @@ Task<Status> DataSets::read_back(const std::string& path, uint64_t bytes, uint32
     CO_TRY_STATUS(co_await pace(piece.size()));
   }
   if (found.value() == checksum) co_return Status{};
-  co_return fail(Errc::io, path + " does not hold what was written to it: is the medium damaged?");
+  co_return fail(Errc::io, path + " does not contain what was written to it: the disk may be faulty");
 }
 
 // --- committing ---------------------------------------------------------------------------------------------------------

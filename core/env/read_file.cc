@@ -7,7 +7,7 @@ Result<Bytes> read_file_now(Disk& disk, const std::string& path, uint64_t bytes_
   TRY(const auto file, disk.open(path, OpenMode::read));
   TRY(const uint64_t size, file->size_now());
   if (size > bytes_max)
-    return fail(Errc::corrupt, path + ": " + std::to_string(size) + " bytes are too many for what it should hold");
+    return fail(Errc::corrupt, path + ": " + std::to_string(size) + " bytes exceeds the size limit for this file");
   Bytes bytes(static_cast<size_t>(size), '\0');
   TRY(const size_t read, file->read_now(0, bytes));
   bytes.resize(read);

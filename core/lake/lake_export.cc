@@ -44,7 +44,7 @@ class TableExport {
     const std::string lock_path = path + "/.export" + writer_ + ".lock";
     const auto lock = disk_.lock(lock_path);
     if (!lock && lock.error().code == Errc::locked)
-      co_return fail(Errc::locked, "this part of " + path + " is being exported already");
+      co_return fail(Errc::locked, "this part of " + path + " is already being exported");
     if (!lock) co_return fail(lock.error());
     auto report = co_await run_locked(path);
     (void)disk_.remove(lock_path);
@@ -92,7 +92,7 @@ class TableExport {
       was_there_ = true;
       return {};
     }
-    if (record_.why_full.empty() && options_.full) record_.why_full = "it was asked for";
+    if (record_.why_full.empty() && options_.full) record_.why_full = "a full export was requested";
     if (record_.why_full.empty()) record_.why_full = open_before(*last);
     const bool is_full = !record_.why_full.empty();
     if (is_full) before_.clear();
@@ -117,7 +117,7 @@ class TableExport {
     for (const LakeRecord::Snapshot& known : last.snapshots) {
       auto snapshot = open_lake_snapshot(disk_, known.folder);
       const bool is_it = snapshot && hex_of(snapshot->id) == known.id && check_files(disk_, *snapshot, table_->id);
-      if (!is_it) return "the last export's snapshot " + known.folder + " is not there any more";
+      if (!is_it) return "the last export's snapshot " + known.folder + " no longer exists";
       before_.push_back(*std::move(snapshot));
     }
     return "";

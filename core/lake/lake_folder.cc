@@ -64,7 +64,7 @@ Status LakeFolder::find_last() {
     const std::string path = path_ + "/" + full + "/" + exports.front() + "/" + kRecord;
     TRY(const bool there, disk_.exists(path));
     if (!there)
-      return fail(Errc::corrupt, path + " is missing: nobody knows what that export holds; delete its folder");
+      return fail(Errc::corrupt, path + " is missing, so the contents of that export are unknown: delete its folder");
     TRY(const Bytes text, read_file_now(disk_, path, kRecordBytesMax));
     TRY(last_, decode_record(text, path));
     return {};
@@ -84,8 +84,8 @@ Status LakeFolder::begin(const LakeRecord& plan) {
     TRY(const LakeRecord other, decode_record(text, path));
     if (other.plan == plan.plan) return {};
     return fail(Errc::busy, unfinished() +
-                                " is half an export of other snapshots, or in another form: finish it with the "
-                                "command that began it, or delete that folder");
+                                " is an unfinished export of other snapshots or in another format: finish it with the "
+                                "command that started it, or delete that folder");
   }
   TRY_STATUS(disk_.make_directory(unfinished()));
   return publish_file(disk_, unfinished(), kPlan, encode_record(plan));

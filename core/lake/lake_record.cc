@@ -43,7 +43,7 @@ uint64_t number_in(const JsonValue& object, std::string_view name) {
 }
 
 std::unexpected<Error> no_record(const std::string& path) {
-  return fail(Errc::corrupt, path + " is not what an export wrote: delete the folder that it lies in");
+  return fail(Errc::corrupt, path + " is not a valid export record: delete the folder that contains it");
 }
 
 Result<JsonValue> parse_object(std::string_view text, const std::string& path) {
@@ -143,7 +143,7 @@ Result<LakeCounts> decode_counts(std::string_view text, const std::string& path)
 }
 
 std::string why_full_after(const LakeRecord& last, const LakeRecord& now) {
-  if (last.table_id != now.table_id) return "the table was made anew since the last export";
+  if (last.table_id != now.table_id) return "the table was recreated or truncated since the last export";
   if (last.format != now.format) return "the last export is in another format";
   if (last.columns != now.columns || last.layout != now.layout)
     return "the table's columns have changed since the last export";
@@ -158,11 +158,11 @@ Status check_follows(const LakeRecord& last, const LakeRecord& now) {
   };
   if (now.snapshots.size() < last.snapshots.size())
     return fail(Errc::invalid, now.table + " was last exported from " + std::to_string(last.snapshots.size()) +
-                                   " folders: the rows of a node that is left out would be gone. Name one of each "
-                                   "node, or say --full where the ring has fewer nodes now");
+                                   " folders: the rows of an omitted node would be missing. Specify one folder per "
+                                   "node, or use --full if the ring now has fewer nodes");
   if (newest(now) < newest(last))
     return fail(Errc::invalid, now.table + " was last exported from a newer snapshot, of " + newest(last) +
-                                   ": say --full to go back to this one");
+                                   ": use --full to go back to this one");
   return {};
 }
 

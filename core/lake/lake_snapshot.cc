@@ -48,7 +48,7 @@ std::string LakeSnapshot::path_of(const SnapshotFile& file) const {
 Result<LakeSnapshot> open_lake_snapshot(Disk& disk, const std::string& folder) {
   const std::string path = folder + "/manifest";
   TRY(const bool there, disk.exists(path));
-  if (!there) return fail(Errc::not_found, folder + " is no snapshot: it has no file named manifest");
+  if (!there) return fail(Errc::not_found, folder + " is not a snapshot: it has no file named manifest");
   TRY(const Bytes bytes, read_file_now(disk, path, kSnapshotManifestBytesMax));
   TRY(SnapshotManifest manifest, decode_snapshot(bytes, path));
   return LakeSnapshot{folder, std::move(manifest), hash64(bytes)};
@@ -58,7 +58,8 @@ Status check_files(Disk& disk, const LakeSnapshot& snapshot, const TableId& tabl
   for (const SnapshotFile& file : snapshot.files_of(table)) {
     const std::string path = snapshot.path_of(file);
     TRY(const uint64_t footer_hash, read_footer_hash(disk, path, file.bytes));
-    if (footer_hash != file.footer_hash) return fail(Errc::corrupt, path + ": not the file that was in the snapshot");
+    if (footer_hash != file.footer_hash)
+      return fail(Errc::corrupt, path + ": this is not the file that the snapshot recorded");
   }
   return {};
 }

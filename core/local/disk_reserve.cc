@@ -18,10 +18,10 @@ static uint64_t room_for(uint64_t reserve, uint64_t last, bool last_held) {
 
 Error DiskReserve::refusal() const {
   return {Errc::no_space,
-          "the disk of " + disk_.place() + " is full: writes are refused until " +
+          "the disk of " + disk_.place() + " is full: writes are rejected until " +
               std::to_string((room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20) +
-              " MiB are free there. Free some space, or DELETE, TRUNCATE or DROP what is not needed, or snapshots and "
-              "backups, which keep space taken: that goes on, and writes resume by themselves",
+              " MiB are free. Free some space, remove old snapshots and backups, or DELETE, TRUNCATE or DROP unneeded "
+              "data; these operations still work, and writes resume automatically",
           {}};
 }
 
@@ -87,7 +87,7 @@ void DiskReserve::take_all() {
   if (!taken && taken.error().code == Errc::no_space) return be_full();
   const State before = state_.exchange(taken ? State::held : State::none, std::memory_order_acq_rel);
   if (before == State::full)
-    log_.info(kComponent, "the disk of " + disk_.place() + " has space again: writes are taken as before");
+    log_.info(kComponent, "the disk of " + disk_.place() + " has free space again: writes are accepted");
   if (taken) last_held_ = take(kLastFile, last_bytes()).has_value();
 }
 

@@ -47,8 +47,8 @@ Result<ManifestState> manifest(SqliteDatabase& database) {
   TRY(auto identity, database.query("SELECT manifest, edits FROM identity"));
   TRY(const bool known, identity.step());
   if (!known || identity.bytes_at(0).size() != 16)
-    return fail(with_advice(Errc::corrupt, "metadata.db has lost its manifest's id",
-                            ": a start makes it anew from the other files"));
+    return fail(with_advice(Errc::corrupt, "metadata.db has no manifest ID",
+                            ": the next start rebuilds it from the other files"));
   state.id = uuid_from_bytes(identity.bytes_at(0));
   state.edits = identity.number_at(1);
   TRY(auto live, database.query("SELECT file, table_id, level, bytes, shard, shard_count, first_token, last_token "

@@ -48,7 +48,7 @@ Status set_up_local_schema(SqliteDatabase& database, const Uuid& manifest) {
   TRY(const int64_t application, pragma(database, "PRAGMA application_id"));
   if (format == 0 && application == 0) return make_tables(database, manifest);
   if (application != kApplicationId)
-    return fail(Errc::corrupt, "metadata.db is a database of another program: name the right --data directory");
+    return fail(Errc::corrupt, "metadata.db belongs to another program: check the --data directory");
   if (format != kLocalFormat)
     return fail(Errc::invalid, "metadata.db has format " + std::to_string(format) + ", " +
                                    (format > kLocalFormat ? "a newer" : "an older") +

@@ -10,7 +10,7 @@ Status check(SqliteDatabase& database) {
   if (found == "ok") return {};
   // A page that the disk does not show now is not damaged: nothing is rebuilt for that.
   if (auto cause = database.disk_error(); cause && cause->code != Errc::corrupt) return fail(*std::move(cause));
-  return fail(Errc::corrupt, "metadata.db is damaged: " + found);
+  return fail(Errc::corrupt, "metadata.db is corrupt: " + found);
 }
 
 // Ids begin at 1: 0 stands for "none" in the formats that hold them.

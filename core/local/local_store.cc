@@ -175,7 +175,7 @@ Status SqliteLocalStore::decide_now(Status (*call)(SqliteDatabase&, const Change
   if (manifest_undecided_ || is_undecided(change))
     return fail(
         Errc::io,
-        "metadata.db failed in the middle of a change, and nobody knows whether it took effect: restart the node");
+        "metadata.db failed during a change, and it is unknown whether the change took effect: restart the node");
   if (database_ == nullptr) TRY_STATUS(open_database());
   Status done = call(*database_, change);
   if (!vfs_.sync_failed() && !is_disk_failure(done)) return done;
@@ -206,7 +206,7 @@ Status SqliteLocalStore::open_database() {
     // Closing removes it: a name whose own sync failed once is saved by no later one. The next log's name is synced with it.
     opened->reset();
     TRY(left, env_.disk.exists(log));
-    if (left) return fail(Errc::io, "cannot remove " + log + ", which an earlier run left: look at the disk");
+    if (left) return fail(Errc::io, "cannot remove " + log + ", left by an earlier run: check the disk");
   }
 }
 
@@ -229,8 +229,8 @@ Status SqliteLocalStore::refuse_fresh_start() {
     TRY(const auto names, env_.disk.list(folder));
     const auto ours = std::ranges::find_if(names, is_of_a_node);
     if (ours != names.end())
-      return fail(Errc::corrupt, "metadata.db is missing or empty, and " + folder + "/" + *ours +
-                                     " is there: this node has lost its metadata");
+      return fail(Errc::corrupt, "metadata.db is missing or empty, but " + folder + "/" + *ours +
+                                     " exists: this node has lost its metadata");
   }
   return {};
 }
@@ -254,14 +254,14 @@ Status SqliteLocalStore::refuse_older(const SchemaLog::Content& kept, SchemaVers
                                       const ManifestState& manifest) {
   if (kept.version() > here) {
     return fail(Errc::corrupt,
-                "metadata.db has lost its last changes, or was put back from a copy: schema.log tells of " +
-                    std::to_string(kept.version().raw) + " changes of the schema where it has " +
+                "metadata.db has lost its latest changes or was restored from an older copy: schema.log records " +
+                    std::to_string(kept.version().raw) + " schema changes, but metadata.db has " +
                     std::to_string(here.raw));
   }
   if (kept.edits <= manifest.edits) return {};
   return fail(Errc::corrupt,
-              "metadata.db has lost its last changes, or was put back from a copy: schema.log tells of " +
-                  std::to_string(kept.edits) + " changes of which files and rows count where it has " +
+              "metadata.db has lost its latest changes or was restored from an older copy: schema.log records " +
+                  std::to_string(kept.edits) + " manifest changes, but metadata.db has " +
                   std::to_string(manifest.edits));
 }
 

@@ -23,7 +23,7 @@ std::optional<LoggedRecord> record_at(BytesView bytes, uint64_t offset) {
 }
 
 std::unexpected<Error> damaged_at(const std::string& path, uint64_t offset) {
-  return fail(Errc::corrupt, path + " is damaged at offset " + std::to_string(offset));
+  return fail(Errc::corrupt, path + " is corrupt at offset " + std::to_string(offset));
 }
 
 }  // namespace

@@ -137,9 +137,9 @@ Status mend_sqlite_log(Disk& disk, const std::string& path) {
   LogLook look(std::move(bytes));
   const std::vector<size_t> mended = look.run();
   if (look.damaged_at())
-    return fail(Errc::corrupt, path + " is damaged at offset " + std::to_string(*look.damaged_at()) +
-                                   ", and what was committed from there on cannot be read: a start makes "
-                                   "metadata.db anew from the other files");
+    return fail(Errc::corrupt,
+                path + " is corrupt at offset " + std::to_string(*look.damaged_at()) +
+                    ", and later commits cannot be read: the next start rebuilds metadata.db from the other files");
   for (const size_t at : mended) TRY_STATUS(file->write_now(at, look.byte_at(at)));
   return mended.empty() ? Status{} : file->sync_now();
 }

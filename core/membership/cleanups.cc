@@ -34,11 +34,12 @@ bool covers(const std::vector<TokenSpan>& outer, const std::vector<TokenSpan>& i
 
 Status check_may_drop(const CleanupParts& parts, const Table& table) {
   if (parts.stopping) return fail(Errc::cancelled, "the node is shutting down");
-  if (parts.snapshots.is_restoring()) return fail(Errc::busy, "a restore is under way: clean up when that has ended");
+  if (parts.snapshots.is_restoring())
+    return fail(Errc::busy, "a restore is in progress: run the cleanup when it has finished");
   const KeyspaceRef keyspace = parts.catalog.schema()->keyspace(table.keyspace);
   if (keyspace && parts.repairs != nullptr && parts.repairs->has_to_hand_over(*keyspace))
     return fail(Errc::busy,
-                "rows of " + table.keyspace + " are not with their new replicas yet: `ringlet repair` first");
+                "rows of " + table.keyspace + " have not reached their new replicas yet: run `ringlet repair` first");
   return {};
 }
 
@@ -98,8 +99,8 @@ Task<void> Cleanups::keep() {
     const bool failed = !done && !is_conflict(done.error().code) && done.error().code != Errc::not_found && !stopping_;
     pause = failed ? std::min(Duration{2 * pause.nanos}, kPauseMax) : kCleanupAfter;
     if (failed)
-      env_.log.warning(
-          "ring", "rows that other nodes own now are still here, their cleanup goes on later: " + done.error().detail);
+      env_.log.warning("ring", "the cleanup of rows that now belong to other nodes failed and will be retried: " +
+                                   done.error().detail);
   }
 }
 
@@ -111,7 +112,8 @@ Task<Status> Cleanups::clean_up_owed() {
     if (ring != ring_) co_return Status{};  // the table may have lost more meanwhile
     owed_.erase(id);
     co_await store();
-    if (owed_.empty()) env_.log.info("ring", "this node has dropped the rows that others own now");
+    if (owed_.empty())
+      env_.log.info("ring", "cleanup finished: this node dropped the rows that now belong to other nodes");
   }
   co_return Status{};
 }

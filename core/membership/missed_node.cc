@@ -41,23 +41,23 @@ Task<void> MissedNode::hear(TellMissed told) {
 }
 
 void MissedNode::tell() const {
-  env_.log.error("ring", "the nodes of a ring look at " + told_->address + " for one of theirs. " + what_it_means() +
-                             " " + what_to_do());
+  env_.log.error("ring", "the nodes of an existing ring expect one of their members at " + told_->address + ". " +
+                             what_it_means() + " " + what_to_do());
 }
 
 std::string MissedNode::what_it_means() const {
-  return std::string("This node has begun anew: its data directory is lost or not mounted. ") +
-         (closed_ ? "Its port for CQL is closed, so that no client takes it for the one that was here."
-                  : "What is written here will not be found there.");
+  return std::string("This node started with an empty data directory: the original one is lost or not mounted. ") +
+         (closed_ ? "Its CQL port is closed so that clients do not mistake it for the original node."
+                  : "Data written to this node will not reach the ring.");
 }
 
 std::string MissedNode::what_to_do() const {
   const std::string &address = told_->address, &there = told_->there;
-  return "Stop this node. Where its disk is only not mounted, mount it, and start again. Where the data is lost, start "
-         "with an empty --data, --join " +
+  return "Stop this node. If its disk is not mounted, mount it and start again. If the data is lost, start with an "
+         "empty --data, --join " +
          there + " and the --token that `ringlet invite --replace " + address +
-         "` prints there. To have a node of its own here: `ringlet decommission " + address +
-         "` there, and then begin with an empty --data.";
+         "` prints on that node. To run a standalone node here instead, run `ringlet decommission " + address +
+         "` on that node, then start with an empty --data.";
 }
 
 }  // namespace ringlet

@@ -98,9 +98,10 @@ Task<void> Repairs::ask_for_old_writes() {
   if (holder.empty()) no_old_writes_at_ = asked;
   const bool warns = !holder.empty() && env_.clock.now() >= warn_of_old_writes_at_;
   if (warns)
-    env_.log.warning("ring",
-                     "no deletion has been forgotten for a day, since node " + holder +
-                         " is away, is coming or going, owes a cleanup, or holds a logged batch that it cannot write");
+    env_.log.warning(
+        "ring",
+        "no tombstones have been purged for a day because node " + holder +
+            " is down, is joining or leaving, has a pending cleanup, or holds a logged batch that it cannot apply");
   if (holder.empty() || warns || warn_of_old_writes_at_ == kNever)
     warn_of_old_writes_at_ = env_.clock.now() + seconds(86400);
 }
@@ -255,7 +256,7 @@ void Repairs::show(Token next) {
 
 Task<Status> Repairs::run(TableRef table, RepairReport& report) {
   const PlacementRef placement = replicas_.placement_of(table->id);
-  if (!placement) co_return fail(Errc::invalid, "the table is gone");
+  if (!placement) co_return fail(Errc::invalid, "the table was dropped or truncated");
   RepairMark mark = marks_[table->id];
   if (mark.next.raw == INT64_MIN || mark.ring != placement->ring().version())
     marks_[table->id] = mark = {mark.through, now(), Token{INT64_MIN}, placement->ring().version()};
@@ -279,7 +280,7 @@ Task<Status> Repairs::run(TableRef table, RepairReport& report) {
 Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
   const std::function<Status()> may_go_on = [this]() -> Status {
     if (!stopping_ && !cancelled_) return {};
-    return fail(Errc::cancelled, "the repair was ended: the next one goes on from there");
+    return fail(Errc::cancelled, "the repair was stopped: the next repair resumes where it left off");
   };
   for (bool done = false; !done;) {
     CO_TRY_STATUS(may_go_on());

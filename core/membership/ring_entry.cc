@@ -10,7 +10,7 @@ static Result<RingEntry> decode(BytesView bytes) {
   RingEntry entry;
   for (auto* part : {&entry.through, &entry.token, &entry.cluster_name, &entry.ring}) *part = in.sized_bytes();
   if (in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: how this node came into its ring makes no sense");
+    return fail(Errc::corrupt, "metadata.db: the record of how this node joined its ring is corrupt");
   return entry;
 }
 
@@ -37,18 +37,18 @@ Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {
     if (is_in_ring && asked.token.empty()) co_return known;  // the node that began the ring looks for the others
     if (is_in_ring)
       co_return fail(Errc::config,
-                     "--token: this node has begun a ring of several, and has its data. To look for the others at a "
-                     "new address, --join alone will do");
+                     "--token: this node founded its ring and already has its data. To find the other nodes at a new "
+                     "address, use --join without --token");
     CO_TRY(const LocalStore::RaftLog log, co_await local.raft_log());
     CO_TRY(const LocalStore::Catalog catalog, co_await local.catalog());
     if (!log.raft.empty() || catalog.snapshot || !catalog.commands.empty())
       co_return fail(
           Errc::config,
-          "--join: this node has a ring of its own, with data: a node joins another one with an empty --data");
+          "--join: this node already has its own ring and data: to join another ring, start with an empty --data");
   }
   if (asked.token.empty()) asked.token = known.token;
   if (asked.token.empty())
-    co_return fail(Errc::config, "--join wants --token as well: `ringlet invite` prints one on a node of that ring");
+    co_return fail(Errc::config, "--join requires --token: run `ringlet invite` on a node of that ring to get one");
   CO_TRY_STATUS(co_await store_ring_entry(local, asked));
   co_return asked;
 }

@@ -79,9 +79,8 @@ Result<CatalogCommand> RingKeeper::put_in_place(const Ring& ring, const RingNode
   for (const RingNode& other : ring.nodes()) {
     if (other.id == moved.id || !other.is_at(moved.address, moved.peer_port)) continue;
     if (!replicas_->health().is_silent(other.id) && !replicas_->places().has_moved(other.id))
-      return fail(Errc::invalid, "the ring has another node at " + moved.address +
-                                     ", which answers there: each node needs an address of its own, which --listen or "
-                                     "--advertise names");
+      return fail(Errc::invalid, "another node of the ring is running at " + moved.address +
+                                     ": each node needs its own address; set it with --listen or --advertise");
     RingNode gone = other;
     gone.address = before.address;
     gone.peer_port = before.peer_port;

@@ -144,7 +144,7 @@ Result<AccessRef> decode_access(BytesView bytes) {
     std::string identity(in.sized_bytes());
     access->identities[std::move(identity)] = decode_role_id(in);
   }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "roles cut short or too long");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "the encoded roles have the wrong length");
   return access;
 }
 

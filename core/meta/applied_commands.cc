@@ -32,7 +32,7 @@ Result<AppliedCommands> apply_committed(CatalogState state, const raft::Output& 
   for (const raft::Entry& entry : output.apply) {
     const Bytes* proposal = std::get_if<Bytes>(&entry.content);
     if (proposal == nullptr) continue;
-    if (proposal->size() < kIdBytes) return fail(Errc::corrupt, "a change of the schema is cut short");
+    if (proposal->size() < kIdBytes) return fail(Errc::corrupt, "an encoded schema change is truncated");
     const Uuid id = uuid_from_bytes(BytesView(*proposal).substr(0, kIdBytes));
     const BytesView bytes = BytesView(*proposal).substr(kIdBytes);
     TRY(const CatalogCommand command, decode_command(bytes));

@@ -14,17 +14,17 @@ Ring::Ring(RingVersion version, std::vector<RingNode> nodes) : version_(version)
 
 Result<RingRef> Ring::make(RingVersion version, std::vector<RingNode> nodes) {
   if (nodes.size() > kRingNodesMax)
-    return fail(Errc::invalid, "a ring has at most " + std::to_string(kRingNodesMax) + " nodes");
+    return fail(Errc::invalid, "a ring can have at most " + std::to_string(kRingNodesMax) + " nodes");
   std::set<NodeId> ids;
   for (const RingNode& node : nodes)
     if (!ids.insert(node.id).second) return fail(Errc::invalid, "the ring has node " + to_string(node.id) + " twice");
   const RingRef ring(new Ring(version, std::move(nodes)));
   const std::span<const Position> positions = ring->positions();
   if (positions.size() > kRingTokensMax)
-    return fail(Errc::invalid, "a ring has at most " + std::to_string(kRingTokensMax) + " tokens");
+    return fail(Errc::invalid, "a ring can have at most " + std::to_string(kRingTokensMax) + " tokens");
   const auto twice = std::ranges::adjacent_find(positions, {}, &Position::token);
   if (twice != positions.end())
-    return fail(Errc::invalid, "two tokens of the ring are the same: " + std::to_string(twice->token.raw));
+    return fail(Errc::invalid, "the ring has a duplicate token: " + std::to_string(twice->token.raw));
   return ring;
 }
 
@@ -66,7 +66,7 @@ Result<RingNode> decode_node(ByteReader& in) {
   node.rack = in.sized_bytes();
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) node.tokens.push_back(Token{in.big<int64_t>()});
   if (in.bad() || state > static_cast<uint8_t>(RingNode::State::replacing))
-    return fail(Errc::corrupt, "a node of the ring makes no sense");
+    return fail(Errc::corrupt, "a ring node's entry is malformed");
   return node;
 }
 
@@ -85,7 +85,7 @@ Result<RingRef> Ring::decode(BytesView bytes) {
     nodes.push_back(std::move(node));
   }
   auto ring = Ring::make(version, std::move(nodes));
-  if (in.bad() || !in.done() || !ring) return fail(Errc::corrupt, "the list of the ring's nodes makes no sense");
+  if (in.bad() || !in.done() || !ring) return fail(Errc::corrupt, "the list of the ring's nodes is malformed");
   return ring;
 }
 

@@ -29,7 +29,7 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   plan.background_bytes = std::min(kBackgroundBytes, memory_bytes / 6);
   const size_t needed = bytes_needed(shards);
   if (memory_bytes < needed)
-    return fail(Errc::config, "--memory is too little for " + counted(shards, "shard") + ": give at least " +
+    return fail(Errc::config, "--memory is too small for " + counted(shards, "shard") + ": use at least " +
                                   std::to_string((needed + (1u << 20) - 1) >> 20) + "M instead of " +
                                   std::to_string(memory_bytes >> 20) + (shards > 1 ? "M, or fewer --shards" : "M"));
   // What is left goes by quarters: memtables; cache and prepared statements; requests; of the last one half is for reads under way,

@@ -62,8 +62,9 @@ Task<void> Node::keep_lost(SchemaRef before, SchemaRef after, std::vector<TableI
 
 void Node::note_left_over(const Status& done) {
   if (!done)
-    env_.log.warning("schema", "a change of the schema is in force, and not all of what it takes away is gone yet: " +
-                                   done.error().detail);
+    env_.log.warning("schema",
+                     "a schema change took effect, but some of the data that it drops could not be removed yet: " +
+                         done.error().detail);
 }
 
 Task<void> Node::tell_backups(SchemaRef after) { note_left_over(co_await backups_->schema_changes(std::move(after))); }
@@ -77,7 +78,7 @@ Task<void> Node::take_over(CatalogState before, CatalogState after) {
   }
   if (before.ring == after.ring) co_return;
   const Status met = co_await meet(after.ring);
-  if (!met) env_.log.warning("ring", "this node cannot take part in its ring: " + met.error().detail);
+  if (!met) env_.log.warning("ring", "this node cannot participate in its ring: " + met.error().detail);
 }
 
 // Carries out a change of the schema on every shard. The change is durable, so neither a full mailbox nor a disk that

@@ -22,14 +22,14 @@ static Task<Status> change(Env& env, LocalStore& local, std::string name, std::s
   role.login_since = SchemaVersion{schema->version.raw + 1};
   CatalogCommand command{schema->version, {PutRole{std::move(role)}}};
   CO_TRY_STATUS(co_await catalog->propose(std::move(command)));
-  env.log.warning("audit", "'" + name + "' was given a new password and is an administrator: by ringlet role recover");
+  env.log.warning("audit", "'" + name + "' was given a new password and made an administrator by ringlet role recover");
   co_return Status{};
 }
 
 Task<Status> recover_role(Env& env, std::string name, std::string password) {
   CO_TRY(const auto lock, env.disk.lock("LOCK"));
   CO_TRY(const bool there, env.disk.exists(std::string(LocalStore::kFile)));
-  if (!there) co_return fail(Errc::config, "there is no node in this directory: no metadata.db");
+  if (!there) co_return fail(Errc::config, "this is not a node's data directory: it has no metadata.db");
   RebuildReport report;
   CO_TRY(const auto local, co_await open_or_rebuild(env, report));
   const Status changed = co_await change(env, *local, std::move(name), std::move(password));

@@ -164,7 +164,7 @@ void LogFile::add(const LogLine& line) {
   if (descriptor_ < 0 || !is_kept(line)) return;
   LogLine kept = line;
   if (left_out_ > 0)
-    kept.text += " (" + std::to_string(left_out_) + " lines before this one are missing here: they were too many)";
+    kept.text += " (" + std::to_string(left_out_) + " earlier lines were dropped by the log's rate limit)";
   const std::string text = encode_log_line(kept);
   if (!may_write(text.size(), line.at)) {
     ++left_out_;

@@ -40,8 +40,7 @@ std::vector<std::string> prefixes_of(const std::string& path) {
 Result<bool> is_directory(const dirent& entry, int directory_fd, const std::string& path) {
   if (entry.d_type != DT_UNKNOWN) return entry.d_type == DT_DIR;
   struct stat about{};
-  if (fstatat(directory_fd, entry.d_name, &about, AT_SYMLINK_NOFOLLOW) != 0)
-    return system_failure(errno, "look at", path);
+  if (fstatat(directory_fd, entry.d_name, &about, AT_SYMLINK_NOFOLLOW) != 0) return system_failure(errno, "stat", path);
   return S_ISDIR(about.st_mode);
 }
 
@@ -75,7 +74,7 @@ Result<std::unique_ptr<OsDisk>> OsDisk::open(const std::string& root, Options op
     if (mkdir(prefix.c_str(), kDirectoryMode) != 0 && errno != EEXIST) {
       const int error_number = errno;  // a parent on a read-only or foreign file system is fine as long as it is there
       struct stat about{};
-      if (stat(prefix.c_str(), &about) != 0) return system_failure(error_number, "make the directory", prefix);
+      if (stat(prefix.c_str(), &about) != 0) return system_failure(error_number, "create the directory", prefix);
     }
   }
   const int fd = until_not_interrupted([&] { return ::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
@@ -101,15 +100,15 @@ Result<std::unique_ptr<File>> OsDisk::open(const std::string& path, OpenMode mod
 Result<bool> OsDisk::exists(const std::string& path) {
   if (faccessat(root_fd_, path.empty() ? "." : path.c_str(), F_OK, 0) == 0) return true;
   if (errno == ENOENT || errno == ENOTDIR) return false;
-  return system_failure(errno, "look for", full_path(path));
+  return system_failure(errno, "stat", full_path(path));
 }
 
 Result<bool> OsDisk::in_place() {
   struct stat mine{}, there{};
-  if (fstat(root_fd_, &mine) != 0) return system_failure(errno, "look at", root_);
+  if (fstat(root_fd_, &mine) != 0) return system_failure(errno, "stat", root_);
   if (stat(root_.c_str(), &there) == 0) return mine.st_ino == there.st_ino && mine.st_dev == there.st_dev;
   if (errno == ENOENT || errno == ENOTDIR) return false;
-  return system_failure(errno, "look for", root_);
+  return system_failure(errno, "stat", root_);
 }
 
 Status OsDisk::remove(const std::string& path) {
@@ -130,7 +129,7 @@ Status OsDisk::link(const std::string& from, const std::string& to) {
 
 Status OsDisk::make_one_directory(const std::string& path) {
   if (mkdirat(root_fd_, path.c_str(), kDirectoryMode) == 0 || errno == EEXIST) return {};
-  return system_failure(errno, "make the directory", full_path(path));
+  return system_failure(errno, "create the directory", full_path(path));
 }
 
 Status OsDisk::make_directory(const std::string& path) {
@@ -187,7 +186,7 @@ Result<std::vector<std::string>> OsDisk::list(const std::string& path) {
 Result<DiskSpace> OsDisk::space() {
   struct statvfs about{};
   if (until_not_interrupted([&] { return fstatvfs(root_fd_, &about); }) != 0)
-    return system_failure(errno, "ask for the free space of", root_);
+    return system_failure(errno, "get the free space of", root_);
   const auto unit = static_cast<uint64_t>(about.f_frsize);
   // As df counts its percentage: blocks that are free but reserved for others are neither used nor free.
   const uint64_t reserved = about.f_bfree - std::min(about.f_bfree, about.f_bavail);
@@ -197,7 +196,7 @@ Result<DiskSpace> OsDisk::space() {
 Result<std::unique_ptr<DirectoryLock>> OsDisk::lock(const std::string& path) {
   const int fd =
       until_not_interrupted([&] { return openat(root_fd_, path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kFileMode); });
-  if (fd < 0) return system_failure(errno, "open the lock", full_path(path));
+  if (fd < 0) return system_failure(errno, "open the lock file", full_path(path));
   if (until_not_interrupted([&] { return flock(fd, LOCK_EX | LOCK_NB); }) == 0) {
     write_holder(fd);
     return std::make_unique<OsDirectoryLock>(fd);

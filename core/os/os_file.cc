@@ -93,16 +93,16 @@ Status OsFile::sync_now() {
 
 Result<bool> OsFile::in_place_now() {
   struct stat mine{}, there{};
-  if (fstat(fd_, &mine) != 0) return system_failure(errno, "look at", path_);
+  if (fstat(fd_, &mine) != 0) return system_failure(errno, "stat", path_);
   if (fstatat(folder_fd_, path_.c_str() + behind_folder_, &there, 0) == 0)
     return mine.st_ino == there.st_ino && mine.st_dev == there.st_dev;
   if (errno == ENOENT || errno == ENOTDIR) return false;
-  return system_failure(errno, "look for", path_);
+  return system_failure(errno, "stat", path_);
 }
 
 Result<uint64_t> OsFile::size_now() {
   struct stat about{};
-  if (fstat(fd_, &about) != 0) return system_failure(errno, "look at", path_);
+  if (fstat(fd_, &about) != 0) return system_failure(errno, "stat", path_);
   return static_cast<uint64_t>(about.st_size);
 }
 

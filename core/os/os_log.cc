@@ -124,8 +124,8 @@ LogLine OsLog::next_unwritten() {
     --unwritten_;
     return next;
   }
-  const std::string missing = std::to_string(lost_) + (lost_ == 1 ? " line is" : " lines are") +
-                              " missing here: whoever takes this log was too slow for them";
+  const std::string missing = std::to_string(lost_) + (lost_ == 1 ? " line was" : " lines were") +
+                              " dropped here because the reader of this log was too slow";
   lost_ = 0;
   return {.number = next.number, .at = next.at, .level = LogLevel::warning, .component = "log", .text = missing};
 }

@@ -86,11 +86,11 @@ Server server_at(const std::string& text, uint16_t port) {
 
 Result<std::vector<Bytes>> ask(const Server& server, const std::string& name, DnsType type, int wait_ms) {
   uint16_t id = 0;
-  if (::getrandom(&id, sizeof id, 0) != sizeof id) return fail(Errc::io, "no random number");
+  if (::getrandom(&id, sizeof id, 0) != sizeof id) return fail(Errc::io, "cannot get a random number from the kernel");
   TRY(const Bytes question, encode_dns_question(id, name, type));
   const int fd = ::socket(server.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return fail(Errc::io, std::strerror(errno));
-  Result<std::vector<Bytes>> answer = fail(Errc::timeout, "no answer in time");
+  Result<std::vector<Bytes>> answer = fail(Errc::timeout, "no response in time");
   if (::sendto(fd, question.data(), question.size(), 0, reinterpret_cast<const sockaddr*>(&server.address),
                server.size) < 0)
     answer = fail(Errc::io, std::strerror(errno));
@@ -167,8 +167,8 @@ Result<std::vector<std::string>> resolve_host(const std::string& host, const Nam
     found = ask_all(servers, name, sources.wait_ms);
     if (!found.empty()) return found;
   }
-  return fail(Errc::not_found, "nobody knows the host '" + host + "' (asked: " + sources.hosts_file +
-                                   (asked.empty() ? "" : ", " + asked) + "): give its IP address");
+  return fail(Errc::not_found, "cannot resolve the host '" + host + "' (tried: " + sources.hosts_file +
+                                   (asked.empty() ? "" : ", " + asked) + "): use its IP address");
 }
 
 }  // namespace ringlet

@@ -23,7 +23,7 @@ constexpr BytesView kFlags{"\0\1", 2};
 
 // Null: a method that is read.
 const char* name_of_unread(ParquetCodec codec) {
-  constexpr const char* kNames[] = {nullptr, nullptr, nullptr, "LZO", "BROTLI", "the LZ4 of Hadoop", nullptr, nullptr};
+  constexpr const char* kNames[] = {nullptr, nullptr, nullptr, "LZO", "BROTLI", "Hadoop's LZ4", nullptr, nullptr};
   const auto number = static_cast<size_t>(codec);
   return number < std::size(kNames) ? kNames[number] : "an unknown method";
 }
@@ -76,17 +76,18 @@ struct ParquetPages::Header {
 };
 
 std::unexpected<Error> ParquetPages::wrong(const std::string& what) const {
-  return fail(Errc::corrupt, name_ + " is damaged: " + what);
+  return fail(Errc::corrupt, name_ + " is corrupt: " + what);
 }
 
 std::unexpected<Error> ParquetPages::foreign(const std::string& what) const {
   return fail(Errc::invalid, name_ + " has " + what +
-                                 ", which is not read here. DuckDB converts it: COPY (FROM 'a.parquet') TO 'b.parquet' "
-                                 "(COMPRESSION snappy)");
+                                 ", which is not supported. DuckDB can convert the file: COPY (FROM 'a.parquet') TO "
+                                 "'b.parquet' (COMPRESSION snappy)");
 }
 
 Status ParquetPages::begin(const ParquetChunk& chunk) {
-  if (const char* method = name_of_unread(chunk.codec)) return foreign(std::string("columns packed with ") + method);
+  if (const char* method = name_of_unread(chunk.codec))
+    return foreign(std::string("columns compressed with ") + method);
   chunk_ = chunk;
   page_entries_ = 0;
   words_.clear();
@@ -104,7 +105,7 @@ Status ParquetPages::advance() {
   --chunk_.entries;
   repetition_ = repetitions_.next();
   definition_ = definitions_.next();
-  if (repetitions_.bad() || definitions_.bad()) return wrong("a page's levels are cut short");
+  if (repetitions_.bad() || definitions_.bad()) return wrong("a page's levels are truncated");
   value_ = {};
   if (definition_ != leaf_.definition_max) return {};
   if (values_ == Values::plain) {
@@ -112,7 +113,7 @@ Status ParquetPages::advance() {
     return {};
   }
   const uint32_t index = indexes_.next();
-  if (indexes_.bad() || index >= words_.size()) return wrong("a page's values are cut short");
+  if (indexes_.bad() || index >= words_.size()) return wrong("a page's values are truncated");
   value_ = words_[index];
   return {};
 }
@@ -124,7 +125,7 @@ Result<BytesView> ParquetPages::next_plain(ByteReader& in) const {
                        : leaf_.type == ParquetType::fixed_bytes ? leaf_.value_bytes
                                                                 : in.little<uint32_t>();
   const BytesView value = in.bytes(bytes);
-  if (in.bad()) return wrong("a value is cut short");
+  if (in.bad()) return wrong("a value is truncated");
   return value;
 }
 
@@ -168,7 +169,7 @@ Result<ParquetPages::Header> ParquetPages::read_header() {
       }
     }
     if (in.bad()) {
-      if (read == chunk_.bytes || read < most || most >= kHeaderBytesMax) return wrong("a page's header is cut short");
+      if (read == chunk_.bytes || read < most || most >= kHeaderBytesMax) return wrong("a page's header is truncated");
       continue;
     }
     const auto size = static_cast<uint64_t>(in.position() - bytes.data());
@@ -186,13 +187,13 @@ Status ParquetPages::load_page() {
   Bytes stored;
   resize_for_overwrite(stored, static_cast<size_t>(header.packed_bytes));
   TRY(const size_t read, file_.read_now(chunk_.offset, stored));
-  if (read != stored.size()) return wrong("it is cut short");
+  if (read != stored.size()) return wrong("it is truncated");
   chunk_.offset += read;
   chunk_.bytes -= read;
-  if (header.crc && crc32_of(stored) != *header.crc) return wrong("a page's checksum does not hold");
+  if (header.crc && crc32_of(stored) != *header.crc) return wrong("a page fails its checksum");
   if (header.kind == Header::dictionary) {
     TRY_STATUS(unpack(stored, static_cast<size_t>(header.bytes), dictionary_));
-    if (header.entries > dictionary_.size()) return wrong("a dictionary is cut short");
+    if (header.entries > dictionary_.size()) return wrong("a dictionary is truncated");
     words_.clear();
     ByteReader in(dictionary_);
     for (uint64_t i = 0; i < header.entries; ++i) {
@@ -245,13 +246,13 @@ Status ParquetPages::unpack(Bytes& stored, size_t bytes, Bytes& out) const {
   } else if (chunk_.codec == ParquetCodec::zstd) {
     whole = unpack_zstd(stored, bytes, out);
   } else {
-    if (bytes / kPackedMost > stored.size()) return wrong("a page cannot be so large");
+    if (bytes / kPackedMost > stored.size()) return wrong("a page's uncompressed size is implausibly large");
     resize_for_overwrite(out, bytes);
     const int size =
         LZ4_decompress_safe(stored.data(), out.data(), static_cast<int>(stored.size()), static_cast<int>(bytes));
     whole = size >= 0 && static_cast<size_t>(size) == bytes;
   }
-  return whole && out.size() == bytes ? Status{} : wrong("a page cannot be unpacked");
+  return whole && out.size() == bytes ? Status{} : wrong("a page cannot be decompressed");
 }
 
 Status ParquetPages::begin_values(BytesView values, ParquetEncoding encoding) {
@@ -273,7 +274,7 @@ Status ParquetPages::begin_values(BytesView values, ParquetEncoding encoding) {
     indexes_.begin(in.bytes(in.little<uint32_t>()), 1);
   } else if (encoding == ParquetEncoding::dictionary || encoding == ParquetEncoding::old_dictionary) {
     const uint32_t bits = values.empty() ? 0 : in.u8();  // empty: all are null
-    if (bits > kIndexBitsMax) return wrong("numbers of a dictionary are too long");
+    if (bits > kIndexBitsMax) return wrong("dictionary indexes are too wide");
     indexes_.begin(in.rest(), bits);
   } else {
     return foreign("values in encoding " + std::to_string(static_cast<int>(encoding)));

@@ -231,7 +231,7 @@ class ParquetReader::Schema {
 
 Result<std::unique_ptr<ParquetReader>> ParquetReader::open(std::unique_ptr<File> file, std::string name) {
   std::unique_ptr<ParquetReader> reader(new ParquetReader(std::move(file), std::move(name)));
-  const auto wrong = [&reader] { return fail(Errc::corrupt, reader->name_ + " is damaged, or no Parquet file"); };
+  const auto wrong = [&reader] { return fail(Errc::corrupt, reader->name_ + " is corrupt or not a Parquet file"); };
   TRY(const uint64_t size, reader->file_->size_now());
   char tail[kTailBytes];
   if (size < kTailBytes + kParquetMagic.size()) return wrong();
@@ -310,7 +310,8 @@ Result<bool> ParquetReader::next() {
     const bool is_one = fields_[wanted.field].shape == ParquetField::Shape::one;
     if (is_one && !is_first) TRY_STATUS(wanted.pages[0].advance());
     for (const ParquetPages& pages : wanted.pages)
-      if (pages.ended()) return fail(Errc::corrupt, name_ + " is damaged: a column ends before its rows do");
+      if (pages.ended())
+        return fail(Errc::corrupt, name_ + " is corrupt: a column has fewer values than there are rows");
     if (!is_one) TRY_STATUS(read_elements(wanted));
   }
   return true;
@@ -326,7 +327,7 @@ Status ParquetReader::read_elements(Wanted& wanted) {
     elements.clear();
     wanted.is_null = pages.definition() < field.null_below;
     do {
-      if (elements.size() == kElementsMax) return fail(Errc::corrupt, name_ + ": a list is longer than any can be");
+      if (elements.size() == kElementsMax) return fail(Errc::corrupt, name_ + ": a list exceeds the maximum length");
       if (pages.definition() == leaf.stored.definition_max) {
         TRY(Bytes value, convert(leaf, pages.value()));
         elements.emplace_back(std::move(value));
@@ -355,7 +356,8 @@ Result<std::optional<Bytes>> ParquetReader::value(size_t number, const Type& typ
                                 : type.kind == TypeKind::list || type.kind == TypeKind::set ||
                                       (type.kind == TypeKind::vector && type.dimension == wanted.elements[0].size());
   if (!fits || wanted.elements.front().size() != wanted.elements.back().size())
-    return fail(Errc::invalid, std::string("a ") + (leaves == 2 ? "map" : "list") + " is no " + to_cql(type));
+    return fail(Errc::invalid,
+                std::string("a ") + (leaves == 2 ? "map" : "list") + " cannot be converted to " + to_cql(type));
   std::vector<std::optional<Bytes>> parts;
   for (size_t i = 0; i < wanted.elements[0].size(); ++i)
     for (size_t k = 0; k < leaves; ++k) {
@@ -364,7 +366,7 @@ Result<std::optional<Bytes>> ParquetReader::value(size_t number, const Type& typ
       if (element) {
         TRY(part, as_type(leaf[k], *element, *type.parameters[k]));
       }
-      if (!part) return fail(Errc::invalid, "null is no element of " + to_cql(type));
+      if (!part) return fail(Errc::invalid, "null is not allowed as an element of " + to_cql(type));
       parts.push_back(std::move(part));
     }
   return normalize(type, join_elements(type, std::vector<std::optional<BytesView>>(parts.begin(), parts.end())));
@@ -450,7 +452,7 @@ Result<std::optional<Bytes>> ParquetReader::as_type(const Leaf& leaf, Bytes valu
     TRY(const JsonValue json, parse_json(value));
     return from_json(type, json);
   }
-  if (!type.parameters.empty()) return fail(Errc::invalid, "a single value is no " + to_cql(type));
+  if (!type.parameters.empty()) return fail(Errc::invalid, "a single value cannot be converted to " + to_cql(type));
   const std::string shown = text_for(type.kind, leaf.kind, value);
   if (!is_text(type) && shown.find_first_not_of(" \t") == std::string::npos) return std::nullopt;
   TRY(Bytes parsed, parse_text(type.kind, shown));

@@ -26,8 +26,8 @@ void LiveRows::begin(FragmentStream& stream, Seconds now, bool reversed, uint32_
 
 Status LiveRows::too_many() const {
   return fail(Errc::tombstones, "Scanned over " + std::to_string(uint64_t{tombstones_max_} + 1) +
-                                    " tombstones; query aborted (see tombstone_failure_threshold): read less at once, "
-                                    "or delete whole ranges instead of rows and cells");
+                                    " tombstones; query aborted (see tombstone_failure_threshold): read a smaller "
+                                    "range, or delete ranges instead of single rows and cells");
 }
 
 Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, LiveItem& out) {

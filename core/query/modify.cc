@@ -192,8 +192,8 @@ class ModifyRun {
     CO_TRY(const ReadAnswer answer, co_await coordinator_.lock_and_read(command, level, locks_[i], context_));
     read_bytes_ += answer.page.bytes();
     if (const size_t most = bytes_of_all_max(kReadTimesMutation); i > 0 && read_bytes_ > most)
-      co_return fail(Errc::invalid, "the rows that this write has to read first are larger than " +
-                                        std::to_string(most >> 10) + " KiB: write fewer partitions at once");
+      co_return fail(Errc::invalid, "the rows that this write must read first exceed " + std::to_string(most >> 10) +
+                                        " KiB: write fewer partitions per statement");
     CO_TRY_STATUS(hold(read_bytes_));
     // As in Cassandra: increments count no tombstones, conditions and lists do.
     const uint32_t tombstones_max = work.table->is_counter ? UINT32_MAX : request_.tombstones_max;
@@ -216,7 +216,7 @@ class ModifyRun {
     if (context_.memory == nullptr || bytes <= kRequestBytesCharged) return {};
     memory_.set(0);
     if (bytes > kLargeRequestBytes && context_.memory->short_of(0))
-      return fail(Errc::overloaded, "writes under way fill the memory for requests: try again later");
+      return fail(Errc::overloaded, "concurrent writes are using all the request memory: try again later");
     memory_.set(bytes);
     return {};
   }

@@ -105,7 +105,7 @@ Task<Result<QueryResult>> Processor::prepare(std::string_view text, std::optiona
     context.trace->parameter("query", cql::hide_secrets(text));
   context.note("Parsing and preparing the statement");
   CO_TRY(const auto statement, plan_for(client.identity, text, keyspace));
-  context.note("Keeping the prepared statement");
+  context.note("Caching the prepared statement");
   // Another client may have prepared the same text before the table changed, and still go by the metadata of then.
   Bytes first_result_id;
   auto keep = [&](Shard&) -> Task<Status> {
@@ -164,7 +164,7 @@ void name_table(std::string& damage, const Schema& schema) {
   const size_t at = damage.find(kFolder);
   const auto id = at == std::string::npos ? std::nullopt : parse_uuid(damage.substr(at + kFolder.size(), 36));
   if (const TableRef table = id ? schema.table(*id) : nullptr)
-    damage.insert(0, table->keyspace + "." + table->name + " is damaged: ");
+    damage.insert(0, table->keyspace + "." + table->name + " is corrupt: ");
 }
 
 }  // namespace
@@ -177,7 +177,7 @@ void Processor::note_end(Instant begun, const PreparedStatement& statement, cons
     done.error().detail += " (after " + time_span(static_cast<double>(took.nanos) / 1e9) + ")";
     const Timeout& timeout = timeout_of(done.error());
     const bool waited_for_replicas = timeout.required || !timeout.late_nodes.empty();
-    if (!waited_for_replicas) done.error().detail += ": ask for less at once";
+    if (!waited_for_replicas) done.error().detail += ": request less data per statement";
   }
   if (!done && done.error().code == Errc::corrupt) name_table(done.error().detail, *schema());
   services_.troubles.ended(
@@ -255,7 +255,7 @@ static Result<TableRef> table_to_read(const TableRef& planned, std::optional<Byt
   if (before && before->keyspace == planned->keyspace && name_in_use(before->name) == name_in_use(planned->name) &&
       std::ranges::equal(before->star(), planned->star(), same_number))
     return before;
-  return fail(Errc::invalid, "the data set this query began in is gone: run it again");
+  return fail(Errc::invalid, "the data set that this query started on was removed: run the query again");
 }
 
 static RequestContext with_timeout(const RequestContext& context, std::optional<int64_t> timeout_ns) {

@@ -109,7 +109,7 @@ Status refuse_read_only(const Table& table) {
   if (!is_data_set(table.id)) return refuse_change_log(table);
   return fail(Errc::invalid,
               table.keyspace + "." + table.name +
-                  " holds a data set, which is only read: `ringlet dataset` builds and loads the next one");
+                  " holds a data set, which is read-only: use `ringlet dataset` to build and load a new one");
 }
 
 Status check_batch(BatchRequest::Kind kind, const std::vector<const cql::ModifyPlan*>& statements,
@@ -198,10 +198,9 @@ Status hold_plan(const PreparedRef& statement, MemoryShare& plans) {
   if (bytes <= kLargeRequestBytes)
     plans.set(bytes);
   else if (!plans.grow_to(bytes))
-    return fail(Errc::overloaded,
-                "the plans of this request need " + std::to_string(bytes >> 10) +
-                    " KiB, more than is free of the memory for requests: prepare its statements, send fewer values "
-                    "or statements at once, or try again later");
+    return fail(Errc::overloaded, "the query plans of this request need " + std::to_string(bytes >> 10) +
+                                      " KiB, more request memory than is available: prepare its statements, send fewer "
+                                      "values or statements per request, or try again later");
   return {};
 }
 

@@ -113,7 +113,7 @@ class SelectRun {
         "Read " + counted(rows_live_, "live row") + " and " + counted(tombstones_, "tombstone") + " of " +
         counted(partitions_, "partition") + " from " + counted(counts_.memtables, "memtable") + " and " +
         counted(counts_.sstables - counts_.filtered, "sstable") + "; " + counted(counts_.filtered, "sstable") +
-        " skipped by their filter, " + std::to_string(counts_.out_of_range) + " out of range");
+        " skipped by Bloom filters, " + std::to_string(counts_.out_of_range) + " out of range");
   }
 
   // Partitions that are named come in the order of their keys' values, which their prefixes do not tell: earlier pages
@@ -151,9 +151,9 @@ class SelectRun {
     const Instant patience = std::min(context_.deadline, context_.clock.now() + seconds(kScanWaitSecondsMax));
     while (!reading_.grow_to(bytes)) {
       if (!co_await budget->freed().wait_until(patience))
-        co_return fail(
-            Errc::overloaded,
-            "scans and answers under way fill the memory for requests: try again later, or scan less at once");
+        co_return fail(Errc::overloaded,
+                       "concurrent scans and responses are using all the request memory: try again later, or run fewer "
+                       "scans concurrently");
     }
     co_return Status{};
   }
@@ -364,7 +364,8 @@ class SelectRun {
     co_return Status{};
   }
   static std::unexpected<Error> no_memory() {
-    return fail(Errc::overloaded, "answers under way fill the memory for requests: use paging, or try again later");
+    return fail(Errc::overloaded,
+                "concurrent responses are using all the request memory: use paging, or try again later");
   }
 
   Status check_size() {
@@ -378,9 +379,9 @@ class SelectRun {
     return !paged_ && wanted_memory(more_bytes) + reading_.held() > context_.memory->bytes() / 8 * 7;
   }
   std::unexpected<Error> too_large(size_t bytes) const {
-    const char* advice = request_.bound.nearest ? "the nearest rows come in one page: ask for fewer rows or columns"
+    const char* advice = request_.bound.nearest ? "ANN results are returned in one page: select fewer rows or columns"
                                                 : "use paging, or a LIMIT";
-    return answer_too_large("the answer is larger than " + std::to_string(bytes >> 10) + " KiB: " + advice);
+    return answer_too_large("the response is larger than " + std::to_string(bytes >> 10) + " KiB: " + advice);
   }
 
   // --- the nearest rows: a heap of LIMIT of them, the farthest on top ---

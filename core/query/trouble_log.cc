@@ -39,7 +39,7 @@ void TroubleLog::tell_slow(Duration took, const Asked& asked, const Error* error
   const std::string asked_by = " by " + std::string(asked.name) + " from " + std::string(asked.address);
   std::string shown = cql::hide_passwords(asked.statement);
   if (shown.size() > kLogStatementBytesMax) shown = shown.substr(0, kLogStatementBytesMax) + "...";
-  if (asked.further_statements > 0) shown += " and " + counted(asked.further_statements, "further statement");
+  if (asked.further_statements > 0) shown += " and " + counted(asked.further_statements, "more statement");
   if (!asked.keyspace.empty()) shown.insert(0, "in " + std::string(asked.keyspace) + ": ");
   const std::string shape = cql::without_constants(shown);
   lock();
@@ -54,8 +54,8 @@ void TroubleLog::tell_slow(Duration took, const Asked& asked, const Error* error
   if (!news) return;
   const std::string late = error != nullptr ? ringlet::late_nodes(*error) : std::string();
   env_.log.warning("query", "took " + span_of(took) + (error != nullptr ? " and failed" : "") +
-                                (late.empty() ? "" : ", with no answer in time from " + late) + ", asked" + asked_by +
-                                ": " + shown);
+                                (late.empty() ? "" : ", with no response in time from " + late) + ", requested" +
+                                asked_by + ": " + shown);
 }
 
 void TroubleLog::note_late(const std::string& nodes) {
@@ -91,7 +91,7 @@ std::string TroubleLog::tell_late() {
   lock();
   for (auto& [nodes, late] : late_)
     if (const uint64_t times = std::exchange(late.times, 0); times > 0)
-      told += ", " + std::to_string(times) + (told.empty() ? " of them" : "") + " without an answer from " + nodes;
+      told += ", " + std::to_string(times) + (told.empty() ? " of them" : "") + " without a response from " + nodes;
   unlock();
   return told;
 }
@@ -106,9 +106,9 @@ void TroubleLog::tell_slow_again() {
   unlock();
   for (const auto& [shape, slow] : again)
     env_.log.warning("query", "took up to " + span_of(slow.longest) + ", " + counted(slow.times, "time") +
-                                  " within the last minute, asked last" + slow.asked_by + ": " + slow.shown);
+                                  " within the last minute, last requested" + slow.asked_by + ": " + slow.shown);
   if (left_out > 0)
-    env_.log.warning("query", counted(left_out, "further slow statement") + " of the last minute left out here");
+    env_.log.warning("query", counted(left_out, "more slow statement") + " in the last minute not logged");
 }
 
 void TroubleLog::tell_damage(const Error& error) {
@@ -116,7 +116,7 @@ void TroubleLog::tell_damage(const Error& error) {
   const bool news = damaged_.size() < kDamagedFilesTold && damaged_.insert(file_in(error.detail)).second;
   unlock();
   if (!news) return;
-  env_.log.error("storage", "a read met damage, as each will that needs the same part: " + error.detail);
+  env_.log.error("storage", "a read failed on corrupt data, as will every read of the same part: " + error.detail);
   if (on_damage) on_damage();
 }
 
@@ -127,8 +127,8 @@ void TroubleLog::tell_counted() {
     env_.log.warning("query", counted(count, "request") + " timed out within the last minute" + tell_late());
   if (const uint32_t count = take(refused_); count > 0)
     env_.log.warning("query", counted(count, "request") +
-                                  " refused within the last minute, since the node had more to do than it could: send "
-                                  "fewer at once, or give it more --memory");
+                                  " rejected within the last minute because the node was overloaded: send fewer "
+                                  "concurrent requests, or increase --memory");
 }
 
 Task<void> TroubleLog::keep() {

@@ -58,12 +58,12 @@ void Raft::take(const Propose& propose) {
   const Leading* leading = std::get_if<Leading>(&role_);
   if (leading == nullptr) {
     const std::optional<NodeId> leader = this->leader();
-    if (!leader) return refuse(Errc::unavailable, "no node leads the ring");
+    if (!leader) return refuse(Errc::unavailable, "the ring has no leader");
     return send(*leader, {ballot_.term, Forward{propose.command}});
   }
-  if (leading->heir) return refuse(Errc::busy, "the ring's leadership is being handed over");
+  if (leading->heir) return refuse(Errc::busy, "a leadership transfer is in progress");
   if (log_.command_bytes_after(committed_) + propose.command.size() > kRaftUncommittedBytesMax)
-    return refuse(Errc::overloaded, "too many changes wait for a majority of the ring's nodes");
+    return refuse(Errc::overloaded, "too many changes are waiting for a majority of the ring's nodes");
   append(propose.command);
   output_.proposed = log_.last();
 }

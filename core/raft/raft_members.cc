@@ -35,8 +35,9 @@ void Raft::meet_members() {
 
 std::optional<Error> Raft::objection_to(const Members& wanted) const {
   const auto invalid = [](const char* why) { return Error{Errc::invalid, why, {}}; };
-  if (wanted.voters.empty()) return invalid("a ring needs a voter");
-  if (wanted.voters.size() + wanted.learners.size() > kRingNodesMax) return invalid("the ring is full");
+  if (wanted.voters.empty()) return invalid("a ring needs at least one voter");
+  if (wanted.voters.size() + wanted.learners.size() > kRingNodesMax)
+    return invalid("the ring has the maximum number of nodes");
   std::set<NodeId> all = wanted.voters;
   for (const std::set<NodeId>& more : {wanted.learners, members().voters, members().learners})
     all.insert(more.begin(), more.end());
@@ -45,21 +46,22 @@ std::optional<Error> Raft::objection_to(const Members& wanted) const {
     const Standing before = standing_of(node, members()), after = standing_of(node, wanted);
     if (before == after) continue;
     ++changes;
-    if (before == Standing::none && after == Standing::voter) return invalid("a node learns the log before it votes");
+    if (before == Standing::none && after == Standing::voter)
+      return invalid("a node must be a Raft learner before it becomes a voter");
     const auto& peers = std::get<Leading>(role_).peers;
     if (before == Standing::learner && after == Standing::voter && peers.at(node).match < committed_)
-      return Error{Errc::busy, "the node has not learned the whole log yet", {}};
+      return Error{Errc::busy, "the node has not caught up with the Raft log yet", {}};
   }
-  if (changes != 1) return invalid("one member changes at a time");
+  if (changes != 1) return invalid("only one member can change at a time");
   return std::nullopt;
 }
 
 void Raft::take(const ChangeMembers& change) {
   if (!leads() && is_alone()) campaign(false);
-  if (!leads()) return refuse(Errc::unavailable, "this node does not lead the ring");
+  if (!leads()) return refuse(Errc::unavailable, "this node is not the ring's leader");
   // Before its own first entry is committed a leader may not know of a change that is.
   if (log_.term_at(committed_) != ballot_.term || log_.members_since() > committed_)
-    return refuse(Errc::busy, "another change of the ring's members is under way");
+    return refuse(Errc::busy, "another membership change is in progress");
   if (auto objection = objection_to(change.members)) {
     output_.refused = std::move(objection);
     return;
@@ -70,9 +72,9 @@ void Raft::take(const ChangeMembers& change) {
 
 void Raft::take(const HandOver& hand_over) {
   Leading* leading = std::get_if<Leading>(&role_);
-  if (leading == nullptr) return refuse(Errc::unavailable, "this node does not lead the ring");
+  if (leading == nullptr) return refuse(Errc::unavailable, "this node is not the ring's leader");
   if (hand_over.to == self_ || !members().voters.contains(hand_over.to))
-    return refuse(Errc::invalid, "leadership goes to another voter");
+    return refuse(Errc::invalid, "leadership can only be transferred to another voter");
   leading->heir = hand_over.to;
   if (leading->peers.at(hand_over.to).match == log_.last().index) send(hand_over.to, {ballot_.term, TakeOver{}});
 }

@@ -138,7 +138,7 @@ class Decoder {
 };
 
 std::unexpected<Error> senseless(const char* what) {
-  return fail(Errc::corrupt, std::string("the bytes of ") + what + " make no sense");
+  return fail(Errc::corrupt, std::string("cannot decode ") + what + ": it is malformed");
 }
 
 }  // namespace
@@ -176,14 +176,14 @@ Result<Stored> decode_state(BytesView bytes) {
   if (PLANTED(raft_vote_forgotten)) stored.ballot.vote.reset();
   stored.applied.at = in.position();
   if ((flags & 2) != 0) stored.applied.members = in.members();
-  if (version != kStateVersion || !in.ok()) return senseless("what is stored of the ring's log");
+  if (version != kStateVersion || !in.ok()) return senseless("the stored Raft state");
   return stored;
 }
 
 Result<Entry> decode_entry(LogIndex index, BytesView bytes) {
   Decoder in(bytes);
   Entry entry = in.entry(index);
-  if (!in.ok()) return senseless("an entry of the ring's log");
+  if (!in.ok()) return senseless("a Raft log entry");
   return entry;
 }
 
@@ -212,9 +212,9 @@ Result<Message> decode_message(BytesView bytes) {
   } else if (kind == kForward) {
     message.body = Forward{in.text()};
   } else if (kind != kTakeOver) {
-    return senseless("a message of the ring's log");
+    return senseless("a Raft message");
   }
-  if (!in.ok()) return senseless("a message of the ring's log");
+  if (!in.ok()) return senseless("a Raft message");
   return message;
 }
 

@@ -33,7 +33,7 @@ Result<std::array<int64_t, n>> decode_numbers(BytesView bytes, std::string_view 
   std::array<int64_t, n> numbers;
   for (int64_t& number : numbers) number = in.big<int64_t>();
   if (in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the setting " + std::string(name) + " is not what it should be");
+    return fail(Errc::corrupt, "metadata.db: the setting " + std::string(name) + " is corrupt");
   return numbers;
 }
 
@@ -112,8 +112,10 @@ Task<Status> ClockMark::settle() {
   // In a ring such data is of a peer whose clock is fast, and more of it comes: later writes go on above.
   CO_TRY(const auto in_ring, co_await local_.setting("in-ring"));
   if (in_ring && newest().raw <= now.raw + kClocksApartMicros) co_return Status{};
-  env_.log.warning(kComponent, "the clock is right now, and there is data from " + time_text_of(newest()) +
-                                   ": newer writes do not win over it. `ringlet clock repair` brings it down to now");
+  env_.log.warning(kComponent, "the clock is now trusted, but there is data with a timestamp of " +
+                                   time_text_of(newest()) +
+                                   ", which new writes cannot overwrite. Run `ringlet clock repair` to lower such "
+                                   "timestamps to the current time");
   auto forget = [now](Shard& shard) -> Task<Status> {
     shard.order.forget_future(now);
     co_return Status{};
@@ -131,12 +133,11 @@ bool ClockMark::behind() const {
 void ClockMark::warn_if_behind() {
   const bool behind = this->behind();
   if (behind && !warned_)
-    env_.log.warning(kComponent, "the clock says " + time_text_of(env_.clock.wall()) + ", and there is data from " +
-                                     time_text_of(newest()) +
-                                     ": one of them is wrong. Writes count on from the data's time until the clock is "
-                                     "set, or known to be right: "
-                                     "by NTP, or `ringlet clock trust`");
-  if (!behind && warned_) env_.log.info(kComponent, "the clock has caught up with the data, or is known to be right");
+    env_.log.warning(kComponent, "the clock reads " + time_text_of(env_.clock.wall()) +
+                                     ", but there is data with a timestamp of " + time_text_of(newest()) +
+                                     ": one of them is wrong. Write timestamps continue from the data's time until the "
+                                     "clock is set or becomes trusted, through NTP or `ringlet clock trust`");
+  if (!behind && warned_) env_.log.info(kComponent, "the clock has caught up with the data, or is now trusted");
   warned_ = behind;
 }
 

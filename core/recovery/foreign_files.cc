@@ -97,7 +97,7 @@ Task<Status> ForeignFiles::write_parts(const ManifestFile& foreign,
   Executor& home = *Executor::current();
   SplitWork work;
   work.table = shards_[ShardId{0}].schema->table(foreign.table);
-  if (!work.table) co_return fail(Errc::not_found, "the table was dropped meanwhile");
+  if (!work.table) co_return fail(Errc::not_found, "the table was dropped in the meantime");
   work.input = foreign.id;
   work.output.manifest = manifest_;
   work.output.shard_count = shards_.count();

@@ -121,10 +121,10 @@ void KnownDamage::tell(const Schema& schema) const {
   for (const auto& [id, count] : counts)
     if (const TableRef table = schema.table(id)) {
       const std::string name = table->keyspace + "." + table->name;
-      env_.log.error("storage", name + " has " + counted(count, "file") +
-                                    " that an earlier run found damaged: reads that need what is damaged fail; "
-                                    "`ringlet scrub " +
-                                    name + "` saves what can be read");
+      env_.log.error("storage",
+                     name + " has " + counted(count, "file") +
+                         " that an earlier run found corrupt: reads of the corrupt parts fail; `ringlet scrub " + name +
+                         "` recovers the readable rows");
     }
 }
 

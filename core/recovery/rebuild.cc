@@ -49,8 +49,8 @@ class Rebuild {
     TRY(auto kept, SchemaLog::read(env_.disk));
     if (!kept)
       return fail(Errc::corrupt,
-                  "it cannot be made anew without schema.log, which is missing too: put a copy of one of the two back, "
-                  "or restore a snapshot into a new data directory");
+                  "it cannot be rebuilt because schema.log is also missing: restore a copy of either file, or restore "
+                  "a snapshot into a new data directory");
     TRY(catalog_, replay(kept->catalog));
     schema_ = catalog_.schema;
     edit_.flushed = std::move(kept->flushed);
@@ -78,7 +78,7 @@ class Rebuild {
       return {};
     }
     if (!schema_->table(table) && !is_own(table)) return leave_out(table, id, "its table was dropped");
-    if (dead_.contains(id)) return leave_out(table, id, "it was merged into another file, or truncated");
+    if (dead_.contains(id)) return leave_out(table, id, "it was compacted into another file, or truncated");
     auto opened = SstableReader::open(env_.disk, table, id, SstableAccess::background, nullptr);
     // A disk that fails now may show the file at the next start.
     if (!opened && opened.error().code != Errc::corrupt) return fail(opened.error());
@@ -108,7 +108,7 @@ class Rebuild {
     }
     for (const auto& [id, found] : found_) {
       if (replaced.contains(id)) {
-        (void)leave_out(found.table, id, "it was merged into another file");
+        (void)leave_out(found.table, id, "it was compacted into another file");
         continue;
       }
       edit_.added.push_back(manifest_file(found.table, *found.reader));
@@ -184,8 +184,8 @@ class ForgottenFiles {
  private:
   std::unexpected<Error> forgotten(const std::string& path) const {
     return fail(Errc::corrupt,
-                "metadata.db has lost its last changes, or was put back from a copy: it knows nothing of " + path +
-                    ", which this node made");
+                "metadata.db has lost its latest changes or was restored from an older copy: it does not list " + path +
+                    ", which this node created");
   }
 
   Status look_at_segments(uint64_t next) {

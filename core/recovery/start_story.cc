@@ -23,17 +23,16 @@ std::string listed(const std::vector<std::string>& names) {
 
 LogLine beginning(const StartFacts& facts, const RebuildReport& rebuild, const LogReplayReport& log) {
   if (facts.is_new && rebuild.why.empty())
-    return line(LogLevel::info, "node", "made a new, empty node in " + facts.place);
-  const std::string came_back =
-      counted(facts.replayed_writes, "write") + " that no sstable had yet came back from the commit log";
+    return line(LogLevel::info, "node", "created a new, empty node in " + facts.place);
+  const std::string came_back = counted(facts.replayed_writes, "write") + " replayed from the commit log";
   if (facts.ended_in_order || !rebuild.why.empty())  // how the last run ended was in the metadata.db that is lost
     return line(LogLevel::info, "node",
-                "opened the node in " + facts.place + (facts.ended_in_order ? ", which had stopped in order" : "") +
+                "opened the node in " + facts.place + (facts.ended_in_order ? " after a clean shutdown" : "") +
                     (facts.replayed_writes == 0 ? "" : "; " + came_back));
-  std::string text = "opened the node in " + facts.place +
-                     ", which had ended without stopping in order (a power cut, a crash, or kill -9)";
+  std::string text =
+      "opened the node in " + facts.place + " after an unclean shutdown (a power cut, a crash, or kill -9)";
   if (facts.replayed_writes > 0) text += "; " + came_back;
-  if (log.torn_tail) text += "; the log's unfinished end was cut off: " + log.torn;
+  if (log.torn_tail) text += "; the incomplete end of the commit log was discarded: " + log.torn;
   return line(LogLevel::warning, "node", std::move(text));
 }
 
@@ -60,17 +59,17 @@ std::vector<LogLine> story_of_start(const StartFacts& facts, const RebuildReport
     story.push_back(line(level, "storage", std::move(text)));
   };
   if (!rebuild.why.empty())
-    tell(LogLevel::warning, "metadata.db was made anew from the other files, with " + counted(rebuild.tables, "table") +
+    tell(LogLevel::warning, "metadata.db was rebuilt from the other files, with " + counted(rebuild.tables, "table") +
                                 " and " + counted(rebuild.files, "sstable") + ", because " + rebuild.why);
   if (!rebuild.left_out.empty())
     tell(LogLevel::warning, counted(rebuild.left_out.size(), "sstable") +
-                                " did not count any more and went to quarantine/: " + listed(rebuild.left_out));
-  for (const std::string& hole : log.holes) tell(LogLevel::error, "damage in the commit log: " + hole);
+                                " could not be used and went to quarantine/: " + listed(rebuild.left_out));
+  for (const std::string& hole : log.holes) tell(LogLevel::error, "corruption in the commit log: " + hole);
   if (const auto others = strays_besides(strays, rebuild); !others.empty())
     tell(LogLevel::warning,
-         counted(others.size(), "file") + " not of this node's making went to quarantine/: " + listed(others));
+         counted(others.size(), "file") + " not created by this node went to quarantine/: " + listed(others));
   for (const std::string& left : strays.left)
-    tell(LogLevel::warning, left + ": the file is dead, and takes space until a start can unlink it");
+    tell(LogLevel::warning, left + ": the file is obsolete and takes up space until a later start can delete it");
   return story;
 }
 

@@ -74,10 +74,10 @@ const char* name_of(Guardrail which) { return kWords[static_cast<size_t>(which)]
 Status Guardrails::set(Guardrail which, Bounds bounds) {
   for (const uint64_t bound : {bounds.warn, bounds.fail})
     if (which == Guardrail::data_disk_usage_percentage && bound != kNoBound && bound > 100)
-      return fail(Errc::config, std::string(name_of(which)) + " is at most 100, not " + std::to_string(bound));
+      return fail(Errc::config, std::string(name_of(which)) + " must be at most 100, not " + std::to_string(bound));
   if (bounds.warn != kNoBound && bounds.warn > bounds.fail)
     return fail(Errc::config, std::string(name_of(which)) + "_warn_threshold is " + std::to_string(bounds.warn) +
-                                  ", and must not be more than " + name_of(which) + "_fail_threshold, which is " +
+                                  ", but must not exceed " + name_of(which) + "_fail_threshold, which is " +
                                   std::to_string(bounds.fail));
   bounds_[static_cast<size_t>(which)] = bounds;
   any_bound_ = any_bound_ || bounds.warn != kNoBound || bounds.fail != kNoBound;

@@ -137,7 +137,7 @@ std::unexpected<Error> Quorum::timed_out(const Ring& ring, std::string what, con
   const NodeSet waited_for = verdict() == Verdict::impossible ? failed_ : asked_;  // the others have had no time yet
   for (size_t i = 0; i < ring.nodes().size(); ++i)
     if ((waited_for & ~answered_ & ~refused_).test(i)) late += (late.empty() ? "" : ", ") + ring.nodes()[i].address;
-  const std::string why = late.empty() ? problem : "no answer in time from " + late;
+  const std::string why = late.empty() ? problem : "no response in time from " + late;
   auto error = ringlet::timed_out(received(), required(), what + (why.empty() ? "" : ": " + why));
   blame(error.error(), std::move(late));
   const auto is_lost = [this](const Part& part) { return count(part.replicas & (answered_ | ~broken_)) < part.needed; };

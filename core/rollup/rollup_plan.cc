@@ -45,7 +45,7 @@ Result<std::vector<Column>> window_key(const Table& source) {
     key.push_back(column);
     if (column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid) return key;
   }
-  return invalid(full_name(source) + " has no clustering column of the type timestamp or timeuuid to make windows of");
+  return invalid(full_name(source) + " has no clustering column of type timestamp or timeuuid to define the windows");
 }
 
 Status check_target(const Table& target, const std::vector<Column>& key) {
@@ -57,7 +57,9 @@ Status check_target(const Table& target, const std::vector<Column>& key) {
     fits =
         i + 1 < key.size() ? same_type(*columns[i]->type, *key[i].type) : columns[i]->type->kind == TypeKind::timestamp;
   if (fits) return {};
-  return invalid(full_name(target) + " does not fit: it needs its source's key up to the time, and samples bigint");
+  return invalid(
+      full_name(target) +
+      " cannot be the target: it needs the source's key columns up to the time column, and a column samples bigint");
 }
 
 std::string create_target(const Table& source, const std::vector<Column>& key, const RollupWish& wish) {
@@ -76,18 +78,19 @@ std::string create_target(const Table& source, const std::vector<Column>& key, c
 Result<std::string> wished_columns(const Table& source, const RollupWish& wish) {
   for (const std::string& name : wish.columns)
     if (const Column* column = source.find(name); column == nullptr || column->kind != ColumnKind::regular)
-      return invalid(full_name(source) + " has no column " + name + " that is neither of its key nor static");
+      return invalid(full_name(source) + " has no column " + name +
+                     " that is a regular column (not a key or static column)");
   std::string columns;
   for (const std::string& word : wish.keep) {
     const auto aggregate = static_cast<size_t>(std::ranges::find(kAggregateNames, word) - kAggregateNames);
-    if (aggregate == kAggregates) return invalid("a roll-up keeps avg, sum, min, max or last, not " + word);
+    if (aggregate == kAggregates) return invalid("a roll-up supports avg, sum, min, max and last, not " + word);
     for (const Column& column : source.regulars) {
       const Column kept = kept_column(column, aggregate);
       const bool is_wished = wish.columns.empty() || std::ranges::count(wish.columns, column.name) > 0;
       if (kept.type && is_wished) append(columns, quote_if_needed(kept.name) + " " + to_cql(*kept.type));
     }
   }
-  if (columns.empty()) return invalid(full_name(source) + " has no column of which that can be kept");
+  if (columns.empty()) return invalid(full_name(source) + " has no column that these aggregates apply to");
   return columns;
 }
 
@@ -115,11 +118,11 @@ Result<std::vector<std::string>> rollup_statements(const Schema& schema, const R
   const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
-    return invalid("a roll-up's windows are from a second to a day long");
+    return invalid("a roll-up's window must be between one second and one day long");
   if (const int64_t ttl_s = source->options.default_time_to_live;
       ttl_s != 0 && ttl_s <= static_cast<int64_t>(wish.every_seconds))
     return invalid("rows of " + full_name(*source) + " expire after " + std::to_string(ttl_s) +
-                   " s, before their window has ended: take shorter windows, or a longer default_time_to_live");
+                   " s, before their window ends: use shorter windows, or a longer default_time_to_live");
   TRY(const std::vector<Column> key, window_key(*source));
   TRY_STATUS(check_change_log(*source, schema));
   if (target) TRY_STATUS(check_target(*target, key));
@@ -138,7 +141,7 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target) {
   Rollup rollup;
   rollup.log = schema.table(source->keyspace, change_log_name(source->name));
   if (!rollup.log || !is_change_log(rollup.log->id))
-    return invalid(full_name(*source) + " has no change log: ALTER TABLE ... WITH cdc = true gives it one");
+    return invalid(full_name(*source) + " has no change log: enable it with ALTER TABLE ... WITH cdc = true");
   TRY(const std::vector<Column> key, window_key(*source));
   TRY_STATUS(check_target(*target, key));
   rollup.every_ms = int64_t{rollup_seconds(*target)} * 1000;
@@ -249,7 +252,7 @@ Result<std::map<TableId, RollupCursors>> decode_rollup_cursors(BytesView bytes) 
       cursors.positions[stream] = in.signed_vint();
     }
   }
-  if (!is_known || in.bad() || !in.done()) return fail(Errc::corrupt, "what metadata.db has of roll-ups is malformed");
+  if (!is_known || in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up state is corrupt");
   return by_target;
 }
 

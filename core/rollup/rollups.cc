@@ -40,7 +40,8 @@ Task<Status> Rollups::add(RollupWish wish) {
   CO_TRY(const auto statements, rollup_statements(*node_.catalog().schema(), wish));
   const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
   if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))
-    co_return fail(Errc::invalid, "there may be " + std::to_string(kRollupsMax) + " roll-ups at most");
+    co_return fail(Errc::invalid,
+                   "there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
   for (const std::string& statement : statements) CO_TRY_STATUS(co_await run(statement));
   CO_TRY_STATUS(co_await note(wish.keyspace, wish.target(), static_cast<uint32_t>(wish.every_seconds)));
   if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
@@ -53,7 +54,7 @@ Task<Status> Rollups::add(RollupWish wish) {
 Task<Status> Rollups::remove(std::string keyspace, std::string target) {
   const TableRef table = node_.catalog().schema()->table(keyspace, target);
   if (!table || rollup_seconds(*table) == 0)
-    co_return fail(Errc::not_found, "no roll-up fills a table " + keyspace + "." + target);
+    co_return fail(Errc::not_found, "no roll-up writes to the table " + keyspace + "." + target);
   co_return co_await note(std::move(keyspace), std::move(target), 0);
 }
 
@@ -61,7 +62,7 @@ Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t ev
   for (int tries = 1;; ++tries) {
     const SchemaRef schema = node_.catalog().schema();
     const TableRef table = schema->table(keyspace, target);
-    if (!table) co_return fail(Errc::not_found, keyspace + "." + target + " was dropped meanwhile");
+    if (!table) co_return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
     CatalogCommand command{schema->version, {PutTable{with_rollup_seconds(*table, every_seconds)}}};
     const auto done = co_await node_.catalog().propose(std::move(command));
     if (done) break;
@@ -128,7 +129,8 @@ Task<void> Rollups::keep() {
         const Status passed = co_await pass(target, work);
         const std::string trouble = passed || stopping_ ? "" : passed.error().detail;
         if (work.trouble.empty() && !trouble.empty())
-          node_.env().log.warning(kComponent, target->keyspace + "." + target->name + " is not filled: " + trouble);
+          node_.env().log.warning(kComponent,
+                                  target->keyspace + "." + target->name + " is not being updated: " + trouble);
         work.trouble = trouble;
         wants_store |= work.done.has_value() != was_done;
         const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
@@ -248,7 +250,7 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
     if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
     if (!written)  // no later try would read it
       node_.env().log.warning(kComponent,
-                              "a window of " + base_name_of(*rollup.log) + " is left out: " + written.error().detail);
+                              "a window of " + base_name_of(*rollup.log) + " was skipped: " + written.error().detail);
     work.written += written.value_or(false) ? 1 : 0;
     work.windows_bytes -= window.size() + kWindowBytes;
     at = work.windows.erase(at);
@@ -306,7 +308,7 @@ Task<Status> Rollups::store() {
 
 Task<Result<Rollups::Page>> Rollups::run(const std::string& text, const Cells& values, const std::optional<Bytes>& page,
                                          bool of_log) {
-  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
   const Clock& clock = node_.env().clock;
   ClientState client;
   client.identity = {kNodeItself, "ringlet", {}};

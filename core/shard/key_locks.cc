@@ -18,7 +18,7 @@ Task<Result<KeyLocks::Guard>> KeyLocks::lock(Bytes key, const RequestContext& co
       if (waiter->has_it) break;  // granted in the same moment the deadline passed: the lock is ours
       if (!notified) {
         entry->second.erase(waiter);
-        co_return fail(Errc::timeout, "waited past the deadline for another write of the same partition");
+        co_return fail(Errc::timeout, "timed out waiting for another write to the same partition");
       }
     }
     entry->second.erase(waiter);

@@ -24,7 +24,7 @@ std::optional<CompactionJob> plan_change_log(const std::vector<PlanFile>& files,
   const bool is_old = bounds.ttl_seconds > 0 &&
                       to_seconds(oldest.max_timestamp).raw < now.raw - static_cast<int64_t>(bounds.ttl_seconds);
   if (!oldest.busy && (is_old || later_bytes >= bounds.max_bytes))
-    return job_of(CompactionJob::Kind::drop, {&oldest, 1}, "the oldest changes are beyond their bounds");
+    return job_of(CompactionJob::Kind::drop, {&oldest, 1}, "the oldest changes exceed the log's limits");
   if (files.size() <= kChangeLogFilesMax) return {};
   std::optional<CompactionJob> smallest;
   for (size_t first = 0; first + kChangeLogFilesMerged <= files.size(); ++first) {

@@ -198,7 +198,7 @@ bool overlaps(const SstableStatistics& file, const ReadRange& range) {
 Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange& range) {
   must_be_home();
   const StoreRef store = find(table);
-  if (!store) return fail(Errc::invalid, "the table of this read does not exist any more");
+  if (!store) return fail(Errc::invalid, "the table was dropped or truncated during the read");
   ++counts_.reads;
   std::unique_ptr<EngineRead> read(new EngineRead(*this, last_));
   pins_.push_back(last_);

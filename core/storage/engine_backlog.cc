@@ -14,9 +14,9 @@ namespace {
 constexpr Duration kLookAgainAfter = seconds(1);
 
 Error merges_behind(const Table& table, size_t files) {
-  return {Errc::overloaded, "merges of " + table.keyspace + "." + table.name +
-                                " do not keep up with writing: " + std::to_string(files) +
-                                " files over one token wait for them; write less at once, or try again later"};
+  return {Errc::overloaded, "compaction of " + table.keyspace + "." + table.name +
+                                " cannot keep up with writes: " + std::to_string(files) +
+                                " overlapping files are waiting; reduce the write rate, or try again later"};
 }
 
 }  // namespace

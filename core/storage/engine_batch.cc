@@ -14,7 +14,8 @@ Task<Result<LoggedBatch>> Engine::log_batch(const std::vector<Mutation>& mutatio
                                             const RequestContext& context) {
   must_be_home();
   if (left_batch_bytes_ >= kLeftBatchBytesMax)
-    co_return fail(Errc::overloaded, "logged batches that failed half way wait to be applied: try again later");
+    co_return fail(Errc::overloaded,
+                   "too many partly applied logged batches are waiting to be replayed: try again later");
   co_await look_for_space(local_, env_, space_look_at_);
   for (const Mutation& mutation : mutations) CO_TRY_STATUS(refuse_when_full(mutation));
   const auto behind = std::ranges::find_if(mutations, [this](const Mutation& m) { return held_back(m.table); });

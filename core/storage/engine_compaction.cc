@@ -171,7 +171,7 @@ Task<Result<Engine::StoreRef>> Engine::begin_alone(TableId table) {
   ++store->compacting;
   if (!stopping_ && !store->held && !store->dropped) co_return store;
   co_await end_alone(store);
-  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
   co_return StoreRef{};
 }
 
@@ -218,9 +218,9 @@ Task<Status> Engine::compact_all(StoreRef store) {
     }
   }
   if (store->damaged.empty()) co_return Status{};
-  co_return fail(Errc::corrupt, std::to_string(store->damaged.size()) + " damaged files of " + store->table->keyspace +
-                                    "." + store->table->name + " are left as they are, and the others are merged: " +
-                                    "`ringlet scrub` saves what can be read of them");
+  co_return fail(Errc::corrupt, std::to_string(store->damaged.size()) + " corrupt files of " + store->table->keyspace +
+                                    "." + store->table->name + " were skipped and the others were compacted: " +
+                                    "`ringlet scrub` recovers their readable rows");
 }
 
 // Leaves files that a merge could not read out of further merges, and tells of each once.
@@ -229,8 +229,8 @@ void Engine::leave_out(TableStore& store, const std::vector<FileId>& damaged, co
     if (store.damaged.insert(id).second)
       env_.log.error(
           "storage",
-          error.detail + "; merges of " + store.table->keyspace + "." + store.table->name + " leave the file out" +
-              (error.payload.get<Advice>() != nullptr ? "" : ": `ringlet scrub` saves what can be read of it"));
+          error.detail + "; compactions of " + store.table->keyspace + "." + store.table->name + " skip the file" +
+              (error.payload.get<Advice>() != nullptr ? "" : ": `ringlet scrub` recovers its readable rows"));
 }
 
 // --- what planning needs to know --------------------------------------------------------------------------------------
@@ -459,8 +459,9 @@ Result<Engine::SplitHold> Engine::begin_split(TableId table, FileId foreign) {
   must_be_home();
   const StoreRef store = find(table);
   const auto is_it = [foreign](const auto& file) { return file->id() == foreign; };
-  if (!store || std::ranges::none_of(*store->files, is_it)) return fail(Errc::not_found, "the file to split is gone");
-  if (store->compacting > 0 || store->held) return fail(Errc::busy, "the table is being compacted or emptied");
+  if (!store || std::ranges::none_of(*store->files, is_it))
+    return fail(Errc::not_found, "the file to split no longer exists");
+  if (store->compacting > 0 || store->held) return fail(Errc::busy, "the table is being compacted or truncated");
   ++store->compacting;
   ++store->wanted_alone;
   return store;

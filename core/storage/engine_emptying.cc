@@ -31,8 +31,8 @@ Task<Result<Engine::Emptying>> Engine::begin_emptying(TableId table) {
   // Whoever empties a table takes turns with others: each resets `held` at its end.
   while (store && store->held && !store->dropped && !stopping_) co_await flush_done_.wait();
   if (store && !store->dropped && !stopping_) co_await quiesce(store);
-  if (!store || store->dropped) co_return fail(Errc::not_found, "the table to empty does not exist any more");
-  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+  if (!store || store->dropped) co_return fail(Errc::not_found, "the table to truncate no longer exists");
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
   ++store->compacting;  // DROP waits until nothing counts as that
   // What is durable and visible now goes; a write still on its way to the log lands after it.
   freeze(*store);

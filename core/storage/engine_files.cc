@@ -58,7 +58,8 @@ std::vector<FileId> newer_than(const std::set<FileId>& known, const TableStore& 
 // How much is lost, and a semicolon before the rest: known_damage.cc keeps that part.
 std::string outcome_of(const SalvageReport& salvage) {
   return loss_of(salvage) +
-         (salvage.missing ? "; reads of its table go on without it" : "; the damaged file is kept in quarantine/") +
+         (salvage.missing ? "; reads of its table continue without it"
+                          : "; the corrupt file was moved to quarantine/") +
          " (" + salvage.first_damage + ")";
 }
 

@@ -26,16 +26,14 @@ constexpr uint64_t kFileIdsAtOnce = 64;
 Error why_unreadable(const std::string& path, const Error& error) {
   if (error.code == Errc::not_found)
     return with_advice(Errc::corrupt, path + " is missing, though metadata.db lists it",
-                       ": put it back and run `ringlet verify`, or accept the loss of "
-                       "what it held with `ringlet scrub`");
+                       ": put it back and run `ringlet verify`, or run `ringlet scrub` to accept the loss of its data");
   if (error.code == Errc::io)
     return with_advice(
         Errc::corrupt, error.detail,
-        ": look at the disk; once it can be read again, `ringlet verify` lets the file in without a restart");
+        ": check the disk; once the file is readable, `ringlet verify` puts it back into use without a restart");
   return with_advice(
       Errc::corrupt, error.detail,
-      "; `ringlet verify` looks whether it can be read again, `ringlet scrub` sets it aside with what it "
-      "held");
+      "; `ringlet verify` checks whether the file is readable again, `ringlet scrub` quarantines it with its data");
 }
 
 }  // namespace
@@ -137,8 +135,7 @@ Task<Status> Engine::flush_replayed(CommitLog& log, Uuid manifest) {
     replay_bound_ = memtable_bytes() + options_.memtable_bytes / 4;
   } else {
     co_return fail(flushed.error().code,
-                   "replaying the commit log needs more memory than --memory grants, and it cannot "
-                   "be flushed: " +
+                   "replaying the commit log needs more memory than --memory allows, and flushing failed: " +
                        flushed.error().detail);
   }
   co_return Status{};
@@ -211,7 +208,7 @@ Task<Status> Engine::wait_until_flushed(StoreRef store) {
   };
   if (waiting()) want_flush(*store);
   while (waiting()) {
-    if (stopping_) co_return fail(Errc::cancelled, "the node stops");
+    if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
     if (store->failed_flushes != failed_before) co_return fail(*store->flush_error);
     co_await flush_done_.wait();
   }
@@ -274,7 +271,7 @@ Task<void> Engine::flush_loop() {
       if (!next->flush_error && flushed.error().code != Errc::no_space)  // of a full disk the reserve tells
         env_.log.error("storage", "cannot flush " + next->table->keyspace + "." + next->table->name + ": " +
                                       flushed.error().detail +
-                                      ". It is tried again every second; the rows stay in memory until then");
+                                      ". The flush is retried every second; the rows stay in memory until it succeeds");
       ++next->failed_flushes;
       ++failed_flushes_;
       next->flush_error = flushed.error();

@@ -41,10 +41,10 @@ Status make_folders(Disk& disk, const TableId& table) {
 Task<Status> copy_to(CopyBack& work, const std::string& name) {
   CO_TRY(const auto to, work.disk.open(name, OpenMode::create));
   for (uint64_t at = 0; at < work.bytes;) {
-    if (work.stopped()) co_return fail(Errc::cancelled, "the node stops, or the table goes");
+    if (work.stopped()) co_return fail(Errc::cancelled, "the node is shutting down, or the table is being dropped");
     Bytes part(std::min(kCopyBytes, work.bytes - at), '\0');
     CO_TRY(const size_t read, work.from.read_now(at, part));
-    if (read == 0) co_return fail(Errc::corrupt, name + ": the file that it is copied from ends early");
+    if (read == 0) co_return fail(Errc::corrupt, name + ": the source file is truncated");
     CO_TRY_STATUS(to->write_now(at, BytesView(part).substr(0, read)));
     at += read;
     work.progress.bytes_done = at;
@@ -95,9 +95,10 @@ Task<void> Engine::look_after_files(const std::atomic<bool>& stopping) {
 
 void Engine::tell_of_lost(TableStore& store, std::set<FileId> lost) {
   if (lost.size() > store.lost.size())
-    env_.log.error("storage", "somebody has deleted " + counted(lost.size(), "file") + " of " + store.table->keyspace +
-                                  "." + store.table->name +
-                                  " under the running node: they are written again from what it still has open");
+    env_.log.error("storage",
+                   "an external process deleted " + counted(lost.size(), "file") + " of " + store.table->keyspace +
+                       "." + store.table->name +
+                       " while the node was running: the node is rewriting the data from its open file handles");
   store.lost = std::move(lost);
 }
 

@@ -17,7 +17,7 @@ Task<Result<std::vector<ManifestFile>>> Engine::flushed_files(TableId table) {
   CO_TRY_STATUS(co_await flush(table));
   // No suspension from here on: the list is of one moment.
   const StoreRef store = find(table);
-  if (!store) co_return fail(Errc::not_found, "the table was dropped meanwhile");
+  if (!store) co_return fail(Errc::not_found, "the table was dropped in the meantime");
   std::vector<ManifestFile> files;
   for (const auto& file : *store->files) files.push_back(manifest_file(table, *file));
   co_return files;
@@ -26,10 +26,10 @@ Task<Result<std::vector<ManifestFile>>> Engine::flushed_files(TableId table) {
 Task<Result<Engine::SplitHold>> Engine::begin_adding(TableId table) {
   must_be_home();
   const StoreRef store = find(table);
-  if (!store) co_return fail(Errc::not_found, "the table was dropped meanwhile");
+  if (!store) co_return fail(Errc::not_found, "the table was dropped in the meantime");
   while (store->held && !store->dropped && !stopping_) co_await flush_done_.wait();
-  if (stopping_) co_return fail(Errc::cancelled, "the node stops");
-  if (store->dropped) co_return fail(Errc::not_found, "the table was dropped meanwhile");
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+  if (store->dropped) co_return fail(Errc::not_found, "the table was dropped in the meantime");
   ++store->compacting;
   co_return store;
 }

@@ -55,7 +55,7 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
   context.note("Appending to the commit log");
   CO_TRY_STATUS(join_group(mutation, write));
   Status written = co_await write;
-  context.note(written ? "In the commit log and the memtable" : "The write failed");
+  context.note(written ? "Written to the commit log and the memtable" : "The write failed");
   // Large requests take turns in the node. The turn lasts until the flush, or each shard could keep such a mutation beyond its bound.
   if (written && !has_room() && mutation.bytes() > options_.memtable_bytes / 2) [[unlikely]]
     (void)co_await wait_for_room(context);
@@ -65,14 +65,14 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
 Status Engine::enter(const Mutation& mutation, WriteWaiter& waiter) {
   must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
-    return fail(Errc::would_block, "the write has to wait");
+    return fail(Errc::would_block, "the write would have to wait");
   return join_group(mutation, waiter);
 }
 
 Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   const StoreRef store = find(mutation.table);
-  if (!store) return fail(Errc::invalid, "the table of this write does not exist any more");
-  if (stopping_) return fail(Errc::cancelled, "the node stops");
+  if (!store) return fail(Errc::invalid, "the table was dropped or truncated before the write");
+  if (stopping_) return fail(Errc::cancelled, "the node is shutting down");
   if (!store->table->durable_writes && !store->change_log) {  // changes have their positions from the log
     Bytes encoded;
     ByteWriter out(encoded);
@@ -135,7 +135,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     TableStore& store = **write.store;
     if (store.dropped) {
       log_->release(logged.table, shard_, {{logged.end.segment, logged.record.size()}});
-      write.waiter->written(fail(Errc::invalid, "the table of this write was dropped meanwhile"));
+      write.waiter->written(fail(Errc::invalid, "the table was dropped or truncated during the write"));
       continue;
     }
     make_visible(store, logged.record, write.token);
@@ -200,7 +200,9 @@ Task<Status> Engine::wait_for_room(const RequestContext& context) {
     CO_TRY_STATUS(context.check());
     relieve_memory();
     if (!co_await flush_done_.wait_until(context.deadline))
-      co_return fail(Errc::overloaded, "memtables are full: flushing does not keep up with writing");
+      co_return fail(
+          Errc::overloaded,
+          "memtables are full because flushing cannot keep up with writes: reduce the write rate, or try again later");
   }
   co_return Status{};
 }

@@ -19,9 +19,10 @@ bool ReadTurns::try_begin(size_t bytes) {
 Task<Status> ReadTurns::begin(size_t bytes, size_t files, const RequestContext& context) {
   if (bytes > kReadAloneTimes * bytes_) {
     ++refused_;
-    co_return fail(Errc::overloaded, "the read would have to look into " + std::to_string(files) +
-                                         " files at once, more than there is memory for: let the table be compacted, "
-                                         "or give the node more --memory");
+    co_return fail(
+        Errc::overloaded,
+        "the read needs " + std::to_string(files) +
+            " files open at once, which exceeds the available memory: compact the table, or increase --memory");
   }
   if (try_begin(bytes)) co_return Status{};
   CO_TRY_STATUS(co_await wait_for(bytes, context));
@@ -37,7 +38,7 @@ Task<Status> ReadTurns::wait_for(size_t bytes, const RequestContext& context) {
   Status status;
   while (status && (*waiting_.begin() != number || !has_room_for(bytes)))
     if (!co_await ended_.wait_until(patience))
-      status = fail(Errc::overloaded, "reads under way hold the memory that there is for them: try again later");
+      status = fail(Errc::overloaded, "concurrent reads are using all the memory for reads: try again later");
   waiting_.erase(number);
   ended_.notify_all();  // the next one may have room, too
   refused_ += status ? 0 : 1;

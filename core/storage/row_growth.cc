@@ -40,8 +40,8 @@ Status check_row_growth(const Table& table, const Mutation& mutation, std::optio
   merge_rows(both, merged);
   if (merged.size() <= std::max(allowed_bytes, stored_bytes)) return {};
   return fail(Errc::invalid,
-              "This write would make a row of " + table.keyspace + "." + table.name + " " +
-                  std::to_string(merged.size()) + " bytes large, and a row may have " + std::to_string(bytes_max) +
+              "This write would grow a row of " + table.keyspace + "." + table.name + " " +
+                  std::to_string(merged.size()) + " bytes, but the limit is " + std::to_string(bytes_max) +
                   " with this --memory: spread its collections over several rows, or delete the row or a collection");
 }
 

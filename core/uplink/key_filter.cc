@@ -14,7 +14,7 @@ namespace {
 
 std::unexpected<Error> misunderstood(const std::string& where) {
   return fail(Errc::invalid,
-              "'" + where + "' cannot tell which rows: only columns of the partition key can, with = or IN");
+              "'" + where + "' is not a valid row filter: only partition key columns with = or IN are supported");
 }
 
 // The column and its values, where the relation is one that a key can answer; null: it is not.

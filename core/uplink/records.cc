@@ -77,7 +77,7 @@ UplinkSettings decode_one(ByteReader& in) {
 
 Status whole(const ByteReader& in, const char* what) {
   if (!in.bad() && in.done()) return {};
-  return fail(Errc::corrupt, std::string("what metadata.db has of ") + what + " is malformed");
+  return fail(Errc::corrupt, std::string("metadata.db: the record of ") + what + " is corrupt");
 }
 
 }  // namespace
@@ -178,7 +178,7 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
       const FileId file{in.unsigned_vint()};
       progress.waited_seconds[file] = in.unsigned_vint();
     });
-  TRY_STATUS(whole(in, "how far an uplink is"));
+  TRY_STATUS(whole(in, "an uplink's progress"));
   return progress;
 }
 

@@ -17,9 +17,9 @@ namespace ringlet {
 static Status check_table(const Table& table) {
   const std::string name = table.keyspace + "." + table.name;
   if (table.is_counter) return fail(Errc::invalid, name + " has counters, whose increments have no timestamp");
-  if (table.is_compact) return fail(Errc::invalid, name + " has COMPACT STORAGE: its rows may lack columns of the key");
+  if (table.is_compact) return fail(Errc::invalid, name + " has COMPACT STORAGE: its rows may lack key columns");
   if (is_change_log(table.id)) return fail(Errc::invalid, name + " is a CDC log: send its base table");
-  if (table.is_virtual) return fail(Errc::invalid, name + " is made when it is read: nothing is ever written to it");
+  if (table.is_virtual) return fail(Errc::invalid, name + " is a virtual table: it receives no writes");
   return {};
 }
 

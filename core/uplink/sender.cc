@@ -298,8 +298,8 @@ void UplinkSender::block(size_t lane, const std::string& why, Round& round) {
   OfTable& of = *tables_[lane];
   if (!can_send(of)) return;
   if (of.trouble != why)
-    parts_.env.log.warning(kComponent, settings_->name + " takes nothing of " + of.wanted.name() + ": " + why +
-                                           ". It is tried again every minute");
+    parts_.env.log.warning(
+        kComponent, settings_->name + " cannot send " + of.wanted.name() + ": " + why + ". It is retried every minute");
   of.trouble = why;
   of.blocked_until = parts_.env.clock.now() + kBlocked;
   of.lane.give_up_near();
@@ -315,7 +315,7 @@ Task<void> UplinkSender::refuse(UplinkBatch batch) {
   const std::string& why = batch.answer->error().detail;
   const Bytes line = to_text(batch.statements.front(), batch.table) + ";  -- " + why + "\n";
   if (progress_.refused_rows++ == 0)
-    parts_.env.log.warning(kComponent, settings_->name + " refuses a row, and perhaps others: " + why +
+    parts_.env.log.warning(kComponent, settings_->name + ": the target rejected a row, and may reject others: " + why +
                                            ". `ringlet uplink refused " + settings_->name + "` shows them");
   const auto keep = [&] { (void)keep_refused(parts_.env.disk, settings_->name, parts_.shard, line); };
   co_await run_on(parts_.env.background, keep);
@@ -415,7 +415,9 @@ std::vector<UplinkLane::WaitingFile> UplinkSender::take_beyond_bounds() {
     const bool is_old = !oldest.is_copy && waited != progress_.waited_seconds.end() &&
                         waited->second > static_cast<uint64_t>(settings_->keep_seconds);
     if (bytes <= most && !is_old) return taken;
-    lose(oldest, is_old ? "they waited too long" : is_full ? "the disk is full" : "more waited than may");
+    lose(oldest, is_old    ? "the maximum age was exceeded"
+                 : is_full ? "the disk is full"
+                           : "the queue exceeded its size limit");
     if (file_ && reading_.id == oldest.id && reading_.is_copy == oldest.is_copy) file_.reset();
     with_oldest->lane.sent(oldest);
     bytes -= oldest.bytes;
@@ -426,8 +428,8 @@ std::vector<UplinkLane::WaitingFile> UplinkSender::take_beyond_bounds() {
 void UplinkSender::lose(const UplinkLane::WaitingFile& file, const std::string& why) {
   progress_.losses.add(file.rows);
   unstored_bytes_ = kStoreBytes;
-  parts_.env.log.warning(kComponent, settings_->name + " will never get " + counted(file.rows.rows, "row") +
-                                         " that waited for it: " + why);
+  parts_.env.log.warning(kComponent, settings_->name + " dropped " + counted(file.rows.rows, "row") +
+                                         " from its queue without sending: " + why);
 }
 
 Task<void> UplinkSender::remove_files(std::vector<UplinkLane::WaitingFile> files) {

@@ -105,7 +105,7 @@ Task<Result<std::vector<std::unique_ptr<UplinkSender>>>> Uplinks::make_senders(S
   const auto find_left = [&] { return find_left_files(env_.disk, settings->name, damaged); };
   const auto files = co_await run_on(env_.background, find_left);
   for (const std::string& why : damaged)
-    env_.log.error("uplink", "a file that waited for " + settings->name + " is of no use any more: " + why);
+    env_.log.error("uplink", "a queue file of " + settings->name + " is unusable: " + why);
   CO_TRY_STATUS(files ? Status{} : fail(files.error()));
   for (const LeftFile& file : *files) senders[file.file.id.raw % senders.size()]->add(file);
   co_return senders;
@@ -178,10 +178,10 @@ static bool is_plain_name(const std::string& name) {
 
 static Status check(const UplinkSettings& settings, const Schema& schema) {
   if (!is_plain_name(settings.name))
-    return fail(Errc::invalid, "an uplink's name has letters, digits, - and _, 48 of them at most");
+    return fail(Errc::invalid, "an uplink name may contain only letters, digits, - and _, and at most 48 characters");
   if (settings.to.empty()) return fail(Errc::invalid, "an uplink needs an address to send to");
   if (settings.tables.empty() || settings.tables.size() > kUplinkTablesMax)
-    return fail(Errc::invalid, "an uplink has 1 to " + std::to_string(kUplinkTablesMax) + " tables");
+    return fail(Errc::invalid, "an uplink must have 1 to " + std::to_string(kUplinkTablesMax) + " tables");
   for (const UplinkTable& wanted : settings.tables) {
     const TableRef table = schema.table(wanted.keyspace, wanted.table);
     if (!table) return fail(Errc::invalid, "there is no table " + wanted.name());
@@ -199,9 +199,10 @@ Task<Status> Uplinks::add(UplinkSettings settings, SchemaRef schema) {
 
 Task<Status> Uplinks::add_here(UplinkSettings settings, SchemaRef schema) {
   CO_TRY_STATUS(check(settings, *schema));
-  if (find(settings.name)) co_return fail(Errc::already_exists, "there is an uplink " + settings.name + " already");
+  if (find(settings.name)) co_return fail(Errc::already_exists, "the uplink " + settings.name + " already exists");
   if (all_.size() >= kUplinksMax)
-    co_return fail(Errc::invalid, "a node has " + std::to_string(kUplinksMax) + " uplinks at most");
+    co_return fail(Errc::invalid,
+                   "a node can have at most " + std::to_string(kUplinksMax) + " uplinks: remove one first");
   std::vector<SettingsRef> all = all_;
   all.push_back(std::make_shared<const UplinkSettings>(std::move(settings)));
   const SettingsRef made = all.back();

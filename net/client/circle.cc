@@ -18,13 +18,13 @@ static bool brings_back(const Type& type, BytesView tables, const UplinkSettings
 
 Status refuse_circle(const UplinkSettings& settings, const Uuid& host_id, const TargetFacts& target) {
   if (std::ranges::find(target.ring, host_id) != target.ring.end())
-    return fail(Errc::config, "the target is this node itself, or of its ring");
+    return fail(Errc::config, "the target is this node or another node of its ring");
   for (const auto& row : target.uplinks.rows) {
     if (row.size() != 3 || row[0] != host_id.bytes() || !row[1]) continue;
     if (brings_back(*target.uplinks.columns[1].type, *row[1], settings))
-      return fail(Errc::config, "the target's own uplink " + row[2].value_or("") +
-                                    " brings the same rows back: equal writes would go round for ever. Remove one of "
-                                    "the two");
+      return fail(Errc::config,
+                  "the target's own uplink " + row[2].value_or("") +
+                      " sends the same rows back, so writes would loop forever. Remove one of the two uplinks");
   }
   return {};
 }

@@ -172,7 +172,7 @@ Result<Metadata> metadata_of(ByteReader& in, bool of_binds) {
     column.name = text_of(in);
     column.type = type_of(in, 0);
     if (!column.type)
-      return fail(Errc::protocol, "column " + column.name + " has a type that this client does not know");
+      return fail(Errc::protocol, "column " + column.name + " has a type that this client does not support");
     metadata.columns.push_back(std::move(column));
   }
   return metadata;
@@ -184,7 +184,7 @@ Result<CqlRows> rows_of(ByteReader& in) {
   const auto count = in.big<int32_t>();
   const size_t columns = rows.columns.size();
   if (count < 0 || (columns == 0 && count > 0) || static_cast<size_t>(count) * columns * 4 > in.left())
-    return fail(Errc::protocol, "the answer counts more rows than it holds");
+    return fail(Errc::protocol, "the response declares more rows than it contains");
   rows.rows.reserve(static_cast<size_t>(count));
   for (int32_t i = 0; i < count; ++i) {
     auto& row = rows.rows.emplace_back();
@@ -315,11 +315,11 @@ void compress_request(Bytes& out, size_t begin) {
 Result<std::optional<size_t>> message_bytes(BytesView in) {
   if (in.empty()) return std::nullopt;
   if (static_cast<uint8_t>(in[0]) != kAnswerVersion)
-    return fail(Errc::protocol, "what answers there does not speak CQL's native protocol version 4");
+    return fail(Errc::protocol, "the server does not speak version 4 of the CQL native protocol");
   if (in.size() < kCqlHeaderBytes) return std::nullopt;
   const auto body = load_big<uint32_t>(in.data() + 5);
   if (body > 256u << 20)
-    return fail(Errc::protocol, "the node announced an answer of " + std::to_string(body) + " bytes");
+    return fail(Errc::protocol, "the node announced an oversized response of " + std::to_string(body) + " bytes");
   if (in.size() < kCqlHeaderBytes + body) return std::nullopt;
   return kCqlHeaderBytes + body;
 }
@@ -354,7 +354,7 @@ Result<CqlAnswer> decode_answer(BytesView message) {
   } else {
     return fail(Errc::protocol, "the node sent a message with the unexpected opcode " + std::to_string(opcode));
   }
-  if (in.bad()) return fail(Errc::protocol, "an answer of the node ends early");
+  if (in.bad()) return fail(Errc::protocol, "the node's response is truncated");
   return answer;
 }
 

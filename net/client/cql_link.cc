@@ -28,7 +28,8 @@ Task<Status> CqlLink::greet(const std::string& user, const std::string& password
   if (std::holds_alternative<CqlReady>(answer->body)) co_return Status{};
   const auto* error = std::get_if<CqlError>(&answer->body);
   co_return fail(Errc::bad_credentials,
-                 stream_->peer() + (error ? " refuses us: " + error->message : " does not speak CQL as we know it"));
+                 stream_->peer() + (error ? " rejected the connection: " + error->message
+                                          : " sent an unexpected response to the CQL handshake"));
 }
 
 Task<Status> CqlLink::ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline) {
@@ -37,7 +38,7 @@ Task<Status> CqlLink::ask(BytesView requests, std::span<std::optional<CqlAnswer>
   Status asked = co_await stream_->write_all(requests);
   if (asked) asked = co_await read_answers(answers);
   co_await patience.join();
-  if (!asked && patience.passed()) co_return fail(Errc::timeout, stream_->peer() + " did not answer in time");
+  if (!asked && patience.passed()) co_return fail(Errc::timeout, stream_->peer() + " did not respond in time");
   co_return asked;
 }
 
@@ -50,14 +51,14 @@ Task<Status> CqlLink::read_answers(std::span<std::optional<CqlAnswer>> answers) 
       const Result<size_t> got = co_await stream_->read_some({received_.data() + before, kReadBytes});
       received_.resize(before + got.value_or(0));
       if (!got) co_return fail(got.error());
-      if (*got == 0) co_return fail(Errc::io, stream_->peer() + " has closed the connection");
+      if (*got == 0) co_return fail(Errc::io, stream_->peer() + " closed the connection");
       continue;
     }
     CO_TRY(CqlAnswer answer, decode_answer(BytesView(received_).substr(0, *whole)));
     received_.erase(0, *whole);
     const auto stream = static_cast<size_t>(answer.stream);
     if (answer.stream < 0 || stream >= answers.size() || answers[stream])
-      co_return fail(Errc::protocol, stream_->peer() + " answers what it was not asked");
+      co_return fail(Errc::protocol, stream_->peer() + " sent a response to no pending request");
     answers[stream] = std::move(answer);
     --left;
   }

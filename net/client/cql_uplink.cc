@@ -67,7 +67,7 @@ Task<Status> CqlUplink::send(std::vector<UplinkBatch>& batches, Instant deadline
 }
 
 Task<Status> CqlUplink::connect() {
-  if (stopped_) co_return fail(Errc::cancelled, "this uplink ends");
+  if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
   const Clock& clock = means_.loop.clock();
   const Instant deadline = clock.now() + kConnectWithin;
   auto stream = co_await dial(settings_.to[host_], deadline);
@@ -144,10 +144,11 @@ Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant
       continue;
     }
     const Status why = meaning_of(about);
-    Error error = why ? Error{Errc::io, "the target prepares nothing", {}} : why.error();
+    Error error = why ? Error{Errc::io, "the target did not prepare the statement", {}} : why.error();
     if (error.code == Errc::invalid) error.code = Errc::config;
     if (text.contains("scylla_timeuuid_list_index"))
-      error.detail = "only Ringlet and ScyllaDB take elements of lists that are not frozen: name the other columns";
+      error.detail =
+          "only Ringlet and ScyllaDB accept elements of non-frozen lists: limit the uplink to the other columns";
     refusals.insert({text, std::move(error)});
   }
   co_return Status{};

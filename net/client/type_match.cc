@@ -18,8 +18,8 @@ static bool means_the_same(const Type& here, const Type& there) {
 Status check_type_there(const std::string& column, const Type& here, const Type& there) {
   if (means_the_same(here, there)) return {};
   const std::string ours = to_cql(here), theirs = to_cql(there);
-  return fail(Errc::config, "the column " + column + " is " + ours + " here and " + theirs + " there" +
-                                (ours == theirs ? ", with other fields" : ""));
+  return fail(Errc::config, "the column " + column + " is " + ours + " here and " + theirs + " on the target" +
+                                (ours == theirs ? ", with different fields" : ""));
 }
 
 }  // namespace ringlet::client

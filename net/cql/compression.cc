@@ -21,7 +21,8 @@ Status decompress_block(BytesView block, size_t bytes, Bytes& out) {
   const int got =
       LZ4_decompress_safe(block.data(), out.data(), static_cast<int>(block.size()), static_cast<int>(bytes));
   if (got < 0 || static_cast<size_t>(got) != bytes)
-    return fail(Errc::protocol, "LZ4: the block is damaged or not of its declared " + std::to_string(bytes) + " bytes");
+    return fail(Errc::protocol,
+                "LZ4: the block is corrupt or does not have its declared size of " + std::to_string(bytes) + " bytes");
   return {};
 }
 

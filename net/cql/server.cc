@@ -120,7 +120,7 @@ Task<void> CqlServer::refuse(Socket socket) {
   const auto stream = make_stream(*loops_.front(), std::move(socket));
   Error why{Errc::overloaded,
             "This node has " + std::to_string(kConnectionsMax) +
-                " client connections, as many as it takes: close some, or use fewer per client",
+                " client connections, which is its limit: close some, or use fewer per client",
             {}};
   co_await wire::refuse_connection(*stream, node_.env().clock, std::move(why));
   --refusing_;

@@ -197,7 +197,7 @@ void Session::refuse_late_request() {
   header.stream = reader_.incomplete_stream();
   const Error error{Errc::protocol,
                     "A request of " + std::to_string(reader_.incomplete_bytes()) +
-                        " bytes was begun and did not arrive in its time: the connection is closed",
+                        " bytes did not arrive completely in time: closing the connection",
                     {}};
   answer_error(header, error, ErrorContext{});
   writer_.flush();

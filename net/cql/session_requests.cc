@@ -188,8 +188,8 @@ void Session::be_ready() {
 
 void Session::refuse_plain(const EnvelopeHeader& header) {
   const Error error{Errc::bad_credentials,
-                    "This node takes clients of other machines over TLS alone: switch TLS on in the driver, and let it "
-                    "trust the node's certs/ca.pem",
+                    "This node requires TLS for remote clients: enable TLS in the driver and configure it to trust the "
+                    "node's certs/ca.pem",
                     {}};
   answer_error(header, error, ErrorContext{});
   closing_ = true;
@@ -230,7 +230,7 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
       if (request->has_large_memory)
         result = co_await run_request(*request);
       else
-        result = fail(Errc::overloaded, "other large requests came before this one: try again later");
+        result = fail(Errc::overloaded, "timed out waiting for earlier large requests: try again later");
     }
     if (result)
       answer(*request, *std::move(result));
@@ -312,10 +312,10 @@ Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
       MemoryShare values_held(context.memory);
       const size_t value_count = request.batch.values.size();
       if (value_count > kBatchValuesFree && !values_held.grow_to(value_count * kBatchValueBytes))
-        co_return fail(Errc::overloaded,
-                       "a batch of " + std::to_string(value_count) +
-                           " values needs more memory than this node has for requests now: send fewer "
-                           "at once, or try again later");
+        co_return fail(
+            Errc::overloaded,
+            "a batch of " + std::to_string(value_count) +
+                " values needs more request memory than is available: send smaller batches, or try again later");
       ringlet::BatchRequest& batch = request.batch_request;
       batch.kind = kind_of(request.batch.kind);
       batch.options = request.batch.options;

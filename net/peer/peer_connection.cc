@@ -22,7 +22,7 @@ Task<void> PeerConnection::run() {
   const Status read_all = co_await read();
   stop();
   for (const auto& [number, call] : std::exchange(calls_, {})) {
-    call->answer = fail(Errc::timeout, "the connection has ended: " + read_all.error().detail);
+    call->answer = fail(Errc::timeout, "the connection was closed: " + read_all.error().detail);
     call->told.notify_all();
   }
   co_await behind_.join();
@@ -36,10 +36,10 @@ void PeerConnection::stop() {
 }
 
 Task<Result<Bytes>> PeerConnection::call(Traffic traffic, Bytes request, Instant deadline) {
-  if (ended_) co_return fail(Errc::unavailable, "the connection has ended");
+  if (ended_) co_return fail(Errc::unavailable, "the connection was closed");
   const size_t bytes = request.size();
   if (std::max(asked_bytes_, unsent_.size()) + bytes > kPeerBytesMax)
-    co_return fail(Errc::overloaded, "too much is under way to this peer");
+    co_return fail(Errc::overloaded, "too many requests in flight to this peer");
   asked_bytes_ += bytes;
   const auto call = std::make_shared<Call>();
   const uint32_t number = ++last_call_;
@@ -52,7 +52,7 @@ Task<Result<Bytes>> PeerConnection::call(Traffic traffic, Bytes request, Instant
   calls_.erase(number);
   asked_bytes_ -= bytes;
   if (call->answer) co_return std::move(*call->answer);
-  co_return fail(Errc::timeout, "no answer in time");
+  co_return fail(Errc::timeout, "no response in time");
 }
 
 // --- reading ---------------------------------------------------------------------------------------------------------
@@ -65,7 +65,7 @@ Task<Status> PeerConnection::read() {
     const auto got = co_await stream_->read_some(std::span(received).subspan(before));
     received.resize(before + got.value_or(0));
     if (!got) co_return fail(got.error());
-    if (*got == 0) co_return fail(Errc::io, "the peer has ended it");
+    if (*got == 0) co_return fail(Errc::io, "the peer closed it");
     BytesView in = received;
     while (true) {
       CO_TRY(const auto frame, decode_frame(in, message_bytes_max_));
@@ -86,7 +86,8 @@ Status PeerConnection::take(const PeerFrame& frame) {
     found->second->told.notify_all();
     return {};
   }
-  if (service_ == nullptr) return fail(Errc::protocol, "a peer asks where it is to answer");
+  if (service_ == nullptr)
+    return fail(Errc::protocol, "a peer sent a request on a connection that only carries responses");
   answering_bytes_ += frame.message.size();
   const Instant deadline = clock_.now() + millis(frame.milliseconds);
   behind_.spawn(answer({peer_, frame.traffic, Bytes(frame.message), deadline}, frame.call));

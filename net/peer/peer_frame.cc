@@ -25,7 +25,7 @@ Result<std::optional<PeerFrame>> decode_frame(BytesView& in, size_t message_byte
   if (in.size() < kLengthBytes) return std::nullopt;
   const size_t length = load_little<uint32_t>(in.data());
   if (length < kAnswerHeadBytes || length > kRequestHeadBytes + message_bytes_max)
-    return fail(Errc::corrupt, "a frame of " + std::to_string(length) + " bytes");
+    return fail(Errc::corrupt, "invalid frame length of " + std::to_string(length) + " bytes");
   if (in.size() - kLengthBytes < length) return std::nullopt;
   ByteReader reader(in.substr(kLengthBytes, length));
   PeerFrame frame;
@@ -36,8 +36,7 @@ Result<std::optional<PeerFrame>> decode_frame(BytesView& in, size_t message_byte
     frame.milliseconds = reader.little<uint32_t>();
   }
   const bool known = frame.kind == PeerFrame::Kind::request || frame.kind == PeerFrame::Kind::answer;
-  if (reader.bad() || !known || frame.traffic > Traffic::bulk)
-    return fail(Errc::corrupt, "a frame that makes no sense");
+  if (reader.bad() || !known || frame.traffic > Traffic::bulk) return fail(Errc::corrupt, "malformed frame");
   frame.message = reader.rest();
   in.remove_prefix(kLengthBytes + length);
   return frame;

@@ -129,14 +129,14 @@ Task<Result<Bytes>> PeerNet::call(NodeId to, Traffic traffic, Bytes request, Ins
   if (link.connection && link.certificate != certificate_.load())
     part.tasks.spawn(retire(part, std::exchange(link.connection, nullptr)));
   while (!link.connection) {
-    if (part.stopping) co_return fail(Errc::unavailable, "this node stops");
+    if (part.stopping) co_return fail(Errc::unavailable, "this node is shutting down");
     if (!link.dialling) {
       if (clock_.now() < link.again) co_return fail(link.problem);
       link.dialling = true;
       part.tasks.spawn(connect(part, link, to));
       continue;
     }
-    if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "no connection in time");
+    if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "timed out while connecting");
   }
   const std::shared_ptr<PeerConnection> connection = link.connection;
   co_return co_await connection->call(traffic, std::move(request), deadline);
@@ -162,9 +162,9 @@ Task<void> PeerNet::connect(Part& part, Link& link, NodeId peer) {
     co_await connection->run();
     if (link.connection != connection) co_return;  // another has taken its place
     link.connection.reset();
-    link.problem.detail = "the connection has ended";
+    link.problem.detail = "the connection was closed";
   } else {
-    link.problem = stream ? Error{Errc::unavailable, "this node stops", {}} : std::move(stream).error();
+    link.problem = stream ? Error{Errc::unavailable, "this node is shutting down", {}} : std::move(stream).error();
     if (link.problem.code != Errc::unauthorized) link.problem.code = Errc::unavailable;
   }
   link.again = clock_.now() + kBetweenDials;
@@ -183,7 +183,7 @@ Task<Result<std::unique_ptr<Stream>>> PeerNet::dial(Part& part, NodeId peer, std
   CO_TRY(auto stream, co_await begin_tls(std::move(connected), std::move(context), kPeerName, handshakes_, part.scratch,
                                          clock_, clock_.now() + kHandshake));
   if (stream->tls()->identity != peer_identity(peer))  // of the same ring
-    co_return fail(Errc::unavailable, address + " is another node: " + stream->tls()->identity);
+    co_return fail(Errc::unavailable, address + " is a different node: " + stream->tls()->identity);
   co_return stream;
 }
 
@@ -225,7 +225,7 @@ Task<void> PeerNet::hear(Part& part, Socket socket) {
   if (!stream && stream.error().code == Errc::unauthorized) co_return;  // a node of another ring: it says so as a guest
   if (!stream) {
     if (tells_of_refused_.may(clock_.now()))
-      log_.warning("node", "a connection to the port for peers was refused: " + stream.error().detail);
+      log_.warning("node", "rejected a connection to the peer port: " + stream.error().detail);
     co_return;
   }
   const auto peer = node_of((*stream)->tls()->identity);

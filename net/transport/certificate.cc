@@ -69,7 +69,7 @@ Status make_key(Key& key) {
   start_tls_library();
   int error = mbedtls_pk_setup(&key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
   if (error == 0) error = mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key), tls_random, nullptr);
-  if (error != 0) return cannot("make a key", error);
+  if (error != 0) return cannot("generate a key", error);
   return {};
 }
 
@@ -164,7 +164,7 @@ Result<std::string> write_certificate(const Wanted& wanted, Key& key, Key& issue
   if (error == 0)
     error = mbedtls_x509write_crt_pem(&writer, reinterpret_cast<unsigned char*>(text.data()), text.size(), tls_random,
                                       nullptr);
-  if (error != 0) return cannot("make a certificate", error);
+  if (error != 0) return cannot("create a certificate", error);
   text.resize(std::strlen(text.c_str()));
   return text;
 }
@@ -267,7 +267,7 @@ Status check_key(const KeyAndCertificate& pair) {
   TRY_STATUS(read_into(certificate, pair.certificate));
   TRY_STATUS(read_into(key, pair.key));
   if (mbedtls_pk_check_pair(&certificate.pk, &key, tls_random, nullptr) != 0)
-    return fail(Errc::config, "the private key belongs to another certificate");
+    return fail(Errc::config, "the private key does not match the certificate");
   return {};
 }
 

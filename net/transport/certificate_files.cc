@@ -28,9 +28,9 @@ Result<KeyAndCertificate> CertificateFiles::read_pair(const std::string& path, c
 
 // A ca.key that somebody has removed asks for a new authority, so the name is never missing here. A full disk hinders only the mending.
 Result<KeyAndCertificate> CertificateFiles::read_authority_or_spare() {
-  auto authority =
-      read_pair(kAuthorityPair,
-                "put back its copy, or remove the file: then a new authority is made, which clients have to be given");
+  auto authority = read_pair(
+      kAuthorityPair,
+      "restore it from a backup, or remove the file to create a new CA, whose certificate all clients will then need");
   if (!authority && authority.error().code == Errc::not_found) return authority;
   if (authority && read_small_file(disk_, kSparePair).value_or("") == authority->key) return authority;
   auto spare = read_pair(kSparePair, "");
@@ -42,7 +42,7 @@ Result<KeyAndCertificate> CertificateFiles::read_authority_or_spare() {
   if (!spare || (authority && !is_outvoted)) return authority;
   (void)disk_.link(kAuthorityPair, std::string(kAuthorityPair) + ".damaged");
   if (replace(kAuthorityPair, spare->key))
-    log_.warning("tls", "certs/ca.key was damaged, and is written again from certs/spare.key");
+    log_.warning("tls", "certs/ca.key was corrupt and has been restored from certs/spare.key");
   return spare;
 }
 
@@ -63,7 +63,7 @@ Result<KeyAndCertificate> CertificateFiles::authority_or_new(bool& is_new) {
   return made;
 }
 
-Result<KeyAndCertificate> CertificateFiles::read_node() { return read_pair(kNodePair, "it is made anew"); }
+Result<KeyAndCertificate> CertificateFiles::read_node() { return read_pair(kNodePair, "a new one will be created"); }
 
 Status CertificateFiles::write_authority(const KeyAndCertificate& authority) {
   for (const char* path : {kSparePair, kAuthorityPair})

@@ -16,11 +16,11 @@ Seconds end_of_new_certificate(const CertificateNeeds& needs) {
 
 std::string why_renew(const CertificateFacts& certificate, const CertificateNeeds& needs) {
   for (const std::string& host : needs.hosts)
-    if (std::ranges::find(certificate.hosts, host) == certificate.hosts.end()) return host + " is not in it";
+    if (std::ranges::find(certificate.hosts, host) == certificate.hosts.end()) return host + " was not among its names";
   const int64_t left = certificate.valid_until.raw - needs.now.raw;
-  if (left < kRenewBefore) return "its end is near";
+  if (left < kRenewBefore) return "it expires soon";
   // The clock may be put back by a little after it was made.
-  if (needs.clock_trusted && left > kLife + kDay) return "it was made by a clock that was not known to be right";
+  if (needs.clock_trusted && left > kLife + kDay) return "it was created while the clock was not trusted";
   return {};
 }
 

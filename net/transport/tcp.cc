@@ -46,7 +46,7 @@ Result<Address> resolve(const std::string& host, uint16_t port) {
   addrinfo wanted{}, *found = nullptr;
   wanted.ai_socktype = SOCK_STREAM;
   const int error = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
-  if (error != 0) return fail(Errc::invalid, "cannot find the address of " + host + ": " + gai_strerror(error));
+  if (error != 0) return fail(Errc::invalid, "cannot resolve " + host + ": " + gai_strerror(error));
   Address address;
   address.size = found->ai_addrlen;
   std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
@@ -82,7 +82,7 @@ Result<Socket> open_to_listen(const std::string& host, uint16_t port) {
   const bool bound = bind(socket.fd(), address.raw(), address.size) == 0 && listen(socket.fd(), SOMAXCONN) == 0;
   if (!bound && errno == EADDRINUSE)
     return fail(Errc::locked, "cannot listen on " + text_of(address) +
-                                  ": the address is in use (stop the program that has it, or choose another port)");
+                                  ": the address is in use (stop the program that uses it, or choose another port)");
   if (!bound && errno == EADDRNOTAVAIL)
     return fail(Errc::io,
                 "cannot listen on " + text_of(address) + ": this machine has no such address (see `ip address`)");
@@ -142,7 +142,7 @@ class TcpStream final : public Stream {
 
  private:
   std::unexpected<Error> stopped() const {
-    return fail(Errc::cancelled, "the connection with " + peer_ + " was stopped here");
+    return fail(Errc::cancelled, "the connection with " + peer_ + " was closed locally");
   }
   std::unexpected<Error> broken(const char* doing) const {
     return fail(Errc::io, std::string("cannot ") + doing + " " + peer_ + ": " + words_of(errno));

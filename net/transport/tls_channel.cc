@@ -52,28 +52,28 @@ std::string distrust_words(uint32_t flags) {
   if (flags == 0) return {};
   if ((flags & MBEDTLS_X509_BADCERT_EXPIRED) != 0) return "it has expired, or this machine's clock is ahead";
   if ((flags & MBEDTLS_X509_BADCERT_FUTURE) != 0) return "it is not valid yet, or this machine's clock is behind";
-  if ((flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0) return "it is not for this name or address";
-  if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) return "an authority signed it that is not trusted here";
-  return "it is too weak, or for another use";
+  if ((flags & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0) return "it is not valid for this host name or address";
+  if ((flags & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0) return "it was signed by an untrusted CA";
+  return "it is too weak, or not valid for this purpose";
 }
 
 // The alerts that a peer sends when it does not like our certificate, as words.
 std::string alert_words(int alert) {
   switch (alert) {
     case MBEDTLS_SSL_ALERT_MSG_UNKNOWN_CA:
-      return "it does not know the authority that signed this side's certificate";
+      return "the peer does not trust the CA that signed this side's certificate";
     case MBEDTLS_SSL_ALERT_MSG_BAD_CERT:
     case MBEDTLS_SSL_ALERT_MSG_CERT_UNKNOWN:
     case MBEDTLS_SSL_ALERT_MSG_UNSUPPORTED_CERT:
-      return "it does not accept this side's certificate: its authority, its name or its time";
+      return "the peer rejected this side's certificate: check its CA, names and validity period";
     case MBEDTLS_SSL_ALERT_MSG_CERT_EXPIRED:
-      return "for it this side's certificate has expired";
+      return "the peer considers this side's certificate expired";
     case MBEDTLS_SSL_ALERT_MSG_PROTOCOL_VERSION:
-      return "it speaks no TLS version that is taken here: 1.2 and 1.3 are";
+      return "the peer supports neither TLS 1.2 nor 1.3";
     case MBEDTLS_SSL_ALERT_MSG_CERT_REQUIRED:
-      return "it wants to see a certificate";
+      return "the peer requires a client certificate";
     default:
-      return "it ended the connection with alert " + std::to_string(alert);
+      return "the peer closed the connection with TLS alert " + std::to_string(alert);
   }
 }
 
@@ -133,7 +133,7 @@ Result<std::unique_ptr<TlsChannel>> TlsChannel::make(std::shared_ptr<const TlsCo
   mbedtls_ssl_context& ssl = *channel->ssl_;
   int error = mbedtls_ssl_setup(&ssl, &channel->context_->config());
   if (error == 0 && !peer.empty()) error = mbedtls_ssl_set_hostname(&ssl, peer.c_str());
-  if (error != 0) return fail(Errc::overloaded, "cannot begin with TLS: " + tls_words(error));
+  if (error != 0) return fail(Errc::overloaded, "cannot start TLS: " + tls_words(error));
   mbedtls_ssl_set_bio(&ssl, channel.get(), send, receive, nullptr);
   return channel;
 }
@@ -156,7 +156,7 @@ std::unexpected<Error> TlsChannel::broken(int error) {
   if (error == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return fail(alert_error(ssl_->in_msg[1]));
   if (error != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return fail(Errc::io, tls_words(error));
   return fail(Errc::unauthorized,
-              "its certificate is refused: " + distrust_words(mbedtls_ssl_get_verify_result(ssl_.get())));
+              "the peer's certificate was rejected: " + distrust_words(mbedtls_ssl_get_verify_result(ssl_.get())));
 }
 
 Result<bool> TlsChannel::shake_hands(BytesView& in, Bytes& reply) {

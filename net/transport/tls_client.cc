@@ -50,9 +50,9 @@ Task<Result<std::unique_ptr<Stream>>> begin_tls(std::unique_ptr<Stream> connecte
   const Status shaken = co_await shake_hands_over(*connected, *channel, received, worker);
   co_await deadline.join();
   if (!shaken)
-    co_return fail(
-        shaken.error().code == Errc::unauthorized ? Errc::unauthorized : Errc::io,
-        "no TLS with " + connected->peer() + ": " + (deadline.passed() ? "it took too long" : shaken.error().detail));
+    co_return fail(shaken.error().code == Errc::unauthorized ? Errc::unauthorized : Errc::io,
+                   "TLS handshake failed with " + connected->peer() + ": " +
+                       (deadline.passed() ? "timed out" : shaken.error().detail));
   co_return std::make_unique<SecureStream>(std::move(connected), TlsTransfer(std::move(channel), std::move(received)),
                                            scratch);
 }

@@ -72,7 +72,7 @@ struct TlsContext::Parts {
   }
   Status take_authority(const std::string& pem) {
     const int error = mbedtls_x509_crt_parse(&authority, text_of(pem), pem.size() + 1);
-    TRY_STATUS(library_says(error > 0 ? MBEDTLS_ERR_X509_INVALID_FORMAT : error, "cannot read the authority"));
+    TRY_STATUS(library_says(error > 0 ? MBEDTLS_ERR_X509_INVALID_FORMAT : error, "cannot read the CA certificate"));
     mbedtls_ssl_conf_ca_chain(&config, &authority, nullptr);
     return {};
   }

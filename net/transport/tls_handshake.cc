@@ -14,7 +14,7 @@ Task<Status> read_more(Stream& stream, Bytes& received) {
   const auto got = co_await stream.read_some(std::span(received).subspan(before));
   received.resize(before + got.value_or(0));
   if (!got) co_return fail(got.error());
-  if (*got == 0) co_return fail(Errc::io, "it ended the connection");
+  if (*got == 0) co_return fail(Errc::io, "the peer closed the connection");
   co_return Status{};
 }
 

@@ -27,20 +27,20 @@ int tls_random(void*, unsigned char* out, size_t bytes) {
 std::string tls_words(int error) {
   switch (error) {
     case MBEDTLS_ERR_SSL_BAD_PROTOCOL_VERSION:
-      return "it speaks no TLS version that is taken here: 1.2 and 1.3 are";
+      return "the peer supports neither TLS 1.2 nor 1.3";
     case MBEDTLS_ERR_SSL_HANDSHAKE_FAILURE:
-      return "the two have no cipher, curve or signature in common";
+      return "the two sides have no cipher, curve or signature algorithm in common";
     case MBEDTLS_ERR_SSL_INVALID_RECORD:
     case MBEDTLS_ERR_SSL_DECODE_ERROR:
     case MBEDTLS_ERR_SSL_UNEXPECTED_MESSAGE:
     case MBEDTLS_ERR_SSL_ILLEGAL_PARAMETER:
-      return "what it sent is no TLS";
+      return "the peer sent data that is not TLS";
     case MBEDTLS_ERR_SSL_INVALID_MAC:
-      return "what it sent was changed on the way";
+      return "a TLS record failed its integrity check";
     case MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE:
-      return "it showed no certificate, and one is wanted here";
+      return "the peer sent no client certificate, but one is required";
     case MBEDTLS_ERR_SSL_CONN_EOF:
-      return "it ended the connection";
+      return "the peer closed the connection";
     case MBEDTLS_ERR_SSL_ALLOC_FAILED:
     case MBEDTLS_ERR_X509_ALLOC_FAILED:
     case MBEDTLS_ERR_PK_ALLOC_FAILED:
@@ -51,7 +51,7 @@ std::string tls_words(int error) {
       return "it is not in PEM format";
     case MBEDTLS_ERR_PK_PASSWORD_REQUIRED:
     case MBEDTLS_ERR_PK_PASSWORD_MISMATCH:
-      return "the key is locked with a passphrase: store it without one, readable by its owner alone";
+      return "the key is encrypted with a passphrase: store it without one, readable only by its owner";
     default:
       break;
   }

@@ -47,7 +47,7 @@ Result<std::optional<size_t>> TlsStream::read_secure(std::span<char> out) {
 Result<size_t> TlsStream::try_write(BytesView bytes) {
   if (stage_ == Stage::plain || stage_ == Stage::undecided) return inner_->try_write(bytes);
   if (stage_ == Stage::secure) return secure_->try_write(*inner_, bytes, part_.output);
-  return fail(Errc::io, "nothing can be said to " + peer() + " without its TLS handshake");
+  return fail(Errc::io, "cannot send to " + peer() + " before the TLS handshake");
 }
 
 Task<Status> TlsStream::wait_readable() {
@@ -63,8 +63,8 @@ Task<Status> TlsStream::begin() {
   co_await deadline.join();
   if (!shaken) {
     Error& error = shaken.error();
-    if (deadline.passed()) error = {Errc::io, "it took too long", {}};
-    if (error.code != Errc::cancelled) error.detail = "no TLS with " + peer() + ": " + error.detail;
+    if (deadline.passed()) error = {Errc::io, "timed out", {}};
+    if (error.code != Errc::cancelled) error.detail = "TLS handshake failed with " + peer() + ": " + error.detail;
   }
   server_.end_handshake(part_, place, shaken);
   stage_ = shaken ? Stage::secure : Stage::failed;

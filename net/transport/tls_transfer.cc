@@ -45,7 +45,7 @@ Status TlsTransfer::send_reply(BytePort& port, BytesView reply) {
     reply.remove_prefix(taken);
   }
   held_.append(reply);
-  if (held_.size() > kHeldBytesMax) return fail(Errc::io, "it asks and does not read the answers");
+  if (held_.size() > kHeldBytesMax) return fail(Errc::io, "the peer sends requests but does not read the responses");
   return {};
 }
 

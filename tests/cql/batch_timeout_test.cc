@@ -26,7 +26,7 @@ void gives_up_after(Duration time, const std::string& write, WriteType type) {
               const Error error = co_await scene.error(write);
               CHECK_EQ(error.code, Errc::timeout);
               CHECK(has_payload(error, Timeout{.write_type = type}));
-              CHECK(error.detail.contains(" ms): ask for less at once"));
+              CHECK(error.detail.contains(" ms): request less data per statement"));
               CHECK(scene.world.clock.now() - begun >= time);
               CHECK(scene.world.clock.now() - begun < seconds(1));
             });

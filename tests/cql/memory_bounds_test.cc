@@ -123,7 +123,7 @@ TEST_SUITE("memory bounds") {
       }
       const auto refused = co_await ask(scene, budget, set_element + " WHERE c = 0 AND k IN " + numbers(0, 1000));
       REQUIRE(!refused);
-      CHECK(refused.error().detail.ends_with("write fewer partitions at once"));
+      CHECK(refused.error().detail.ends_with("write fewer partitions per statement"));
     });
   }
 
@@ -172,7 +172,7 @@ TEST_SUITE("memory bounds") {
       MemoryBudget budget(2u << 20);
       const auto refused = co_await ask(scene, budget, "SELECT * FROM test.n ORDER BY e ANN OF [1, 0] LIMIT 8");
       REQUIRE(!refused);
-      CHECK(refused.error().detail.ends_with("ask for fewer rows or columns"));
+      CHECK(refused.error().detail.ends_with("select fewer rows or columns"));
     });
   }
 
@@ -195,7 +195,7 @@ TEST_SUITE("memory bounds") {
           const auto refused = co_await ask(scene, budget, before + entries(50'000) + after);
           REQUIRE(!refused);
           CHECK_EQ(refused.error().code, Errc::invalid);
-          CHECK(refused.error().detail.ends_with("this node has for a request: send fewer elements at once"));
+          CHECK(refused.error().detail.ends_with("memory for one request: send fewer elements per statement"));
           CHECK((co_await ask(scene, budget, before + entries(5'000) + after)).has_value());
         }
       }

@@ -192,10 +192,10 @@ TEST_SUITE("permissions") {
       scene.statements.become("admin");
       (void)co_await scene.rows("CREATE ROLE second WITH SUPERUSER = true");  // but cannot log in
       for (const char* statement : {"ALTER ROLE admin WITH LOGIN = false", "ALTER ROLE admin WITH PASSWORD = ''"})
-        CHECK((co_await scene.error(statement)).detail.contains("nobody would be left"));
+        CHECK((co_await scene.error(statement)).detail.contains("would leave no superuser"));
       scene.statements.become("second");
       for (const char* statement : {"DROP ROLE admin", "ALTER ROLE admin WITH SUPERUSER = false"})
-        CHECK((co_await scene.error(statement)).detail.contains("nobody would be left"));
+        CHECK((co_await scene.error(statement)).detail.contains("would leave no superuser"));
       (void)co_await scene.rows("ALTER ROLE second WITH LOGIN = true AND PASSWORD = 'x'");
       (void)co_await scene.rows("DROP ROLE admin");
     });

@@ -26,14 +26,14 @@ Task<void> fill_row(NodeScene& scene) {
 Task<void> is_too_large(NodeScene& scene, std::string write) {
   const Error error = co_await scene.error(std::move(write));
   CHECK_EQ(error.code, Errc::invalid);
-  CHECK(error.detail.starts_with("This write would make a row of test.t "));
-  CHECK(error.detail.contains("a row may have 8388608"));
+  CHECK(error.detail.starts_with("This write would grow a row of test.t "));
+  CHECK(error.detail.contains("the limit is 8388608"));
 }
 
 }  // namespace
 
 TEST_SUITE("the size of a row") {
-  TEST_CASE("a write that would make a row too large is refused, with all else that its request writes") {
+  TEST_CASE("a write that would grow a row too large is refused, with all else that its request writes") {
     for (const size_t shards : {1, 2})
       with_node({.shards = shards, .memory_bytes = 96u << 20, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
         co_await fill_row(scene);

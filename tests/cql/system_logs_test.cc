@@ -14,12 +14,12 @@ TEST_SUITE("system logs") {
         return std::ranges::any_of(rows,
                                    [&](const Row& row) { return row[0].contains(logger) && row[1].contains(words); });
       };
-      CHECK(has("node", "made a new, empty node"));
+      CHECK(has("node", "created a new, empty node"));
       CHECK(has("audit", "CREATE TABLE t"));
       (void)co_await scene.rows("INSERT INTO t (k) VALUES (1)");
       (void)co_await scene.rows("DROP TABLE t");
       const std::string dropped = scene.world.log.lines.back().text;
-      CHECK(dropped.contains(" in test: DROP TABLE t; What test.t held is kept until "));
+      CHECK(dropped.contains(" in test: DROP TABLE t; A snapshot of test.t is kept until "));
       CHECK(dropped.contains("ringlet restore dropped-"));
     });
   }
@@ -37,7 +37,7 @@ TEST_SUITE("system logs") {
       const auto told = scene.world.log.warnings_of("storage");
       REQUIRE_EQ(told.size(), 1);
       CHECK(told.front().contains(files->front()));
-      CHECK(told.front().contains("test.t is damaged"));
+      CHECK(told.front().contains("test.t is corrupt"));
       CHECK(told.front().contains("ringlet scrub"));
     });
   }

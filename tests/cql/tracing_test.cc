@@ -97,7 +97,7 @@ TEST_SUITE("tracing") {
       const Uuid session = co_await scene.traced("INSERT INTO t (k, v) VALUES (3, 'x')");
       const std::string told = co_await scene.activities(session);
       const size_t logged = told.find("Appending to the commit log");
-      const size_t seen = told.find("In the commit log and the memtable");
+      const size_t seen = told.find("Written to the commit log and the memtable");
       CHECK_NE(logged, std::string::npos);
       CHECK_NE(seen, std::string::npos);
       CHECK(logged < seen);

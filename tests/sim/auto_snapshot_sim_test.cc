@@ -155,7 +155,7 @@ TEST_SUITE("auto_snapshot_sim") {
       co_await make_tables(driver);
       const std::string tomorrow = timestamp_text(world.clock.wall().raw / 1000 + 24 * 3600 * 1000).substr(0, 13);
       const std::string truncated = co_await warned_by(driver, "TRUNCATE k.a");
-      CHECK(truncated.starts_with("What k.a held is kept until " + tomorrow));
+      CHECK(truncated.starts_with("A snapshot of k.a is kept until " + tomorrow));
       CHECK_NE(truncated.find("`ringlet restore " + kept(world)[0] + "`"), std::string::npos);
       CHECK_EQ(co_await warned_by(driver, "TRUNCATE k.a"), "");  // nothing is in it
       CHECK_NE((co_await warned_by(driver, "DROP TABLE k.b")).find("What k.b held"), std::string::npos);
@@ -165,7 +165,7 @@ TEST_SUITE("auto_snapshot_sim") {
       co_await make_tables(driver);
       leave_little_space(world);
       CHECK_EQ(co_await warned_by(driver, "TRUNCATE k.a"),
-               "No snapshot keeps what k.a held: less than an eighth of the disk is free");
+               "No snapshot was taken of k.a: less than an eighth of the disk is free");
       require_ok(co_await driver.stop());
     });
   }

@@ -40,7 +40,7 @@ class Filler {
       Status done = co_await put();
       while (!done && now() < until) {
         CHECK_EQ(done.error().code, Errc::overloaded);
-        CHECK_NE(done.error().detail.find("do not keep up with writing"), std::string::npos);
+        CHECK_NE(done.error().detail.find("cannot keep up with writes"), std::string::npos);
         ++refused_;
         done = co_await put();
       }

@@ -233,7 +233,7 @@ TEST_SUITE("backup_sim") {
       require_ok(co_await driver.flush(table));
       const Brought refused = restored_elsewhere(world.disk, "s", {.backups = true});
       CHECK_EQ(code_of(refused.status), Errc::invalid);
-      CHECK_NE(refused.status.error().detail.find("switched off"), std::string::npos);
+      CHECK_NE(refused.status.error().detail.find("turned off"), std::string::npos);
       CHECK_EQ(refused.first, Seen{"no table"});
       const Brought rest = restored_elsewhere(world.disk, "s", {.backups = true, .incomplete = true});
       require_ok(rest.status);
@@ -337,7 +337,7 @@ TEST_SUITE("backup_sim") {
       const BackupState stopped = co_await driver.node().backups().state();
       CHECK(stopped.on);
       CHECK_FALSE(stopped.linking);
-      CHECK_NE(stopped.why.find("short of space"), std::string::npos);
+      CHECK_NE(stopped.why.find("low on space"), std::string::npos);
       world.disk.set_capacity(uint64_t{1} << 40);
       co_await Executor::current()->sleep_until(world.clock.now() + seconds(60));
       CHECK((co_await driver.node().backups().state()).linking);
@@ -388,7 +388,7 @@ TEST_SUITE("backup_sim") {
       CHECK((co_await driver.node().backups().state()).linking);
       const Brought refused = restored_elsewhere(world.disk, "s", {.backups = true});
       CHECK_EQ(code_of(refused.status), Errc::invalid);
-      CHECK_NE(refused.status.error().detail.find("made anew"), std::string::npos);
+      CHECK_NE(refused.status.error().detail.find("was rebuilt"), std::string::npos);
       require_ok(co_await driver.stop());
     });
   }

@@ -170,7 +170,7 @@ TEST_SUITE("damaged_file_sim") {
         report = co_await driver.work_on_files(hurt, FileWork::scrub);
         require_ok(report ? Status{} : fail(report.error()));
         REQUIRE_EQ(report->damage.size(), 1);
-        CHECK(report->damage[0].contains(cut_short ? "rows could be read, and what came behind the damage is lost"
+        CHECK(report->damage[0].contains(cut_short ? "rows could be read; everything after the corruption is lost"
                                                    : "all of its rows could be read"));
         CHECK_EQ(files_in(world, "quarantine").size(), 1);
         const size_t left = co_await lines_of(driver, hurt);

@@ -251,7 +251,7 @@ TEST_SUITE("data_set_sim") {
       CHECK_EQ(code_of(co_await load(world, sets, table, "a")), Errc::timeout);
       const auto status = co_await sets.status();
       REQUIRE_EQ(status.size(), 2);  // the table's own rows, and the set
-      CHECK(status[1].problem.ends_with("is not what the manifest says"));
+      CHECK(status[1].problem.ends_with("does not match the size or hash in the manifest"));
       CHECK_EQ(code_of(co_await use(sets, table)), Errc::busy);
       places.damage("a");
       require_ok(co_await load(world, sets, table, "a"));
@@ -277,7 +277,7 @@ TEST_SUITE("data_set_sim") {
         CHECK(co_await sets.load({table.keyspace, table.name, "a", {}, 0}));
         co_await Executor::current()->sleep_until(world.clock.now() + seconds(3));  // before the next try
         const auto status = co_await sets.status();
-        CHECK(status.back().problem.ends_with("is the medium damaged?"));
+        CHECK(status.back().problem.ends_with("the disk may be faulty"));
         require_ok(co_await load(world, sets, table, "a"));
         CHECK_EQ(world.disk.faults_fired(), 1);
         require_ok(co_await use(sets, table));

@@ -30,7 +30,7 @@ TEST_SUITE("file_watch_sim") {
         remove_folder(world, sstable_folder(table.id));
         if (with_log) remove_folder(world, "commitlog");
         co_await Executor::current()->sleep_until(world.clock.now() + kUntilSeen);
-        CHECK(world.log.warnings_of("storage").back().contains("somebody has deleted 1 file of ks.t1"));
+        CHECK(world.log.warnings_of("storage").back().contains("an external process deleted 1 file of ks.t1"));
         CHECK_EQ(world.log.warnings_of("log").size(), with_log ? 1 : 0);
         CHECK_EQ(driver.counts().lost_sstables, 0);
         CHECK_EQ(driver.node().log().counts().lost_segments, 0);

@@ -31,7 +31,7 @@ TEST_SUITE("known_damage_sim") {
         for (int n = 0; n < 2; ++n) {
           co_await restart(driver);
           CHECK_EQ(driver.counts().damaged_sstables, 1);
-          CHECK(world.log.warnings_of("storage").back().contains("ks.t1 has 1 file that an earlier run found damaged"));
+          CHECK(world.log.warnings_of("storage").back().contains("ks.t1 has 1 file that an earlier run found corrupt"));
         }
         if (mended_by == FileWork::verify) world.disk.flip_bit(path, 5000, 3);
         require_ok(co_await work(driver, table, mended_by));

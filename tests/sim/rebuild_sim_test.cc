@@ -219,7 +219,7 @@ TEST_SUITE("rebuild_sim") {
       require_ok(file->sync_now());
       file.reset();
       require_ok(co_await driver.start(1));
-      CHECK_NE(driver.node().rebuild_report().why.find("has lost its last changes"), std::string::npos);
+      CHECK_NE(driver.node().rebuild_report().why.find("has lost its latest changes"), std::string::npos);
       CHECK_EQ(co_await rows_in(driver, tables[1]), 1);
       require_ok(co_await driver.stop());
     });
@@ -271,7 +271,7 @@ TEST_SUITE("rebuild_sim") {
           require_ok(log->sync_now());
         }
         require_ok(co_await driver.start(1));
-        CHECK_NE(driver.node().rebuild_report().why.find("has lost its last changes"), std::string::npos);
+        CHECK_NE(driver.node().rebuild_report().why.find("has lost its latest changes"), std::string::npos);
         const SchemaRef schema = driver.node().catalog().schema();
         CHECK_EQ(schema->table(tables[0].id) != nullptr, change != dropped);
         CHECK_EQ(schema->table(late.id) != nullptr, change == created);

@@ -140,7 +140,7 @@ TEST_SUITE("ring_snapshot_sim") {
       co_await cluster.crash(2);
       const std::string away = cluster.world(2).net.address();
       const Status refused = co_await cluster.ask(0, replace);
-      CHECK(words_of(refused).contains("node " + away + " does not answer"));
+      CHECK(words_of(refused).contains("node " + away + " is unreachable"));
       require_ok(co_await cluster.ask(0, restore_without));
       CHECK_EQ(co_await rows_at(cluster, 1, Consistency::quorum), kRows);
       co_await cluster.wake(2, 1);

@@ -261,7 +261,7 @@ TEST_SUITE("snapshot_sim") {
       const auto taken = co_await driver.node().snapshots().take("s", {});
       require_ok(taken ? Status{} : fail(taken.error()));
       CHECK_EQ(taken->damaged_files(), 1);
-      CHECK(world.log.warnings_of("backup").back().contains("1 damaged file"));
+      CHECK(world.log.warnings_of("backup").back().contains("1 corrupt file"));
       const auto kept = co_await driver.node().auto_snapshots().before_drop({"ks", "t1"});
       CHECK(kept.value().contains("--incomplete"));
       require_ok(co_await driver.drop(table));
@@ -309,7 +309,7 @@ TEST_SUITE("snapshot_sim") {
       const auto restored = co_await driver.node().snapshots().restore(request);
       require_ok(restored ? Status{} : fail(restored.error()));
       REQUIRE_FALSE(restored->missing.empty());
-      CHECK(restored->missing[0].contains("rows could be read, and what came behind the damage is lost"));
+      CHECK(restored->missing[0].contains("rows could be read; everything after the corruption is lost"));
       const Seen left = co_await all_of(driver, "ks", "t1");
       CHECK_GT(left.size(), 50);
       CHECK_LT(left.size(), rows);

@@ -66,7 +66,7 @@ Status RowInput::load(BytesView encoded, Seconds now) {
     if (slot >= 0) take(static_cast<size_t>(slot), cell, reader);
   }
   if (reader.bad())
-    return fail(Errc::corrupt, "a row of table " + shape_->table().keyspace + "." + shape_->table().name);
+    return fail(Errc::corrupt, "cannot decode a row of table " + shape_->table().keyspace + "." + shape_->table().name);
   return {};
 }
 

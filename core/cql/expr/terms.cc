@@ -134,14 +134,15 @@ TypeRef type_named(const TypeName& name, const TermContext& context) {
 }  // namespace
 
 std::unexpected<Error> EvaluationContext::too_much_work() {
-  return fail(Errc::invalid,
-              "this needs more computing than one row, or one write, may take: call fewer functions and name fewer "
-              "elements at once");
+  return fail(
+      Errc::invalid,
+      "this exceeds the computation limit for one row or one write: call fewer functions and use fewer elements");
 }
 
 std::unexpected<Error> EvaluationContext::too_much_memory(size_t bytes) {
-  return fail(Errc::invalid, "the values of this statement need " + std::to_string(bytes >> 10) +
-                                 " KiB, more than this node has for a request: send fewer elements at once");
+  return fail(Errc::invalid,
+              "the values of this statement need " + std::to_string(bytes >> 10) +
+                  " KiB, which exceeds this node's memory for one request: send fewer elements per statement");
 }
 
 TermRef constant_term(TypeRef type, TermValue value) {

@@ -30,7 +30,7 @@ class ClassReader {
   };
 
   Result<TypeRef> type_here(int depth) {
-    if (depth > kParserDepthMax) return wrong("nested too deep");
+    if (depth > kParserDepthMax) return wrong("nested too deeply");
     std::string_view name = word();
     if (name.starts_with(kPackage)) name.remove_prefix(kPackage.size());
     Arguments arguments;

@@ -277,7 +277,7 @@ Status ModifyPlan::check_bound(const BoundModify& bound) const {
     return invalid(std::string("IN on the partition key is not supported with conditional ") +
                    (kind_ == Kind::delete_ ? "deletions" : "updates"));
   if (partitions * rows > kInValuesMax)
-    return invalid("The statement names " + std::to_string(partitions * rows) + " rows by IN; the most is " +
+    return invalid("The statement selects " + std::to_string(partitions * rows) + " rows with IN; the limit is " +
                    std::to_string(kInValuesMax));
   return {};
 }

@@ -373,8 +373,8 @@ Status AggregateNode::add(const RowInput& row, SelectionState& state) const {
 }
 
 std::unexpected<Error> row_too_large(size_t bytes_max) {
-  return answer_too_large("a row of the answer is larger than " + std::to_string(bytes_max >> 10) +
-                          " KiB: select fewer columns, or each of them once");
+  return answer_too_large("a row of the response is larger than " + std::to_string(bytes_max >> 10) +
+                          " KiB: select fewer columns, or each of them only once");
 }
 
 Result<TermValue> AggregateNode::value(const RowInput&, const SelectionState& state) const {

@@ -103,7 +103,7 @@ Relation parse_tuple_relation(Cursor& c, std::vector<std::string> columns) {
   if (compares(relation.op) && !may_begin_tuple(c)) c.fail_here();
   relation.operand = parse_operand_of(c, relation.op);
   for (const Term& term : relation.operand.terms)
-    if (!may_be_tuple(term)) c.fail_saying("columns in parentheses are compared with a tuple or a bind marker");
+    if (!may_be_tuple(term)) c.fail_saying("columns in parentheses must be compared with a tuple or a bind marker");
   return {std::move(relation)};
 }
 

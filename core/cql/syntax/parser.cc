@@ -68,7 +68,7 @@ Result<Term> parse_term(std::string_view text) {
   Cursor cursor(text);
   Term term = parse_term(cursor);
   if (!cursor.is(TokenKind::end)) cursor.fail_expecting("EOF");
-  if (!cursor.failed() && !cursor.markers().empty()) cursor.fail_saying("a bind marker has no value here");
+  if (!cursor.failed() && !cursor.markers().empty()) cursor.fail_saying("a bind marker is not allowed here");
   if (cursor.failed()) return fail(std::move(*cursor.error()));
   return term;
 }

@@ -141,7 +141,7 @@ class TableChange {
     }
     if (table_.dropped.size() >= kDroppedColumnsMax)
       return invalid("table '" + table_.name + "' has dropped " + std::to_string(kDroppedColumnsMax) +
-                     " columns already, the most it may: make a new table");
+                     " columns, which is the limit: create a new table");
     table_.dropped.push_back({column.id, column.name, column.type, column.kind, at});
     return {};
   }

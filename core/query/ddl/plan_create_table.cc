@@ -174,8 +174,8 @@ Result<TableId> id_of(StatementProperties& properties, const Schema& schema, con
   if (!given) return time_uuid(ticks_of(planning.stamps.next()), planning.dice.next());
   const auto id = parse_uuid(*given);
   if (!id) return fail(Errc::config, "Invalid table id: " + *given);
-  if (schema.table(*id)) return fail(Errc::config, "Table with id " + *given + " exists already");
-  if (is_data_set(*id)) return fail(Errc::config, "Table id " + *given + " is one of a data set");
+  if (schema.table(*id)) return fail(Errc::config, "Table with id " + *given + " already exists");
+  if (is_data_set(*id)) return fail(Errc::config, "Table id " + *given + " is reserved for data sets");
   return *id;
 }
 

@@ -81,7 +81,8 @@ Result<RolePlan> plan_role_statement(const cql::GrantPermissions& grant, const R
   TRY(const Change change, plan_change(grant.permissions, grant.resource, grant.to, p));
   TRY_STATUS(check_system_keyspace(change, p.schema));
   if (p.schema.access->grants.size() >= kGrantsMax)
-    return fail(Errc::invalid, "permissions are granted on " + std::to_string(kGrantsMax) + " things, no more fit");
+    return fail(Errc::invalid, "permissions are already granted on " + std::to_string(kGrantsMax) +
+                                   " resources, which is the limit: revoke some first");
   const Permissions idle = change.all ? Permissions() : change.before & change.permissions;
   return plan_with(change, change.before | change.permissions, idle, "already granted");
 }

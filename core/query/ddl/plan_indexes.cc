@@ -98,7 +98,7 @@ Status check_column(const Table& table, const Column& column, IndexKind kind) {
   if (kind == IndexKind::sasi && type.is_multi_cell()) return config("complex columns are not yet supported by SASI");
   const bool is_filter = type.kind == TypeKind::blob && !is_key(column);
   if (kind == IndexKind::blooming && !is_filter)
-    return invalid("A BloomingIndex is for filters: a column of type blob, outside of the primary key");
+    return invalid("A BloomingIndex requires a blob column that is not part of the primary key");
   if (kind != IndexKind::sai) return {};
   if (!is_word(column.name))
     return invalid("Column '" + column.name + "' contains non-alphanumeric-underscore characters");
@@ -278,7 +278,8 @@ SchemaPlan plan_create_index(const cql::CreateIndex& create, const Schema& schem
   TRY(const KeyspaceRef keyspace, existing_keyspace(schema, keyspace_name));
   const TableRef before = schema.table(keyspace_name, create.table.name);
   if (!before) return invalid("Table '" + create.table.name + "' doesn't exist");
-  if (create.name && create.name->keyspace) return fail(Errc::syntax, "the name of a new index takes no keyspace");
+  if (create.name && create.name->keyspace)
+    return fail(Errc::syntax, "the name of a new index must not include a keyspace");
   if (create.name && !is_word(create.name->name)) return config("Illegal index name " + create.name->name);
   if (create.name && find_index(*keyspace, create.name->name).index != nullptr) {
     if (create.if_not_exists) return std::nullopt;

@@ -86,7 +86,7 @@ struct Replication {
       if (is_simple ? key != kFactor : !data_centers.contains(key)) strange += (strange.empty() ? "" : ", ") + key;
     for (const auto& [name, nodes] : data_centers) known += (known.empty() ? "" : ", ") + name;
     return config("Unrecognized strategy option {" + strange + "} passed to " + strategy + " for keyspace " + keyspace +
-                  (is_simple ? "" : ": the data centres there are: " + known));
+                  (is_simple ? "" : ": the data centers are: " + known));
   }
 
   void warn_above_nodes(const std::string& where, const std::string& factor) const {
@@ -159,9 +159,9 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
   uint32_t nodes = 0;
   for (const auto& [name, count] : planning.data_centers) nodes += count;
   if (nodes > 1 && !keyspace->tables.empty() && put.replication != keyspace->replication)
-    warnings.push_back("The nodes now bring the rows of " + alter.name +
-                       " to their new replicas, and reads may miss rows meanwhile: `ringlet repair " + alter.name +
-                       "` on every node returns when that is done");
+    warnings.push_back("The nodes are streaming the rows of " + alter.name +
+                       " to their new replicas, and reads may miss rows until they finish: run `ringlet repair " +
+                       alter.name + "` on every node to wait for that");
   auto plan = schema_plan(schema, std::move(put), "UPDATED", "KEYSPACE", alter.name);
   plan.warnings = std::move(warnings);
   return plan;

@@ -32,7 +32,7 @@ Status check_last_administrator(const Access& access, const std::vector<CatalogC
     return named.second.login && !named.second.password.empty() && changed->access->is_superuser(named.second.id);
   });
   if (any) return {};
-  return invalid("nobody would be left who can log in and is a superuser: make another one first");
+  return invalid("this would leave no superuser who can log in: create another one first");
 }
 
 Status check_options(const cql::RoleOptions& options, const RolePlanning& p) {
@@ -68,20 +68,20 @@ Result<RolePlan> plan_role_statement(const cql::CreateRole& create, const RolePl
     return unauthorized("Only superusers can create a role with superuser status");
   if (create.name.empty()) return invalid("Role name can't be an empty string");
   if (create.name.size() > kRoleNameBytesMax)
-    return invalid("a role's name has at most " + std::to_string(kRoleNameBytesMax) + " bytes");
+    return invalid("a role name can have at most " + std::to_string(kRoleNameBytesMax) + " bytes");
   if (access.find(create.name) != nullptr)
     return create.if_not_exists ? Result<RolePlan>(RolePlan{}) : invalid(create.name + " already exists");
   TRY_STATUS(check_options(create.options, p));
   if (access.roles.size() >= kRolesMax)
-    return invalid("there are " + std::to_string(kRolesMax) + " roles, no more fit");
+    return invalid("there are already " + std::to_string(kRolesMax) + " roles, which is the limit: drop one first");
   PutRole put;
   put.role.id = access.next_role;
   put.role.name = create.name;
   take_options(create.options, p, put.role);
   if (!p.schema.access && !(superuser && put.role.login && !put.role.password.empty()))
     return invalid(
-        "this node asks for no passwords: the first role switches them on and has to be an administrator, as in "
-        "CREATE ROLE name WITH SUPERUSER = true AND LOGIN = true AND PASSWORD = '...'");
+        "authentication is off on this node: the first role turns it on and must be an administrator, as in CREATE "
+        "ROLE name WITH SUPERUSER = true AND LOGIN = true AND PASSWORD = '...'");
   RolePlan plan;
   plan.changes.push_back(std::move(put));
   const std::string resource = role_resource(create.name);
@@ -197,7 +197,8 @@ Result<RolePlan> plan_role_statement(const cql::AddIdentity& add, const RolePlan
   if (access.identities.contains(add.identity))
     return add.if_not_exists ? Result<RolePlan>(RolePlan{}) : invalid(add.identity + " already exists");
   if (access.identities.size() >= kRolesMax)
-    return invalid("there are " + std::to_string(kRolesMax) + " identities, no more fit");
+    return invalid("there are already " + std::to_string(kRolesMax) +
+                   " identities, which is the limit: drop one first");
   return RolePlan{{SetIdentity{add.identity, role->id}}, {}};
 }
 

@@ -37,9 +37,9 @@ Task<Result<std::string>> stored_password(const cql::RoleOptions* options, Login
   if (options == nullptr) co_return std::string();
   if (options->hashed_password) {
     if (!is_password_hash(*options->hashed_password))
-      co_return fail(Errc::invalid, "Invalid hashed password value. It has to be bcrypt of a cost up to " +
+      co_return fail(Errc::invalid, "Invalid hashed password value. It must be a bcrypt hash with a cost of at most " +
                                         std::to_string(kBcryptCostMost) +
-                                        ", as Cassandra stores it, or one of this node's own");
+                                        ", as Cassandra stores it, or a hash created by Ringlet");
     co_return *options->hashed_password;
   }
   if (!options->password || options->password->empty()) co_return std::string();
@@ -58,8 +58,8 @@ Task<Result<QueryResult>> run_role_statement(const cql::Statement& statement, Sh
   SchemaRef schema = with_system_keyspaces(home.schema);
   if (!schema->access && !std::holds_alternative<cql::CreateRole>(statement))
     co_return fail(Errc::unauthorized,
-                   "You have not logged in: this node asks for no passwords. ringlet serve --admin-password-file "
-                   "switches them on, and so does the first CREATE ROLE");
+                   "You have not logged in: authentication is off on this node. Turn it on with ringlet serve "
+                   "--admin-password-file, or with the first CREATE ROLE");
   const std::string any = "a password";  // stands for the one that is not hashed yet
   const std::string& center = services.node.data_center;
   const RolePlanning asked{*schema, who, keyspace, any, center};
@@ -81,7 +81,7 @@ Task<Result<QueryResult>> run_role_statement(const cql::Statement& statement, Sh
       co_return QueryResult{VoidResult{}, std::move(planned.warnings)};
     }
     if (done.error().code != Errc::schema_conflict) co_return fail(done.error());
-    if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many changes of roles at once: try again");
+    if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many concurrent role changes: try again");
   }
 }
 

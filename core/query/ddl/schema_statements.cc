@@ -21,8 +21,7 @@ std::unexpected<Error> none_here(std::string what) { return fail(Errc::invalid, 
 
 // Statements about what this version does not have: one overload each. DROP IF EXISTS has nothing to do.
 SchemaPlan plan(const cql::CreateView&, const Schema&, const SchemaPlanning&) {
-  return none_here(
-      "Materialized views are disabled: use an index, or a second table that a logged batch writes as well");
+  return none_here("Materialized views are disabled: use an index, or write a second table in a logged batch");
 }
 template <class Drop>
 SchemaPlan plan_drop_view(const Drop& drop, const SchemaPlanning& planning) {
@@ -99,8 +98,8 @@ Status check_sizes(const PlannedSchemaChange& plan) {
     ByteWriter out(bytes);
     encode_command({plan.command.base, {change}}, out);
     if (bytes.size() > kSchemaObjectBytesMax)
-      return fail(Errc::invalid, "this definition takes " + std::to_string(bytes.size()) + " bytes, more than the " +
-                                     std::to_string(kSchemaObjectBytesMax) + " that one may have");
+      return fail(Errc::invalid, "this definition takes " + std::to_string(bytes.size()) +
+                                     " bytes, which exceeds the limit of " + std::to_string(kSchemaObjectBytesMax));
   }
   return {};
 }
@@ -112,7 +111,7 @@ Status check_change_logs(const PlannedSchemaChange& plan, const Schema& schema) 
     TRY_STATUS(refuse_change_log(*named));
   const auto* put = std::get_if<PutTable>(&plan.command.changes.front());
   if (put == nullptr) return {};
-  if (is_change_log(put->table->id)) return fail(Errc::config, "This table id is one of a CDC log");
+  if (is_change_log(put->table->id)) return fail(Errc::config, "This table id is reserved for CDC logs");
   return put->table->options.cdc ? check_change_log(*put->table, schema) : Status{};
 }
 
@@ -225,7 +224,7 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     if (done) co_return QueryResult{std::move(planned->change), std::move(planned->warnings)};
     // propose() waits its turn, so the change that was faster is in force here by now.
     if (done.error().code != Errc::schema_conflict) co_return fail(std::move(done).error());
-    if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many schema changes at once: try again");
+    if (tries == kPlansMax) co_return fail(Errc::overloaded, "too many concurrent schema changes: try again");
   }
 }
 

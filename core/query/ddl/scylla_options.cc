@@ -14,7 +14,7 @@ bool replace_class(Map& options, const char* theirs, const char* ours, std::vect
   for (auto& [key, name] : options) {
     if ((key != "class" && key != "sstable_compression") || name.substr(name.rfind('.') + 1) != theirs) continue;
     name = ours;
-    warnings.push_back(std::string(theirs) + " is ScyllaDB's: the table gets " + ours);
+    warnings.push_back(std::string(theirs) + " is specific to ScyllaDB: the table uses " + ours);
     return true;
   }
   return false;

@@ -144,8 +144,7 @@ Status take_cdc_option(const std::string& key, const std::string& value, ChangeL
     bounds.max_bytes = static_cast<uint64_t>(number);
   } else if (key == "preimage" || key == "postimage" || key == "delta") {
     if (upper(value) != (key == "delta" ? "FULL" : "FALSE"))
-      warnings.push_back("The CDC option " + key +
-                         " has no effect: the log holds what was written, and no images of rows");
+      warnings.push_back("The CDC option " + key + " has no effect: the log records the writes, without row images");
   } else if (key != "enabled") {
     return config("Invalid CDC option: " + key);
   }
@@ -160,8 +159,7 @@ Status take_cdc(StatementProperties& properties, TableOptions& options, std::vec
     TRY(const auto given, properties.map("cdc"));
     for (const auto& [key, value] : *given) TRY_STATUS(take_cdc_option(key, value, bounds, warnings));
     const auto enabled = given->find("enabled");
-    if (enabled == given->end() && !given->empty())
-      return config("Invalid CDC options: 'enabled' must say whether the table has a log");
+    if (enabled == given->end() && !given->empty()) return config("Invalid CDC options: 'enabled' is required");
     options.cdc = enabled != given->end() && upper(enabled->second) == "TRUE";
   } else {
     TRY(const auto given, properties.boolean("cdc"));
@@ -188,7 +186,7 @@ Status take_extensions(StatementProperties& properties, TableOptions& options) {
   for (const auto& [key, hex] : *given) {
     Bytes bytes;
     if (!from_hex(hex, bytes)) return config("extensions: the value of '" + key + "' must be a blob");
-    if (is_own_extension(key)) return config("extensions: '" + key + "' is the node's own");
+    if (is_own_extension(key)) return config("extensions: '" + key + "' is reserved for internal use");
     options.extensions[key] = std::move(bytes);
   }
   return {};
@@ -262,7 +260,7 @@ Result<Map> stored_compression(Map given, std::vector<std::string>& warnings) {
   if (!kClasses.contains(name)) return config("Could not create Compression for type " + std::string(kPackage) + name);
   named->second = std::string(kPackage) + name;
   if (name == "NoopCompressor") return given;
-  if (name != "LZ4Compressor") warnings.push_back(name + " is not available: data are compressed with LZ4");
+  if (name != "LZ4Compressor") warnings.push_back(name + " is not available: data is compressed with LZ4");
   for (const auto& [key, value] : given) {
     static const std::set<std::string> kKeys = {"class",
                                                 "enabled",

@@ -19,7 +19,7 @@ CompactionPause::CompactionPause(const Clock& clock, const Options& options)
 Status CompactionPause::going_on() const {
   const bool ended = options_.cancelled != nullptr && options_.cancelled->load(std::memory_order_relaxed);
   if (!ended && (options_.budget == nullptr || !options_.budget->stopped())) return {};
-  return fail(Errc::cancelled, "work on sstables cancelled");
+  return fail(Errc::cancelled, "the sstable operation was cancelled");
 }
 
 Task<void> CompactionPause::choose_thread() {

@@ -111,7 +111,7 @@ void add_windows(const PlanFiles& files, const CompactionOptions& options, const
       add_levels(members, options, context, where, groups);
     else if (members.size() > 1)
       groups.push_back({bounded(members, options, context, 2), members.size(), static_cast<double>(members.size()) / 2,
-                        "of a window that is over," + where});
+                        "of a closed window," + where});
   }
 }
 
@@ -137,10 +137,10 @@ bool more_urgent(const Group& a, const Group& b) {
 // the rest within that bound, or as a merge may hold.
 CompactionJob major_pass(const PlanFiles& files, const CompactionOptions& options, const PlanContext& context) {
   const size_t depth = depth_of(files);
-  if (depth <= context.merge_files_max) return merge_of(files, options, context, "asked for: all files");
+  if (depth <= context.merge_files_max) return merge_of(files, options, context, "requested: all files");
   const size_t pass = std::min(depth - context.merge_files_max + 1, context.merge_files_max);
   CompactionJob job = merge_of(at_most_deep(files, pass), options, context,
-                               "asked for: all files, " + std::to_string(pass) + " at a time");
+                               "requested: all files, " + std::to_string(pass) + " at a time");
   job.more = true;
   return job;
 }
@@ -223,7 +223,7 @@ std::vector<CompactionJob> plan_compaction(const std::vector<PlanFile>& files, c
     if (!options.purge_alone || !worth_rewriting(*file, files, options, context)) continue;
     jobs.push_back(plan_rewrite(*file, options, context));
     jobs.back().kind = CompactionJob::Kind::purge;
-    jobs.back().reason = "one file with many tombstones past their grace";
+    jobs.back().reason = "one file with many tombstones past gc_grace_seconds";
   }
   return jobs;
 }
@@ -251,7 +251,7 @@ size_t backlog_of(const std::vector<PlanFile>& files, const CompactionOptions& o
 }
 
 CompactionJob plan_rewrite(const PlanFile& file, const CompactionOptions& options, const PlanContext& context) {
-  CompactionJob job = merge_of({&file}, options, context, "asked for: each file");
+  CompactionJob job = merge_of({&file}, options, context, "requested: each file");
   job.level = std::max(job.level, file.level);
   return job;
 }

@@ -70,7 +70,7 @@ ReadPlan plan_for_reads(const std::vector<PlanFile>& files, const CompactionOpti
     for (const PlanFiles& levels : from_below(members, options, context))
       for (OverlapSet& set : overlap_sets(levels)) consider(std::move(set.files));
   if (!best.empty())
-    plan.job = merge_of(best, options, context, std::to_string(best.size()) + " files that reads look into");
+    plan.job = merge_of(best, options, context, std::to_string(best.size()) + " files that reads have to search");
   return plan;
 }
 

@@ -63,7 +63,7 @@ Result<FlashDay> FlashDay::decode(BytesView bytes) {
   for (WrittenBytes& hour : day.hours_)
     for (uint64_t& each : hour.by) each = in.unsigned_vint();
   if (in.bad() || !in.done() || version != kVersion || ms >= 3600 * 1000)
-    return fail(Errc::corrupt, "metadata.db: what was kept of the last day's writes is not readable");
+    return fail(Errc::corrupt, "metadata.db: the write statistics of the last day are corrupt");
   day.into_hour_ = millis(static_cast<int64_t>(ms));
   return day;
 }

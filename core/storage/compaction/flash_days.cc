@@ -43,7 +43,7 @@ Result<FlashDays> FlashDays::decode(BytesView bytes) {
     for (uint64_t& each : day.written.by) each = in.unsigned_vint();
   }
   if (!makes_sense || in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: what was kept of the last days' writes is not readable");
+    return fail(Errc::corrupt, "metadata.db: the daily write statistics are corrupt");
   return days;
 }
 

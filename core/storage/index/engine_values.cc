@@ -172,8 +172,7 @@ Task<void> Engine::value_loop() {
       const bool failed = !done && !stopping_ && done.error().code != Errc::cancelled;
       if (!std::exchange(failing, failed) && failed)
         env_.log.warning("storage", "cannot build the indexes of " + store->table->keyspace + "." + store->table->name +
-                                        ": " + done.error().detail +
-                                        "; queries read the table until a later attempt succeeds");
+                                        ": " + done.error().detail + "; queries scan the table until a retry succeeds");
     } else if (const StoreRef left = next_to_clear(); left) {
       done = co_await clear_values(left);
     } else {

@@ -32,14 +32,14 @@ Result<std::variant<BatchBegun, BatchDone>> decode_batch(BytesView record) {
   ByteReader in(record);
   const uint8_t kind = in.u8();
   const BytesView id = in.bytes(16);
-  if (in.bad() || (kind != kBegun && kind != kDone)) return fail(Errc::corrupt, "batch record of an unknown kind");
+  if (in.bad() || (kind != kBegun && kind != kDone)) return fail(Errc::corrupt, "unknown type of batch record");
   if (kind == kDone) return BatchDone{uuid_from_bytes(id)};
   BatchBegun begun{uuid_from_bytes(id), {}};
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
     TRY(Mutation mutation, decode_mutation(in.sized_bytes()));
     begun.mutations.push_back(std::move(mutation));
   }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "batch record cut short or too long");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "a batch record has the wrong length");
   return begun;
 }
 

@@ -143,7 +143,7 @@ Task<Status> NodeCommitLog::append(std::span<LogAppend> records, ShardId shard, 
   for (const LogAppend& each : records)
     if (each.record.size() > kLogRecordBytesMax)
       co_return fail(Errc::invalid, "a mutation of " + std::to_string(each.record.size()) +
-                                        " bytes is more than the commit log takes (" +
+                                        " bytes exceeds the limit of the commit log (" +
                                         std::to_string(kLogRecordBytesMax) + ")");
   LogRequest request;
   request.shard = shard;

@@ -108,7 +108,7 @@ bool is_made_segment(BytesView first_bytes, SegmentId segment) {
 }
 
 Result<SegmentHeader> decode_segment_header(BytesView first_bytes) {
-  if (first_bytes.size() < kSegmentHeaderBytes) return fail(Errc::corrupt, "the segment's header is cut short");
+  if (first_bytes.size() < kSegmentHeaderBytes) return fail(Errc::corrupt, "the segment's header is truncated");
   if (first_bytes.substr(0, kMagic.size()) != kMagic) return fail(Errc::corrupt, "the segment has no header");
   if (load_little<uint32_t>(first_bytes.data() + kSegmentChecksumAt) !=
       checksum32(first_bytes.substr(0, kSegmentChecksumAt), 0)) {

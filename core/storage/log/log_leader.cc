@@ -233,7 +233,7 @@ Task<Status> LogLeader::wait_for_flushes() {
   while (past_hard_bound()) {
     if (env_.clock.now() >= deadline)
       co_return fail(Errc::overloaded, "the commit log holds " + std::to_string(files_.live_bytes()) +
-                                           " bytes that no flush has freed yet: try again later");
+                                           " bytes that have not been flushed yet and is full: try again later");
     co_await Executor::current()->sleep_until(env_.clock.now() + kLookEvery);
     count_release();
     files_.free_unused(tail_.segment());
@@ -374,8 +374,8 @@ Task<void> LogLeader::leave_behind(const std::vector<SegmentId>& gone) {
   files_.lose(gone);
   lists_lost_ = true;
   env_.log.error("log",
-                 "somebody has deleted files of the commit log under the running node: it goes on in new ones, and "
-                 "flushes what those held");
+                 "commit log files were deleted while the node was running: it continues in new files and flushes the "
+                 "data of the deleted ones");
   if (!tail_.open() || std::ranges::find(gone, tail_.segment()) == gone.end()) co_return;
   tail_.leave();
   (void)co_await next_segment(0);  // what goes wrong is noted, and whoever writes next is told

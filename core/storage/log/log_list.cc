@@ -41,8 +41,8 @@ Task<Result<std::optional<LogList>>> stored_log_list(LocalStore& local) {
   }
   if (in.bad() || !in.done())
     co_return fail(Errc::corrupt,
-                   "metadata.db: the list of commit log segments is damaged: move metadata.db and metadata.db-wal "
-                   "away, and a start makes them anew from the other files");
+                   "metadata.db: the list of commit log segments is corrupt: move metadata.db and metadata.db-wal "
+                   "away, and the next start rebuilds them from the other files");
   co_return list;
 }
 

@@ -96,8 +96,8 @@ class Replayer {
     uint64_t expected = segment.end.value_or(0);
     if (const auto listed = listing_of(segment.id); listed && !segment.end) expected = listed->bytes;
     if (segment.bytes >= expected) return;
-    report_.holes.push_back(segment.path + " is cut short: " + std::to_string(segment.bytes) + " of its " +
-                            std::to_string(expected) + " bytes are left, records in the rest are lost on this node");
+    report_.holes.push_back(segment.path + " is truncated: " + std::to_string(segment.bytes) + " of its " +
+                            std::to_string(expected) + " bytes remain; records in the rest are lost on this node");
   }
 
   Status read_header(Segment& segment) {
@@ -158,8 +158,7 @@ class Replayer {
     } while (scan.paused);
     if (!segment.header && records == 0 && holes == 0) {  // made, and never begun
       if (listed && !segment.made && segment.bytes == listed->bytes)
-        report_.holes.push_back(segment.path +
-                                " has lost its header, with whatever it held: any records in it are lost on this node");
+        report_.holes.push_back(segment.path + " has lost its header: any records in it are lost on this node");
       co_return Status{};
     }
     ++report_.segments;
@@ -173,7 +172,7 @@ class Replayer {
     for (const LogScan::Hole& hole : scan.holes)
       report_.holes.push_back(segment.path + ": bytes " + std::to_string(hole.begin) + " to " +
                               std::to_string(hole.end) +
-                              " were on the medium and are damaged: records in them are lost on this node");
+                              " were synced to disk and are now corrupt: records in them are lost on this node");
   }
 
   // Called for each segment, the last call holds: only the end of the log may be torn.
@@ -181,11 +180,10 @@ class Replayer {
     report_.torn_tail = scan.torn_tail;
     report_.torn.clear();
     if (!scan.torn_tail) return;
-    report_.torn = segment.path + ": cut at offset " + std::to_string(scan.end) + ", " +
+    report_.torn = segment.path + ": truncated at offset " + std::to_string(scan.end) + ", " +
                    std::to_string(scan.torn_bytes) +
-                   " bytes behind it are no whole record: a write that the end of the last run cut short, or, where "
-                   "the medium has lost "
-                   "what it had synced, records that were acknowledged";
+                   " bytes after it are not a complete record: either a write interrupted by the shutdown or, if the "
+                   "disk lost synced data, acknowledged writes";
   }
 
   Status take(Segment& segment, const log_format::FoundRecord& found, uint64_t end) {

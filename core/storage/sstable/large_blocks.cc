@@ -21,7 +21,8 @@ Task<Status> LargeBlocks::Share::take(LargeBlocks& all, size_t bytes, const Requ
   if (granted) all.keepers_.spawn(all.keep(bytes, &context, keeper_));
   co_await shard.hop();
   if (!granted)
-    co_return fail(Errc::overloaded, "reads of large rows hold the memory that there is for them: try again later");
+    co_return fail(Errc::overloaded,
+                   "concurrent reads of large rows are using all the memory for them: try again later");
   home_ = &all.home_;
   co_return Status{};
 }

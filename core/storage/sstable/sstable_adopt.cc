@@ -15,7 +15,7 @@ Result<Bytes> read_at(File& file, uint64_t offset, uint64_t size, const std::str
   Bytes bytes;
   resize_for_overwrite(bytes, size);
   TRY(const size_t read, file.read_now(offset, bytes));
-  if (read != size) return corrupt_sstable(path, offset, "cut short");
+  if (read != size) return corrupt_sstable(path, offset, "the file is truncated");
   return bytes;
 }
 
@@ -35,13 +35,13 @@ SstableAdoption::~SstableAdoption() {
 Status SstableAdoption::open() {
   TRY(from_, disk_.open(work_.from, OpenMode::read));
   TRY(const uint64_t size, from_->size_now());
-  if (size < kFooterBytes) return corrupt_sstable(work_.from, 0, "cut short");
+  if (size < kFooterBytes) return corrupt_sstable(work_.from, 0, "the file is truncated");
   TRY(const Bytes footer, read_at(*from_, size - kFooterBytes, kFooterBytes, work_.from));
   TRY(footer_, decode_footer(footer, work_.from));
   const BlockPlace &properties = footer_.properties, &dictionary = footer_.dictionary;
   if (properties.offset + properties.bytes != dictionary.offset ||
       dictionary.offset + dictionary.bytes + kFooterBytes != size)
-    return corrupt_sstable(work_.from, properties.offset, "its last parts are not where they belong");
+    return corrupt_sstable(work_.from, properties.offset, "its trailing sections are at the wrong offsets");
   TRY(const Bytes stored, read_at(*from_, properties.offset, properties.bytes, work_.from));
   TRY(const Bytes block, unseal_block(BlockKind::properties, stored, footer_.seed, properties.offset, work_.from));
   TRY(properties_, decode_properties(block, work_.from));

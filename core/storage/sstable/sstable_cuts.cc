@@ -18,17 +18,17 @@ class Walk {
     bool more = cursor.open(block.bytes()) && cursor.first();
     for (; more; more = cursor.next()) {
       IndexEntry entry;
-      if (!decode_index_entry(cursor.value(), entry)) return source_.corrupt(place, "an index entry makes no sense");
+      if (!decode_index_entry(cursor.value(), entry)) return source_.corrupt(place, "an index entry is corrupt");
       if (height > 2) {
         TRY_STATUS(visit(entry.place, height - 1));
         continue;
       }
       const uint64_t end = entry.place.offset + entry.place.bytes;
-      if (end < end_) return source_.corrupt(place, "an index entry makes no sense");
+      if (end < end_) return source_.corrupt(place, "an index entry is corrupt");
       stretches_.push_back({Bytes(cursor.key()), end - end_});
       end_ = end;
     }
-    return cursor.bad() ? source_.corrupt(place, "an index block makes no sense") : Status{};
+    return cursor.bad() ? source_.corrupt(place, "an index block is corrupt") : Status{};
   }
   std::vector<SstableStretch> take() { return std::move(stretches_); }
 

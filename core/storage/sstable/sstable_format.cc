@@ -51,7 +51,7 @@ bool sound(const Footer& f) {
 std::unexpected<Error> corrupt_sstable(const std::string& path, uint64_t offset, std::string_view what) {
   const std::string problem = path + " at offset " + std::to_string(offset) + ": " + std::string(what);
   if (!path.starts_with("sstables/")) return fail(Errc::corrupt, problem);
-  return fail(with_advice(Errc::corrupt, problem, "; `ringlet scrub` saves what can be read of it"));
+  return fail(with_advice(Errc::corrupt, problem, "; `ringlet scrub` recovers its readable rows"));
 }
 
 uint64_t block_seed(FileId id, const Uuid& manifest) { return hash64(manifest.bytes(), id.raw); }
@@ -83,10 +83,10 @@ void encode_footer(const Footer& footer, ByteWriter& out) {
 
 Result<Footer> decode_footer(BytesView bytes, const std::string& path) {
   if (bytes.size() != kFooterBytes || bytes.substr(kMagicAt) != kMagic) {
-    return fail(Errc::corrupt, path + ": not an sstable, or its end is missing");
+    return fail(Errc::corrupt, path + ": not an sstable, or truncated");
   }
   if (load_little<uint32_t>(bytes.data() + kChecksumAt) != checksum32(bytes.substr(0, kChecksumAt), kFooterSeed)) {
-    return fail(Errc::corrupt, path + ": the footer's checksum does not hold");
+    return fail(Errc::corrupt, path + ": the footer fails its checksum");
   }
   const auto version = load_little<uint32_t>(bytes.data() + kVersionAt);
   if (version != kSstableVersion && version != kSstableVersionOfLargeBlocks) {
@@ -151,12 +151,12 @@ Result<Properties> decode_properties(BytesView bytes, const std::string& path) {
   p.shard = ShardId{static_cast<uint16_t>(in.unsigned_vint())};
   p.shard_count = static_cast<uint16_t>(in.unsigned_vint());
   const uint64_t sources = in.unsigned_vint();
-  if (sources > in.left()) return fail(Errc::corrupt, path + ": its properties make no sense");
+  if (sources > in.left()) return fail(Errc::corrupt, path + ": its properties are corrupt");
   for (uint64_t i = 0; i < sources; ++i) p.compacted_from.push_back(FileId{in.unsigned_vint()});
   p.filter_probes = in.u8();
   if (in.left() != 0) s.largest_block_bytes = in.unsigned_vint();
   if (in.bad() || !in.done() || p.shard_count == 0 || p.filter_probes > kBloomProbesMax)
-    return fail(Errc::corrupt, path + ": its properties make no sense");
+    return fail(Errc::corrupt, path + ": its properties are corrupt");
   return p;
 }
 
@@ -230,19 +230,19 @@ void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, u
 
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,
                               const std::string& path) {
-  if (stored.size() <= kTrailerBytes) return corrupt_sstable(path, offset, "a block is cut short");
+  if (stored.size() <= kTrailerBytes) return corrupt_sstable(path, offset, "a block is truncated");
   const BytesView checked = stored.substr(0, stored.size() - 4);
   if (load_little<uint32_t>(stored.data() + checked.size()) != checksum32(checked, checksum_seed(seed, offset))) {
-    return corrupt_sstable(path, offset, "a block's checksum does not hold");
+    return corrupt_sstable(path, offset, "a block fails its checksum");
   }
   const auto mark = static_cast<uint8_t>(checked.back());
   const BytesView payload = checked.substr(0, checked.size() - 1);
-  if (mark >> 4 != static_cast<uint8_t>(kind)) return corrupt_sstable(path, offset, "a block of another kind is here");
+  if (mark >> 4 != static_cast<uint8_t>(kind)) return corrupt_sstable(path, offset, "a block has an unexpected type");
   if ((mark & 15) == kPlain) return SealedBlock{payload, payload.size()};
   if ((mark & 15) != kLz4) return corrupt_sstable(path, offset, "a block's codec is unknown");
   const size_t size = payload.size() < 4 ? 0 : load_little<uint32_t>(payload.data());
   if (payload.size() < 4 || size > payload.size() * kLz4ExpansionMax || size > LZ4_MAX_INPUT_SIZE) {
-    return corrupt_sstable(path, offset, "a compressed block's size makes no sense");
+    return corrupt_sstable(path, offset, "a compressed block has an invalid size");
   }
   return SealedBlock{payload.substr(4), size, true};
 }
@@ -255,7 +255,7 @@ Status unpack_block(const SealedBlock& sealed, char* to, uint64_t offset, const 
   const int got = LZ4_decompress_safe(sealed.payload.data(), to, static_cast<int>(sealed.payload.size()),
                                       static_cast<int>(sealed.bytes));
   if (got < 0 || static_cast<size_t>(got) != sealed.bytes)
-    return corrupt_sstable(path, offset, "a block does not decompress");
+    return corrupt_sstable(path, offset, "a block cannot be decompressed");
   return {};
 }
 

@@ -67,7 +67,7 @@ Status IndexCursor::begin_step(bool forward) {
   while (depth_ > 0) {
     Level& level = *levels_[depth_ - 1];
     if (forward ? level.cursor.next() : level.cursor.previous()) return take_entry(level.cursor.value(), level.place);
-    if (level.cursor.bad()) return source_.corrupt(level.place, "an index block makes no sense");
+    if (level.cursor.bad()) return source_.corrupt(level.place, "an index block is corrupt");
     --depth_;
   }
   ended_ = top_ == nullptr || (forward ? at_top_ + 1 == top_->size() : at_top_ == 0);
@@ -77,7 +77,7 @@ Status IndexCursor::begin_step(bool forward) {
 }
 
 Status IndexCursor::take_entry(BytesView value, const BlockPlace& from) {
-  if (!decode_index_entry(value, entry_)) return source_.corrupt(from, "an index entry makes no sense");
+  if (!decode_index_entry(value, entry_)) return source_.corrupt(from, "an index entry is corrupt");
   return {};
 }
 
@@ -121,7 +121,7 @@ Result<Step> IndexCursor::settle() {
     TRY(const bool here, get(BlockKind::index, level.block, bytes));
     if (!here) return Step::blocked;
     if (!level.cursor.open(bytes) || !position(level.cursor)) {
-      return source_.corrupt(level.place, "an index block makes no sense");
+      return source_.corrupt(level.place, "an index block is corrupt");
     }
     TRY_STATUS(take_entry(level.cursor.value(), level.place));
     ++depth_;

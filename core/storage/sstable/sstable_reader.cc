@@ -148,13 +148,13 @@ Result<std::shared_ptr<SstableReader>> open_file(Disk& disk, SstableFile file, F
 
 Result<Footer> read_footer(File& file, const std::string& path, FileId id) {
   TRY(const uint64_t size, file.size_now());
-  if (size < kFooterBytes) return fail(Errc::corrupt, path + ": not an sstable, or its end is missing");
+  if (size < kFooterBytes) return fail(Errc::corrupt, path + ": not an sstable, or truncated");
   char raw[kFooterBytes];
   TRY(const size_t read, file.read_now(size - kFooterBytes, raw));
   TRY(const Footer footer, decode_footer({raw, read}, path));
-  if (footer.file_bytes != size) return fail(Errc::corrupt, path + ": cut short or grown since it was written");
+  if (footer.file_bytes != size) return fail(Errc::corrupt, path + ": its size has changed since it was written");
   if (footer.id != id) {
-    return fail(Errc::corrupt, path + ": the file says that it is number " + std::to_string(footer.id.raw));
+    return fail(Errc::corrupt, path + ": its footer has the wrong file number, " + std::to_string(footer.id.raw));
   }
   return footer;
 }

@@ -146,7 +146,7 @@ class SalvageStream final : public FragmentStream {
     BlockCache::Handle block;
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
     BlockCursor cursor;
-    const auto bad = [&] { return source_.corrupt(entry.place, "a data block makes no sense"); };
+    const auto bad = [&] { return source_.corrupt(entry.place, "a data block is corrupt"); };
     if (!cursor.open(block.bytes())) return bad();
     bool first = true;
     for (bool more = cursor.first(); more; more = cursor.next(), first = false) {
@@ -261,14 +261,14 @@ class SalvageStream final : public FragmentStream {
 }  // namespace
 
 std::string loss_of(const SalvageReport& report) {
-  if (report.missing) return "what it held is lost";
-  if (report.all_lost || (report.end_lost && report.rows_read == 0)) return "nothing of it could be read";
+  if (report.missing) return "its data is lost";
+  if (report.all_lost || (report.end_lost && report.rows_read == 0)) return "none of it could be read";
   if (report.end_lost)
-    return counted(report.rows_read, "row") + " could be read, and what came behind the damage is lost";
+    return counted(report.rows_read, "row") + " could be read; everything after the corruption is lost";
   const uint64_t lost = report.rows - std::min(report.rows, report.rows_read);
   if (lost == 0)
     return std::string("all of its rows could be read") +
-           (report.lost_blocks == 0 ? "" : ", perhaps not all deletions");
+           (report.lost_blocks == 0 ? "" : ", but some tombstones may be lost");
   return grouped(lost) + " of " + counted(report.rows, "row") + " could not be read (" +
          counted(report.lost_blocks, "block") + " of " + byte_size(report.lost_bytes) + ")";
 }
@@ -291,7 +291,7 @@ Result<std::unique_ptr<FragmentStream>> salvage_beginning(Disk& disk, const std:
     report.end_lost = true;
     return salvage_stream(std::move(file), report);
   }
-  return corrupt_sstable(path, 0, "not one whole block is found");
+  return corrupt_sstable(path, 0, "no intact block was found");
 }
 
 }  // namespace ringlet

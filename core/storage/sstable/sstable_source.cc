@@ -48,7 +48,7 @@ Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlac
   if (!unpacked) file_.damage_met = true;
   TRY_STATUS(unpacked);
   if (!has_entries) return block;
-  if (!layout.take({begin, sealed.bytes})) return corrupt(place, "a block of entries makes no sense");
+  if (!layout.take({begin, sealed.bytes})) return corrupt(place, "a block of entries is corrupt");
   const size_t head = layout.head_bytes(), spare = room - std::min(room, head);
   if (head <= room) {
     layout.write_head(begin - head);
@@ -71,7 +71,7 @@ BlockCache::Handle SstableSource::memory_for(size_t bytes) const {
 Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) {
   if (place.offset > file_.blocks_end() || place.bytes > file_.blocks_end() - place.offset ||
       place.bytes <= kTrailerBytes) {
-    return corrupt(place, "a block is said to be outside the file");
+    return corrupt(place, "a block's offset is outside the file");
   }
   bytes_got_ += place.bytes;
   if (file_.access == SstableAccess::background) return get_background(kind, place, block);
@@ -149,7 +149,7 @@ void SstableSource::plan_window(const BlockPlace& place) {
 Status SstableSource::accept_window(const BlockPlace& place, const Result<size_t>& read) {
   window_.resize(read ? *read : 0);
   TRY_STATUS(read);
-  if (in_window(place).empty()) return corrupt(place, "the file ends early");
+  if (in_window(place).empty()) return corrupt(place, "the file is truncated");
   return {};
 }
 

@@ -65,10 +65,10 @@ Status KeyCursor::seek(bool backwards) {
 // Slices and partitions are often in the block at hand. It has the answer when it reaches from below the target to above.
 Result<bool> KeyCursor::seek_in_this_block() {
   BytesView first;
-  if (!block_.first_key(first)) return corrupt("a data block makes no sense");
+  if (!block_.first_key(first)) return corrupt("a data block is corrupt");
   if (first >= target_.view()) return false;
   const bool within = block_.seek(target_.view()) && (!backwards_ || block_.previous());
-  if (block_.bad()) return corrupt("a data block makes no sense");
+  if (block_.bad()) return corrupt("a data block is corrupt");
   if (within) TRY_STATUS(find_open());
   return within;
 }
@@ -78,7 +78,7 @@ bool KeyCursor::seek_in_block() { return backwards_ ? block_.seek_below(target_.
 Status KeyCursor::step() {
   if (state_ != State::standing) return {};
   if (backwards_ ? block_.previous() : block_.next()) return {};
-  if (block_.bad()) return corrupt("a data block makes no sense");
+  if (block_.bad()) return corrupt("a data block is corrupt");
   source_.scanning(backwards_);
   return begin_index_step();
 }
@@ -98,7 +98,7 @@ Status KeyCursor::begin_index_step() {
 
 Result<bool> KeyCursor::open_block() {
   TRY(const bool here, source_.get(BlockKind::data, index_.entry().place, bytes_));
-  if (here && !block_.open(bytes_.bytes())) return corrupt("a data block makes no sense");
+  if (here && !block_.open(bytes_.bytes())) return corrupt("a data block is corrupt");
   return here;
 }
 
@@ -112,7 +112,7 @@ Status KeyCursor::find_open() {
   bool more = scan.open(bytes_.bytes()) && scan.first();
   for (Deletion before; more && scan.key() < target_.view(); more = scan.next()) {
     if (is_marker_key(scan.key()) && !decode_marker(scan.value(), before, open_))
-      return corrupt("a range marker makes no sense");
+      return corrupt("a range tombstone marker is corrupt");
   }
   return {};
 }
@@ -140,7 +140,7 @@ Result<Step> KeyCursor::settle() {
     } else {
       found = backwards_ ? block_.last() : block_.first();
     }
-    if (block_.bad()) return corrupt("a data block makes no sense");
+    if (block_.bad()) return corrupt("a data block is corrupt");
     if (found)
       state_ = State::standing;
     else
@@ -178,7 +178,7 @@ Result<FilterAnswer> answer_of(IndexCursor& at, SstableFile& file, const ReadRan
   BytesView filter;
   TRY(const bool here, at.get_filter(block, filter));
   if (!here) return FilterAnswer::not_asked;
-  if (!bloom_valid(filter)) return corrupt_sstable(file.path, at.entry().place.offset, "a filter makes no sense");
+  if (!bloom_valid(filter)) return corrupt_sstable(file.path, at.entry().place.offset, "a Bloom filter is corrupt");
   return told(bloom_may_contain(filter, file.filter_probes, hash64(range.first_prefix)), file, range);
 }
 
@@ -356,7 +356,7 @@ class SstableStream final : public FragmentStream {
     if (!is_found) return to(Phase::done);
     const BytesView key = cursor_.key();
     const size_t prefix_bytes = partition_prefix_bytes(key);
-    if (prefix_bytes == 0 || prefix_bytes >= key.size()) return cursor_.corrupt("a key makes no sense");
+    if (prefix_bytes == 0 || prefix_bytes >= key.size()) return cursor_.corrupt("a key is corrupt");
     prefix_.assign(key.substr(0, prefix_bytes), {});
     slices_ = &slices_of(prefix_.view());
     slice_ = 0;
@@ -365,7 +365,7 @@ class SstableStream final : public FragmentStream {
     if (tag() == KeyTag::partition_deletion) {
       ByteReader in(cursor_.value());
       out.deletion = decode_deletion(in);
-      if (in.bad() || !in.done()) return cursor_.corrupt("a partition deletion makes no sense");
+      if (in.bad() || !in.done()) return cursor_.corrupt("a partition tombstone is corrupt");
       step_due_ = true;
     } else if (!range_.one_partition && cursor_.value().size() >= kReadTwiceBytes) {
       cursor_.let_go_of_block();
@@ -451,7 +451,7 @@ class SstableStream final : public FragmentStream {
       return range_.reversed ? Result<Turn>(to(Phase::close_slice)) : cursor_.corrupt("a key is out of order");
     }
     const BytesView rest = cursor_.key().substr(prefix_.size() + 1);
-    if (rest.empty() || static_cast<uint8_t>(rest.back()) > 1) return cursor_.corrupt("a key makes no sense");
+    if (rest.empty() || static_cast<uint8_t>(rest.back()) > 1) return cursor_.corrupt("a key is corrupt");
     const BytesView position = rest.substr(0, rest.size() - 1);
     if (range_.reversed ? position < slice().start : position >= slice().end) return to(Phase::close_slice);
     step_due_ = true;
@@ -462,8 +462,9 @@ class SstableStream final : public FragmentStream {
 
   Result<Turn> yield_marker(BytesView position, Fragment& out) {
     Deletion before, after;
-    if (!decode_marker(cursor_.value(), before, after)) return cursor_.corrupt("a range marker makes no sense");
-    if ((range_.reversed ? after : before) != open_) return cursor_.corrupt("range markers contradict each other");
+    if (!decode_marker(cursor_.value(), before, after)) return cursor_.corrupt("a range tombstone marker is corrupt");
+    if ((range_.reversed ? after : before) != open_)
+      return cursor_.corrupt("range tombstone markers contradict each other");
     open_ = range_.reversed ? before : after;
     // A marker at the slice's start tells nothing of what is open below the slice.
     if (position == slice().start) before = {};

@@ -62,7 +62,7 @@ class Verifier final : public SstableCheck {
     if (step == Step::end) return false;
     BlockCache::Handle filter;
     TRY_STATUS(source_.get(BlockKind::filter, filter_index_.entry().place, filter));
-    if (!bloom_valid(filter.bytes())) return bad(filter_index_.entry().place, "a filter makes no sense");
+    if (!bloom_valid(filter.bytes())) return bad(filter_index_.entry().place, "a Bloom filter is corrupt");
     TRY_STATUS(filter_index_.begin_next());
     return true;
   }
@@ -76,7 +76,7 @@ class Verifier final : public SstableCheck {
     const SstableStatistics& told = properties_.statistics;
     if (rows_ != told.rows || partitions_ != told.partitions || markers_ != told.markers ||
         statics_ != told.static_rows) {
-      return bad({}, "its properties count other rows than it holds");
+      return bad({}, "the counts in its properties do not match its contents");
     }
     if (source_.bytes_got() != file_.blocks_end()) return bad({}, "some of its bytes belong to no block");
     return {};
@@ -86,26 +86,26 @@ class Verifier final : public SstableCheck {
     BlockCache::Handle block;
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
     BlockCursor cursor;
-    if (!cursor.open(block.bytes())) return bad(entry.place, "a data block makes no sense");
+    if (!cursor.open(block.bytes())) return bad(entry.place, "a data block is corrupt");
     bool first = true;
     for (bool more = cursor.first(); more; more = cursor.next(), first = false) {
       const BytesView key = cursor.key();
       if (!last_key_.empty() && key <= BytesView(last_key_)) return bad(entry.place, "keys are out of order");
       const size_t prefix_bytes = partition_prefix_bytes(key);
-      if (prefix_bytes == 0 || prefix_bytes >= key.size()) return bad(entry.place, "a key makes no sense");
+      if (prefix_bytes == 0 || prefix_bytes >= key.size()) return bad(entry.place, "a key is corrupt");
       const bool inside = key.substr(0, prefix_bytes) == BytesView(prefix_);
       if (first && (inside != entry.inside_partition || (inside && entry.open != open_))) {
-        return bad(entry.place, "the index tells another beginning of a block");
+        return bad(entry.place, "the index does not match the first key of a block");
       }
       if (!inside) TRY_STATUS(begin_partition(entry.place, key.substr(0, prefix_bytes)));
       TRY_STATUS(check_entry(entry.place, key.substr(prefix_bytes), cursor.value()));
       last_key_ = key;
     }
-    return cursor.bad() || first ? bad(entry.place, "a data block makes no sense") : Status{};
+    return cursor.bad() || first ? bad(entry.place, "a data block is corrupt") : Status{};
   }
 
   Status begin_partition(const BlockPlace& place, BytesView prefix) {
-    if (!open_.none()) return bad(place, "a range deletion has no end");
+    if (!open_.none()) return bad(place, "a range tombstone has no end");
     prefix_ = prefix;
     ++partitions_;
     if (file_.footer.filter.place.bytes == 0) return {};
@@ -116,7 +116,7 @@ class Verifier final : public SstableCheck {
     TRY_STATUS(filters_.get(BlockKind::filter, cursor.entry().place, filter));
     if (bloom_valid(filter.bytes()) && bloom_may_contain(filter.bytes(), file_.filter_probes, hash64(prefix_)))
       return {};
-    return bad(cursor.entry().place, "a filter does not know a partition of the file");
+    return bad(cursor.entry().place, "a Bloom filter is missing one of the file's partitions");
   }
 
   Status check_entry(const BlockPlace& place, BytesView rest, BytesView value) {
@@ -124,8 +124,7 @@ class Verifier final : public SstableCheck {
       case KeyTag::partition_deletion: {
         ByteReader in(value);
         (void)decode_deletion(in);
-        return in.bad() || !in.done() || rest.size() != 1 ? bad(place, "a partition deletion makes no sense")
-                                                          : Status{};
+        return in.bad() || !in.done() || rest.size() != 1 ? bad(place, "a partition tombstone is corrupt") : Status{};
       }
       case KeyTag::static_row:
         ++statics_;
@@ -133,7 +132,7 @@ class Verifier final : public SstableCheck {
       case KeyTag::rows:
         return check_row_or_marker(place, rest, value);
     }
-    return bad(place, "a key makes no sense");
+    return bad(place, "a key is corrupt");
   }
 
   Status check_row_or_marker(const BlockPlace& place, BytesView rest, BytesView value) {
@@ -143,9 +142,9 @@ class Verifier final : public SstableCheck {
     }
     Deletion before, after;
     if (rest.size() < 2 || rest.back() != '\x00' || !decode_marker(value, before, after)) {
-      return bad(place, "a range marker makes no sense");
+      return bad(place, "a range tombstone marker is corrupt");
     }
-    if (before != open_ || before == after) return bad(place, "range markers contradict each other");
+    if (before != open_ || before == after) return bad(place, "range tombstone markers contradict each other");
     open_ = after;
     ++markers_;
     return {};
@@ -153,7 +152,7 @@ class Verifier final : public SstableCheck {
 
   Status check_row(const BlockPlace& place, BytesView row) const {
     const Status valid = validate_row(row);
-    return valid ? valid : bad(place, "a row makes no sense: " + valid.error().detail);
+    return valid ? valid : bad(place, "a row is corrupt: " + valid.error().detail);
   }
 
   enum class Stage : uint8_t { begin, data, filters, rest };

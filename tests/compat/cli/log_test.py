@@ -29,7 +29,7 @@ def log_of_a_life():
             done(ringlet("snapshot", "--name", "before", *admin))
             lines = [json.loads(line) for line in done(ringlet("log", "--json", *admin)).out.splitlines()]
             assert {"time", "level", "component", "text"} == set(lines[0]), lines
-            for component, words in (("node", "made a new, empty node in"), ("node", "is ready"),
+            for component, words in (("node", "created a new, empty node in"), ("node", "is ready"),
                                      ("audit", "CREATE KEYSPACE k"), ("audit", 'take a snapshot "before"')):
                 assert any(line["component"] == component and words in line["text"] for line in lines), (words, lines)
             assert "is ready" not in done(ringlet("log", "--level", "warning", *admin)).out
@@ -38,7 +38,7 @@ def log_of_a_life():
         with node:
             before = done(ringlet("log", "--http-port", node.http_port)).out
             assert "CREATE KEYSPACE k" in before and "stopped cleanly" in before, before
-            assert "which had stopped in order" in told(node, signal.SIGKILL)[0]
+            assert "after a clean shutdown" in told(node, signal.SIGKILL)[0]
         with node:
             assert "kill -9" in told(node, signal.SIGTERM)[0]
 

@@ -119,7 +119,7 @@ def backups_and_restore():
             insert(60, 70)
             done(ringlet("backup", "flush", *admin))
             done(node.cql("DROP TABLE k.t"))
-            refused(ringlet("restore", "base", "--with-backups", "--undo-losses", *admin), "switched off", "--incomplete")
+            refused(ringlet("restore", "base", "--with-backups", "--undo-losses", *admin), "turned off", "--incomplete")
             said = done(ringlet("restore", "base", "--with-backups", "--undo-losses", "--incomplete", *admin)).out
             assert "MISSING" in said, said
             assert keys() == list(range(50)) + list(range(60, 70)), keys()

@@ -25,7 +25,7 @@ def arrives(gateway, target, *flags):
 
 @test
 def circle():
-    """Two uplinks that would send the same rows round for ever: the second one says so, and the first goes on."""
+    """Two uplinks that would send the same rows loop forever: the second one says so, and the first goes on."""
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
         for node in (a, b):
             done(node.cql(SCHEMA))
@@ -34,7 +34,7 @@ def circle():
         arrives(a, b)
         done(ringlet("uplink", "add", "back", "--to", f"127.0.0.1:{a.port}", "--table", "k.t", "--http-port", b.http_port))
         done(b.cql("INSERT INTO k.t (p, c, v) VALUES (2, 2, 'y')"))
-        until("the circle is noticed", lambda: "round for ever" in done(ringlet("uplink", "--http-port", b.http_port)).out)
+        until("the circle is noticed", lambda: "loop forever" in done(ringlet("uplink", "--http-port", b.http_port)).out)
         assert "up to date" in done(ringlet("uplink", "--http-port", a.http_port)).out
 
 

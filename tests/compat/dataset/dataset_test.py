@@ -105,7 +105,7 @@ def switches_under_readers():
                     session.execute(statement)
                     raise AssertionError(f"taken: {statement}")
                 except InvalidRequest as refusal:
-                    assert "only read" in str(refusal), refusal
+                    assert "read-only" in str(refusal), refusal
             assert [t for t in cluster.metadata.keyspaces["shop"].tables] == ["prices"]
         assert "@" not in done(node.cql("DESCRIBE KEYSPACE shop")).out
 
@@ -123,7 +123,7 @@ def killed_while_loading():
             with node:
                 admin = admin_of(node)
                 done(node.cql(f"{KEYSPACE}; {TABLE}; INSERT INTO shop.prices (item, price) VALUES ('old', 0)"))
-                refused(ringlet("dataset", "load", "shop.prices", source, "--sha256", "00" * 32, *admin), "another data set")
+                refused(ringlet("dataset", "load", "shop.prices", source, "--sha256", "00" * 32, *admin), "a different data set")
                 refused(ringlet("dataset", "load", "shop.none", source, *admin), "shop.none")
                 refused(ringlet("dataset", "load", "shop.prices", source + "/nowhere", *admin), "nowhere")
                 loading = threading.Thread(target=ringlet, args=("dataset", "load", "shop.prices", source, "--rate", "10K",
@@ -168,7 +168,7 @@ def damaged_copy():
         with open(next((folder / "monday").glob("*.sst")), "r+b") as file:
             file.write(b"damage")
         refused(ringlet("dataset", "publish", folder / "monday", folder / "bad"), "does not match the manifest")
-        refused(ringlet("dataset", "load", "shop.prices", folder / "monday", *admin_of(node)), "not what the manifest says")
+        refused(ringlet("dataset", "load", "shop.prices", folder / "monday", *admin_of(node)), "does not match the size or hash in the manifest")
         done(ringlet("dataset", "load", "shop.prices", folder / "good", "--switch", *admin_of(node)))
 
 
@@ -189,7 +189,7 @@ def scrub_fetches_again():
             with node:
                 refused(node.cql(count))
                 (folder / "monday").rename(folder / "away")
-                refused(ringlet("scrub", "shop.prices", *admin), "damaged", "publish")
+                refused(ringlet("scrub", "shop.prices", *admin), "corrupt", "publish")
                 (folder / "away").rename(folder / "monday")
                 assert "downloaded again" in done(ringlet("scrub", "shop.prices", *admin)).err
                 assert done(node.cql(count, "--json")).rows() == [{"count": KEYS}]

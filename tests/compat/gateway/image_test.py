@@ -260,7 +260,7 @@ def damaged_blocks():
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 1, 'in a file')")
             done(gateway.ringlet("snapshot", "--name", "monday"))
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 2, 'in the log')")
-        for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was damaged"), ([JOURNAL], "partition was corrupt"),
+        for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was corrupt"), ([JOURNAL], "partition was corrupt"),
                              (["/"], "/data/ringlet had lost"), (["/ringlet/commitlog"], "log had lost"),
                              (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables", "/ringlet/uplinks", "/ringlet/snapshots"], "ca.key had lost")):
             gateway.cut_power()

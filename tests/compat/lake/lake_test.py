@@ -179,7 +179,7 @@ def refusals():
     """What cannot be exported is told in one line that names it."""
     with Folder() as folder:
         refused(ringlet("lake", "export", folder / "none", "--out", folder / "lake"), "none")
-        refused(ringlet("lake", "export", folder, "--out", folder / "lake"), "no snapshot")
+        refused(ringlet("lake", "export", folder, "--out", folder / "lake"), "not a snapshot")
         assert ringlet("lake", "export", folder, "--out", folder / "lake", "--part", "3/2").code == 2
 
 

@@ -110,7 +110,7 @@ def damaged_log(directory, rng):
             time.sleep(0.02)
         if node.alive():
             there = rows.check(whole=kind == "appended")
-            assert there == len(rows.acknowledged) or kind == "cut" or "damage" in node.last_words() or "torn" in node.last_words(), \
+            assert there == len(rows.acknowledged) or kind == "cut" or "corruption" in node.last_words() or "torn" in node.last_words(), \
                 f"{kind}: {len(rows.acknowledged) - there} rows are gone without a word: {node.last_words()}"
             with Client(node.port) as client:
                 client.must("INSERT INTO faults.rows (id, v) VALUES (-1, 0x01)")

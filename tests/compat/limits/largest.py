@@ -103,7 +103,7 @@ def grown_row(directory, rng):
                     taken.append(key)
                 elif answer.code != OVERLOADED:
                     refused(answer, INVALID)
-                    assert "a row may have" in answer.text, answer.text
+                    assert "but the limit is" in answer.text, answer.text
         return taken
 
     try:

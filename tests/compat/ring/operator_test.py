@@ -205,7 +205,7 @@ def moved():
         two.kill()
         until("the others notice", lambda: states(one)[two.address] == "down")
         refused = one.ask("restore", "monday", "--replace")
-        assert refused.code == 1 and f"node {two.address} does not answer" in refused.err, refused
+        assert refused.code == 1 and f"node {two.address} is unreachable" in refused.err, refused
         assert "2 of 3" in one.ask("snapshot", "--list").out
         two.start()
         until("it is back", lambda: all_up(one, two, three) and all_up(three, one, two))

@@ -143,7 +143,7 @@ def files_that_do_not_fit_are_told():
     def not_taken(folder, table, *words):
         refused(ringlet("sstable", "import", folder, "--table", table, *CQL), *words)
 
-    not_taken(mixed, "sst_odd.mixedz", "another key")
+    not_taken(mixed, "sst_odd.mixedz", "primary key in the files differs")
     not_taken(mixed, "sst_odd.other", "column w is text", "int")
     not_taken(mixed, "sst_odd.less", "ADD w text")
     not_taken(mixed, "sst_odd.missing", "schema.cql")
@@ -154,7 +154,7 @@ def files_that_do_not_fit_are_told():
         shutil.copytree(mixed, copy)
         data, info = copy / "nb-1-big-Data.db", copy / "nb-1-big-CompressionInfo.db"
         flipped(mixed / data.name, 100, data)
-        not_taken(copy, "sst_odd.fits", "Data.db is damaged", "checksum")
+        not_taken(copy, "sst_odd.fits", "Data.db is corrupt", "checksum")
         info.write_bytes((mixed / info.name).read_bytes().replace(b"\x00\x0dLZ4Compressor", b"\x00\x0dQatCompressor"))
         not_taken(copy, "sst_odd.other", "QatCompressor", "upgradesstables")
         data.rename(copy / "la-1-big-Data.db")

@@ -87,7 +87,7 @@ def strangers():
                 assert "certificate verify failed" in str(error), error
         node.process.terminate()
         _, log = node.process.communicate(timeout=15)
-        assert "does not know the authority" in log, log
+        assert "does not trust the CA" in log, log
 
 
 @test
@@ -183,7 +183,7 @@ def unusable():
     with Folder() as folder:
         authority = Authority(folder, "authority")
         one, two = authority.sign("one", "IP:127.0.0.1"), authority.sign("two", "IP:127.0.0.1")
-        for flags, words in ((["--tls-cert", folder / "nothing.pem"], "nothing.pem"), (["--tls-cert", one[0], "--tls-key", two[1]], "belongs to another"),
+        for flags, words in ((["--tls-cert", folder / "nothing.pem"], "nothing.pem"), (["--tls-cert", one[0], "--tls-key", two[1]], "does not match the certificate"),
                              (["--tls-cert", one[0]], "private key")):
             outcome = ringlet("serve", "--data", folder / "data", "--cql-port", 0, "--http-port", 0, *flags, timeout=30)
             assert outcome.code in (1, 2) and words in outcome.err, outcome
@@ -206,7 +206,7 @@ def own_clients():
             "ssl_enabled": True, "ssl_protocol": "TLSv1.3"}
         assert "uptime_seconds" in done(ringlet("status", "--json", *admin, *trust)).out
         other = Authority(folder, "other")
-        refused(node.cql("SELECT key FROM system.local", "--tls-ca", other.pem), "certificate is refused", "not trusted", "--tls-ca")
+        refused(node.cql("SELECT key FROM system.local", "--tls-ca", other.pem), "certificate was rejected", "untrusted CA", "--tls-ca")
         refused(node.cql("SELECT key FROM system.local", "--tls-ca", folder / "none.pem"), "--tls-ca", "none.pem")
 
 

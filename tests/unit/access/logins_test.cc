@@ -90,7 +90,7 @@ TEST_SUITE("logins") {
       co_await door.pass(seconds(kWrongPasswordSeconds));  // one guess is forgiven
       CHECK((co_await door.logins.claim("WRONG", {"admin", "a long secret", kHere}))
                 .error()
-                .detail.contains("is not the claim code"));
+                .detail.contains("wrong claim code"));
       CHECK((co_await door.logins.claim(code, {"admin", "a long secret", kHere})).error().detail.contains("too many"));
       CHECK((co_await door.logins.claim(code, {"admin", "a long secret", "10.0.0.8"})).has_value());
     });
@@ -139,7 +139,7 @@ TEST_SUITE("logins") {
         return line.text.starts_with("login refused: 'admin' from 10.0.0.7");
       };
       CHECK_EQ(std::ranges::count_if(lines, refused), 12);
-      CHECK(lines.back().text.ends_with("(1000 times by now)"));
+      CHECK(lines.back().text.ends_with("(1000 times so far)"));
     });
   }
 

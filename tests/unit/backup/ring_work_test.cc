@@ -34,6 +34,11 @@ std::vector<Bytes> answers() {
 }  // namespace
 
 TEST_SUITE("ring_work") {
+  TEST_CASE("every kind of conflict has the one code that version 1 has for it") {
+    for (const Errc code : {Errc::busy, Errc::locked, Errc::stale_ring, Errc::schema_conflict, Errc::would_block})
+      CHECK_EQ(to_hex(encode_ring_answer(Error{code, "x"}).substr(4)), "0101030178");
+  }
+
   TEST_CASE("questions and answers are these bytes") {
     std::string all;
     for (const auto& messages : {questions(), answers()})

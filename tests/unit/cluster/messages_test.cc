@@ -79,6 +79,14 @@ std::vector<Bytes> one_of_each() {
 }  // namespace
 
 TEST_SUITE("messages") {
+  TEST_CASE("every kind of conflict has the one code that version 4 has for it") {
+    for (const Errc code : {Errc::busy, Errc::locked, Errc::stale_ring, Errc::schema_conflict, Errc::would_block}) {
+      const Bytes message = encode_refusal(kKnown, {code, "x"});
+      CHECK_EQ(to_hex(message.substr(message.size() - 3)), "060178");
+      CHECK((std::get<Error>(decode_message(message)->body).code == Errc::stale_ring));
+    }
+  }
+
   TEST_CASE("who is greeted tells the time, in the same bytes for ever") {
     const Bytes message = encode_welcome(kKnown, {Timestamp{5}, Timestamp{9}});
     CHECK_EQ(to_hex(message.substr(4, 2) + message.substr(message.size() - 2)), "040f0a12");

@@ -163,7 +163,7 @@ TEST_SUITE("cql modify errors") {
     std::string some = "0";
     for (int i = 1; i < 101; ++i) some += ", " + std::to_string(i);
     CHECK_EQ(error_of("UPDATE t SET v = 1 WHERE p IN (" + some + ") AND c IN (" + some + ") AND d = 'x'"),
-             "The statement names 10201 rows by IN; the most is 10000");
+             "The statement selects 10201 rows with IN; the limit is 10000");
   }
 }
 

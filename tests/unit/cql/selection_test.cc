@@ -166,9 +166,9 @@ TEST_SUITE("selection") {
           .result();
     };
     CHECK(logarithms(100).starts_with("9.42"));
-    CHECK_EQ(logarithms(6000),
-             "this needs more computing than one row, or one write, may take: call fewer functions and name fewer "
-             "elements at once");
+    CHECK_EQ(
+        logarithms(6000),
+        "this exceeds the computation limit for one row or one write: call fewer functions and use fewer elements");
   }
   TEST_CASE("write times and time to live of cells and elements") {
     CHECK_EQ(of_one("writetime(v), ttl(v), maxwritetime(m)"), "7, 60, 7");

@@ -141,7 +141,7 @@ TEST_SUITE("data set plan") {
     CHECK(scene.load('a', "w").error().detail.ends_with(
         "column 'v' is missing in one of them, or differs in type, kind or order"));
     scene.put('a');
-    CHECK(scene.load('a').error().detail.ends_with("is in use already"));
+    CHECK(scene.load('a').error().detail.ends_with("is already in use"));
     CHECK_FALSE(plan_remove(*scene.schema, "ks", "t", "6161"));
   }
 

@@ -121,7 +121,8 @@ TEST_SUITE("net_cql error_reply") {
     const ErrorContext context{.is_write = true, .consistency = Consistency::local_one};
     CHECK_EQ(error_code(Errc::timeout, true), ErrorCode::write_timeout);
     CHECK_EQ(error_code(Errc::timeout, false), ErrorCode::read_timeout);
-    CHECK_EQ(error_code(Errc::no_space, true), ErrorCode::server_error);
+    for (const Errc code : {Errc::no_space, Errc::busy, Errc::locked, Errc::stale_ring, Errc::schema_conflict})
+      CHECK_EQ(error_code(code, true), ErrorCode::server_error);
     CHECK_EQ(error_reply({Errc::timeout, "x", Timeout{.write_type = WriteType::cas}}, {}).code,
              ErrorCode::write_timeout);
     CHECK_EQ(error_reply({Errc::timeout, "x", Timeout{.write_type = WriteType::cas}}, {}).write_type, "CAS");

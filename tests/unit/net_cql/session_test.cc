@@ -248,7 +248,7 @@ TEST_SUITE("session") {
       CHECK_EQ(answers[1].header.opcode(), Opcode::error);
       CHECK_EQ(answers[1].header.stream, 77);
       CHECK_EQ(load_big<uint32_t>(answers[1].body.data()), static_cast<uint32_t>(ErrorCode::protocol_error));
-      CHECK(answers[1].body.contains("did not arrive in its time"));
+      CHECK(answers[1].body.contains("did not arrive completely in time"));
       CHECK_EQ(*stream.try_read({}), std::optional<size_t>(0));  // and the connection has ended
     });
   }

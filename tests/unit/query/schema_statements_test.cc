@@ -49,7 +49,7 @@ TEST_SUITE("schema_statements") {
     SchemaBench bench;
     bench.data_centers = {{"east", 3}, {"west", 1}};
     const std::string create = "CREATE KEYSPACE ks WITH replication = {'class': 'NetworkTopologyStrategy', ";
-    CHECK(bench.run(create + "'north': 1}").contains("the data centres there are: east, west"));
+    CHECK(bench.run(create + "'north': 1}").contains("the data centers are: east, west"));
     CHECK_EQ(bench.run(create + "'replication_factor': 3, 'west': 1}"), "");
     CHECK(bench.last()->warnings.empty());
     const auto& replication = bench.schema().keyspace("ks")->replication;

@@ -39,7 +39,7 @@ TEST_SUITE("the log of troubles") {
       log.ended(now - seconds(2), {"ALTER ROLE a WITH PASSWORD = 'secret'", "ada", "::1"}, nullptr);
     });
     REQUIRE_EQ(lines.size(), 2);
-    CHECK_EQ(lines[0], "took 1.2 s, asked by ada from 10.0.0.7: INSERT INTO t (k) VALUES (?)");
+    CHECK_EQ(lines[0], "took 1.2 s, requested by ada from 10.0.0.7: INSERT INTO t (k) VALUES (?)");
     CHECK_FALSE(lines[1].contains("secret"));
   }
 
@@ -51,9 +51,10 @@ TEST_SUITE("the log of troubles") {
       for (int i = 1; i <= 8; ++i) log.ended(now - seconds(i), poll, nullptr);
     });
     REQUIRE_EQ(lines.size(), 2);
-    CHECK_EQ(lines[0], "took 1.0 s, asked by ada from ::1: in shop: SELECT * FROM t");
-    CHECK_EQ(lines[1],
-             "took up to 8.0 s, 7 times within the last minute, asked last by ada from ::1: in shop: SELECT * FROM t");
+    CHECK_EQ(lines[0], "took 1.0 s, requested by ada from ::1: in shop: SELECT * FROM t");
+    CHECK_EQ(
+        lines[1],
+        "took up to 8.0 s, 7 times within the last minute, last requested by ada from ::1: in shop: SELECT * FROM t");
   }
 
   TEST_CASE("slow statements that differ in their constants alone are one that comes again") {
@@ -86,7 +87,7 @@ TEST_SUITE("the log of troubles") {
     });
     REQUIRE_EQ(lines.size(), 2);
     CHECK(lines[0].starts_with("70 requests timed out"));
-    CHECK(lines[1].starts_with("1 request refused"));
+    CHECK(lines[1].starts_with("1 request rejected"));
   }
 
   TEST_CASE("who did not answer in time is named") {
@@ -99,10 +100,10 @@ TEST_SUITE("the log of troubles") {
       of_late = log.late_nodes(seconds(300));
     });
     REQUIRE_EQ(lines.size(), 2);
-    CHECK(lines[0].starts_with("took 2.0 s and failed, with no answer in time from 10.0.0.8, asked by ada"));
+    CHECK(lines[0].starts_with("took 2.0 s and failed, with no response in time from 10.0.0.8, requested by ada"));
     CHECK_EQ(lines[1],
-             "4 requests timed out within the last minute, 2 of them without an answer from 10.0.0.8, 2 without an "
-             "answer from 10.0.0.8, 10.0.0.9");
+             "4 requests timed out within the last minute, 2 of them without a response from 10.0.0.8, 2 without a "
+             "response from 10.0.0.8, 10.0.0.9");
     CHECK_EQ(of_late, "10.0.0.8, 10.0.0.9");
   }
 

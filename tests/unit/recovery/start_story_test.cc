@@ -11,7 +11,7 @@ TEST_SUITE("the story of a start") {
   TEST_CASE("a new node says so, and where") {
     const auto story = story_of_start({.place = "/data", .is_new = true}, {}, {}, {});
     REQUIRE_EQ(story.size(), 1);
-    CHECK_EQ(story[0].text, "made a new, empty node in /data");
+    CHECK_EQ(story[0].text, "created a new, empty node in /data");
   }
 
   TEST_CASE("what comes back from the log after a clean stop does not read like a crash, and after a crash it does") {
@@ -20,7 +20,7 @@ TEST_SUITE("the story of a start") {
     auto story = story_of_start(facts, {}, {}, {});
     REQUIRE_EQ(story.size(), 1);
     CHECK_EQ(story[0].level, LogLevel::info);
-    CHECK(story[0].text.contains("had stopped in order"));
+    CHECK(story[0].text.contains("after a clean shutdown"));
     facts.ended_in_order = false;
     story = story_of_start(facts, {}, {}, {});
     CHECK_EQ(story[0].level, LogLevel::warning);
@@ -41,7 +41,7 @@ TEST_SUITE("the story of a start") {
     const auto story = story_of_start(facts, rebuild, {}, strays);
     REQUIRE_EQ(story.size(), 4);
     CHECK_FALSE(story[0].text.contains("new"));
-    CHECK(story[1].text.contains("made anew from the other files, with 1 table and 2 sstables"));
+    CHECK(story[1].text.contains("rebuilt from the other files, with 1 table and 2 sstables"));
     CHECK(story[2].text.contains("7.sst: its table was dropped"));
     CHECK(story[3].text.contains("sstables_bb_1.sst"));
     CHECK_FALSE(story[3].text.contains("sstables_aa_7.sst"));

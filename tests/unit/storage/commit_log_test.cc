@@ -263,7 +263,7 @@ TEST_SUITE("commit_log") {
     CHECK(replayed == std::vector<std::string>{whole});
     CHECK(report.torn_tail);
     CHECK(report.torn.starts_with(log_segment_path(segment)));
-    CHECK(report.torn.ends_with("records that were acknowledged"));  // may be among them: the node cannot know
+    CHECK(report.torn.ends_with("acknowledged writes"));  // may be among them: the node cannot know
     CHECK_NE(report.torn.find("offset " + std::to_string(end) + ", " + std::to_string(begun) + " bytes"),
              std::string::npos);
   }

@@ -33,7 +33,7 @@ TEST_SUITE("certificates") {
   TEST_CASE("a key of another certificate, a locked key and a text that is none are refused in words") {
     const KeyAndCertificate one = make_authority("one").value(), two = make_authority("two").value();
     CHECK(check_key(one).has_value());
-    CHECK_EQ(check_key({one.certificate, two.key}).error().detail, "the private key belongs to another certificate");
+    CHECK_EQ(check_key({one.certificate, two.key}).error().detail, "the private key does not match the certificate");
     CHECK_EQ(check_key({"nothing", one.key}).error().detail, "cannot read the certificate: it is not in PEM format");
     CHECK_EQ(check_key({one.certificate, "nothing"}).error().detail,
              "cannot read the private key: it is not in PEM format");
@@ -47,10 +47,10 @@ TEST_SUITE("certificates") {
     CHECK_EQ(why_renew(facts, needs), "");
     CHECK_EQ(facts.valid_until.raw, kNow.raw + 800 * kDay);
     needs.now = Seconds{kNow.raw + 531 * kDay};
-    CHECK_EQ(why_renew(facts, needs), "its end is near");
+    CHECK_EQ(why_renew(facts, needs), "it expires soon");
     needs.now = kNow;
     needs.hosts.emplace_back("10.0.0.8");
-    CHECK_EQ(why_renew(facts, needs), "10.0.0.8 is not in it");
+    CHECK_EQ(why_renew(facts, needs), "10.0.0.8 was not among its names");
   }
 
   TEST_CASE("a certificate made in 1970 is good for clients with a right clock, and replaced once the node has one") {
@@ -63,7 +63,7 @@ TEST_SUITE("certificates") {
     needs.now = Seconds{kNow.raw + 5 * kDay};  // the clock is set, and nobody vouches for it
     CHECK_EQ(why_renew(facts, needs), "");
     needs.clock_trusted = true;
-    CHECK_EQ(why_renew(facts, needs), "it was made by a clock that was not known to be right");
+    CHECK_EQ(why_renew(facts, needs), "it was created while the clock was not trusted");
   }
 }
 

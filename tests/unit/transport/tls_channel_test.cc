@@ -63,13 +63,13 @@ TEST_SUITE("tls channel") {
       return pair.client_error;
     };
     CHECK_EQ(why(authority.for_server(), other.for_client(), "127.0.0.1"),
-             "its certificate is refused: an authority signed it that is not trusted here");
+             "the peer's certificate was rejected: it was signed by an untrusted CA");
     CHECK_EQ(why(authority.for_server(), authority.for_client(), "127.0.0.2"),
-             "its certificate is refused: it is not for this name or address");
+             "the peer's certificate was rejected: it is not valid for this host name or address");
     TlsContext::Server old = authority.for_server();
     old.own = make_certificate(authority.own, {{"127.0.0.1"}, "", Seconds{1000000000}}).value();
     CHECK_EQ(why(old, authority.for_client(), "127.0.0.1"),
-             "its certificate is refused: it has expired, or this machine's clock is ahead");
+             "the peer's certificate was rejected: it has expired, or this machine's clock is ahead");
   }
 
   TEST_CASE("a client is known by the spiffe:// name of a good certificate, and by nothing else") {
@@ -87,7 +87,7 @@ TEST_SUITE("tls channel") {
     CHECK_EQ(facts({}).distrust, "");
     const TlsFacts foreign = facts(strangers.client("spiffe://ring/app"));
     CHECK_EQ(foreign.identity, "");
-    CHECK_EQ(foreign.distrust, "an authority signed it that is not trusted here");
+    CHECK_EQ(foreign.distrust, "it was signed by an untrusted CA");
     const TlsFacts old = facts(clients.client("spiffe://ring/app", Seconds{1000000000}));
     CHECK_EQ(old.identity, "");
     CHECK_EQ(old.distrust, "it has expired, or this machine's clock is ahead");
@@ -100,7 +100,7 @@ TEST_SUITE("tls channel") {
     server.peers = TlsContext::PeerCertificate::needed;
     TlsPair without(server, authority.for_client(), "127.0.0.1");
     CHECK_FALSE(without.shake_hands());
-    CHECK_EQ(without.server_error, "it showed no certificate, and one is wanted here");
+    CHECK_EQ(without.server_error, "the peer sent no client certificate, but one is required");
     TlsPair with(server, {authority.own.certificate, authority.client("spiffe://ring/node")}, "127.0.0.1");
     CHECK(with.shake_hands());
   }
@@ -129,7 +129,7 @@ TEST_SUITE("tls channel") {
     REQUIRE(pair.server->write("rows", pair.to_client).has_value());
     pair.to_client.back() ^= 1;
     in = pair.to_client;
-    CHECK_EQ(pair.client->read(in, buffer, reply).error().detail, "what it sent was changed on the way");
+    CHECK_EQ(pair.client->read(in, buffer, reply).error().detail, "a TLS record failed its integrity check");
   }
 }
 
