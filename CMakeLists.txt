@@ -14,6 +14,7 @@ include(planted)
 include(version)
 include(size)
 include(web)
+include(unity)
 
 # --- core: the database -------------------------------------------------------------------------------------------
 ringlet_folder(core/base)
@@ -108,3 +109,5 @@ ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/la
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
+
+ringlet_unity()

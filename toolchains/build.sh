@@ -9,6 +9,7 @@ shift
 
 groups=(build)
 case $preset in asan | tsan | fuzz) groups+=(sanitizers) ;; esac
+case $preset in release | debug) ;; *) groups+=(unity) ;; esac
 "$root/toolchains/install.sh" "${groups[@]}"
 
 cd "$root"
