@@ -44,4 +44,4 @@ run_counted() {
 }
 
 # files PATTERN...: the files in git's sight that match, one a line.
-files() { git ls-files --cached --others --exclude-standard -- "$@" 2>/dev/null; }
+files() { "$root/toolchains/files.sh" "$@"; }

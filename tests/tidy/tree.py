@@ -15,8 +15,8 @@ class Tree:
 
     @staticmethod
     def of_repository():
-        listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-        paths = subprocess.run(listing, cwd=ROOT, check=True, capture_output=True).stdout.decode().split("\0")
+        listing = [ROOT / "toolchains/files.sh"]
+        paths = subprocess.run(listing, check=True, capture_output=True).stdout.decode().splitlines()
         return Tree({path: read_text(ROOT / path) for path in sorted(set(paths)) if path and (ROOT / path).is_file()})
 
     def with_planted(self, plants):
