@@ -123,7 +123,7 @@ Result<MetadataFacts> inspect_metadata(OneFileDisk& disk, const std::string& pat
   TRY(const uint64_t size, file->size_now());
   if (size == 0 && named(LocalStore::kFile))
     return MetadataFacts{
-        "metadata.db", {{"file_bytes", size}}, {path + " is empty: a start makes it anew from the other files"}};
+        "metadata.db", {{"file_bytes", size}}, {path + " is empty: the next start rebuilds it from the other files"}};
   if (magic.starts_with("SQLite f") || named(LocalStore::kFile)) return inspect_database(disk, path);
   if (magic.starts_with("\x37\x7F\x06")) return inspect_write_ahead_log(disk, path);
   if (magic == "RINGSCHM" || named(SchemaLog::kFile)) return inspect_schema_log(disk);
