@@ -1,0 +1,125 @@
+"""Nodes of any release as processes, and the Python driver on them."""
+
+import contextlib
+import fcntl
+import logging
+import pathlib
+import socket
+import subprocess
+import tempfile
+
+from answers import until
+from cassandra import ConsistencyLevel
+from cassandra.auth import PlainTextAuthProvider
+from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
+from cassandra.policies import WhiteListRoundRobinPolicy
+from cassandra.protocol import _ProtocolHandler
+from cassandra.query import tuple_factory
+from free_port import free_port
+from suite import BINARY, Outcome, done
+
+logging.getLogger("cassandra").setLevel(logging.CRITICAL)
+
+# A ring and an uplink store addresses, so their fixtures live on this network. No other suite uses it.
+FIXED_NETWORK = "127.251.0"
+ADMIN_PASSWORD = "correct horse battery"
+
+
+@contextlib.contextmanager
+def fixed_network():
+    """Makes other runs on this machine wait while this one uses FIXED_NETWORK."""
+    with open(pathlib.Path(tempfile.gettempdir()) / "ringlet-releases-network.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+class Node:
+    """The data directory is `folder`/`name`. Without `number` the node gets free ports on 127.0.0.1."""
+
+    def __init__(self, folder, name="data", *flags, binary=BINARY, number=None, shards=2, telemetry=False):
+        self.folder, self.name, self.binary = folder, name, binary
+        self.data, self.log = folder / name, folder / f"{name}.log"
+        self.address = f"{FIXED_NETWORK}.{number}" if number else "127.0.0.1"
+        self.port, self.http_port = (9042, 8080) if number else (free_port(), free_port())
+        self.flags = ["--memory", "96M", "--shards", shards, f"--telemetry={str(telemetry).lower()}", *flags]
+        self.login, self.process, self.clusters = [], None, []
+
+    def serve_arguments(self):
+        return ["serve", "--data", self.name, "--listen", self.address, "--cql-port", self.port, "--http-port", self.http_port, *self.flags]
+
+    def launch(self, *flags):
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen([*map(str, [self.binary, *self.serve_arguments(), *flags])], cwd=self.folder,
+                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        return self
+
+    def start(self, *flags):
+        self.launch(*flags)
+        until(f"{self.name} serves", self.serves)
+        return self
+
+    def serves(self):
+        assert self.process.poll() is None, f"{self.name} ended with {self.process.returncode}: {self.output()[-1500:]}"
+        try:
+            for port in (self.port, self.http_port):
+                socket.create_connection((self.address, port), 1).close()
+        except OSError:
+            return False
+        return True
+
+    def output(self):
+        return self.log.read_text(errors="replace")
+
+    def disconnect(self):
+        while self.clusters:
+            self.clusters.pop().shutdown()
+
+    def kill(self):
+        self.disconnect()
+        if self.process and self.process.poll() is None:
+            self.process.kill()
+            self.process.wait()
+
+    def stop(self):
+        self.disconnect()
+        self.process.terminate()
+        assert self.process.wait(60) == 0, self.output()[-1500:]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.kill()
+
+    def run(self, *arguments):
+        """The node's binary with these arguments, in its folder."""
+        command = [*map(str, [self.binary, *arguments])]
+        return Outcome(subprocess.run(command, capture_output=True, text=True, timeout=120, cwd=self.folder, check=False))
+
+    def ask(self, *arguments):
+        return self.run(*arguments, "--host", self.address, "--http-port", self.http_port, *self.login)
+
+    def admin(self, *arguments):
+        return done(self.ask(*arguments)).out
+
+    def use_admin_login(self):
+        """Returns the password file that admin commands use from now on."""
+        secret = self.folder / "password"
+        secret.write_text(ADMIN_PASSWORD)
+        secret.chmod(0o600)
+        self.login = ["--user", "admin", "--password-file", secret.name]
+        return secret.name
+
+    def connect(self, user=None, password=None, level=ConsistencyLevel.ONE, **options):
+        """A session that talks to this node alone and returns tuples."""
+        if self.login and not user:
+            user, password = "admin", ADMIN_PASSWORD
+        profile = ExecutionProfile(load_balancing_policy=WhiteListRoundRobinPolicy([self.address]), row_factory=tuple_factory,
+                                   consistency_level=level, request_timeout=60)
+        cluster = Cluster([self.address], self.port, protocol_version=4, execution_profiles={EXEC_PROFILE_DEFAULT: profile},
+                          auth_provider=PlainTextAuthProvider(user, password) if user else None,
+                          schema_metadata_enabled=False, token_metadata_enabled=False, **options)
+        self.clusters.append(cluster)
+        session = cluster.connect()
+        session.client_protocol_handler = _ProtocolHandler  # the compiled decoder fails on the nulls in a collection's list of TTLs
+        return session
