@@ -20,34 +20,10 @@ STANDARD_TERMS: dict[str, str] = {
 
 # Files that the rule does not cover yet. Remove one when it is clean; do not add any.
 NOT_COVERED: tuple[str, ...] = (
-    "cli/README.md",
-    "core/FORMATS.md",
-    "core/README.md",
-    "core/cassandra/README.md",
-    "core/cluster/README.md",
-    "core/health/README.md",
-    "core/lake/README.md",
-    "core/local/README.md",
     "core/membership/invitations.cc",
     "core/membership/ring_keeper.cc",
-    "core/meta/README.md",
     "core/meta/admission.cc",
-    "core/node/README.md",
     "core/node/node_ring.cc",
-    "core/query/README.md",
-    "core/shard/README.md",
-    "core/storage/README.md",
-    "firmware/README.md",
-    "net/cql/README.md",
-    "net/loop/README.md",
-    "net/transport/README.md",
-    "tests/bench/README.md",
-    "tests/compat/README.md",
-    "tests/compat/oracle/README.md",
-    "tests/compat/ring/README.md",
-    "tests/raft/README.md",
-    "tests/sim/README.md",
-    "tests/sim/SYNCS.md",
 )
 
 SCRIPT_TOKEN = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`""", re.DOTALL)
