@@ -44,7 +44,7 @@ Result<std::string> ask_admin(const AdminAddress& address, const std::string& me
                               const std::string& body) {
   TRY(const HostPort named, parse_host_port(address.host));
   const uint16_t port = named.port.value_or(address.port);
-  TRY(ClientSocket socket, ClientSocket::connect(named.host, port, address.tls));
+  TRY(ClientSocket socket, ClientSocket::connect(named.host, port, address.tls, address.timeout_s));
   const std::string where = join_host_port(named.host, port);
   const std::string login =
       address.user.empty() ? "" : "\r\nAuthorization: Basic " + to_base64(address.user + ":" + address.password);

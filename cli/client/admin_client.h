@@ -14,6 +14,7 @@ struct AdminAddress {
   uint16_t port = 8080;
   ClientTls tls = {};
   std::string user = {}, password = {};  // no user: asks as nobody
+  int timeout_s = 0;                     // for connecting, and for each read and write; 0: none
 };
 
 // The answer's body. An answer that is no 200 is an error with what the node says in it.

@@ -3,21 +3,19 @@
 
 #include <cstdio>
 
-#include "cli/client/progress.h"
 #include "cli/client/text_table.h"
 #include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
-#include "cli/gateway/device.h"
+#include "cli/gateway/firmware_client.h"
 #include "core/base/json.h"
 #include "net/admin/network_settings.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kPieceBytes = 512 << 10;  // 10 seconds are enough for it on a line of 50 KB a second
-constexpr int kAttemptsMax = 5;
+constexpr size_t kNetworkFileBytesMax = 512 << 10;
 constexpr uint32_t kDoneWithinSeconds =
     900;  // a system that does not work has three starts, each with its time to show that it does
 constexpr uint32_t kNetworkWithinSeconds = 240;  // longer than the gateway waits for somebody to keep its settings
@@ -45,65 +43,21 @@ void print_firmware(const Json& json) {
   if (!trouble.empty()) std::printf("ERROR: %s\n", trouble.c_str());
 }
 
-Result<std::string> ask_firmware(const AdminAddress& address) {
-  TRY(std::string status, ask_admin(address, "GET", "/api/v1/firmware"));
-  if (status != "null\n") return status;
-  return fail(Errc::not_found,
-              "this node is not a gateway running the Ringlet firmware image, so it has no firmware to manage");
+FirmwareClient gateway_at(const AdminAddress& address) {
+  return FirmwareClient([address](const char* method, const std::string& path, const std::string& body) {
+    return ask_admin(address, method, "/api/v1" + path, body);
+  });
 }
 
-// Lines to gateways break now and then.
-Status send_piece(const AdminAddress& address, uint64_t at, const Bytes& piece) {
-  for (int attempt = 1;; ++attempt) {
-    const auto answer = ask_admin(address, "POST", "/api/v1/firmware/update?at=" + std::to_string(at), piece);
-    if (answer) return {};
-    if (attempt == kAttemptsMax) return fail(answer.error());
-    sleep(1);
-  }
-}
-
-Status send_update(const AdminAddress& address, const std::string& path) {
-  TRY(const Device file, Device::open(path, O_RDONLY));
-  const off_t end = lseek(file.descriptor(), 0, SEEK_END);
-  if (end <= 0) return fail(Errc::invalid, path + " is empty");
-  Progress progress("sending", false);
-  for (uint64_t at = 0; at < static_cast<uint64_t>(end);) {
-    TRY(const Bytes piece, file.read(at, kPieceBytes));
-    TRY_STATUS(send_piece(address, at, piece));
-    at += piece.size();
-    progress.update(at, static_cast<uint64_t>(end), 0);
-  }
-  progress.clear();
-  return {};
-}
-
-// Until the gateway has nothing more to do and answers. Meanwhile it starts again, and answers nobody.
-Result<std::string> wait_until_done(const AdminAddress& address) {
-  for (uint32_t waited_s = 0; waited_s < kDoneWithinSeconds; ++waited_s) {
-    sleep(1);
-    auto status = ask_firmware(address);
-    const Json json = status ? Json::parse(*status, nullptr, false) : Json();
-    if (json.is_object() && json.value("doing", "?").empty()) return status;
-  }
-  return fail(Errc::timeout,
-              "the gateway has not finished restarting after 15 minutes; check its power, network and serial console");
-}
+Result<std::string> ask_firmware(const AdminAddress& address) { return gateway_at(address).status(); }
 
 // Takes the system of the other slot, by an update or as it is.
 Result<std::string> change_slot(const FirmwareWork& work) {
-  const AdminAddress& address = work.admin.address;
-  TRY(const std::string before, ask_firmware(address));
-  if (work.action == "install") TRY_STATUS(send_update(address, work.file));
-  TRY_STATUS(ask_admin(address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()));
+  const FirmwareClient gateway = gateway_at(work.admin.address);
+  TRY_STATUS(gateway.status());
+  if (work.action == "install") TRY_STATUS(gateway.upload(work.file));
   std::fputs("waiting for the gateway to verify the firmware, boot the other slot and pass its self-test\n", stderr);
-  TRY(std::string after, wait_until_done(address));
-  const Json was = Json::parse(before), is = Json::parse(after);
-  if (const std::string trouble = text(is, "trouble"); !trouble.empty()) return fail(Errc::io, trouble);
-  if (text(was, "slot") == text(is, "slot"))
-    return fail(Errc::io,
-                "the firmware in the other slot failed to boot or failed its self-test; the gateway rolled back to the "
-                "previous slot");
-  return after;
+  return gateway.change_slot(work.action, kDoneWithinSeconds);
 }
 
 struct Reached {
@@ -121,7 +75,7 @@ Result<Reached> reach(const std::vector<AdminAddress>& addresses) {
 
 // The gateway takes other settings for good only from who still reaches it.
 Result<std::string> change_network(const FirmwareWork& work) {
-  TRY(const std::string file, read_whole_file(work.file, kPieceBytes));
+  TRY(const std::string file, read_whole_file(work.file, kNetworkFileBytesMax));
   const http::NetworkSettings settings = http::read_network_text(file);
   std::vector<AdminAddress> addresses = {work.admin.address};
   if (!settings.address.empty()) {
