@@ -147,6 +147,16 @@ Task<void> CqlServer::serve(ShardPart& part, Socket socket) {
   part.left.notify_all();
 }
 
+Task<void> CqlServer::announce_shutdown() {
+  const RingEvent down{RingEvent::What::down, node_.info().address, node_.info().cql_port};
+  Executor& home = *Executor::current();
+  for (const auto& part : parts_) {
+    co_await part->loop.hop();
+    for (wire::Session* session : part->sessions) session->announce(down);
+    co_await home.hop();
+  }
+}
+
 Task<void> CqlServer::stop(Instant patience) {
   stopping_ = true;
   stopped_.notify_all();

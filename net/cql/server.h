@@ -21,6 +21,8 @@ class CqlServer {
   ~CqlServer();
   uint16_t port() const { return listener_->port(); }
   void run();  // begins to accept
+  // Tells the drivers whose control connection is here that this node goes down; its peers tell the others.
+  Task<void> announce_shutdown();
   // Answers what is in flight, closes every connection. At `patience` nobody waits for answers, or for clients to take them.
   Task<void> stop(Instant patience);
   size_t connections() const { return connections_.load(std::memory_order_relaxed); }

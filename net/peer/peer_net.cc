@@ -54,6 +54,21 @@ class DataOnly final : public PeerService {
 
 std::string peer_identity(const NodeId& node) { return std::string(kNodeIdentity) + to_string(node); }
 
+// What the ring's nodes hear. It decides for each request, because their connections may be older than the call of divert().
+class PeerNet::ForPeers final : public PeerService {
+ public:
+  ForPeers(const PeerNet& net, PeerService& service) : net_(net), service_(service) {}
+  Task<Bytes> answer(PeerRequest request) override {
+    PeerService* const other = request.traffic == Traffic::bulk ? net_.diverted_.load() : nullptr;
+    PeerService& service = other != nullptr && net_.is_diverted_(request.bytes) ? *other : service_;
+    return service.answer(std::move(request));
+  }
+
+ private:
+  const PeerNet& net_;
+  PeerService& service_;
+};
+
 struct PeerNet::Link {
   std::shared_ptr<PeerConnection> connection;  // null: there is none
   bool dialling = false;
@@ -100,6 +115,12 @@ void PeerNet::set_peers(std::vector<PeerAddress> peers) {
 }
 
 void PeerNet::serve(NodeId, PeerService& service) { service_ = &service; }
+
+void PeerNet::divert(bool (*matches)(BytesView), PeerService& service) {
+  MUST(diverted_ == nullptr);
+  is_diverted_ = matches;
+  diverted_ = &service;
+}
 
 std::string PeerNet::address_of(const NodeId& peer) const {
   const std::lock_guard lock(mutex_);
@@ -232,7 +253,8 @@ Task<void> PeerNet::hear(Part& part, Socket socket) {
   if (!peer) co_return co_await hear_guest(part, *std::move(stream));
   if (service_ == nullptr || part.stopping) co_return;
   DataOnly to_others(*service_);
-  PeerService& service = is_peer(*peer) ? *service_ : to_others;
+  ForPeers to_peers(*this, *service_);
+  PeerService& service = is_peer(*peer) ? static_cast<PeerService&>(to_peers) : to_others;
   PeerConnection connection(clock_, *std::move(stream), *peer, &service);
   const auto at = part.heard.insert(part.heard.end(), &connection);
   co_await connection.run();
@@ -285,7 +307,7 @@ Task<void> PeerNet::stop() {
     co_await end(*part);
   }
   co_await home.hop();
-  service_ = guests_ = nullptr;
+  service_ = guests_ = diverted_ = nullptr;
 }
 
 Task<void> PeerNet::end(Part& part) {

@@ -40,6 +40,9 @@ class PeerNet final : public Net {
   uint16_t port() const { return listener_->port(); }
   void welcome(PeerService& guests) { guests_ = &guests; }  // outlives stop()
 
+  // Bulk requests of the ring's nodes for which `matches` holds go to `service`, which outlives stop(), instead of the node. Call it once.
+  void divert(bool (*matches)(BytesView), PeerService& service);
+
   // One question to a node of another ring, as its guest. `authority`: who has to have signed its certificate; empty: whoever it is. From
   // one of the loops.
   Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question, Instant deadline);
@@ -52,6 +55,7 @@ class PeerNet final : public Net {
  private:
   struct Link;  // to one peer, for one class of traffic
   struct Part;  // of one loop
+  class ForPeers;
   Part& here();
   std::string address_of(const NodeId& peer) const;  // empty: it is none
   bool is_peer(const NodeId& node) const;
@@ -70,10 +74,11 @@ class PeerNet final : public Net {
   std::unique_ptr<TcpListener> listener_;
   TaskGroup accepting_;
   size_t next_part_ = 0;
-  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr};
-  std::atomic<uint64_t> certificate_{0};  // counts use()
-  Seldom tells_of_refused_{seconds(60)};  // connections
-  mutable std::mutex mutex_;              // guards the rest
+  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, diverted_{nullptr};
+  bool (*is_diverted_)(BytesView) = nullptr;  // set before diverted_
+  std::atomic<uint64_t> certificate_{0};      // counts use()
+  Seldom tells_of_refused_{seconds(60)};      // connections
+  mutable std::mutex mutex_;                  // guards the rest
   std::vector<PeerAddress> peers_;
   std::shared_ptr<const TlsContext> as_server_, as_client_;
 };
