@@ -46,6 +46,7 @@ class Box(Gateway):
     def __init__(self, files=None, is_new=False):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ringlet-gateway-"))
         self.host, self.port, self.http_port = "10.25.0.2", 9042, 8080
+        self.net = os.environ["RINGLET_GATEWAY_NET"]
         self.process, self.told, self.news, self.is_on = None, "", threading.Condition(), False
         self.root = self.folder / "root"
         for name in ("bin", "sbin", "dev", "proc", "sys", "run", "data", "boot"):
@@ -117,6 +118,9 @@ class Box(Gateway):
         self.running.start()
         return self
 
+    def load(self, slot):
+        """Called before each start. This box runs the same files from either slot."""
+
     def _run(self):
         """Starts it again whenever it asks for that, until the power is cut."""
         while self.is_on:
@@ -125,9 +129,10 @@ class Box(Gateway):
             self._say(f"slot {slot}, on trial: {on_trial}\n")
             if (self.folder / slot).read_bytes()[:4] == b"DEAD":
                 continue
+            self.load(slot)
             (self.folder / "arguments").write_text(f"ringlet.slot={slot}{' ringlet.trial' if on_trial else ''}\n")
             heard = len(self.told)
-            command = ["ip", "netns", "exec", os.environ["RINGLET_GATEWAY_NET"], "unshare", "--mount", "--pid", "--uts", "--ipc", "--fork", "--kill-child"]
+            command = ["ip", "netns", "exec", self.net, "unshare", "--mount", "--pid", "--uts", "--ipc", "--fork", "--kill-child"]
             self.process = subprocess.Popen([*command, pathlib.Path(__file__).with_name("box.sh"), self.folder, self.data], stdin=subprocess.DEVNULL)
             with self.news:
                 self.news.wait_for(lambda: not self.is_on or "Requesting system reboot" in self.told[heard:])

@@ -37,10 +37,10 @@ class Gateway:
     host = "127.0.0.1"
     peer_address = None  # of this machine, at which other nodes reach it
 
-    def __init__(self, files=None):
+    def __init__(self, files=None, image=IMAGE):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ringlet-gateway-"))
         self.card = self.folder / "card.img"
-        subprocess.run(["cp", "--sparse=always", IMAGE, self.card], check=True)
+        subprocess.run(["cp", "--sparse=always", image, self.card], check=True)
         os.truncate(self.card, CARD_BYTES)
         self.put(files if files is not None else {"admin-password.txt": PASSWORD})
         self.process, self.told, self.news = None, "", threading.Condition()
