@@ -1,6 +1,6 @@
 """A ring of nodes as processes of one machine. They have addresses of their own, and all that can happen to machines, disks and cables can be done
 to them. Where the machine gives the test a network and mounts of its own (ring/run.sh), cables can be cut and disks be full; elsewhere `CAN_CUT` or
-`CAN_FILL` is false, and whoever needs it says what was left out."""
+`CAN_FILL` is false, and a test that needs it is skipped."""
 
 import json
 import logging

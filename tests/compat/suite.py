@@ -22,6 +22,10 @@ HTTP_PORT = os.environ.get("RINGLET_HTTP_PORT", "8080")
 TESTS = []
 
 
+class Skip(Exception):
+    """The test cannot run here. tests/skips.txt lists the reasons that CI accepts."""
+
+
 def test(function):
     """The docstring is the sentence that holds."""
     TESTS.append(function)
@@ -35,6 +39,8 @@ def run_all():
         try:
             function()
             passed += 1
+        except Skip as reason:
+            print(f"SKIPPED: {function.__doc__}: {reason}", flush=True)
         except Exception as error:  # an assertion, or whatever else went wrong
             failed += 1
             line = error.__traceback__

@@ -4,8 +4,7 @@ A block is `## A sentence`, then what is typed into cqlsh, `----`, and the lines
 stands for any text, a line of only `{lines}` for any lines, and `{dir}` anywhere for a scratch folder. A block that
 starts with `$` is a line for bash instead. Blank lines at both ends do not count, nor do blanks that end a line.
 
-Last, COPY FROM loads the sensors' file whole: RINGLET_SENSORS, or shared/data/sensors.csv beside the repository. Where there is
-none, this says so.
+Last, COPY FROM loads sensor readings (readings.py): all of them with RINGLET_LONG=1.
 """
 
 import os
@@ -15,10 +14,12 @@ import subprocess
 import sys
 import tempfile
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from readings import write_readings  # noqa: E402
+
 CQLSH = [os.path.join(os.path.dirname(sys.executable), "cqlsh"), "--no-color", os.environ["RINGLET_HOST"],
          os.environ["RINGLET_PORT"]]
-SENSORS = pathlib.Path(os.environ.get("RINGLET_SENSORS",
-                                      pathlib.Path(__file__).resolve().parents[4] / "shared/data/sensors.csv"))
+COPY_ROWS = None if os.environ.get("RINGLET_LONG") else 60_000  # twelve chunks of COPY FROM
 COPY_SENSORS = """CREATE KEYSPACE IF NOT EXISTS compat_cqlsh WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': 1}};
 DROP TABLE IF EXISTS compat_cqlsh.readings;
 CREATE TABLE compat_cqlsh.readings (site text, sensor text, ts timestamp, value decimal, PRIMARY KEY ((site, sensor), ts));
@@ -75,14 +76,12 @@ def show(text):
 
 
 def copy_sensors(folder):
-    """How many tests passed and failed: one, or none where the file is absent."""
+    """How many tests passed and failed: one."""
     sentence = "COPY FROM loads every reading of the sensors' file in its default settings"
-    if not SENSORS.exists():
-        print(f"LEFT OUT: {SENSORS} is not there (RINGLET_SENSORS names another place), so this was not tested: {sentence}")
-        return 0, 0
-    got = printed(COPY_SENSORS.format(SENSORS), folder, 900)
-    # 49 of the 321,206 readings repeat an instant.
-    if "321206 rows imported" in got and re.search(r"^ +321157$", got, re.MULTILINE):
+    path = pathlib.Path(folder) / "sensors.csv"
+    rows, keys = write_readings(path, COPY_ROWS)
+    got = printed(COPY_SENSORS.format(path), folder, 900)
+    if f"{rows} rows imported" in got and re.search(rf"^ +{keys}$", got, re.MULTILINE):
         print(f"ok    {sentence}", flush=True)
         return 1, 0
     print(f"FAIL  {sentence}\n    printed\n{show(got[-2000:])}", flush=True)

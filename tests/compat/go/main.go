@@ -21,7 +21,7 @@ type test struct {
 	run      func(*gocql.Session) error
 }
 
-// leftOut is what a test returns when the server does not offer what it is about.
+// leftOut is what a test returns when it cannot run here.
 type leftOut string
 
 func (reason leftOut) Error() string { return string(reason) }
@@ -116,7 +116,7 @@ func main() {
 			fmt.Println("ok   ", test.sentence)
 			passed++
 		case errors.As(err, &reason):
-			fmt.Printf("left out: %s: %v\n", test.sentence, err)
+			fmt.Printf("SKIPPED: %s: %v\n", test.sentence, err)
 		default:
 			fmt.Printf("FAIL  %s\n      %v\n", test.sentence, err)
 			failed++

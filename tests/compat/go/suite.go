@@ -417,7 +417,7 @@ func tracing(session *gocql.Session) error {
 		return err
 	}
 	if id == nil {
-		return leftOut("the server does not trace")
+		return errors.New("the response has no trace id")
 	}
 	command := ""
 	return eventually(func() bool {

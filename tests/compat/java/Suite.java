@@ -375,7 +375,7 @@ public class Suite {
 
   static void tracing(CqlSession session) {
     ExecutionInfo info = session.execute(newInstance("SELECT * FROM paged LIMIT 1").setTracing(true)).getExecutionInfo();
-    if (info.getTracingId() == null) throw new LeftOut("the server does not trace");
+    if (info.getTracingId() == null) throw new AssertionError("the response has no trace id");
     equal(info.getQueryTrace().getEvents().isEmpty(), false, "no events");
   }
 
@@ -424,7 +424,7 @@ public class Suite {
           System.out.println("ok    " + test.getKey());
           passed++;
         } catch (LeftOut reason) {
-          System.out.println("left out: " + test.getKey() + ": " + reason.getMessage());
+          System.out.println("SKIPPED: " + test.getKey() + ": " + reason.getMessage());
         } catch (Throwable error) {
           System.out.println("FAIL  " + test.getKey() + "\n      " + error + (error.getCause() == null ? "" : "\n      " + error.getCause()));
           failed++;

@@ -181,7 +181,7 @@ def full_tmpfs(directory, rng):
     os.mkdir(place)
     mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "none", place], capture_output=True).returncode == 0
     if not mounted:
-        return "left out: this user may not mount a tmpfs"
+        return "SKIPPED: this machine does not allow mounting a tmpfs:"
     node = None
     try:
         node = begin(place)

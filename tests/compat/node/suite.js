@@ -268,7 +268,7 @@ test('a custom payload is accepted', (client) =>
 
 test('a trace tells what happened', async (client) => {
   const id = (await client.execute('SELECT * FROM paged LIMIT 1', [], { traceQuery: true })).info.traceId;
-  if (!id) return 'the server does not trace';
+  assert.ok(id, 'the response has no trace id');
   const trace = await client.metadata.getTrace(id);
   assert.ok(trace.requestType && trace.events);
 });
@@ -298,7 +298,7 @@ async function main() {
   for (const { sentence, run } of tests) {
     try {
       const reason = await run(client);
-      if (typeof reason === 'string') console.log(`left out: ${sentence}: ${reason}`);
+      if (typeof reason === 'string') console.log(`SKIPPED: ${sentence}: ${reason}`);
       else { console.log(`ok    ${sentence}`); passed++; }
     } catch (error) {
       console.log(`FAIL  ${sentence}\n      ${String(error.stack).split('\n').slice(0, 14).join('\n      ')}`);

@@ -17,7 +17,7 @@ tests = []
 
 
 class Skip(Exception):
-    """The server does not offer what the test is about: said, and not counted."""
+    """The test cannot run here. tests/skips.txt lists the reasons that CI accepts."""
 
 
 def test(sentence):
@@ -83,7 +83,7 @@ def run(session):
             print(f"ok    {sentence}", flush=True)
             passed += 1
         except Skip as reason:
-            print(f"left out: {sentence}: {reason}", flush=True)
+            print(f"SKIPPED: {sentence}: {reason}", flush=True)
         except Exception:
             print(f"FAIL  {sentence}\n      " + traceback.format_exc(limit=-3).replace("\n", "\n      "), flush=True)
             failed += 1

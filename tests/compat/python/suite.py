@@ -511,8 +511,7 @@ def truncate(session):
 @test("a trace tells what happened")
 def tracing(session):
     result = session.execute("SELECT * FROM paged WHERE p = 1 LIMIT 1", trace=True)
-    if not result.response_future._query_traces:
-        raise Skip("the server does not trace")
+    assert result.response_future._query_traces, "the response has no trace id"
     trace = result.get_query_trace(max_wait_sec=10)
     assert trace.request_type and trace.duration is not None
 

@@ -69,9 +69,9 @@ def possible():
     if members.CAN_CUT:
         faults += [cut, isolate]
     else:
-        print("left out: cables cannot be cut here (that takes root, a network namespace and iptables)", flush=True)
+        print("SKIPPED: network partitions among the faults: this machine does not allow a network namespace with iptables", flush=True)
     if members.CAN_FILL:
         faults.append(fill_disk)
     else:
-        print("left out: no disk can be full here (that takes root and a tmpfs)", flush=True)
+        print("SKIPPED: full disks among the faults: this machine does not allow mounting a tmpfs", flush=True)
     return faults

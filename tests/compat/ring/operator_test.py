@@ -9,7 +9,7 @@ import urllib.request
 from cassandra import ConsistencyLevel, WriteFailure
 from cassandra.query import SimpleStatement
 from members import CAN_FILL, FLAGS, NETWORK, Ring, all_up, own_copy, replicated, states, until
-from suite import done, ringlet, test
+from suite import Skip, done, ringlet, test
 
 ROWS = 300
 
@@ -218,7 +218,7 @@ def moved():
 def full_replica():
     """a write that a replica's full disk keeps from its level is a failure, as in Cassandra, and QUORUM goes on"""
     if not CAN_FILL:
-        return print("left out: no disk can be full here (that takes root and a tmpfs)", flush=True)
+        raise Skip("this machine does not allow mounting a tmpfs")
     with Ring() as ring:
         one, _, three = ring.members
         ring.small_disk(three)

@@ -16,7 +16,7 @@ from cassandra.policies import FallthroughRetryPolicy
 from cassandra.timestamps import MonotonicTimestampGenerator
 from ledgers import KEYSPACE
 from members import Ring, own_copy, replicated, rule, settled, until
-from suite import done, test
+from suite import Skip, done, test
 
 SECONDS = float(os.environ.get("RINGLET_RING_SECONDS", "0"))       # 0: one round
 SEED = int(os.environ.get("RINGLET_SEED", str(random.SystemRandom().randrange(1 << 32))))
@@ -229,7 +229,7 @@ def unavailable():
 def last_word():
     """a client whose clock is slow has the last word all the same, through a node that did not hear of its earlier writes"""
     if not members.CAN_CUT:
-        return print("left out: cables cannot be cut here")
+        raise Skip("this machine does not allow a network namespace with iptables")
     with Ring() as ring:
         one, two, deaf = ring.members
         clock = MonotonicTimestampGenerator()

@@ -307,7 +307,7 @@ async fn prepared_and_changed(session: &Session) -> Outcome {
 }
 
 async fn restart(session: &Session) -> Outcome {
-    let Some(command) = std::env::var("RINGLET_RESTART").ok().filter(|c| !c.is_empty()) else { return Err("left out: RINGLET_RESTART is not set".into()) };
+    let Some(command) = std::env::var("RINGLET_RESTART").ok().filter(|c| !c.is_empty()) else { return Err("not run: RINGLET_RESTART is not set".into()) };
     let select = session.prepare("SELECT v FROM paged WHERE p = ? AND c = ?").await?;
     session.execute_unpaged(&select, (3, 3)).await?;
     let done = tokio::process::Command::new("bash").args(["-c", &command]).output().await?;
@@ -344,7 +344,7 @@ async fn main() {
                     println!("ok    {}", $sentence);
                     passed += 1;
                 }
-                Err(error) if error.to_string().starts_with("left out") => println!("left out: {}: {}", $sentence, error),
+                Err(error) if error.to_string().starts_with("not run") => println!("SKIPPED: {}: {}", $sentence, error),
                 Err(error) => {
                     println!("FAIL  {}\n      {}", $sentence, error);
                     failed += 1;

@@ -1,14 +1,10 @@
-"""The main job on real readings, against a plain program over the same CSV.
-
-The file is RINGLET_SENSORS, or shared/data/sensors.csv beside the repository; where there is none, this says so and tests nothing.
-"""
+"""The main job on sensor readings (readings.py), against a plain program over the same CSV."""
 
 import collections
 import csv
 import datetime
 import decimal
 import json
-import os
 import pathlib
 import random
 import signal
@@ -17,9 +13,9 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from suite import BINARY, HOST, PORT, ROOT, Folder, Node, done, ringlet, run_all, test  # noqa: E402
+from readings import write_readings  # noqa: E402
+from suite import BINARY, HOST, PORT, Folder, Node, done, ringlet, run_all, test  # noqa: E402
 
-SENSORS = pathlib.Path(os.environ.get("RINGLET_SENSORS", ROOT.parent / "shared/data/sensors.csv"))
 RANGES = 300
 SEED = 20140214
 CQL = ["--host", HOST, "--port", PORT]
@@ -78,13 +74,13 @@ def compare_ranges(series, table, dice):
 @test
 def main_job():
     """Import, count, a few hundred time ranges and export give what a plain program computes from the CSV."""
-    series = readings(SENSORS)
+    series = readings(SENSORS_COPY)
     done(ringlet("cql", *CQL, stdin=MAKE.format("sensors")))
     summary = imported("sensors.readings", SENSORS_COPY, CQL)
     print(f"imported {summary['rows']} rows in {summary['seconds']} s: {summary['rows'] / summary['seconds']:.0f} rows/s", flush=True)
-    assert summary["rows"] == 321206 and summary["refused"] == 0, summary
-    assert count(series) == 321157, count(series)
-    assert done(ringlet("cql", *CQL, "-e", "SELECT COUNT(*) FROM sensors.readings", "--json")).rows() == [{"count": 321157}]
+    assert summary["rows"] == ROWS and summary["refused"] == 0, summary
+    assert count(series) == KEYS < ROWS, count(series)
+    assert done(ringlet("cql", *CQL, "-e", "SELECT COUNT(*) FROM sensors.readings", "--json")).rows() == [{"count": KEYS}]
     compare_ranges(series, "sensors.readings", random.Random(SEED))
     with Folder() as folder:
         assert exported("sensors.readings", folder, CQL) == series
@@ -93,7 +89,7 @@ def main_job():
 @test
 def killed_node():
     """The node killed with -9 in the middle of an import: the import says so, goes on after a restart, and nothing is missing."""
-    series = readings(SENSORS)
+    series = readings(SENSORS_COPY)
     with Folder() as folder:
         with Node(folder / "data") as node:
             done(ringlet("cql", "--port", node.port, stdin=MAKE.format("k")))
@@ -114,7 +110,7 @@ def killed_node():
 @test
 def killed_import():
     """The import itself killed with -9: the same command goes on, and leaves what others have written since, with a timestamp or without."""
-    series = readings(SENSORS)
+    series = readings(SENSORS_COPY)
     with Folder() as folder, Node(folder / "data") as node:
         done(ringlet("cql", "--port", node.port, stdin=MAKE.format("k")))
         first = start_import(node)
@@ -148,12 +144,8 @@ def wait_for_mark(process):
 
 
 if __name__ == "__main__":
-    if not SENSORS.exists():
-        print(f"LEFT OUT: {SENSORS} is not there (RINGLET_SENSORS names another place), so the main job was not tested on real readings")
-        print("0 passed, 0 failed")
-        sys.exit(0)
     with Folder() as own:
         SENSORS_COPY = own / "sensors.csv"  # its progress is kept beside it
-        SENSORS_COPY.write_bytes(SENSORS.read_bytes())
+        ROWS, KEYS = write_readings(SENSORS_COPY)
         MARK = own / "sensors.csv.ringlet-import"
         run_all()
