@@ -21,23 +21,24 @@ report() {
   [ "$failed" -eq 0 ]
 }
 
-# A folder that has no test yet counts as nothing, and says so.
-nothing_in() { say "nothing in $1"; }
-
 build() { "$root/toolchains/build.sh" "$@"; }
 
 # run_counted COMMAND...: runs it; its last "N passed, N failed" or doctest's summary is added to the counts. A command
-# that fails without having counted a failure (a crash, say) is one failure.
+# that fails without having counted a failure (a crash, say) is one failure, and so is one that neither ran nor skipped a test.
 run_counted() {
-  local log status=0 p f
+  local log status=0 p f skipped
   log=$(mktemp)
   "$@" 2>&1 | tee "$log" || status=1
-  read -r p f < <(sed -nE 's/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p;
+  read -r p f < <(sed -nE 's/^([0-9]+) passed, ([0-9]+) failed(, [0-9]+ skipped)?$/\1 \2/p;
     s/^\[doctest\] test cases: +[0-9]+ \| +([0-9]+) passed \| +([0-9]+) failed.*/\1 \2/p' "$log" | tail -1) || true
+  skipped=$(grep -c '^SKIPPED: ' "$log") || true
   rm -f "$log"
   p=${p:-0} f=${f:-0}
   if [ "$status" -ne 0 ] && [ "$f" -eq 0 ]; then
     say "failed without counting a failure: $*"
+    f=1
+  elif [ $((p + f + skipped)) -eq 0 ]; then
+    say "FAILED: no test ran: $*"
     f=1
   fi
   count "$p" "$f"

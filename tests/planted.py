@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """planted.py BINARY: does the simulator notice? Switches on one planted mistake after the other (tests/sim/planted_bugs.txt) and runs
-the tests that have to find it, until one fails or its time is over: RINGLET_PLANTED_SECONDS for each (300).
+the tests that have to find it, until one fails or its processor time is over: RINGLET_PLANTED_SECONDS for each (300).
 
 Prints a line for each mistake as soon as it is known, with the test and the seed that caught it, and last "N passed, N failed". Those that
-no test notices yet are named, and count as nothing.
+no test notices yet count as skipped.
 `planted.py BINARY WORD...` tries only those whose names contain a word.
 """
 
@@ -11,6 +11,7 @@ import concurrent.futures
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import time
@@ -40,12 +41,9 @@ def in_code():
 def noticed(binary, name, tests):
     """What caught it, or None."""
     environment = dict(os.environ, RINGLET_PLANTED=name, RINGLET_LONG="1")
-    command = [binary, f"--test-case={tests}", "--abort-after=1"]
-    try:
-        run = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace", timeout=SECONDS)
-    except subprocess.TimeoutExpired:
-        return None
-    if run.returncode == 0:
+    command = ["prlimit", f"--cpu={SECONDS}:", "--core=0", binary, f"--test-case={tests}", "--abort-after=1"]
+    run = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace")
+    if run.returncode in (0, -signal.SIGXCPU):
         return None
     if by_seed := SEED.search(run.stderr + run.stdout):
         return f"{by_seed.group(2)} (seed {by_seed.group(1)})"
@@ -61,7 +59,7 @@ def main():
     chosen = [name for name in table if not words or any(word in name for word in words)]
     open_ends = [name for name in chosen if table[name][0] == "*-*"]
     for name in open_ends:
-        print(f"no test {name:30}         {table[name][1]}")
+        print(f"SKIPPED: no test notices the planted mistake {name}: {table[name][1]}")
     chosen = [name for name in chosen if name not in open_ends]
     caught = 0
 

@@ -7,6 +7,9 @@ source "$(dirname "$0")/lib.sh"
 preset=${1:?usage: build.sh PRESET [TARGET...]}
 shift
 
+# tests/schedule.py names in RINGLET_BUILT what it has built for the running group, which must not wait for the next build's lock.
+[[ $# -eq 0 || " ${RINGLET_BUILT:-} " != *" $preset:$(IFS=, && echo "$*") "* ]] || exit 0
+
 groups=(build)
 case $preset in asan | tsan | fuzz) groups+=(sanitizers) ;; esac
 case $preset in release | debug) ;; *) groups+=(unity) ;; esac
@@ -14,6 +17,8 @@ case $preset in release | debug) ;; *) groups+=(unity) ;; esac
 
 cd "$root"
 mkdir -p build
+exec 8>"build/$preset.lock"
+flock 8 # two builds in one folder would corrupt it
 log=build/configure-$preset.log
 cmake --preset "$preset" >"$log" 2>&1 || { tail -30 "$log" >&2; die "cmake --preset $preset failed: $root/$log"; }
 NINJA_STATUS="[%f/%t] " ninja -C "build/$preset" -j "${JOBS:-$(nproc)}" "$@" 2>&1 | build_progress "building $preset"

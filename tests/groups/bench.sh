@@ -3,5 +3,5 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-if [ -f tests/bench/run.sh ]; then run_counted tests/bench/run.sh; else nothing_in tests/bench; fi
+run_counted tests/bench/run.sh
 report

@@ -9,6 +9,7 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 at_a_time=2
+slowest=(ring cli limits kill9 dataset console package rust java apps) # they start first, so that no long suite ends the group alone
 logs=$root/build/tests/compat
 mkdir -p "$logs"
 
@@ -39,13 +40,12 @@ run_beside_others() {
     tail -n 1 "$logs/$1.log" | grep -qE '^[0-9]+ passed, [1-9][0-9]* failed$' ||
     printf '\n0 passed, 1 failed\n' >>"$logs/$1.log"
   say "($1 took $((SECONDS - started)) s)" >>"$logs/$1.log"
-  cat "$logs/$1.log"
+  flock "$logs" cat "$logs/$1.log"
 }
 
 if [ $# -eq 0 ]; then
-  suites=$(files 'tests/compat/*/run.sh')
-  [ -n "$suites" ] || nothing_in tests/compat
-  for suite in $suites; do set -- "$@" "$(basename "$(dirname "$suite")")"; done
+  mapfile -t suites < <({ printf '%s\n' "${slowest[@]}"; files 'tests/compat/*/run.sh' | cut -d/ -f3; } | awk '!seen[$0]++')
+  set -- "${suites[@]}"
 fi
 if [ $# -eq 1 ]; then
   run_suite "$1"
@@ -55,6 +55,11 @@ else
     run_beside_others "$client" &
   done
   wait
-  for client in "$@"; do run_counted tail -n 2 "$logs/$client.log" >/dev/null; done
+  for client in "$@"; do
+    read -r p _ f _ < <(tail -n 2 "$logs/$client.log")
+    count "$p" "$f"
+    [ "$f" -eq 0 ] || say "FAILED: the suite $client; its output is in build/tests/compat/$client.log"
+  done
+  say "the suites' times:" "$(for client in "$@"; do tail -n 1 "$logs/$client.log"; done | tr -d '()' | sort -rn -k 3 | sed 's/ took//' | paste -sd,)"
 fi
 report

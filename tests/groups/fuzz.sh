@@ -6,7 +6,7 @@ source "$(dirname "$0")/../lib.sh"
 
 seconds=${RINGLET_FUZZ_SECONDS:-600}
 sources=$(files "tests/fuzz/${RINGLET_FUZZER:-*_fuzz}.cc")
-[ -n "$sources" ] || nothing_in tests/fuzz
+[ -n "$sources" ] || die "FAILED: tests/fuzz has no fuzzer of that name"
 for source in $sources; do
   name=$(basename "$source" .cc)
   mkdir -p "build/fuzz/found/$name"

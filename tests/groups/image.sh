@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# image: the firmware's image under QEMU: claimed in a browser, used by a driver, updated, rolled back, and its power cut ten times under load.
+# image: the firmware's image under QEMU: claimed in a browser, used by a driver, updated, rolled back, and its power cut five times under load.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 

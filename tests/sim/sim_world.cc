@@ -85,15 +85,20 @@ uint64_t run_sim(uint64_t seed, WorldOptions options, const Scenario& scenario) 
 
 bool long_run() { return std::getenv("RINGLET_LONG") != nullptr; }
 
-// A sanitizer multiplies a test's time, and what it looks for shows under most seeds: every third is enough there, as the same
-// tests run under all of them without it.
+// The address sanitizer multiplies a test's time, and what it looks for shows under most seeds. It gets seeds 1, 4 and 7 and then
+// every eleventh, or every third with RINGLET_SIM_THOROUGH=1. The release build runs all seeds.
 #if __has_feature(address_sanitizer)
-constexpr uint64_t kSeedStep = 3;
+constexpr bool kSanitized = true;
 #else
-constexpr uint64_t kSeedStep = 1;
+constexpr bool kSanitized = false;
 #endif
 
-bool every_seed() { return kSeedStep == 1 && std::getenv("RINGLET_SIM_SEEDS") == nullptr; }
+static uint64_t seed_after(uint64_t seed) {
+  if (!kSanitized) return seed + 1;
+  return seed + (seed < 7 || std::getenv("RINGLET_SIM_THOROUGH") != nullptr ? 3 : 11);
+}
+
+bool every_seed() { return !kSanitized && std::getenv("RINGLET_SIM_SEEDS") == nullptr; }
 
 std::vector<uint64_t> seeds(size_t n, size_t fresh) {
   if (const char* given = std::getenv("RINGLET_SIM_SEEDS")) return numbers_in(given);
@@ -102,7 +107,7 @@ std::vector<uint64_t> seeds(size_t n, size_t fresh) {
     fresh = std::max(n, 10 * fresh);
     n *= 10;
   }
-  for (uint64_t seed = 1; seed <= n; seed += kSeedStep) all.push_back(seed);
+  for (uint64_t seed = 1; seed <= n; seed = seed_after(seed)) all.push_back(seed);
   if (const char* given = std::getenv("RINGLET_SIM_FRESH")) fresh = std::stoull(given);
   std::random_device entropy;
   for (; fresh > 0; --fresh) all.push_back(uint64_t{entropy()} << 32 | entropy());

@@ -70,8 +70,10 @@ def declarations(tokens: list[str]) -> Iterator[tuple[list[str], list[list[str]]
             namespaces.append("".join(heads[1:]))
             parts, at = [], at + 1
         elif token == "}":
+            if parts:  # a macro without a semicolon
+                yield namespaces, parts
             del namespaces[-1:]
-            at += 1
+            parts, at = [], at + 1
         else:
             end = end_of_group(tokens, at) if token in CLOSING else at + 1
             parts.append(tokens[at:end])
@@ -166,7 +168,7 @@ def read_names(path: str, text: str) -> Names:
             add_directive(names, path, token, is_late=bool(tokens))
         elif not token.startswith(("//", "/*")):
             tokens.append(token)
-    for namespaces, parts in declarations(tokens):
+    for namespaces, parts in declarations([*tokens, "}"]):
         add_declaration(names, path, namespaces, parts)
     padded = ["", "", *tokens, ";"]
     for at, token in enumerate(tokens):

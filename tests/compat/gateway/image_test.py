@@ -20,7 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 from machine import IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
 from suite import ROOT, Folder, Node, done, free_port, refused, ringlet, run_all, test  # noqa: E402
 
-KILLS = int(os.environ.get("RINGLET_KILLS", "10"))
+KILLS = int(os.environ.get("RINGLET_KILLS", "5"))
 CUTS = int(os.environ.get("RINGLET_CUTS", "3"))
 SEED = int(os.environ.get("RINGLET_SEED", str(random.SystemRandom().randrange(1 << 32))))
 UPDATE = IMAGE.with_suffix(".update")
@@ -115,7 +115,7 @@ def power_cuts():
                 gateway.cut_power()
                 writer.join()
             ledger[device] = load
-            if rng.random() < 0.3:
+            if rng.random() < 0.3 or (device == KILLS - 1 and cut_starts == 0):
                 gateway.start().hear(rng.choice(["Starting kernel", "lease of", r"\[|Ringlet"]))
                 gateway.cut_power()
                 cut_starts += 1

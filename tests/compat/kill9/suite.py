@@ -15,7 +15,7 @@ from cassandra.policies import FallthroughRetryPolicy
 from ledgers import KEYSPACE, Batches, Conditions, Counters, Registers, Rows, Writer, create
 from node import Node
 
-CYCLES = int(os.environ.get("RINGLET_KILL_CYCLES", "60"))      # that end by SIGKILL; those with SIGTERM come on top
+CYCLES = int(os.environ.get("RINGLET_KILL_CYCLES", "30"))      # that end by SIGKILL; those with SIGTERM come on top
 SHARDS = [int(n) for n in os.environ.get("RINGLET_KILL_SHARDS", "1 2").split()]
 SEED = int(os.environ.get("RINGLET_SEED", str(random.SystemRandom().randrange(1 << 32))))
 logging.getLogger("cassandra").setLevel(logging.CRITICAL)

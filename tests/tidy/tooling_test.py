@@ -1,0 +1,119 @@
+"""Tests of the scripts that CI's verdict depends on: the schedule, the unity build's grouping and the linters' exemptions."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / folder) for folder in ("tests/compat", "tests/tidy/lint", "toolchains/unity")]
+from exempt import exempt_files  # noqa: E402
+from suite import Folder, run_all, test  # noqa: E402
+from units import Sources  # noqa: E402
+
+PASSES = "echo 2 passed, 0 failed"
+
+
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+        (folder / name).chmod(0o755)
+
+
+def scheduled(groups, build="true"):
+    """Runs CI on a repository with these groups, each {"name when minutes needs": script}."""
+    with Folder() as folder:
+        scripts = {f"tests/groups/{line.split()[0]}.sh": script for line, script in groups.items()}
+        write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in {**scripts, "toolchains/build.sh": build}.items()})
+        write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\n"})
+        for name in ("schedule.py", "outcome.py"):
+            shutil.copy(ROOT / "tests" / name, folder / "tests")
+        run = subprocess.run([sys.executable, "-B", "tests/schedule.py"], cwd=folder, capture_output=True, text=True, timeout=120)
+        return run.returncode, run.stdout.splitlines()[-1], run.stdout
+
+
+@test
+def skips():
+    """a listed skip is counted and printed, and any other fails the run"""
+    code, last, out = scheduled({"a ci 1 -": f"echo SKIPPED: x: no such device; {PASSES}"})
+    assert (code, last) == (0, "2 passed, 0 failed, 1 skipped") and "--- skipped\na: x: no such device" in out, out
+    code, last, out = scheduled({"a ci 1 -": f"echo SKIPPED: x: the server does not trace; {PASSES}"})
+    assert (code, last) == (1, "2 passed, 1 failed, 1 skipped"), out
+
+
+@test
+def failures():
+    """a group fails if it runs no test, exits with an error or exceeds its limit, and the end of the run names it"""
+    code, last, out = scheduled({"empty ci 1 -": "echo 0 passed, 0 failed", "crashes idle 1 -": f"{PASSES}; exit 1",
+                                 "hangs ci 0.002 -": "sleep 600", "good ci 1 -": PASSES, "manual long 1 -": "exit 1"})
+    assert (code, last) == (1, "4 passed, 3 failed, 0 skipped") and "failed groups: empty crashes hangs\n" in out, out
+
+
+@test
+def empty_suite():
+    """a suite that runs no test fails its group"""
+    script = "source tests/lib.sh; run_counted echo 3 passed, 0 failed; run_counted echo 0 passed, 0 failed; report"
+    run = subprocess.run(["bash", "-ec", script], cwd=ROOT, capture_output=True, text=True)
+    assert run.returncode == 1 and run.stdout.endswith("3 passed, 1 failed\n"), run
+
+
+@test
+def broken_build():
+    """a failed build fails the groups that need it and shows the compiler's error, and the other groups run"""
+    groups = {"a ci 1 p:x+bad:y": PASSES, "b idle 1 bad:y": PASSES, "c ci 1 p:x": PASSES}
+    code, last, out = scheduled(groups, build='[ "$1" != bad ] || { echo "y.cc:1: error: wrong"; exit 1; }')
+    assert (code, last) == (1, "2 passed, 2 failed, 0 skipped") and "error: wrong" in out.partition("what failed in a")[2], out
+
+
+@test
+def overlap():
+    """a build and a background group run beside a foreground group, at the lowest priority"""
+    waits = f"until [ -s built ] && [ -s ran ]; do sleep 0.05; done; echo nice $(nice) $(cat built ran); {PASSES}"
+    groups = {"front ci 1 first:x": waits, "back idle 1 second:y": f"nice >ran; {PASSES}"}
+    code, _, out = scheduled(groups, build='[ "$1" = first ] || nice >built')
+    assert code == 0 and f"nice {os.nice(0)} 19 19" in out, out
+
+
+def share_a_unit(first, second, headers=None):
+    with Folder() as folder:
+        write(folder, {"a.cc": first, "b.cc": second, **(headers or {})})
+        return len(Sources(folder, {"timezone"}).units(["a.cc", "b.cc"])) == 1
+
+
+@test
+def units_that_fit():
+    """files share a unit although they use one header, one alias, or one name for different members and locals"""
+    header = {"h.h": "struct S { int size(); };\nint shared(int count, S s = {});\n"}
+    first = '#include "h.h"\nnamespace { using N = int; int size() { return 1; } }\nint shared(int n, S) { return size(); }\n'
+    second = '#include "h.h"\nnamespace { using N = int; }\nint other(S s) { int size = s.size(); return shared(size); }\n'
+    assert share_a_unit(first, second, header)
+
+
+@test
+def units_that_do_not_fit():
+    """files stay apart if one could change what a name means in the other"""
+    headers = {"long.h": "int f(long);\n", "int.h": "int f(int);\n", "macro.h": "#define f g\n"}
+    calls_f = '#include "long.h"\nint b() { return f(1); }\n'
+    for first in ("namespace { int f(int) { return 0; } }", "static int f(int) { return 0; }", "int f(int) { return 0; }",
+                  '#include "int.h"\n', '#include "macro.h"\n', "#define X 1\n", "using other::f;", "using namespace other;",
+                  "namespace { template <class T = A<B, C>> auto f(T) -> int { return 0; } }", "struct f final : Base {};",
+                  "constexpr int e = max(1, 2), f = 3;", "enum { e, f };", "int (*f)(int) = nullptr;", "DECLARE(f)\n",
+                  "constexpr auto e = [](int) { return 0; };\nconstexpr auto f = e;", "template <> int g<int>() { return 0; }",
+                  "S::S() : a{1}, b(2) {}\nstatic int f(int) { return 0; }", "static bool operator<(S, S) { return true; }"):
+        assert not share_a_unit(first, calls_f, headers), first
+        assert not share_a_unit(calls_f, first, headers), first
+    assert not share_a_unit("constexpr int kLimit = 1;", "constexpr int kLimit = 2;")
+    assert not share_a_unit("namespace n { int timezone = 1; }", "namespace n { long b() { return timezone; } }")
+
+
+@test
+def exemptions():
+    """an old file stays exempt from the linters when it moves, and a new file of the same name is not exempt"""
+    listing = "# comment\ncore/a/ kept.cc moved.cc old.cc\nrenamed core/a/old.cc core/a/renamed.cc\n"
+    old = {"core/a/kept.cc", "core/a/deep/moved.cc", "core/a/renamed.cc"}
+    assert exempt_files(listing, old | {"core/b/kept.cc", "cli/moved.cc", "core/a/new.cc"}) == old
+
+
+run_all()
