@@ -16,16 +16,18 @@ BOOT_AT = 64 << 20
 TEXT_BYTES, SIGNATURE_BYTES = 4096, 512
 
 
-def own_formats():
-    header = pathlib.Path(__file__).resolve().parents[1] / "core/recovery/data_format.h"
-    return " ".join(re.search(r"kDataFormats\{(\d+), (\d+),", header.read_text()).groups())
+def format_version(name):
+    header = pathlib.Path(__file__).resolve().parents[1] / "core/meta/format_version.h"
+    return re.search(name + r"\{(\d+)\}", header.read_text()).group(1)
 
 
 def main(board, version, seconds, key, slot, root, out, formats=None):
     with open(slot, "rb") as file:
         image = file.read()
     parts = [(0, image[:os.path.getsize(root)]), (BOOT_AT, image[BOOT_AT:])]
-    lines = ["ringlet-firmware 1", f"board {board}", f"version {version}", f"built {seconds}", f"data-formats {formats or own_formats()}"]
+    lines = ["ringlet-firmware 1", f"board {board}", f"version {version}", f"built {seconds}"]
+    first = format_version("kFirstFormat")
+    lines += [f"data-formats {formats}"] if formats else [f"data-formats {first} {first}", f"newest-format {format_version('kNewestFormat')}"]
     lines += [f"part {at} {len(data)} {hashlib.sha256(data).hexdigest()}" for at, data in parts]
     text = ("\n".join(lines) + "\n").encode().ljust(TEXT_BYTES, b"\0")
     signature = subprocess.run(["openssl", "dgst", "-sha256", "-sign", key], input=text, stdout=subprocess.PIPE, check=True).stdout

@@ -5,6 +5,7 @@ import { dialog } from "./dialog.js";
 import { requestsOf } from "./health.js";
 import { ring } from "./ring.js";
 import { rollupsPart } from "./rollups.js";
+import { upgradePart } from "./upgrade.js";
 import { uplinksPart } from "./uplinks.js";
 import { bytes, many, number, span, when } from "./words.js";
 
@@ -32,7 +33,7 @@ function facts(n, copies) {
 export const showNode = (n, copies) => dialog(say(n.name), facts(n, copies));
 
 export async function ringView() {
-  const { nodes, copies } = await ask("/api/v1/ring");
+  const { nodes, copies, format } = await ask("/api/v1/ring");
   const alone = nodes.length === 1,
     up = nodes.filter((n) => n.state !== "down").length;
   const dial = ring(nodes, {
@@ -104,6 +105,7 @@ export async function ringView() {
         ),
         alone ? h("div", {}, h("h2", {}, say(nodes[0].name)), facts(nodes[0], 1)) : h("div", {}, list()),
       ),
+      format && upgradePart(format),
       uplinks.element,
       rollups.element,
     ),

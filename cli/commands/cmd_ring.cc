@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/ring_finalize.h"
 #include "core/base/json.h"
 
 namespace ringlet::cli {
@@ -24,13 +25,14 @@ void print_ring(const Json& ring) {
     if (node.contains("progress")) state += " " + percent(node.at("progress"));
     rows.push_back({node.at("address"), std::move(state), percent(node.at("owns")),
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
-                    node.at("host_id")});
+                    node.at("host_id"), node.value("version", "?")});
   }
-  std::fputs(text_table({"address", "state", "owns", "dc/rack", "host id"}, rows).c_str(), stdout);
+  std::fputs(text_table({"address", "state", "owns", "dc/rack", "host id", "version"}, rows).c_str(), stdout);
   for (const Json& node : ring.at("nodes"))
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
+  print_format(ring);
 }
 
 struct Inviting {
@@ -62,8 +64,12 @@ int decommission(const Leaving& leaving) {
 void add_ring(CommandLine& line) {
   Verb* command = line.add_verb("ring", "list the ring's nodes with their state and share of the data");
   auto options = std::make_shared<AdminOptions>();
+  auto action = std::make_shared<std::string>();
+  command->add_option("action", action.get(), "finalize: raise the ring's format version once every node is upgraded")
+      ->one_of({"finalize"});
   add_admin_options(*command, *options);
-  command->runs([options] {
+  command->runs([options, action] {
+    if (*action == "finalize") return finalize_ring(*options);
     return print_answer(ask_admin(options->address, "GET", "/api/v1/ring"), options->json, print_ring);
   });
 }

@@ -30,9 +30,9 @@
 #include "core/membership/ring_keeper.h"
 #include "core/os/os_host_probe.h"
 #include "core/os/run_and_wait.h"
-#include "core/recovery/data_format.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/admin_api.h"
+#include "net/admin/gateway_slots.h"
 #include "net/cql/server.h"
 #include "net/http/http_server.h"
 #include "net/transport/certificate_keeper.h"
@@ -274,6 +274,7 @@ int serve(ServeConfig config) {
   if (const Status status = check(config, host_memory_bytes); !status) return fail_with(status.error());
   auto options = node_options(config);
   if (!options) return fail_with(options.error());
+  options->versions.slots = std::make_shared<http::GatewaySlots>();
   const sigset_t signals = block_stop_signals();
   tune_allocator();
   raise_descriptor_limit();
@@ -285,9 +286,6 @@ int serve(ServeConfig config) {
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
-  const auto settled = settle_data_format((*machine)->disk());
-  if (!settled) return fail_to_serve(settled.error(), log.format);
-  if (!settled->empty()) (*machine)->env().log.info("node", *settled);
   Serving serving;
   LoopExecutor& first = *(*machine)->loops().front();
   const Status started = run_and_wait(first, start(**machine, config, *std::move(options), serving));

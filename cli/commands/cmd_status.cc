@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/ring_finalize.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -85,11 +86,17 @@ void print_compaction(const CompactionView& view) {
 
 void print_status(const Json& status) {
   print_health(status.at("health"));
+  if (status.contains("format") && status.at("format").at("pending") == true) {
+    print_format(status);
+    std::printf("\n");
+  }
   const Json& node = status.at("node");
   line("node", node.at("name").get<std::string>() + " (" + node.at("host_id").get<std::string>() + ")");
   line("cluster", node.at("cluster").get<std::string>() + ", " + node.at("data_center").get<std::string>() + "/" +
                       node.at("rack").get<std::string>());
-  line("version", status.at("version").get<std::string>());
+  const std::string format =
+      status.contains("format") ? ", format version " + status.at("format").at("active").dump() : "";
+  line("version", status.at("version").get<std::string>() + format);
   line("up", time_span(static_cast<double>(number(status, "uptime_seconds"))));
   line("shards", grouped(number(status, "shards")));
   line("tables", grouped(number(status, "tables")));

@@ -4,6 +4,7 @@
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
@@ -59,6 +60,14 @@ Result<std::string> line_of(const char* path) {
   return text.substr(0, text.find('\n'));
 }
 
+// A directory without a readable FORMAT has the first version.
+FormatVersion data_format() {
+  const std::string text = line_of("/data/ringlet/FORMAT").value_or("");
+  FormatVersion version = kFirstFormat;
+  std::from_chars(text.data(), text.data() + text.size(), version.raw);
+  return std::clamp(version, kFirstFormat, kNewestFormat);
+}
+
 Status copy_part(const Device& update, uint64_t at, const UpdatePart& part, const Device& slot,
                  const std::function<void(uint64_t)>& progress) {
   TRY(const std::string sha256, each_block(update, at, part.bytes, [&](uint64_t done, BytesView block) {
@@ -105,7 +114,7 @@ Status install(const Firmware& firmware, const std::string& path,
   TRY(const Device update, Device::open(path, O_RDONLY));
   TRY(const Bytes head, update.read(0, kUpdateHeadBytes));
   TRY(const UpdateManifest manifest, read_update_head(head, trusted_key));
-  TRY_STATUS(fits(manifest, firmware.board, firmware.built_s));
+  TRY_STATUS(fits(manifest, firmware.board, firmware.built_s, data_format()));
 
   const char slot = other_slot(firmware.running_slot);
   TRY_STATUS(write_state({firmware.running_slot, kTriesOfGoodSlot, Spare::none}));
@@ -134,6 +143,16 @@ Status reset() {
 
 Status keep(const Firmware& firmware) {
   return write_state({firmware.running_slot, kTriesOfGoodSlot, firmware.state.spare});
+}
+
+bool is_kept(const Firmware& firmware) {
+  return firmware.state.slot == firmware.running_slot && firmware.state.tries_left == kTriesOfGoodSlot;
+}
+
+Status disable_spare(const Firmware& firmware) {
+  if (!is_kept(firmware))
+    return fail(Errc::invalid, "cannot disable the other slot before the running one has passed its self-test");
+  return write_state({firmware.running_slot, kTriesOfGoodSlot, Spare::none});
 }
 
 // A card may take a discard for a hint, so every block is read afterwards; only those that still hold something are written.

@@ -27,6 +27,9 @@ Status install(const Firmware& firmware, const std::string& path,
 Status roll_back(const Firmware& firmware);  // Errc::invalid: the other slot holds nothing whole
 Status reset();                              // at the next start all data is erased (image/root/etc/start)
 Status keep(const Firmware& firmware);       // what runs is good
+bool is_kept(const Firmware& firmware);      // since this start, and no other slot is next
+Status disable_spare(
+    const Firmware& firmware);  // the other slot never starts again. Errc::invalid: the running one is not kept
 
 // All of the data partition but its first 4 KiB, where the start keeps its mark; not while it is mounted. It goes on behind a block that
 // cannot be written, and tells of the first such.

@@ -12,6 +12,7 @@
 #include "cli/gateway/network_trial.h"
 #include "core/base/json.h"
 #include "net/admin/firmware_requests.h"
+#include "net/admin/gateway_slots.h"
 
 namespace ringlet::cli {
 namespace {
@@ -66,6 +67,7 @@ Status install_update(const Firmware& firmware) {
 Status carry_out(const Order& order, const Firmware& firmware) {
   if (order.action == "install") return install_update(firmware);
   if (order.action == "rollback") return roll_back(firmware);
+  if (order.action == http::kDisableSpareOrder) return disable_spare(firmware);
   if (order.action == "reset") return reset();
   if (order.action == "network") return change_network(firmware, order.text);
   if (order.action == "keep") return fail(Errc::invalid, "no network settings are awaiting confirmation");
@@ -88,6 +90,7 @@ Status tell(const Firmware& firmware, const std::string& doing, const std::strin
                                        {"slot", std::string(1, firmware.running_slot)},
                                        {"next", std::string(1, firmware.state.slot)},
                                        {"spare", kSpareWords[static_cast<size_t>(firmware.state.spare)]},
+                                       {"kept", is_kept(firmware)},
                                        {"doing", doing},
                                        {"trouble", trouble},
                                        {"network", http::network_json(network_in_use())},
@@ -106,7 +109,7 @@ Status obey_orders() {
     const Status done = carry_out(order, firmware);
     if (!done) std::fprintf(stderr, "Ringlet: %s\n", done.error().detail.c_str());  // the console
     end_network_trial();  // kept or not: none outlasts its order
-    const bool starts_anew = done && order.action != "network";
+    const bool starts_anew = done && order.action != "network" && order.action != http::kDisableSpareOrder;
     TRY(const Firmware after, read_firmware());
     (void)tell(after, starts_anew ? "restarting" : "", done ? "" : done.error().detail);
     if (starts_anew) restart_machine();

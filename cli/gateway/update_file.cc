@@ -4,10 +4,9 @@
 #include <mbedtls/pk.h>
 #include <mbedtls/sha256.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
-
-#include "core/recovery/data_format.h"
 
 namespace ringlet::cli {
 namespace {
@@ -61,6 +60,8 @@ bool read_line(std::string_view line, UpdateManifest& update) {
   else if (name == "data-formats")
     return read_number(next_word(line), update.oldest_format_read) &&
            read_number(next_word(line), update.format_written);
+  else if (name == "newest-format")
+    return read_number(line, update.newest_format);
   else if (name == "part")
     return read_part(line, update.parts.emplace_back());
   return true;  // lines of later versions change nothing for this one
@@ -87,18 +88,22 @@ Result<UpdateManifest> read_update_head(BytesView head, const std::string& trust
   return update;
 }
 
-Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s) {
+Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data) {
   if (update.board != board)
     return fail(Errc::invalid, "the update is for " + update.board + ", but this board is " + board);
   if (update.built_s < running_built_s)
     return fail(
         Errc::invalid,
         "the update is older than the running firmware; use `ringlet firmware rollback` to boot the other slot");
-  if (update.format_written > kDataFormats.newest_read || update.oldest_format_read > kDataFormats.written)
+  const uint64_t needed = std::max(update.oldest_format_read, update.format_written);
+  if (std::max(update.newest_format, needed) < data.raw)
+    return fail(Errc::invalid, "the update does not support data format " + to_string(data) +
+                                   ", which this gateway's data has: install a newer release");
+  if (needed > kNewestFormat.raw)
     return fail(Errc::invalid,
-                "the update writes data format " + std::to_string(update.format_written) +
+                "the update writes data format " + std::to_string(needed) +
                     ", which would prevent a rollback to the running firmware; install an intermediate release first");
-  return {};
+  return require_format(data, FormatVersion{static_cast<uint32_t>(needed)}, "this update");
 }
 
 }  // namespace ringlet::cli

@@ -3,9 +3,10 @@
 // An update is a text of 4,096 bytes (padded with zeros), a signature of 512 (DER, padded), then the parts one behind the other. The text:
 //   ringlet-firmware 1
 //   board qemu-arm64
-//   version 0.1.0
+//   version 0.2.0
 //   built 1798000000                  seconds since 1970, of the commit: never goes back on a gateway
-//   data-formats 1 1                  the oldest that it reads, and the one that it writes (core/recovery/data_format.h)
+//   data-formats 1 1                  the oldest format version that it reads, and the oldest that it can go on writing
+//   newest-format 2                   the newest that it supports (core/meta/format_version.h); release 0.1.0 skips this line
 //   part OFFSET BYTES SHA256          where in a slot; one line for each part
 // The signature is ECDSA over P-256 and the SHA-256 of those 4,096 bytes. firmware/update.py writes what this reads.
 #pragma once
@@ -16,6 +17,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/meta/format_version.h"
 
 namespace ringlet::cli {
 
@@ -29,7 +31,7 @@ struct UpdatePart {
 struct UpdateManifest {
   std::string board, version;
   uint64_t built_s = 0;
-  uint64_t oldest_format_read = 1, format_written = 1;
+  uint64_t oldest_format_read = 1, format_written = 1, newest_format = 1;
   std::vector<UpdatePart> parts;
 };
 
@@ -39,7 +41,7 @@ inline constexpr uint64_t kSlotBytes = 96 << 20;
 // Errc::corrupt: no update, or a damaged one. Errc::unauthorized: not signed with the key whose public half (PEM) is `trusted_key`.
 Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key);
 
-// Errc::invalid, with why: for another board, older than what runs, or so far ahead that one of the two could not read the other's data.
-Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s);
+// Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
+Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);
 
 }  // namespace ringlet::cli

@@ -104,6 +104,7 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   options.compaction = config.compaction;
   TRY(options.compaction_bytes_per_second, parse_rate(config.compaction_rate));
   TRY(options.flash_write_budget, parse_rate(config.flash_write_budget));
+  options.versions.finalize_after_hours = config.finalize_after_hours;
   options.auto_snapshot_hours = config.auto_snapshot_hours;
   options.slow_request = millis(config.slow_query_ms);
   if (!config.incremental_backups.empty()) options.incremental_backups = config.incremental_backups == "on";

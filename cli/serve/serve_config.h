@@ -33,7 +33,8 @@ struct ServeConfig {
   std::string transfer_rate = "0";       // the same of rows that go to new owners
   std::string flash_write_budget = "0";  // bytes a day that compaction keeps to; 0: no bound
   std::string incremental_backups;       // on, off, or empty: as they were switched last
-  uint32_t auto_snapshot_hours = 24;     // that what DROP and TRUNCATE took away is kept for; 0: it is not
+  uint32_t finalize_after_hours = kFinalizeAfterHours;
+  uint32_t auto_snapshot_hours = 24;  // that what DROP and TRUNCATE took away is kept for; 0: it is not
   uint32_t tombstone_warn_threshold = kTombstoneWarn, tombstone_failure_threshold = kTombstoneFail;
   std::string batch_size_warn_threshold = "5K", batch_size_fail_threshold = "50K";  // 0: no bound
   uint32_t unlogged_batch_partitions_warn_threshold = kBatchPartitionsWarn;

@@ -83,6 +83,10 @@ constexpr Setting kSettings[] = {
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
      "hours to retain the snapshot that DROP and TRUNCATE take first, while disk space allows; 0 disables these "
      "snapshots"},
+    {kKept, "finalize-after-hours", &C::finalize_after_hours, "HOURS",
+     "running time after an upgrade at which a lone node finalizes it, which ends the way back to the previous "
+     "release; "
+     "0 leaves that to `ringlet ring finalize`"},
     {kKept, "incremental-backups", &C::incremental_backups, "on|off",
      "hard-link every new sstable into backups/ (default: as last set by `ringlet backup`)"},
     {kKept, "telemetry", &C::telemetry, "on|off",

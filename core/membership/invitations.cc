@@ -9,6 +9,7 @@
 #include "core/env/run_on.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/version_gate.h"
 #include "core/shard/client_clock.h"
 
 namespace ringlet {
@@ -106,6 +107,7 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
   if (found->used_by.contains(node)) co_return replaced;
   if (found->used_by.size() >= found->uses)
     co_return fail(Errc::unauthorized, "this token has been used by another node");
+  CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
   CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
   found->used_by.insert(node);
   CO_TRY_STATUS(co_await store(all));
@@ -127,12 +129,14 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
     if (env_.clock.trusted() && !(is_second_hand_ && is_second_hand_())) co_return env_.clock.wall();
     co_return Error{Errc::unavailable, "this node's clock is not trusted"};
   }
+  if (std::holds_alternative<AskFormat>(question)) co_return versions_.required_to_join();
   const auto* entry = std::get_if<AskEntry>(&question);
   if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
   co_await turn_.acquire();
   const auto replaced = co_await use(*entry);
   turn_.release();
-  Result<RingRef> ring = replaced ? co_await keeper_.let_in(entry->node, *replaced) : fail(replaced.error());
+  Result<RingRef> ring =
+      replaced ? co_await keeper_.let_in(entry->node, entry->format, *replaced) : fail(replaced.error());
   if (!ring) {
     ring.error().detail += keeper_.note_refused(entry->node);
     co_return ring.error();

@@ -23,6 +23,7 @@ namespace ringlet {
 
 class MissedNode;
 class RingKeeper;
+class VersionGate;
 
 struct RingAuthority {
   std::string certificate, key;  // PEM
@@ -31,8 +32,15 @@ struct RingAuthority {
 
 class Invitations final : public PeerService {
  public:
-  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed, const NodeInfo& info)
-      : env_(env), local_(local), keeper_(keeper), missed_(missed), info_(info), home_(*Executor::current()) {}
+  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed, const VersionGate& versions,
+              const NodeInfo& info)
+      : env_(env),
+        local_(local),
+        keeper_(keeper),
+        missed_(missed),
+        versions_(versions),
+        info_(info),
+        home_(*Executor::current()) {}
 
   void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
   // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
@@ -58,6 +66,7 @@ class Invitations final : public PeerService {
   LocalStore& local_;
   RingKeeper& keeper_;
   MissedNode& missed_;
+  const VersionGate& versions_;
   const NodeInfo& info_;
   Executor& home_;
   RingAuthority authority_;

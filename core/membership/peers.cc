@@ -5,6 +5,7 @@
 
 #include "core/backup/ring_snapshots.h"
 #include "core/base/ring_limits.h"
+#include "core/membership/version_messages.h"
 
 namespace ringlet {
 
@@ -89,6 +90,7 @@ Task<void> Peers::watch() {
 Task<Bytes> Peers::answer(PeerRequest request) {
   if (request.traffic == Traffic::control) return catalog_.hear(std::move(request));
   if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
+  if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
   return coordinators_[here]->replicas()->answer(std::move(request));

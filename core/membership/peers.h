@@ -21,13 +21,14 @@ class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
   Peers(Env& env, Shards& shards, const Coordinators& coordinators, Catalog& catalog, LocalStore& local,
-        RingSnapshots& snapshots, const NodeInfo& own, PaxosMedium paxos)
+        RingSnapshots& snapshots, PeerService& versions, const NodeInfo& own, PaxosMedium paxos)
       : env_(env),
         shards_(shards),
         coordinators_(coordinators),
         catalog_(catalog),
         local_(local),
         snapshots_(snapshots),
+        versions_(versions),
         member_(env, own, paxos, local.reserve()),
         cleanups_(env, local, catalog, shards, snapshots, member_) {}
 
@@ -51,6 +52,7 @@ class Peers final : public PeerService {
   Catalog& catalog_;
   LocalStore& local_;
   RingSnapshots& snapshots_;
+  PeerService& versions_;  // version_gate.h
   RingMember member_;
   Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;

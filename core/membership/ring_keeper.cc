@@ -65,12 +65,13 @@ RingNode RingKeeper::own_entry() const {
           info_.data_center, info_.rack,    info_.tokens,    State::normal};
 }
 
-Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, std::optional<NodeId> replaced) {
+Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced) {
   while (true) {
     guest.state = State::joining;
     guest.tokens.clear();
     const SchemaVersion base = catalog_.schema()->version;
     RingRef ring = co_await catalog_.ring();
+    CO_TRY_STATUS(check_joining_format(supported, catalog_.format()));
     if (ring && ring->find(guest.id)) co_return ring;
     if (ring)
       for (const RingNode& node : ring->nodes())

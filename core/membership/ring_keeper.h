@@ -37,7 +37,7 @@ class RingKeeper {
 
   // A node that was invited: in the ring from now on, though without tokens yet, or in the place of `replaced`, which has lost its data. The
   // ring as it is then.
-  Task<Result<RingRef>> let_in(RingNode guest, std::optional<NodeId> replaced);
+  Task<Result<RingRef>> let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced);
   // Whose place an invitation may promise, by address or id: it is in the ring, and does not answer.
   Task<Result<NodeId>> find_lost(std::string which);
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.

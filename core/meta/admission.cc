@@ -4,8 +4,14 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 2;
+constexpr uint8_t kVersion = 2, kAskFormat = 5, kAskEntryWithFormat = 6, kFormatAnswer = 4;
 constexpr size_t kFingerprintDigits = 32;
+
+// 0 if the bytes hold no valid version.
+FormatVersion read_format(ByteReader& in) {
+  const uint64_t number = in.unsigned_vint();
+  return FormatVersion{number <= kFormatVersionMax ? static_cast<uint32_t>(number) : 0};
+}
 
 }  // namespace
 
@@ -29,11 +35,14 @@ Bytes encode_question(const AdmissionQuestion& question) {
   Bytes bytes;
   ByteWriter out(bytes);
   out.u8(kVersion);
-  out.u8(static_cast<uint8_t>(question.index() + 1));
-  if (const auto* entry = std::get_if<AskEntry>(&question)) {
+  const auto* entry = std::get_if<AskEntry>(&question);
+  const bool has_format = entry != nullptr && entry->format > kFirstFormat;
+  out.u8(has_format ? kAskEntryWithFormat : static_cast<uint8_t>(question.index() + 1));
+  if (entry != nullptr) {
     out.bytes(entry->secret);
     encode_node(entry->node, out);
     out.signed_vint(entry->wall.raw);
+    if (has_format) out.unsigned_vint(entry->format.raw);
   }
   if (const auto* missed = std::get_if<TellMissed>(&question))
     for (const auto* part : {&missed->address, &missed->there}) out.sized_bytes(*part);
@@ -45,12 +54,14 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
   const uint8_t version = in.u8(), kind = in.u8();
   if (version == kVersion && kind == 1 && in.done() && !in.bad()) return AskAuthority{};
   if (version == kVersion && kind == 4 && in.done() && !in.bad()) return AskTime{};
-  if (version == kVersion && kind == 2) {
+  if (version == kVersion && kind == kAskFormat && in.done() && !in.bad()) return AskFormat{};
+  if (version == kVersion && (kind == 2 || kind == kAskEntryWithFormat)) {
     AskEntry entry;
     entry.secret = in.bytes(kInvitationSecretBytes);
     TRY(entry.node, decode_node(in));
     entry.wall = Timestamp{in.signed_vint()};
-    if (!in.bad() && in.done()) return entry;
+    if (kind == kAskEntryWithFormat) entry.format = read_format(in);
+    if (!in.bad() && in.done() && (kind == 2 || entry.format > kFirstFormat)) return entry;
   }
   if (version == kVersion && kind == 3) {
     TellMissed missed;
@@ -71,6 +82,7 @@ Bytes encode_answer(const AdmissionAnswer& answer) {
     for (const auto* part : {&admission->certificate, &admission->key, &admission->cluster_name, &admission->ring})
       out.sized_bytes(*part);
   if (const auto* wall = std::get_if<Timestamp>(&answer)) out.signed_vint(wall->raw);
+  if (const auto* format = std::get_if<FormatVersion>(&answer)) out.unsigned_vint(format->raw);
   return bytes;
 }
 
@@ -87,7 +99,9 @@ Result<AdmissionAnswer> decode_answer(BytesView bytes) {
     answer = std::move(admission);
   }
   if (kind == 3) answer = Timestamp{in.signed_vint()};
-  if (version != kVersion || kind > 3 || in.bad() || !in.done())
+  const FormatVersion format = kind == kFormatAnswer ? read_format(in) : kFirstFormat;
+  if (kind == kFormatAnswer) answer = format;
+  if (version != kVersion || kind > kFormatAnswer || format < kFirstFormat || in.bad() || !in.done())
     return fail(Errc::corrupt, "the answer makes no sense, or is of another version");
   return answer;
 }

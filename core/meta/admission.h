@@ -11,12 +11,15 @@
 // 4 what time is it?), then 16 bytes secret, a node (ring.h) and a signed vint wall clock; or the address and where that is said, HOST:PORT.
 // Answer, version 2: u8 version, u8 kind (0 refused, 1 authority, 2 let in, 3 the time), then a text: why, or its certificate; or certificate,
 // key, name of the cluster and ring, each vint length and bytes; or a signed vint wall clock.
+// From format version 2 on, question 5 asks which format version a new node must support, answer 4 has it as a vint, and question 6 is
+// question 2 followed by that vint. Release 0.1.0 rejects question 5, which means version 1, and is then sent question 2.
 // Their checksums are the connection's.
 #pragma once
 
 #include <string>
 #include <variant>
 
+#include "core/meta/format_version.h"
 #include "core/meta/ring.h"
 
 namespace ringlet {
@@ -33,15 +36,17 @@ Result<JoinToken> parse_join_token(const std::string& text);                    
 struct AskAuthority {};
 struct AskEntry {
   Bytes secret;
-  RingNode node;      // without tokens
-  Timestamp wall{0};  // its clock
+  RingNode node;                        // without tokens
+  Timestamp wall{0};                    // its clock
+  FormatVersion format = kFirstFormat;  // the ring's, which the node supports
 };
 struct TellMissed {
   std::string address;  // of the node that is missed
   std::string there;    // HOST:PORT of who says so
 };
 struct AskTime {};  // refused by a node whose clock is not trusted
-using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime>;
+struct AskFormat {};
+using AdmissionQuestion = std::variant<AskAuthority, AskEntry, TellMissed, AskTime, AskFormat>;
 
 struct AuthorityCertificate {
   std::string certificate;  // PEM
@@ -52,7 +57,7 @@ struct Admission {
   std::string cluster_name;
   Bytes ring;  // as it is now, with the new node in it
 };
-using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp>;
+using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp, FormatVersion>;
 
 Bytes encode_question(const AdmissionQuestion& question);
 Result<AdmissionQuestion> decode_question(BytesView bytes);  // Errc::corrupt

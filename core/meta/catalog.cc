@@ -32,7 +32,8 @@ Catalog::Catalog(Env& env, LocalStore& local, NodeId self, FirstStart first)
 Task<Result<std::unique_ptr<Catalog>>> Catalog::open(Env& env, LocalStore& local, NodeId self, FirstStart first) {
   std::unique_ptr<Catalog> catalog(new Catalog(env, local, self, first));
   CO_TRY(const LocalStore::Catalog stored, co_await local.catalog());
-  CO_TRY(catalog->state_, replay(stored));
+  CO_TRY(CatalogState state, replay(stored));
+  catalog->set_state(std::move(state));
   catalog->in_force_ = catalog->state_;
   catalog->commands_since_snapshot_ = stored.commands.size();
   CO_TRY_STATUS(co_await catalog->wake_raft());
@@ -60,6 +61,17 @@ Task<Status> Catalog::wake_raft() {
   co_return Status{};
 }
 
+void Catalog::set_state(CatalogState state) {
+  MUST(state.format >= state_.format);
+  state_ = std::move(state);
+  if (state_.schema->version.raw != 0) format_.store(state_.format, std::memory_order_release);
+}
+
+void Catalog::found_at(FormatVersion version) {
+  if (first_start_ == FirstStart::own_ring && state_.schema->version.raw == 0)
+    format_.store(version, std::memory_order_release);
+}
+
 Task<RingRef> Catalog::ring() {
   const auto look = [&] { return state_.ring; };
   co_return co_await run_on(owner_, look);
@@ -68,6 +80,7 @@ Task<RingRef> Catalog::ring() {
 Task<Result<SchemaRef>> Catalog::propose(CatalogCommand command) {
   Executor& home = *Executor::current();
   co_await owner_.hop();
+  if (format() > state_.format) command.changes.emplace_back(RaiseFormat{format()});  // see found_at()
   const uint64_t high = dice_->next(), low = dice_->next();
   const Uuid id = random_uuid(high, low);
   const Bytes entry = encode_proposal(id, command);
@@ -115,18 +128,21 @@ Task<Status> Catalog::step(raft::Input input) {
   if (!raft_) {  // the medium may hold the last step though storing it has failed
     CO_TRY(const LocalStore::Catalog committed, co_await local_.catalog());
     CO_TRY(CatalogState state, replay(committed));
-    if (state.schema->version != state_.schema->version) state_ = std::move(state);
+    if (state.schema->version != state_.schema->version) set_state(std::move(state));
     CO_TRY_STATUS(co_await wake_raft());
   }
   const bool was_alone = raft_->is_alone();
   raft::Output output = raft_->step(input);
   const auto applied = apply_committed(state_, output);
-  const Status stored = applied ? co_await store(output, *applied) : fail(applied.error());
+  Status stored = applied ? Status{} : fail(applied.error());
+  if (stored && applied->state.format > format() && before_format_)
+    stored = co_await before_format_(applied->state.format);
+  if (stored) stored = co_await store(output, *applied);
   if (!stored) {
     raft_.reset();  // it knows more than the medium does
     co_return stored;
   }
-  state_ = applied->state;
+  set_state(applied->state);
   if (members_ != raft_->members()) members_ = raft_->members();
   for (raft::Outgoing& outgoing : output.send) post(std::move(outgoing));
   if (was_alone && !raft_->is_alone()) pace_.notify_all();

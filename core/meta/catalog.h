@@ -10,6 +10,7 @@
 // The executor that it was opened on owns it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -35,7 +36,12 @@ class Catalog {
                                                      FirstStart first = FirstStart::own_ring);
 
   SchemaRef schema() const { return state_.schema; }
-  Task<RingRef> ring();  // from any executor
+  Task<RingRef> ring();                                                             // from any executor
+  FormatVersion format() const { return format_.load(std::memory_order_acquire); }  // the active one; from any thread
+  // An empty catalog that founds a ring starts at this version, and stores it with its first command.
+  void found_at(FormatVersion version);
+  // Awaited before a state of a newer format version is stored. If it fails, so does that step of Raft.
+  void before_format(std::function<Task<Status>(FormatVersion)> prepare) { before_format_ = std::move(prepare); }
   // `spread` returns once the other nodes that are alive have the change too, or it has waited long enough.
   void on_change(CarryOut carry_out, std::function<Task<void>()> spread = {}) {
     carry_out_ = std::move(carry_out);
@@ -64,6 +70,7 @@ class Catalog {
   Catalog(Env& env, LocalStore& local, NodeId self, FirstStart first);
   Task<Status> wake_raft();
   Task<Status> propose_until_known(const CatalogCommand& command, BytesView entry, const Outcome& outcome);
+  void set_state(CatalogState state);
   Task<Status> step(raft::Input input);
   Task<Status> store(const raft::Output& output, const AppliedCommands& applied);
   Task<void> store_snapshot();
@@ -81,7 +88,9 @@ class Catalog {
   const NodeId self_;
   const FirstStart first_start_;
   const std::unique_ptr<Rng> dice_;
-  CatalogState state_;  // as of the last command that is committed
+  CatalogState state_;                               // as of the last command that is committed
+  std::atomic<FormatVersion> format_{kFirstFormat};  // of state_, or the founding version while that is empty
+  std::function<Task<Status>(FormatVersion)> before_format_;
   uint64_t commands_since_snapshot_ = 0;
 
   std::unique_ptr<raft::Raft> raft_;  // null: to be made from what is stored

@@ -11,7 +11,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kCommandVersion = 3, kSchemaVersion = 1, kSnapshotVersion = 2;
+constexpr uint8_t kCommandVersion = 3, kSchemaVersion = 1, kSnapshotVersion = 2, kSnapshotWithFormatVersion = 3;
 enum class Kind : uint8_t {
   put_keyspace = 1,
   drop_keyspace = 2,
@@ -24,7 +24,8 @@ enum class Kind : uint8_t {
   set_permissions = 9,
   set_identity = 10,
   put_node = 11,
-  drop_node = 12
+  drop_node = 12,
+  raise_format = 13
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -167,6 +168,25 @@ Status apply_change(Schema& schema, const SetIdentity& set) {
 // The nodes are no part of the schema: see apply_to_ring().
 Status apply_change(Schema&, const PutNode&) { return {}; }
 Status apply_change(Schema&, const DropNode&) { return {}; }
+Status apply_change(Schema&, const RaiseFormat&) { return {}; }
+
+Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
+  for (const CatalogChange& change : command.changes) {
+    const auto* raise = std::get_if<RaiseFormat>(&change);
+    if (raise == nullptr) continue;
+    if (raise->version <= format) return unfit("format version " + to_string(format) + " is already active");
+    format = raise->version;
+  }
+  return format;
+}
+
+// The first version is never written: its absence means it.
+Result<FormatVersion> decode_raised_format(ByteReader& in) {
+  const uint64_t number = in.unsigned_vint();
+  if (in.bad() || number <= kFirstFormat.raw || number > kFormatVersionMax)
+    return fail(Errc::corrupt, "the catalog has an invalid format version");
+  return FormatVersion{static_cast<uint32_t>(number)};
+}
 
 // One node moves at a time; but dead ones go together, step by step.
 bool move_together(const std::vector<RingNode>& nodes) {
@@ -263,6 +283,9 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
   } else if (const auto* removed = std::get_if<DropNode>(&change)) {
     out.u8(static_cast<uint8_t>(Kind::drop_node));
     out.bytes(removed->node.bytes());
+  } else if (const auto* raise = std::get_if<RaiseFormat>(&change)) {
+    out.u8(static_cast<uint8_t>(Kind::raise_format));
+    out.unsigned_vint(raise->version.raw);
   }
 }
 
@@ -325,6 +348,10 @@ Result<CatalogChange> decode_change(ByteReader& in) {
       const BytesView id = in.bytes(16);
       return DropNode{in.bad() ? NodeId{} : uuid_from_bytes(id)};
     }
+    case Kind::raise_format: {
+      TRY(const FormatVersion version, decode_raised_format(in));
+      return RaiseFormat{version};
+    }
   }
   return fail(Errc::corrupt, "unknown kind of schema change");
 }
@@ -366,6 +393,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   CatalogState next;
   TRY(next.schema, apply(*state.schema, command));
   TRY(next.ring, apply_to_ring(state.ring, command));
+  TRY(next.format, apply_to_format(state.format, command));
   return next;
 }
 
@@ -427,7 +455,8 @@ Result<SchemaRef> decode_schema(BytesView bytes) {
 }
 
 void encode_catalog_snapshot(const CatalogState& state, ByteWriter& out) {
-  out.u8(kSnapshotVersion);
+  const bool has_format = state.format > kFirstFormat;
+  out.u8(has_format ? kSnapshotWithFormatVersion : kSnapshotVersion);
   Bytes part;
   ByteWriter part_out(part);
   encode_schema(*state.schema, part_out);
@@ -438,16 +467,21 @@ void encode_catalog_snapshot(const CatalogState& state, ByteWriter& out) {
   part.clear();
   if (state.ring) state.ring->encode(part_out);
   out.sized_bytes(part);
+  if (has_format) out.unsigned_vint(state.format.raw);
 }
 
 Result<CatalogState> decode_catalog_snapshot(BytesView bytes) {
   ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kSnapshotVersion)
+  const uint8_t version = in.u8();
+  if (version != kSnapshotVersion && version != kSnapshotWithFormatVersion)
     return fail(Errc::corrupt,
-                "catalog snapshot of version " + std::to_string(version) + ", this program reads version 2");
+                "catalog snapshot of version " + std::to_string(version) + ", this program reads versions 2 and 3");
   const BytesView schema_bytes = in.sized_bytes(), access_bytes = in.sized_bytes(), ring_bytes = in.sized_bytes();
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "catalog snapshot cut short or too long");
   CatalogState state;
+  if (version == kSnapshotWithFormatVersion) {
+    TRY(state.format, decode_raised_format(in));
+  }
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "catalog snapshot cut short or too long");
   TRY(state.schema, decode_schema(schema_bytes));
   if (!access_bytes.empty()) {
     auto with_access = std::make_shared<Schema>(*state.schema);

@@ -8,6 +8,7 @@
 
 #include "core/data/schema.h"
 #include "core/meta/access.h"
+#include "core/meta/format_version.h"
 #include "core/meta/ring.h"
 
 namespace ringlet {
@@ -57,8 +58,11 @@ struct PutNode {  // new, or changed
 struct DropNode {
   NodeId node;
 };
+struct RaiseFormat {  // proposed only once every node has given up the way back (core/membership/version_gate.h)
+  FormatVersion version;
+};
 using CatalogChange = std::variant<PutKeyspace, DropKeyspace, PutTable, DropTable, PutType, DropType, PutRole, DropRole,
-                                   SetPermissions, SetIdentity, PutNode, DropNode>;
+                                   SetPermissions, SetIdentity, PutNode, DropNode, RaiseFormat>;
 
 struct CatalogCommand {
   SchemaVersion base;                  // planned against this version; applies to no other
@@ -68,7 +72,8 @@ struct CatalogCommand {
 // What the commands have led to: the schema with the roles, and the nodes beside it.
 struct CatalogState {
   SchemaRef schema = std::make_shared<Schema>();
-  RingRef ring = nullptr;  // null: there is one node, which is alone
+  RingRef ring = nullptr;               // null: there is one node, which is alone
+  FormatVersion format = kFirstFormat;  // the active one
 };
 
 // The next schema, version base + 1. Errc::schema_conflict where `schema` is not at `base` (plan again); Errc::invalid where a change
@@ -79,7 +84,8 @@ Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command);  /
 // Command, version 3: u8 version, vint base, vint changes, each u8 kind and its fields; tables and types in the encodings
 // of core/data, roles in that of access.h, nodes in that of ring.h. Schema snapshot, version 1: u8 version, vint version, uuid, vint keyspaces, each with its
 // tables; no roles, since copies of it leave the node. Catalog snapshot, version 2: u8 version, then vint length and bytes of the schema
-// snapshot, of access, which is empty where passwords are off, and of the ring, empty where a node is alone.
+// snapshot, of access, which is empty where passwords are off, and of the ring, empty where a node is alone. Version 3, from format version 2 on, appends
+// that version as a vint.
 void encode_command(const CatalogCommand& command, ByteWriter& out);
 Result<CatalogCommand> decode_command(BytesView bytes);
 void encode_schema(const Schema& schema, ByteWriter& out);

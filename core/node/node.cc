@@ -7,6 +7,7 @@
 #include "core/backup/ring_snapshots.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/base/planted.h"
+#include "core/cluster/left_batches.h"
 #include "core/data/logged_mutation.h"
 #include "core/data/value_index.h"
 #include "core/env/run_on.h"
@@ -14,7 +15,11 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/version_gate.h"
 #include "core/node/file_guardrails.h"
+#include "core/node/file_watch.h"
+#include "core/query/prepared.h"
+#include "core/recovery/foreign_files.h"
 #include "core/recovery/host_id.h"
 #include "core/storage/log/flushed_positions.h"
 #include "core/storage/sstable/large_blocks.h"
@@ -98,6 +103,7 @@ Task<Status> Node::open() {
   const auto shard_count = static_cast<uint16_t>(env_.shards.size());
   CO_TRY(memory_, plan_memory(options_.memory_bytes, shard_count));
   CO_TRY(lock_, co_await lock_directory(env_));
+  CO_TRY_STATUS(VersionGate::open_directory(env_, info_, options_.versions.supported, !options_.join.through.empty()));
   for (const char* folder : {"commitlog", "sstables", "hints", "snapshots", "backups", "certs"})
     CO_TRY_STATUS(env_.disk.make_directory(folder));
   // A node killed after it made a table's folder may have left its name unsynced: nothing is built on it before this.
@@ -110,6 +116,8 @@ Task<Status> Node::open() {
   if (ring_entry_.is_let_in()) info_.cluster_name = ring_entry_.cluster_name;
   CO_TRY(catalog_, co_await Catalog::open(env_, *local_, info_.host_id,
                                           joins ? Catalog::FirstStart::joining : Catalog::FirstStart::own_ring));
+  version_gate_ = std::make_unique<VersionGate>(env_, *local_, *catalog_, info_, options_.versions, joins);
+  CO_TRY_STATUS(co_await version_gate_->open());
   keep_place(co_await catalog_->ring(), info_, env_.log);
   logins_ = std::make_unique<Logins>(env_, *catalog_, options_.login_required);
 
@@ -192,7 +200,7 @@ Task<Status> Node::open() {
       [this](const RingEvent& event) { announce(event); });
   missed_node_ = std::make_unique<MissedNode>(env_, *local_, *catalog_, start_facts_.is_new);
   CO_TRY_STATUS(co_await missed_node_->load());
-  invitations_ = std::make_unique<Invitations>(env_, *local_, *ring_keeper_, *missed_node_, info_);
+  invitations_ = std::make_unique<Invitations>(env_, *local_, *ring_keeper_, *missed_node_, *version_gate_, info_);
   RingRef ring = co_await catalog_->ring();
   if (ring && ring->has_left(info_.host_id))
     co_return fail(Errc::config, "this node has left its ring: to join again, it begins with an empty --data");
@@ -208,6 +216,7 @@ Task<Status> Node::open() {
   spawn_here(known_damage_->keep());
   file_watch_ = std::make_unique<FileWatch>(env_, *log_, *shards_, *backups_);
   spawn_here(file_watch_->keep());
+  co_await version_gate_->start();
   co_return co_await make_administrator();
 }
 
@@ -483,10 +492,12 @@ Task<Status> Node::stop(Instant deadline) {
   if (flash_) flash_->stop();
   if (troubles_) troubles_->stop();
   if (ring_keeper_) ring_keeper_->stop();
+  if (version_gate_) version_gate_->stop();
   if (uplinks_) co_await uplinks_->stop();
   if (catalog_) co_await catalog_->stop();
   if (ring_keeper_) co_await ring_keeper_->join();
   if (peers_) co_await peers_->stop();
+  if (version_gate_) co_await version_gate_->join();
   auto settle = [this](Shard& shard) -> Task<Status> {
     co_await behind_[shard.id.raw]->join();
     co_return Status{};

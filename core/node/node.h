@@ -15,20 +15,17 @@
 #include "core/backup/auto_snapshots.h"
 #include "core/backup/snapshots.h"
 #include "core/cluster/coordinator.h"
-#include "core/cluster/left_batches.h"
 #include "core/local/local_store.h"
 #include "core/membership/ring_entry.h"
 #include "core/membership/ring_event.h"
+#include "core/membership/version_options.h"
 #include "core/meta/catalog.h"
 #include "core/meta/ring.h"
-#include "core/node/file_watch.h"
 #include "core/node/flash_meter.h"
 #include "core/node/memory_plan.h"
-#include "core/query/prepared.h"
 #include "core/query/processor.h"
 #include "core/query/trouble_log.h"
 #include "core/recovery/clock_mark.h"
-#include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
 #include "core/recovery/rebuild.h"
 #include "core/recovery/start_story.h"
@@ -41,13 +38,19 @@
 namespace ringlet {
 
 struct Admission;
+class FileWatch;
+class ForeignFiles;
 class Invitations;
+class LeftBatches;
 class MissedNode;
 class Peers;
+class PreparedTexts;
 class Repairs;
+class Replicas;
 class RingKeeper;
 class RingSnapshots;
 class Uplinks;
+class VersionGate;
 
 struct NodeOptions {
   NodeInfo info;  // host_id, tokens, started and shards are filled in by the start
@@ -62,6 +65,7 @@ struct NodeOptions {
   std::string admin_password;         // of the role `admin`, which is made where there is no role yet; empty: it is not
   uint32_t auto_snapshot_hours = 24;  // for which dropped and truncated data is kept; 0: not at all
   RingEntry join = {};  // `through` and `token` of a node that shall join a ring; a later start needs neither
+  VersionOptions versions = {};
 };
 
 class Node {
@@ -113,6 +117,7 @@ class Node {
   Invitations& invitations() { return *invitations_; }
   MissedNode& missed_node() { return *missed_node_; }
   RingKeeper& ring_keeper() { return *ring_keeper_; }
+  VersionGate& version_gate() { return *version_gate_; }
 
   // Called on `shard`'s executor for every schema change; set before the node serves.
   using SchemaListener = std::function<void(const SchemaChange&)>;
@@ -169,6 +174,7 @@ class Node {
   std::unique_ptr<DirectoryLock> lock_;
   std::unique_ptr<LocalStore> local_;
   std::unique_ptr<Catalog> catalog_;
+  std::unique_ptr<VersionGate> version_gate_;
   std::unique_ptr<Logins> logins_;
   std::unique_ptr<CommitLog> log_;
   std::unique_ptr<ClockMark> clock_mark_;

@@ -2,8 +2,10 @@
 #include "core/node/node.h"
 
 #include "core/backup/ring_snapshots.h"
+#include "core/cluster/left_batches.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/version_gate.h"
 #include "core/meta/admission.h"
 
 namespace ringlet {
@@ -15,7 +17,8 @@ Task<Status> Node::take_part(RingRef ring) {
     CO_TRY(const auto was_in_ring, co_await local_->setting("in-ring"));
     CO_TRY_STATUS(co_await local_->set_setting("in-ring", "yes"));
     const PaxosMedium paxos{&clock_mark_->purge_clock(), options_.log.mode == LogMode::periodic ? log_.get() : nullptr};
-    peers_ = std::make_unique<Peers>(env_, *shards_, coordinators_, *catalog_, *local_, *ring_snapshots_, info_, paxos);
+    peers_ = std::make_unique<Peers>(env_, *shards_, coordinators_, *catalog_, *local_, *ring_snapshots_,
+                                     *version_gate_, info_, paxos);
     if (was_in_ring && !start_facts_.ended_in_order) peers_->suspect_missed_writes();
   }
   CO_TRY_STATUS(co_await peers_->take_part(std::move(ring)));
@@ -30,6 +33,7 @@ Task<Status> Node::meet(RingRef ring) {
     env_.log.warning("ring", "this node has left its ring and owns nothing any more: stop it");
   if (!ring->find(info_.host_id)) co_return Status{};
   CO_TRY_STATUS(co_await take_part(ring));
+  version_gate_->ring_changed(ring);
   ring_keeper_->ring_changed(std::move(ring), *coordinators_.front()->replicas());
   co_return Status{};
 }

@@ -23,20 +23,6 @@ Status expect_gateway(Disk& disk) {
   return fail(Errc::not_found, "this machine is not a gateway running the Ringlet firmware image");
 }
 
-Result<std::string> read_status(Disk& disk) {
-  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
-  if (!is_gateway) return dump(nullptr);
-  TRY(const auto file, disk.open(kFirmwareStatus, OpenMode::read));
-  std::string text(kStatusBytesMax, '\0');
-  TRY(const size_t bytes, file->read_now(0, text));
-  text.resize(bytes);
-  Json status = Json::parse(text, nullptr, false);
-  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
-  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
-  if (is_ordered) status["doing"] = "about to start";
-  return dump(status);
-}
-
 Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
   TRY_STATUS(expect_gateway(disk));
   if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
@@ -66,12 +52,8 @@ Result<std::string> leave_order(Disk& disk, const std::string& body) {
     TRY(const NetworkSettings settings, read_network_json(json.value("network", Json())));
     order += "\n" + network_text(settings);
   }
-  const std::string unfinished = std::string(kFirmwareOrder) + ".new";
-  TRY(const auto file, disk.open(unfinished, OpenMode::create_or_open));
-  TRY_STATUS(file->truncate_now(0));
-  TRY_STATUS(file->write_now(0, order));
-  TRY_STATUS(disk.rename(unfinished, kFirmwareOrder));
-  return read_status(disk);
+  TRY_STATUS(write_firmware_order(disk, order));
+  return read_firmware_status(disk);
 }
 
 // The disk may make these wait.
@@ -90,8 +72,30 @@ Task<Response> take_piece(const Request& request, Env& env) {
 
 }  // namespace
 
+Result<std::string> read_firmware_status(Disk& disk) {
+  TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
+  if (!is_gateway) return dump(nullptr);
+  TRY(const auto file, disk.open(kFirmwareStatus, OpenMode::read));
+  std::string text(kStatusBytesMax, '\0');
+  TRY(const size_t bytes, file->read_now(0, text));
+  text.resize(bytes);
+  Json status = Json::parse(text, nullptr, false);
+  if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
+  TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
+  if (is_ordered) status["doing"] = "about to start";
+  return dump(status);
+}
+
+Status write_firmware_order(Disk& disk, const std::string& order) {
+  const std::string unfinished = std::string(kFirmwareOrder) + ".new";
+  TRY(const auto file, disk.open(unfinished, OpenMode::create_or_open));
+  TRY_STATUS(file->truncate_now(0));
+  TRY_STATUS(file->write_now(0, order));
+  return disk.rename(unfinished, kFirmwareOrder);
+}
+
 void add_firmware_requests(Routes& routes, Env& env) {
-  routes.add("GET", "/api/v1/firmware", [&env](const Request&) { return on_disk(env, read_status); });
+  routes.add("GET", "/api/v1/firmware", [&env](const Request&) { return on_disk(env, read_firmware_status); });
   routes.add("POST", "/api/v1/firmware/update", [&env](const Request& request) { return take_piece(request, env); });
   routes.add("POST", "/api/v1/firmware", [&env](const Request& request) {
     return on_disk(env, [&request](Disk& disk) { return leave_order(disk, request.body); });

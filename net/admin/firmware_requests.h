@@ -1,6 +1,7 @@
 // The firmware of the gateway that the node runs on.
 //
-//   GET  /api/v1/firmware               {"version", "board", "built_s", "slot", "next", "spare": "none", "whole" or "failed", "doing": what is
+//   GET  /api/v1/firmware               {"version", "board", "built_s", "slot", "next", "spare": "none", "whole" or "failed", "kept": the running
+//                                       slot has passed its self-test, "doing": what is
 //                                       under way, in words, or "", "trouble": why the last work failed, or "", "network": its settings
 //                                       (network_settings.h), "network_on_trial": they hold only for a while}; null: this is no gateway
 //   POST /api/v1/firmware/update?at=N   the body is the piece of an update that begins at its byte N; the answer: {"bytes": how many there are}
@@ -20,6 +21,10 @@ inline constexpr const char *kFirmwareStatus = "firmware/status", *kFirmwareUpda
                             *kFirmwareOrder = "firmware/order";
 inline constexpr const char* kFirmwareActions[] = {"install", "rollback", "reset", "network", "keep"};
 inline constexpr size_t kFirmwareOrderBytesMax = 2048;  // an action, and behind its line the network's settings as text
+
+// Both block. The status is "null" on a machine that is no gateway.
+Result<std::string> read_firmware_status(Disk& disk);
+Status write_firmware_order(Disk& disk, const std::string& order);
 
 void add_firmware_requests(Routes& routes, Env& env);  // which outlives them
 

@@ -10,6 +10,7 @@
 #include "core/query/system/system_tables.h"
 #include "core/ring/token_allocator.h"
 #include "net/admin/answers.h"
+#include "net/admin/version_report.h"
 
 namespace ringlet::http {
 namespace {
@@ -71,7 +72,11 @@ std::map<std::string, std::string> usual_replication(const Schema& schema, const
 Task<Response> show_ring(Node& node) {
   const RingRef ring = co_await node.catalog().ring();
   Json own = co_await own_facts(node);
-  if (!ring) co_return Response{.body = dump(Json{{"nodes", Json::array({std::move(own)})}, {"copies", 1}})};
+  const RingVersions versions = node.version_gate().versions();
+  const Json format = format_json(node.version_gate());
+  add_node_version(versions, node.info().host_id, own);
+  if (!ring)
+    co_return Response{.body = dump(Json{{"nodes", Json::array({std::move(own)})}, {"copies", 1}, {"format", format}})};
   uint32_t copies = 0;
   const std::vector<double> owned =
       effective_ownership(Placement(ring, usual_replication(*node.catalog().schema(), *ring, copies)));
@@ -93,11 +98,18 @@ Task<Response> show_ring(Node& node) {
       if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;
     }
     add_place(entry, json);
+    add_node_version(versions, entry.id, json);
     json["owns"] = all > 0 ? owned[i] / all : 0;
     if (is_self && entry.is_moving()) json["progress"] = node.ring_keeper().transfer().done();
     nodes.push_back(std::move(json));
   }
-  co_return Response{.body = dump(Json{{"nodes", std::move(nodes)}, {"copies", copies}})};
+  co_return Response{.body = dump(Json{{"nodes", std::move(nodes)}, {"copies", copies}, {"format", format}})};
+}
+
+Task<Response> finalize(Node& node) {
+  const auto active = co_await node.version_gate().finalize();
+  if (!active) co_return refuse(active.error());
+  co_return co_await show_ring(node);
 }
 
 Task<Response> invite(const Request& request, Node& node) {
@@ -134,6 +146,7 @@ Task<Response> let_go(const Request& request, Node& node) {
 void add_ring_requests(Routes& routes, Node& node) {
   routes.add("GET", "/api/v1/ring", [&node](const Request&) { return show_ring(node); });
   routes.add("POST", "/api/v1/ring", [&node](const Request& request) { return let_go(request, node); });
+  routes.add("POST", "/api/v1/ring/finalize", [&node](const Request&) { return finalize(node); });
   routes.add("POST", "/api/v1/invitations", [&node](const Request& request) { return invite(request, node); });
 }
 

@@ -6,6 +6,7 @@
 #include "net/admin/clock_requests.h"
 #include "net/admin/health_requests.h"
 #include "net/admin/metrics.h"
+#include "net/admin/version_report.h"
 
 namespace ringlet::http {
 namespace {
@@ -126,6 +127,7 @@ std::string status_text(const NodeReport& report, Node& node, const FileCommands
                {"shards", info.shards},
                {"tables", report.tables.size()}};
   json["health"] = health_json(report.health, node);
+  json["format"] = format_json(node.version_gate());
   json["clients"] = {{"connections", report.cql.connections}, {"requests", report.cql.requests}};
   json["memory"] = memory_json(report, node);
   json["log"] = log_json(report.log, node.replay_report());

@@ -23,10 +23,23 @@ Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, J
   co_return authority->certificate;
 }
 
+// Release 0.1.0 rejects the question.
+static Task<Result<FormatVersion>> ask_for_format(PeerNet& net, std::string address, std::string authority,
+                                                  Instant deadline) {
+  CO_TRY(const Bytes bytes,
+         co_await net.ask_as_guest(std::move(address), std::move(authority), encode_question(AskFormat{}), deadline));
+  CO_TRY(const AdmissionAnswer answer, decode_answer(bytes));
+  const auto* format = std::get_if<FormatVersion>(&answer);
+  co_return format != nullptr ? *format : kFirstFormat;
+}
+
 Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
                                           RingNode self, Instant deadline) {
   CO_TRY(std::string authority, co_await ask_for_authority(net, address, token, deadline));
-  AdmissionQuestion question = AskEntry{std::move(token.secret), std::move(self), clock.wall()};
+  CO_TRY(const FormatVersion format, co_await ask_for_format(net, address, authority, deadline));
+  // If the ring's version is too new for this node, the ring rejects the request with that reason.
+  AdmissionQuestion question =
+      AskEntry{std::move(token.secret), std::move(self), clock.wall(), std::min(format, kNewestFormat)};
   CO_TRY(AdmissionAnswer answer, co_await ask(net, address, std::move(authority), std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
   co_return fail(Errc::corrupt, "a node answers another question than it was asked");

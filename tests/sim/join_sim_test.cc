@@ -57,7 +57,7 @@ TEST_SUITE("join_sim") {
         RingNode guest = host.ring_node();
         guest.id = random_uuid(number, number);
         guest.address = "guest";
-        PeerRequest request{.bytes = encode_question(AskEntry{secret, guest, wall})};
+        PeerRequest request{.bytes = encode_question(AskEntry{secret, guest, wall, kNewestFormat})};
         const AdmissionAnswer answer = decode_answer(co_await host.invitations().answer(std::move(request))).value();
         co_return std::holds_alternative<Error>(answer) ? std::get<Error>(answer).detail : "";
       };

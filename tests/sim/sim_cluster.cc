@@ -4,6 +4,7 @@
 
 #include "core/membership/invitations.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/version_gate.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/replay_note.h"
 
@@ -138,8 +139,9 @@ Task<void> SimCluster::let_in(Machine& machine) {
     const auto token = co_await invitations.invite(1, 1, machine.replaced);
     Bytes answer;
     if (token) {
-      const AdmissionQuestion question =
-          AskEntry{parse_join_token(*token)->secret, machine.node.node().ring_node(), machine.world.clock.wall()};
+      const AdmissionQuestion question = AskEntry{
+          parse_join_token(*token)->secret, machine.node.node().ring_node(), machine.world.clock.wall(),
+          std::min(host.node.node().version_gate().required_to_join(), machine.node.options().versions.supported)};
       PeerRequest request{.bytes = encode_question(question)};
       answer = co_await invitations.answer(std::move(request));
     }

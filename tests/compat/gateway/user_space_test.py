@@ -67,7 +67,7 @@ def data_formats():
         heard = len(box.told)
         box.shell("cd /data; node=$(cat /run/node.pid); kill -STOP $node; cp -a ringlet copy; mv copy ringlet/before-format-1000;"
                   "echo 1000 >ringlet/FORMAT; sync; kill -KILL $node")
-        box.hear("is of data format 1000.*before-format-1000", after=heard)
+        box.hear("has data format 1000.*before-format-1000", after=heard)
         box.cut_power()
         box.put({"go-back.txt": ""})
         box.start().ready()

@@ -1,0 +1,17 @@
+// Any bytes as a peer's version message. The checksum is made to hold, or nothing behind it would be reached.
+#include <cstdint>
+
+#include "core/base/checksum.h"
+#include "core/base/must.h"
+#include "core/membership/version_messages.h"
+
+using namespace ringlet;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  Bytes bytes(4, '\0');
+  bytes.append(reinterpret_cast<const char*>(data), size);
+  store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kVersionMessageTag));
+  if (const auto message = decode_version_response(bytes))
+    MUST(decode_version_message(encode_version_message(*message)).value() == *message);
+  return 0;
+}
