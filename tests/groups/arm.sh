@@ -9,7 +9,7 @@ tests=portable_tests
 [ -z "${RINGLET_LONG:-}" ] || tests=unit_tests
 for pair in aarch64:qemu-aarch64-static armhf:qemu-arm-static; do
   preset=${pair%%:*}
-  build "$preset" ringlet "$tests"
+  [ -z "${RINGLET_LONG:-}" ] || build "$preset" unit_tests
   run_counted tests/groups/binary.sh "$preset" "${pair##*:}"
   run_counted tests/spread.py "${pair##*:}" "build/$preset/$tests"
 done
