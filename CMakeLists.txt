@@ -108,6 +108,7 @@ ringlet_unoptimised_cases(unit_tests cql_tests)  # sim_tests runs for longer tha
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/peer tests/sim FUZZ)
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
+target_link_libraries(csv_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
 
 ringlet_unity()
