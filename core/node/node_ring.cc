@@ -1,4 +1,4 @@
-// The node's part in a ring: how it comes in, whom it meets there, and how it hears of changes. core/node/README.md has the steps.
+// The node's part in a ring: how it comes in, whom it meets there, and how it hears of changes. core/membership/README.md has the steps.
 #include "core/node/node.h"
 
 #include "core/backup/ring_snapshots.h"

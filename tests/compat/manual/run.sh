@@ -28,6 +28,7 @@ PATH=$(dirname "$python"):$PATH
 # The examples use the default ports and addresses in 10.0.0.0/24, so they run only in a network namespace that has nothing but loopback.
 private_network=(unshare --net)
 [ "$(id -u)" = 0 ] || private_network+=(--map-root-user)
-"${private_network[@]}" true || die "the manual's examples need a network namespace: run as root, or allow user namespaces"
-exec "${private_network[@]}" bash -c 'ip link set lo up &&
-  for last in 7 8 9; do ip address add "10.0.0.$last/32" dev lo; done && exec "$@"' manual "$python" -B "$here/manual_test.py" "$@"
+tests=("$python" -B "$here/manual_test.py" "$@")
+"${private_network[@]}" ip link set lo up 2>/dev/null || RINGLET_OWN_NETWORK='' exec "${tests[@]}"
+RINGLET_OWN_NETWORK=1 exec "${private_network[@]}" bash -c 'ip link set lo up &&
+  for last in 7 8 9; do ip address add "10.0.0.$last/32" dev lo; done && exec "$@"' manual "${tests[@]}"
