@@ -24,10 +24,10 @@ Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
   const bool is_near = guest.raw >= own.raw - kClocksApartMicros && guest.raw <= own.raw + kClocksApartMicros;
   if (is_near || std::max(guest, own) < info.built) return {};
   const auto text = [](Timestamp at) { return timestamp_text(at.raw / 1000).substr(0, 16) + " UTC"; };
-  return fail(Errc::unauthorized, "this machine's clock says " + text(guest) + ", that of node " + info.address + " " +
-                                      text(own) +
-                                      ", and they may differ by an hour at most: set the wrong one, best by an NTP "
-                                      "client, and start again with the same token");
+  return fail(Errc::unauthorized, "this machine's clock reads " + text(guest) + " and the clock of node " +
+                                      info.address + " " + text(own) +
+                                      ", but they must be within an hour of each other: correct the wrong clock, "
+                                      "preferably with NTP, and start again with the same token");
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ Task<Result<std::vector<Invitations::Invitation>>> Invitations::load() {
       if (const BytesView id = in.bytes(16); !in.bad()) invitation.used_by.insert(uuid_from_bytes(id));
     if (invitation.until > to_seconds(env_.clock.wall())) all.push_back(std::move(invitation));
   }
-  if (in.bad() || !in.done()) co_return fail(Errc::corrupt, "metadata.db: the open invitations make no sense");
+  if (in.bad() || !in.done()) co_return fail(Errc::corrupt, "metadata.db: the list of open invitations is corrupt");
   co_return all;
 }
 
@@ -70,7 +70,7 @@ Task<Status> Invitations::store(const std::vector<Invitation>& invitations) {
 Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std::string replaced) {
   if (authority_.fingerprint.empty())
     co_return fail(Errc::unavailable,
-                   "no other node can reach this one: its log says why its port for peers is not open");
+                   "other nodes cannot reach this node because its peer port is not open: see its log for the reason");
   const auto dice = env_.rng.stream("invitation");
   Invitation invitation{{}, Seconds{to_seconds(env_.clock.wall()).raw + int64_t{hours} * 3600}, uses, {}, {}};
   if (!replaced.empty()) {
@@ -101,12 +101,12 @@ Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
       std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, entry.secret); });
   if (found == all.end())
     co_return fail(Errc::unauthorized,
-                   "this node knows no such token: name the one that `ringlet invite` printed there with --token; it "
-                   "counts for some hours");
+                   "unknown or expired token: run `ringlet invite` on the node given to --join, and pass the token "
+                   "that it prints with --token");
   const std::optional<NodeId> replaced = found->replaced;
   if (found->used_by.contains(node)) co_return replaced;
   if (found->used_by.size() >= found->uses)
-    co_return fail(Errc::unauthorized, "this token has been used by another node");
+    co_return fail(Errc::unauthorized, "this token has already been used by another node");
   CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
   CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
   found->used_by.insert(node);
@@ -144,7 +144,8 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   Admission admission{authority_.certificate, authority_.key, info_.cluster_name, {}};
   ByteWriter out(admission.ring);
   (*ring)->encode(out);
-  env_.log.info("ring", "node " + to_string(entry->node.id) + " at " + entry->node.address + " was let in");
+  env_.log.info("ring",
+                "node " + to_string(entry->node.id) + " at " + entry->node.address + " was admitted to the ring");
   co_return admission;
 }
 

@@ -18,7 +18,7 @@ constexpr Duration kLookEvery = seconds(1), kLookSoon = millis(100);  // soon: w
 
 std::string how_to_replace(const std::string& address) {
   return "`ringlet invite --replace " + address +
-         "` on a node of the ring prints a token, with which a node with an empty --data takes its place";
+         "` on a node of the ring prints a token with which a node with an empty --data can replace it";
 }
 
 // A keyspace of which no quorum could answer any more, in all or in the data centre of the node that leaves.
@@ -33,10 +33,10 @@ Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode&
     const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
     if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
     return fail(Errc::invalid, "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
-                                   (factors.by_data_center ? " in " + leaving.data_center : "") + ", and " +
+                                   (factors.by_data_center ? " in " + leaving.data_center : "") + ", and only " +
                                    std::to_string(staying) +
-                                   " nodes would stay there, too few for a quorum: let another node join first, or "
-                                   "change that by ALTER KEYSPACE");
+                                   " nodes would remain, too few for a quorum: add another node first, or lower the "
+                                   "factor with ALTER KEYSPACE");
   }
   return {};
 }
@@ -53,9 +53,10 @@ std::string news_of(const CatalogChange& change, const Ring& ring, const PeerHea
   const RingNode& node = std::get<PutNode>(change).node;
   return "node " + node.address +
          (node.state == State::normal ? " has joined the ring"
-          : !node.tokens.empty()      ? " gets its place in the ring"
-          : health.is_full(node.id)   ? " has a full disk, and no write waits for it: it joins anew when there is room"
-                                      : " does not answer: it joins anew when it is back");
+          : !node.tokens.empty()      ? " was assigned its tokens and is joining the ring"
+          : health.is_full(node.id)
+              ? " has a full disk, so writes no longer wait for it: it restarts its join when it has free space"
+              : " is unreachable: it restarts its join when it is back");
 }
 
 }  // namespace
@@ -76,7 +77,7 @@ Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported
     if (ring)
       for (const RingNode& node : ring->nodes())
         if (node.address == guest.address && node.peer_port == guest.peer_port && node.id != replaced)
-          co_return fail(Errc::invalid, "each node of a ring needs an address of its own");
+          co_return fail(Errc::invalid, "each node of a ring needs its own address");
     CatalogCommand command{base, {}};
     if (!ring) command.changes.emplace_back(PutNode{own_entry()});
     if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
@@ -91,18 +92,20 @@ Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& gu
   const auto at = ring ? ring->find(lost) : std::nullopt;
   if (!at)
     return fail(Errc::invalid,
-                "the node that was to be replaced is in the ring no more: join with a token of `ringlet invite`");
+                "the node to be replaced is no longer in the ring: join with a token from plain `ringlet invite`");
   const RingNode& node = ring->node(*at);
   if (!replicas_->health().is_down(lost))
-    return fail(Errc::invalid, "node " + node.address + " answers: only who does not can be replaced");
+    return fail(Errc::invalid, "node " + node.address + " is up: only a node that is down can be replaced");
   command.changes.emplace_back(DropNode{lost});
   if (node.state == State::joining) return {};  // it had nothing yet
   if (node.state != State::normal && node.state != State::replacing)
     return fail(Errc::invalid,
-                "node " + node.address + " is just coming or going: join with a token of `ringlet invite`");
+                "node " + node.address +
+                    " is joining or leaving and cannot be replaced: join with a token from plain `ringlet invite`");
   if (node.data_center != guest.data_center || node.rack != guest.rack)
-    return fail(Errc::invalid, "who replaces node " + node.address + " has to be where that one was: --dc " +
-                                   node.data_center + " --rack " + node.rack);
+    return fail(Errc::invalid, "the replacement for node " + node.address +
+                                   " must be in the same data center and rack: --dc " + node.data_center + " --rack " +
+                                   node.rack);
   guest.state = State::replacing;
   guest.tokens = node.tokens;
   return make_way(*ring, node, command);
@@ -113,25 +116,25 @@ Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
   const RingNode* lost = ring ? find_node(*ring, which) : nullptr;
   if (lost == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
   if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
-    co_return fail(Errc::invalid, "node " + lost->address + " answers: only who does not can be replaced");
+    co_return fail(Errc::invalid, "node " + lost->address + " is up: only a node that is down can be replaced");
   co_return lost->id;
 }
 
 std::string RingKeeper::note_refused(const RingNode& guest) {
   const RingNode* there = ring_ ? find_node(*ring_, guest.address) : nullptr;
   if (there == nullptr || there->id == guest.id || there->peer_port != guest.peer_port) return {};
-  if (!replicas_->health().is_down(there->id))
-    return "; a node of the ring is at " + guest.address + " already, and answers";
+  if (!replicas_->health().is_down(there->id)) return "; a node of the ring is already running at " + guest.address;
   note_lost(*there);
   return "; a node of the ring was at " + guest.address +
-         " and does not answer: if this is that one, its data directory is lost or not mounted, and " +
+         " and is down: if this is that node, its data directory is lost or not mounted. " +
          how_to_replace(guest.address);
 }
 
 // Told once, until it answers.
 void RingKeeper::note_lost(const RingNode& node) {
   if (std::exchange(sights_[node.id].has_lost_data, true)) return;
-  env_.log.error("ring", "node " + node.address + " has lost its data, it seems: another node is at its address. " +
+  env_.log.error("ring", "node " + node.address +
+                             " appears to have lost its data: a different node is running at its address. " +
                              how_to_replace(node.address));
 }
 
@@ -169,7 +172,7 @@ void RingKeeper::tell_of_changes(const RingRef& before) {
   for (const RingNode& node : ring_->nodes()) {
     if (!has_place(ring_, node.id) || !is_new(node, before)) continue;
     if (has_place(before, node.id))
-      env_.log.info("ring", "node " + to_string(node.id) + " is at " + node.address + " now");
+      env_.log.info("ring", "node " + to_string(node.id) + " has moved to " + node.address);
     told_[node.id] = Told::nothing;
   }
 }
@@ -195,11 +198,12 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
     if (was && is && before->node(*was).is_moving() && ring_->node(*is).state == State::joining &&
         ring_->node(*is).tokens.empty())
       env_.log.warning("ring",
-                       "the ring goes on without this node, which did not answer or has a full disk: it joins anew "
-                       "as soon as it can");
+                       "the ring continues without this node because it was unreachable or has a full disk: it "
+                       "restarts its join as soon as it can");
     if (was && is && before->node(*was).state == State::leaving && ring_->node(*is).state == State::normal)
       env_.log.warning("ring",
-                       "this node stays, since a dead one is let go first: `ringlet decommission` again afterwards");
+                       "the decommission of this node was cancelled because a dead node must be removed first: run "
+                       "`ringlet decommission` again afterwards");
   }
   if (replicas_ == nullptr) {
     replicas_ = &replicas;
@@ -265,7 +269,8 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
   const bool is_newest = co_await catalog_.ring() == ring;
   if (is_newest && make_way(*ring, ring->node(*at), command) && co_await catalog_.propose(std::move(command))) {
     env_.log.warning("ring",
-                     "this node was started from an older copy of its data directory: it fetches what the others hold");
+                     "this node was started from an older copy of its data directory: it is fetching the missing data "
+                     "from the other nodes");
     replicas_->member().generations.is_fetching();
     replicas_->member().owes_repair = true;
   }
@@ -297,7 +302,7 @@ Task<void> RingKeeper::greet(NodeId node) {
   sight.since = env_.clock.wall();
   if (!has_place(ring_, node)) co_return;
   const RingNode& entry = ring_->node(*ring_->find(node));
-  const std::string what = "node " + entry.address + (answers ? " answers again" : " does not answer any more");
+  const std::string what = "node " + entry.address + (answers ? " is up again" : " is down");
   env_.log.write(answers ? LogLevel::info : LogLevel::warning, "ring", what);
 }
 
@@ -390,17 +395,18 @@ Task<void> RingKeeper::bring(RingRef ring) {
   }
   if (brought && transfer_.has_lost())
     env_.log.warning(
-        "ring", "rows whose only copy was on " +
+        "ring", "rows whose only replica was on " +
                     (moving.state == State::normal ? "the node that this one replaces" : "node " + moving.address) +
                     " are lost");
   if (brought && moving.state == State::normal)
-    env_.log.info("ring", "this node has fetched what its place held before");
+    env_.log.info("ring", "this node has finished streaming the data of the node that it replaces");
   if (!brought && !is_conflict(brought.error().code) && !stopping_) {
     const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
-    env_.log.warning("ring", "not all data is where it belongs yet, its transfer goes on: " + brought.error().detail +
-                                 (may_be_stuck ? ". If another node is dead for good, stop this one, let both go by "
-                                                 "`ringlet decommission ADDRESS`, and let new ones join"
-                                               : ""));
+    env_.log.warning("ring",
+                     "streaming data to its new replicas failed and will be retried: " + brought.error().detail +
+                         (may_be_stuck ? ". If another node is permanently down, stop this node, remove both with "
+                                         "`ringlet decommission ADDRESS`, and add new nodes"
+                                       : ""));
   }
   bringing_ = false;
   if (brought) news_.notify_all();
@@ -417,15 +423,16 @@ Status RingKeeper::make_way(const Ring& ring, const RingNode& changing, CatalogC
     else if (is_dead && other.state == State::leaving)
       other.state = State::normal;
     else if (other.state == State::dead)
-      return fail(Errc::invalid, "node " + other.address +
-                                     " is just being let go: wait until `ringlet ring` says that it is done. If node " +
-                                     changing.address + " is dead as well, let it go, too");
-    else if (other.state == State::replacing && is_dead)
-      return fail(Errc::invalid, "node " + other.address + " is fetching its data: if that cannot end without node " +
-                                     changing.address + ", stop it and let it go first");
-    else
       return fail(Errc::invalid,
-                  "node " + other.address + " is just coming or going: wait until `ringlet ring` says that it is done");
+                  "node " + other.address +
+                      " is being removed: wait until `ringlet ring` shows that it has finished. If node " +
+                      changing.address + " is also dead, remove it too");
+    else if (other.state == State::replacing && is_dead)
+      return fail(Errc::invalid, "node " + other.address + " is streaming its data: if it cannot finish without node " +
+                                     changing.address + ", stop it and remove it first");
+    else
+      return fail(Errc::invalid, "node " + other.address +
+                                     " is joining or leaving: wait until `ringlet ring` shows that it has finished");
     command.changes.emplace_back(PutNode{std::move(other)});
   }
   return {};
@@ -442,25 +449,26 @@ Task<Status> RingKeeper::let_go(std::string which) {
   while (true) {
     const SchemaVersion base = catalog_.schema()->version;
     const RingRef ring = co_await catalog_.ring();
-    if (!ring || replicas_ == nullptr) co_return fail(Errc::invalid, "this node is alone: there is no ring to leave");
+    if (!ring || replicas_ == nullptr)
+      co_return fail(Errc::invalid, "this node is standalone: there is no ring to leave");
     const RingNode* found = find_node(*ring, which.empty() ? to_string(info_.host_id) : which);
     if (found == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
     const auto has_its_place = [](const RingNode& node) { return node.state == State::normal; };
     if (has_its_place(*found) && std::ranges::count_if(ring->nodes(), has_its_place) == 1)
-      co_return fail(Errc::invalid, "it is the last node that has its place: nobody could take its data");
+      co_return fail(Errc::invalid, "cannot remove the last node that owns data: no other node could take it over");
     if (found->id != info_.host_id && !replicas_->health().is_down(found->id))
-      co_return fail(Errc::invalid,
-                     "node " + found->address + " answers: have it leave by itself, with --host " + found->address);
+      co_return fail(Errc::invalid, "node " + found->address +
+                                        " is up: decommission it through that node, with --host " + found->address);
     const bool is_self = found->id == info_.host_id;
     const bool cannot_fetch = found->state == State::replacing && !is_self && is_another_down(*ring, found->id);
     if (found->state == State::replacing && !cannot_fetch)
       co_return fail(Errc::invalid,
                      "node " + found->address +
-                         " has not fetched all of its data yet. Wait until it has; if it does not come back, " +
+                         " has not finished streaming its data. Wait until it has; if it does not come back, " +
                          how_to_replace(found->address));
     if (found->state == State::joined) {  // it gets its vote now, and its place then
       if (stopping_ || env_.clock.now() >= patience)
-        co_return fail(Errc::busy, "node " + found->address + " is just getting its place: ask again in a moment");
+        co_return fail(Errc::busy, "node " + found->address + " is being assigned its tokens: try again in a moment");
       (void)co_await news_.wait_until(env_.clock.now() + kLookSoon);
       continue;
     }

@@ -24,8 +24,8 @@ Result<JoinToken> parse_join_token(const std::string& text) {
   const size_t digits = kFingerprintDigits + 2 * kInvitationSecretBytes;
   Bytes all;
   if (text.size() != digits || !from_hex(text, all))
-    return fail(Errc::config, "this is no token: `ringlet invite` prints one, of " + std::to_string(digits) +
-                                  " hexadecimal digits, on a node of the ring");
+    return fail(Errc::config, "this is no token: run `ringlet invite` on a node of the ring to get one, which has " +
+                                  std::to_string(digits) + " hexadecimal digits");
   token.secret = all.substr(kFingerprintDigits / 2);
   token.fingerprint = to_hex(BytesView(all).substr(0, kFingerprintDigits / 2));
   return token;
@@ -68,7 +68,7 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
     for (auto* part : {&missed.address, &missed.there}) *part = in.sized_bytes();
     if (!in.bad() && in.done()) return missed;
   }
-  return fail(Errc::corrupt, "a stranger's question makes no sense, or is of another version");
+  return fail(Errc::corrupt, "the request from an unauthenticated peer is malformed or has an unsupported version");
 }
 
 Bytes encode_answer(const AdmissionAnswer& answer) {
@@ -102,7 +102,7 @@ Result<AdmissionAnswer> decode_answer(BytesView bytes) {
   const FormatVersion format = kind == kFormatAnswer ? read_format(in) : kFirstFormat;
   if (kind == kFormatAnswer) answer = format;
   if (version != kVersion || kind > kFormatAnswer || format < kFirstFormat || in.bad() || !in.done())
-    return fail(Errc::corrupt, "the answer makes no sense, or is of another version");
+    return fail(Errc::corrupt, "the response is malformed or has an unsupported version");
   return answer;
 }
 

@@ -113,11 +113,11 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
     if (now >= deadline) break;
     (void)co_await news_.wait_until(std::min(deadline, now + millis(kCatalogRetryMillis)));
   }
-  const std::string why = "schema and roles change when more than half of the ring's nodes reach one another; ";
+  const std::string why = "changing the schema or roles requires a majority of the ring's nodes to be reachable; ";
   const auto majority = static_cast<uint32_t>(members_.voters.size() / 2 + 1);
   constexpr Consistency kSerial{8};  // core/ring, which names the levels, is above this folder
   if (under_way)
-    co_return fail(Errc::timeout, why + "they have not taken this change yet, and still may",
+    co_return fail(Errc::timeout, why + "this change is not committed yet, but may still take effect",
                    Timeout{.write_type = WriteType::simple, .required = majority});
   co_return fail(Errc::unavailable, why + "nothing was changed", Unavailable{kSerial, majority, 0});
 }

@@ -29,7 +29,7 @@ enum class Kind : uint8_t {
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
-  return fail(Errc::invalid, "schema change does not fit: " + what);
+  return fail(Errc::invalid, "cannot apply the schema change: " + what);
 }
 
 // The one keyspace that a change concerns, copied to be changed.
@@ -125,7 +125,7 @@ Status apply_change(Schema& schema, const PutRole& put) {
   const auto access = open_access(schema);
   const Role* before = access->find(put.role.name);
   const RoleId id = before != nullptr ? before->id : access->next_role;
-  if (put.role.id != id) return unfit("role " + put.role.name + " has another id");
+  if (put.role.id != id) return unfit("role " + put.role.name + " has a different ID");
   if (before == nullptr) access->next_role = RoleId{id.raw + 1};
   access->roles[put.role.name] = put.role;
   return {};
@@ -215,7 +215,7 @@ Result<RingRef> apply_to_ring(const RingRef& ring, const CatalogCommand& command
       return unfit("the ring has no node " + to_string(id));
   }
   if (!changed) return ring;
-  if (!move_together(nodes)) return unfit("another node joins or leaves the ring");
+  if (!move_together(nodes)) return unfit("another node is joining or leaving the ring");
   if (nodes.empty()) return nullptr;
   std::ranges::sort(nodes, {}, &RingNode::id);
   return Ring::make(RingVersion{command.base.raw + 1}, std::move(nodes));
@@ -375,7 +375,7 @@ bool exchanges_data_sets(const CatalogCommand& command) {
 }  // namespace
 
 Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command) {
-  if (schema.version != command.base) return fail(Errc::schema_conflict, "the schema has changed meanwhile");
+  if (schema.version != command.base) return fail(Errc::schema_conflict, "the schema was changed concurrently");
   auto next = std::make_shared<Schema>(schema);
   next->version = SchemaVersion{schema.version.raw + 1};
   for (const CatalogChange& change : command.changes)
@@ -415,7 +415,7 @@ Result<CatalogCommand> decode_command(BytesView bytes) {
     TRY(auto change, decode_change(in));
     command.changes.push_back(std::move(change));
   }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "schema command cut short or too long");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "the schema command has the wrong length");
   return command;
 }
 
@@ -439,7 +439,7 @@ Result<SchemaRef> decode_schema(BytesView bytes) {
   auto schema = std::make_shared<Schema>();
   schema->version = SchemaVersion{in.unsigned_vint()};
   const BytesView uuid = in.bytes(16);
-  if (in.bad()) return fail(Errc::corrupt, "schema snapshot cut short");
+  if (in.bad()) return fail(Errc::corrupt, "the schema snapshot is truncated");
   schema->version_uuid = uuid_from_bytes(uuid);
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
     TRY(const auto shell, decode_keyspace(in));
@@ -450,7 +450,7 @@ Result<SchemaRef> decode_schema(BytesView bytes) {
     }
     schema->keyspaces[keyspace->name] = std::move(keyspace);
   }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "schema snapshot cut short or too long");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "the schema snapshot has the wrong length");
   return schema;
 }
 
@@ -481,7 +481,7 @@ Result<CatalogState> decode_catalog_snapshot(BytesView bytes) {
   if (version == kSnapshotWithFormatVersion) {
     TRY(state.format, decode_raised_format(in));
   }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "catalog snapshot cut short or too long");
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "the catalog snapshot has the wrong length");
   TRY(state.schema, decode_schema(schema_bytes));
   if (!access_bytes.empty()) {
     auto with_access = std::make_shared<Schema>(*state.schema);

@@ -52,8 +52,8 @@ void keep_place(const RingRef& ring, NodeInfo& info, Log& log) {
   if (!at) return;
   const RingNode& own = ring->node(*at);
   if (own.data_center != info.data_center || own.rack != info.rack)
-    log.warning("ring", "this node stays in " + own.data_center + "/" + own.rack +
-                            ", where its ring has it, whatever --dc and --rack say");
+    log.warning("ring", "ignoring --dc and --rack: the ring has this node in " + own.data_center + "/" + own.rack +
+                            ", which cannot be changed");
   info.data_center = own.data_center;
   info.rack = own.rack;
 }
@@ -203,7 +203,7 @@ Task<Status> Node::open() {
   invitations_ = std::make_unique<Invitations>(env_, *local_, *ring_keeper_, *missed_node_, *version_gate_, info_);
   RingRef ring = co_await catalog_->ring();
   if (ring && ring->has_left(info_.host_id))
-    co_return fail(Errc::config, "this node has left its ring: to join again, it begins with an empty --data");
+    co_return fail(Errc::config, "this node has left its ring: to join again, start it with an empty --data");
   if (!ring && ring_entry_.is_let_in()) CO_TRY_STATUS(co_await meet_ring_of_entry());
   CO_TRY_STATUS(co_await meet(std::move(ring)));
   catalog_->begin();

@@ -16,7 +16,7 @@ Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, J
   AdmissionQuestion question = AskAuthority{};
   CO_TRY(const AdmissionAnswer who, co_await ask(net, address, {}, std::move(question), deadline));
   const auto* authority = std::get_if<AuthorityCertificate>(&who);
-  if (authority == nullptr) co_return fail(Errc::corrupt, "a node answers another question than it was asked");
+  if (authority == nullptr) co_return fail(Errc::corrupt, "the node sent an unexpected response");
   CO_TRY(const CertificateFacts facts, read_certificate(authority->certificate));
   if (!facts.fingerprint.starts_with(token.fingerprint))
     co_return fail(Errc::unauthorized, "the node at " + address + " is not of the ring that this token is for");
@@ -42,7 +42,7 @@ Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std:
       AskEntry{std::move(token.secret), std::move(self), clock.wall(), std::min(format, kNewestFormat)};
   CO_TRY(AdmissionAnswer answer, co_await ask(net, address, std::move(authority), std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
-  co_return fail(Errc::corrupt, "a node answers another question than it was asked");
+  co_return fail(Errc::corrupt, "the node sent an unexpected response");
 }
 
 Task<Result<Timestamp>> ask_for_time(PeerNet& net, std::string address, std::string authority, Instant deadline) {
@@ -50,7 +50,7 @@ Task<Result<Timestamp>> ask_for_time(PeerNet& net, std::string address, std::str
   CO_TRY(const AdmissionAnswer answer,
          co_await ask(net, std::move(address), std::move(authority), std::move(question), deadline));
   if (const auto* wall = std::get_if<Timestamp>(&answer)) co_return *wall;
-  co_return fail(Errc::corrupt, "a node answers another question than it was asked");
+  co_return fail(Errc::corrupt, "the node sent an unexpected response");
 }
 
 }  // namespace ringlet

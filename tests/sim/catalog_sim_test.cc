@@ -259,7 +259,7 @@ TEST_SUITE("catalog_sim") {
       const Instant begun = ring.scheduler.now();
       const auto cut_off = co_await ring.make(2, "lonely");
       REQUIRE_FALSE(cut_off);
-      CHECK_NE(cut_off.error().detail.find("more than half of the ring's nodes"), std::string::npos);
+      CHECK_NE(cut_off.error().detail.find("a majority of the ring's nodes"), std::string::npos);
       CHECK_LE(ring.scheduler.now() - begun, seconds(kCatalogSecondsMax + 1));
       CHECK(co_await ring.make(1, "majority"));
       const std::set<std::string> made{"k0", "k1", "k2", "majority"};

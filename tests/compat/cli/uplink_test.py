@@ -76,9 +76,9 @@ def other_type():
         done(b.cql(SCHEMA.replace("s int static", "s float static")))
         done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", *admin))
         done(a.cql("UPDATE k.t SET s = 7 WHERE p = 1"))
-        until("the type is noticed", lambda: "s is int here and float there" in done(ringlet("uplink", *admin)).out)
+        until("the type is noticed", lambda: "s is int here and float on the target" in done(ringlet("uplink", *admin)).out)
         assert rows(b) == []
-        refused(ringlet("compare", "k.t", "--port", a.port, "--with", f"127.0.0.1:{b.port}"), "s is int here and float there")
+        refused(ringlet("compare", "k.t", "--port", a.port, "--with", f"127.0.0.1:{b.port}"), "s is int here and float on the target")
         done(b.cql("DROP KEYSPACE k; " + SCHEMA))
         done(ringlet("uplink", "resume", "there", *admin))
         arrives(a, b)

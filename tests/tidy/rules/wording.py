@@ -20,9 +20,6 @@ STANDARD_TERMS: dict[str, str] = {
 
 # Files that the rule does not cover yet. Remove one when it is clean; do not add any.
 NOT_COVERED: tuple[str, ...] = (
-    "core/membership/invitations.cc",
-    "core/membership/ring_keeper.cc",
-    "core/meta/admission.cc",
     "core/node/node_ring.cc",
 )
 

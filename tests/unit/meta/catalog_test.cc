@@ -112,7 +112,7 @@ TEST_SUITE("catalog") {
       const auto done = co_await opened.catalog->propose(put_keyspace(*opened.catalog, "a"));
       REQUIRE_FALSE(done);
       CHECK_EQ(done.error().code, Errc::unavailable);
-      CHECK_NE(done.error().detail.find("more than half of the ring's nodes"), std::string::npos);
+      CHECK_NE(done.error().detail.find("a majority of the ring's nodes"), std::string::npos);
       CHECK_LE(world.clock.now() - begun, seconds(kCatalogSecondsMax + 1));
       CHECK(opened.catalog->schema()->keyspaces.empty());
       CHECK(opened.carried_out.empty());
