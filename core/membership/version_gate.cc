@@ -201,6 +201,7 @@ Task<VersionMessage> VersionGate::answer_here(NodeId from, VersionMessage questi
   } else if (!std::holds_alternative<DescribeVersion>(question)) {
     co_return VersionRejection{"the version message is not a request"};
   }
+  (void)co_await slot_state();
   co_return own_;
 }
 
@@ -210,7 +211,7 @@ Task<VersionMessage> VersionGate::answer_here(NodeId from, VersionMessage questi
 Task<Result<FirmwareSlots::State>> VersionGate::slot_state() {
   Result<FirmwareSlots::State> state = FirmwareSlots::State::no_way_back;
   const auto read = [&] { return options_.slots->state(env_.disk); };
-  if (options_.slots && own_.stored < options_.supported) state = co_await run_on(env_.asked, read);
+  if (options_.slots && own_.stored < options_.supported) state = co_await run_on(env_.local, read);
   own_.is_on_trial = !state || *state == FirmwareSlots::State::on_trial;
   co_return state;
 }
