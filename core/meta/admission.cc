@@ -24,7 +24,7 @@ Result<JoinToken> parse_join_token(const std::string& text) {
   const size_t digits = kFingerprintDigits + 2 * kInvitationSecretBytes;
   Bytes all;
   if (text.size() != digits || !from_hex(text, all))
-    return fail(Errc::config, "this is no token: run `ringlet invite` on a node of the ring to get one, which has " +
+    return fail(Errc::config, "invalid token: run `ringlet invite` on a node of the ring to get one, which has " +
                                   std::to_string(digits) + " hexadecimal digits");
   token.secret = all.substr(kFingerprintDigits / 2);
   token.fingerprint = to_hex(BytesView(all).substr(0, kFingerprintDigits / 2));

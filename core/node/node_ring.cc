@@ -29,8 +29,7 @@ Task<Status> Node::take_part(RingRef ring) {
 // The nodes that the catalog names are this one's peers. There are none where it is alone, or no longer among them.
 Task<Status> Node::meet(RingRef ring) {
   if (!ring) co_return Status{};
-  if (ring->has_left(info_.host_id))
-    env_.log.warning("ring", "this node has left its ring and owns nothing any more: stop it");
+  if (ring->has_left(info_.host_id)) env_.log.warning("ring", "this node has left its ring and owns no data: stop it");
   if (!ring->find(info_.host_id)) co_return Status{};
   CO_TRY_STATUS(co_await take_part(ring));
   version_gate_->ring_changed(ring);
@@ -55,7 +54,7 @@ Task<Status> Node::enter(Admission admission) {
 // As long as nothing has come of the ring's log, this node knows its peers from when it was let in.
 Task<Status> Node::meet_ring_of_entry() {
   CO_TRY(RingRef ring, Ring::decode(ring_entry_.ring));
-  if (!ring->find(info_.host_id)) co_return fail(Errc::corrupt, "the ring that let this node in does not have it");
+  if (!ring->find(info_.host_id)) co_return fail(Errc::corrupt, "the ring admitted this node but does not list it");
   co_return co_await take_part(std::move(ring));
 }
 
@@ -78,17 +77,17 @@ Task<Status> Node::wait_for_schema(Instant deadline) {
     }
     if (replicas != nullptr && replicas->member().is_too_old) co_return fail(Errc::config, too_old_copy(info_.address));
     if (was_let_go)
-      co_return fail(
-          Errc::config,
-          "this node was let go from its ring: to join again, it begins with an empty --data and a new token "
-          "of `ringlet invite`");
+      co_return fail(Errc::config,
+                     "this node was removed from its ring: to join again, start it with an empty --data and a new "
+                     "token from `ringlet invite`");
     const bool is_current =
         replicas == nullptr || (replicas->has_caught_up() && !replicas->member().generations.has_to_fetch());
     if (has_schema && (is_current || env_.clock.now() >= serves_at)) co_return Status{};
     if (env_.clock.now() >= deadline)
-      co_return fail(Errc::timeout,
-                     "the ring has let this node in, and does not send it the schema: can its nodes reach " +
-                         info_.address + ":" + std::to_string(info_.peer_port) + "?");
+      co_return fail(
+          Errc::timeout,
+          "the ring admitted this node but has not sent it the schema: check that the other nodes can reach " +
+              info_.address + ":" + std::to_string(info_.peer_port) + "?");
     co_await Executor::current()->sleep_until(env_.clock.now() + millis(20));
   }
 }

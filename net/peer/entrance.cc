@@ -19,7 +19,8 @@ Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, J
   if (authority == nullptr) co_return fail(Errc::corrupt, "the node sent an unexpected response");
   CO_TRY(const CertificateFacts facts, read_certificate(authority->certificate));
   if (!facts.fingerprint.starts_with(token.fingerprint))
-    co_return fail(Errc::unauthorized, "the node at " + address + " is not of the ring that this token is for");
+    co_return fail(Errc::unauthorized,
+                   "the node at " + address + " does not belong to the ring that issued this token");
   co_return authority->certificate;
 }
 

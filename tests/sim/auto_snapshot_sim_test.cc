@@ -158,10 +158,11 @@ TEST_SUITE("auto_snapshot_sim") {
       CHECK(truncated.starts_with("A snapshot of k.a is kept until " + tomorrow));
       CHECK_NE(truncated.find("`ringlet restore " + kept(world)[0] + "`"), std::string::npos);
       CHECK_EQ(co_await warned_by(driver, "TRUNCATE k.a"), "");  // nothing is in it
-      CHECK_NE((co_await warned_by(driver, "DROP TABLE k.b")).find("What k.b held"), std::string::npos);
+      CHECK_NE((co_await warned_by(driver, "DROP TABLE k.b")).find("A snapshot of k.b is kept"), std::string::npos);
       CHECK_EQ(co_await warned_by(driver, "DROP TABLE IF EXISTS k.b"), "");
       co_await make_tables(driver);
-      CHECK_NE((co_await warned_by(driver, "DROP KEYSPACE k")).find("What the keyspace k held"), std::string::npos);
+      CHECK_NE((co_await warned_by(driver, "DROP KEYSPACE k")).find("A snapshot of the keyspace k is kept"),
+               std::string::npos);
       co_await make_tables(driver);
       leave_little_space(world);
       CHECK_EQ(co_await warned_by(driver, "TRUNCATE k.a"),

@@ -70,7 +70,7 @@ def strangers():
             one.start()
             other.start()
             foreign = done(other.ask("invite")).out.strip()
-            for token, word in ((foreign, "not of the ring"), (foreign[:8], "no token")):
+            for token, word in ((foreign, "does not belong to the ring"), (foreign[:8], "invalid token")):
                 refused = ringlet("serve", "--data", late.data, "--listen", late.address, "--join", one.address, "--token", token)
                 assert refused.code != 0 and word in refused.err, refused
         finally:

@@ -18,11 +18,6 @@ STANDARD_TERMS: dict[str, str] = {
     r"the short way": "the fast path",
 }
 
-# Files that the rule does not cover yet. Remove one when it is clean; do not add any.
-NOT_COVERED: tuple[str, ...] = (
-    "core/node/node_ring.cc",
-)
-
 SCRIPT_TOKEN = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`""", re.DOTALL)
 SHELL_TOKEN = re.compile(r"""(?<!\S)#[^\n]*|"(?:\\.|[^"\\])*"|'[^']*'""")
 DIALECT = re.compile("|".join(rf"\b({words})\b".replace(" ", r"\s+").replace(r"[-\s+]", r"[-\s]") for words in STANDARD_TERMS), re.IGNORECASE)
@@ -56,8 +51,6 @@ def user_text(path: str, text: str) -> str:
 def check_dialect(tree: Tree) -> list[str]:
     found = []
     for path in tree.text_files():
-        if path.startswith(NOT_COVERED):
-            continue
         text = user_text(path, tree.texts[path])
         for hit in DIALECT.finditer(text):
             line = text.count("\n", 0, hit.start()) + 1
