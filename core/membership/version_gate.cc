@@ -53,6 +53,8 @@ VersionGate::VersionGate(Env& env, LocalStore& local, Catalog& catalog, const No
 // A new node that joins a ring gets its version from that ring. One that founds a ring starts at the newest.
 Status VersionGate::open_directory(Env& env, const NodeInfo& info, FormatVersion supported, bool joins) {
   TRY_STATUS(check_data_format(env.disk, supported));
+  TRY(const auto stored, read_data_format(env.disk));
+  if (!stored) env.log.warning(kComponent, "the file FORMAT is corrupt: the node rewrites it from its catalog");
   TRY(const bool has_data, env.disk.exists("sstables"));
   if (!has_data && !joins) return raise_data_format(env.disk, supported);
   const auto copy = keep_previous_format(env.disk, supported, build_of(info));

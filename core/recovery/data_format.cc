@@ -107,6 +107,8 @@ Status check_data_format(Disk& disk, FormatVersion supported) {
   if (disk.exists(copy_name(*found)).value_or(false))
     message += ", or use its folder " + copy_name(*found) +
                " as the data directory, which has the data from before the upgrade";
+  message +=
+      ". If no newer release has run here, the file FORMAT is corrupt: write " + to_string(supported) + " into it";
   return fail(Errc::invalid, std::move(message));
 }
 

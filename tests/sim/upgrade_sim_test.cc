@@ -267,6 +267,24 @@ TEST_SUITE("upgrade_sim") {
     });
   }
 
+  TEST_CASE("sim: with any bit of FORMAT flipped, a node either rewrites the file or stops and names it") {
+    for (unsigned bit = 0; bit < 16; ++bit)
+      run_sim(1, [bit](SimWorld& world) -> Task<void> {
+        NodeDriver driver(world);
+        require_ok(co_await driver.start(1));
+        require_ok(co_await driver.make({table_of(1, "t", native_type(TypeKind::int_))}));
+        require_ok(co_await driver.stop());
+        world.disk.flip_bit("FORMAT", bit / 8, bit % 8);
+        const Status started = co_await driver.start(1);
+        if (!started) {
+          CHECK(started.error().detail.contains("the file FORMAT is corrupt"));
+          co_return;
+        }
+        CHECK(read_data_format(world.disk).value() == kNew);
+        require_ok(co_await driver.stop());
+      });
+  }
+
   TEST_CASE("sim: a ring of several never finalizes by itself") {
     run_cluster(1, {.machines = 2, .factor = 2}, [](SimCluster& cluster) -> Task<void> {
       for (const size_t machine : {0, 1}) cluster.node(machine).options().versions.finalize_after_hours = 1;
