@@ -2,6 +2,7 @@
 #include "cli/serve/machine.h"
 
 #include "core/os/io_ring.h"
+#include "core/os/resolver.h"
 
 namespace ringlet::cli {
 namespace {
@@ -36,6 +37,7 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   }
   machine->net_ =
       std::make_unique<PeerNet>(machine->clock_, machine->log_, *machine->handshakes_, machine->loop_pointers_);
+  machine->net_->resolve_with(*machine->names_, [](const std::string& host) { return resolve_host(host); });
   machine->env_ = std::make_unique<Env>(Env{machine->clock_, *machine->disk_, *machine->net_, machine->rng_,
                                             machine->log_, std::move(executors), *machine->background_,
                                             *machine->merges_, *machine->local_, *machine->hashing_, *machine->asked_});

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/ring_limits.h"
+#include "core/env/run_on.h"
 #include "net/transport/peer_deadline.h"
 
 namespace ringlet {
@@ -13,6 +14,7 @@ namespace {
 
 constexpr Duration kBetweenDials = millis(100), kHandshake = seconds(5), kGuestStays = seconds(20);
 constexpr size_t kGuestsMax = 8, kGuestMessageBytesMax = 4096;  // of a loop at a time
+constexpr size_t kAddressesTriedMax = 4;
 constexpr size_t kShakingMax = 32;  // hands: the same; each takes some 40 KB, and who is let go tries again
 
 struct HostAndPort {
@@ -192,6 +194,26 @@ Task<void> PeerNet::connect(Part& part, Link& link, NodeId peer) {
   link.changed.notify_all();
 }
 
+void PeerNet::resolve_with(Executor& names, Resolve resolve) {
+  names_ = &names;
+  resolve_ = std::move(resolve);
+}
+
+// A numeric address never waits behind a slow name server. Of a name's addresses, the first that accepts is used.
+Task<Result<std::unique_ptr<Stream>>> PeerNet::open_tcp(Part& part, std::string address) {
+  const HostAndPort at = split(address);
+  std::vector<std::string> hosts{at.host};
+  if (names_ != nullptr && !is_numeric_address(at.host)) {
+    const auto look_up = [&] { return resolve_(at.host); };
+    CO_TRY(hosts, co_await run_on(*names_, look_up));
+  }
+  MUST(!hosts.empty());
+  for (size_t tried = 1;; ++tried) {
+    auto connected = co_await tcp_connect(*part.loop, hosts[tried - 1], at.port, seconds(kPeerSilenceSeconds));
+    if (connected || tried == std::min(hosts.size(), kAddressesTriedMax)) co_return connected;
+  }
+}
+
 Task<Result<std::unique_ptr<Stream>>> PeerNet::dial(Part& part, NodeId peer, std::string address) {
   std::shared_ptr<const TlsContext> context;
   {
@@ -199,8 +221,7 @@ Task<Result<std::unique_ptr<Stream>>> PeerNet::dial(Part& part, NodeId peer, std
     context = as_client_;
   }
   if (!context) co_return fail(Errc::unavailable, "this node has no certificate for its peers");
-  const HostAndPort at = split(address);
-  CO_TRY(auto connected, co_await tcp_connect(*part.loop, at.host, at.port, seconds(kPeerSilenceSeconds)));
+  CO_TRY(auto connected, co_await open_tcp(part, address));
   CO_TRY(auto stream, co_await begin_tls(std::move(connected), std::move(context), kPeerName, handshakes_, part.scratch,
                                          clock_, clock_.now() + kHandshake));
   if (stream->tls()->identity != peer_identity(peer))  // of the same ring
@@ -280,8 +301,7 @@ Task<Result<Bytes>> PeerNet::ask_as_guest(std::string address, std::string autho
                                           Instant deadline) {
   Part& part = here();
   CO_TRY(auto context, TlsContext::make(TlsContext::Client{std::move(authority), {}}));
-  const HostAndPort at = split(address);
-  CO_TRY(auto connected, co_await tcp_connect(*part.loop, at.host, at.port, seconds(kPeerSilenceSeconds)));
+  CO_TRY(auto connected, co_await open_tcp(part, address));
   CO_TRY(auto stream, co_await begin_tls(std::move(connected), std::move(context), kPeerName, handshakes_, part.scratch,
                                          clock_, std::min(deadline, clock_.now() + kHandshake)));
   PeerConnection connection(clock_, std::move(stream), {}, nullptr);

@@ -9,6 +9,7 @@
 // Until use() and listen() this node is alone: every call is Errc::unavailable.
 #pragma once
 
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -32,6 +33,10 @@ class PeerNet final : public Net {
  public:
   PeerNet(const Clock& clock, Log& log, Executor& handshakes, std::vector<LoopExecutor*> loops);
   ~PeerNet() override;
+
+  // Host names are resolved by `resolve`, which may block, on `names`. Call it before the first request; without it they are errors.
+  using Resolve = std::function<Result<std::vector<std::string>>(const std::string& host)>;
+  void resolve_with(Executor& names, Resolve resolve);
 
   // Who this node is, and who signs its peers' certificates. Any thread, at any time: calls go over new connections from then on, and those
   // under way are brought to their end.
@@ -61,6 +66,7 @@ class PeerNet final : public Net {
   bool is_peer(const NodeId& node) const;
   Task<void> retire(Part& part, std::shared_ptr<PeerConnection> connection);
   Task<void> connect(Part& part, Link& link, NodeId peer);
+  Task<Result<std::unique_ptr<Stream>>> open_tcp(Part& part, std::string address);
   Task<Result<std::unique_ptr<Stream>>> dial(Part& part, NodeId peer, std::string address);
   Task<void> accept_loop();
   Task<void> hear(Part& part, Socket socket);
@@ -70,6 +76,8 @@ class PeerNet final : public Net {
   const Clock& clock_;
   Log& log_;
   Executor& handshakes_;
+  Executor* names_ = nullptr;
+  Resolve resolve_;
   std::vector<std::unique_ptr<Part>> parts_;
   std::unique_ptr<TcpListener> listener_;
   TaskGroup accepting_;

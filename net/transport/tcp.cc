@@ -45,6 +45,8 @@ std::string text_of(const Address& address) {
 Result<Address> resolve(const std::string& host, uint16_t port) {
   addrinfo wanted{}, *found = nullptr;
   wanted.ai_socktype = SOCK_STREAM;
+  wanted.ai_flags =
+      AI_NUMERICHOST | AI_NUMERICSERV;  // for names, glibc loads NSS modules, which crashes a static program
   const int error = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
   if (error != 0) return fail(Errc::invalid, "cannot resolve " + host + ": " + gai_strerror(error));
   Address address;
@@ -203,6 +205,8 @@ Task<Result<Socket>> TcpListener::accept() {
 std::unique_ptr<Stream> make_tcp_stream(LoopExecutor& loop, Socket socket) {
   return std::make_unique<TcpStream>(loop, std::move(socket));
 }
+
+bool is_numeric_address(const std::string& host) { return resolve(host, 0).has_value(); }
 
 Task<Result<std::unique_ptr<Stream>>> tcp_connect(LoopExecutor& loop, std::string host, uint16_t port,
                                                   Duration silence_max) {

@@ -81,6 +81,23 @@ TEST_SUITE("entrance") {
     CHECK(stranger.secrets.empty());
     CHECK(impostor.secrets.empty());
   }
+
+  TEST_CASE("a node joins through a host name, which is resolved off its loop and never by the C library") {
+    const TlsAuthority ring, other;
+    Host newcomer(other, other), member(ring, ring);
+    const auto ask = [&](const std::string& host) {
+      return run_and_wait(newcomer.loop, ask_for_authority(newcomer.net, host + ":" + std::to_string(member.net.port()),
+                                                           token_for(ring), newcomer.clock.now() + seconds(20)));
+    };
+    CHECK_FALSE(ask("localhost"));
+    newcomer.net.resolve_with(newcomer.worker, [&](const std::string& host) -> Result<std::vector<std::string>> {
+      CHECK(newcomer.worker.is_current());
+      if (host != "seed.local") return fail(Errc::not_found, "unknown host " + host);
+      return std::vector<std::string>{"127.0.0.2", "127.0.0.1"};
+    });
+    CHECK_EQ(ask("seed.local").value_or(""), ring.own.certificate);
+    CHECK_EQ(ask("other.local").error().detail, "unknown host other.local");
+  }
 }
 
 }  // namespace ringlet
