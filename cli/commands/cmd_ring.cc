@@ -7,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/ring_finalize.h"
+#include "cli/rolling/rolling_command.h"
 #include "core/base/json.h"
 
 namespace ringlet::cli {
@@ -33,6 +34,22 @@ void print_ring(const Json& ring) {
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
   print_format(ring);
+}
+
+struct RingWork {
+  AdminOptions admin;
+  std::string action, file;
+  RollingFlags rolling;
+};
+
+int run(const RingWork& work) {
+  if (work.action == "update") return run_rolling_update(work.admin, work.rolling, work.file);
+  if (!work.file.empty()) return wrong_usage("only `ringlet ring update` takes a file");
+  if (work.action == "restart") return run_rolling_restart(work.admin, work.rolling);
+  for (const Argument* flag : work.rolling.all)
+    if (flag->is_given()) return wrong_usage(flag->name() + " needs the action restart or update");
+  if (work.action == "finalize") return finalize_ring(work.admin);
+  return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/ring"), work.admin.json, print_ring);
 }
 
 struct Inviting {
@@ -62,16 +79,22 @@ int decommission(const Leaving& leaving) {
 }  // namespace
 
 void add_ring(CommandLine& line) {
-  Verb* command = line.add_verb("ring", "list the ring's nodes with their state and share of the data");
-  auto options = std::make_shared<AdminOptions>();
-  auto action = std::make_shared<std::string>();
-  command->add_option("action", action.get(), "finalize: raise the ring's format version once every node is upgraded")
-      ->one_of({"finalize"});
-  add_admin_options(*command, *options);
-  command->runs([options, action] {
-    if (*action == "finalize") return finalize_ring(*options);
-    return print_answer(ask_admin(options->address, "GET", "/api/v1/ring"), options->json, print_ring);
-  });
+  Verb* command = line.add_verb("ring", "list the ring's nodes, or restart, update or finalize the ring");
+  auto work = std::make_shared<RingWork>();
+  command
+      ->add_option(
+          "action", &work->action,
+          "restart: restart the nodes one at a time, into the binary now at their path; update: install a firmware "
+          "update on one gateway at a time; finalize: raise the ring's format version once every node is upgraded")
+      ->one_of({"restart", "update", "finalize"});
+  command->add_option("file", &work->file, "update: the firmware update");
+  add_rolling_flags(*command, work->rolling);
+  add_admin_options(*command, work->admin);
+  command->add_examples({{"ringlet ring", "show each node's state, share of the data and version"},
+                         {"ringlet ring restart --dry-run", "check every node and show the plan of a rolling restart"},
+                         {"ringlet ring update ringlet-BOARD.update --host gateway.local --tls-ca ca.pem --user admin",
+                          "update a ring of gateways while it keeps serving"}});
+  command->runs([work] { return run(*work); });
 }
 
 void add_invite(CommandLine& line) {

@@ -17,6 +17,10 @@ struct PublicKey : mbedtls_pk_context {
   PublicKey(const PublicKey&) = delete;
 };
 
+constexpr std::string_view kBegins = "ringlet-firmware 1\n";
+
+bool is_update(BytesView head) { return head.size() == kUpdateHeadBytes && head.starts_with(kBegins); }
+
 const unsigned char* raw(BytesView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
 
 bool is_signed(BytesView text, BytesView signature, const std::string& trusted_key) {
@@ -69,14 +73,9 @@ bool read_line(std::string_view line, UpdateManifest& update) {
 
 }  // namespace
 
-Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key) {
-  constexpr std::string_view kBegins = "ringlet-firmware 1\n";
-  if (head.size() != kUpdateHeadBytes || !head.starts_with(kBegins))
-    return fail(Errc::corrupt, "the file is not a Ringlet firmware update");
+Result<UpdateManifest> read_unverified_update_head(BytesView head) {
+  if (!is_update(head)) return fail(Errc::corrupt, "the file is not a Ringlet firmware update");
   BytesView text = head.substr(0, kUpdateTextBytes);
-  if (!is_signed(text, head.substr(kUpdateTextBytes), trusted_key))
-    return fail(Errc::unauthorized,
-                "the update is corrupt or is not signed with the key that this gateway trusts (/etc/signed-by.pem)");
   text = text.substr(0, text.find('\0'));
   UpdateManifest update;
   for (text.remove_prefix(kBegins.size()); !text.empty();) {
@@ -86,6 +85,13 @@ Result<UpdateManifest> read_update_head(BytesView head, const std::string& trust
   }
   if (update.parts.empty()) return fail(Errc::corrupt, "the update has no parts");
   return update;
+}
+
+Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key) {
+  if (is_update(head) && !is_signed(head.substr(0, kUpdateTextBytes), head.substr(kUpdateTextBytes), trusted_key))
+    return fail(Errc::unauthorized,
+                "the update is corrupt or is not signed with the key that this gateway trusts (/etc/signed-by.pem)");
+  return read_unverified_update_head(head);
 }
 
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data) {

@@ -40,6 +40,7 @@ inline constexpr uint64_t kSlotBytes = 96 << 20;
 
 // Errc::corrupt: no update, or a damaged one. Errc::unauthorized: not signed with the key whose public half (PEM) is `trusted_key`.
 Result<UpdateManifest> read_update_head(BytesView head, const std::string& trusted_key);
+Result<UpdateManifest> read_unverified_update_head(BytesView head);  // for a client that only plans; never to install
 
 // Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);

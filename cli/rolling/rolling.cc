@@ -1,0 +1,168 @@
+// The ring is compared with its condition at the start, so a problem that was there before blocks nothing, and a new one stops everything.
+#include "cli/rolling/rolling.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <functional>
+#include <thread>
+
+#include "cli/client/text_table.h"
+#include "cli/commands/answer.h"
+#include "core/base/numbers.h"
+
+namespace ringlet::cli {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+using Obstacle = std::optional<std::string>;
+
+constexpr std::chrono::milliseconds kPollEvery{250};
+constexpr std::chrono::seconds kReportEvery{10};
+constexpr uint32_t kSettleSeconds = 10;  // before a stop: a single late heartbeat is no failure
+constexpr size_t kOutagesNamed = 4;
+
+// Surveys the ring until `find` sees no obstacle. The contact node itself may be down meanwhile.
+Result<RingSurvey> wait_until_clear(const RingClient& ring, uint32_t timeout_s,
+                                    const std::function<Obstacle(RingSurvey&)>& find) {
+  const auto began = SteadyClock::now();
+  for (auto report_at = began + kReportEvery;; std::this_thread::sleep_for(kPollEvery)) {
+    auto survey = ring.survey();
+    if (!survey && survey.error().code == Errc::invalid) return survey;
+    const Obstacle obstacle = survey ? find(*survey)
+                                     : "node " + ring.ring()->node(ring.contact()).address + " does not respond (" +
+                                           survey.error().detail + ")";
+    if (!obstacle) return survey;
+    if (SteadyClock::now() - began >= std::chrono::seconds(timeout_s))
+      return fail(Errc::timeout, "after " + std::to_string(timeout_s) + " s, " + *obstacle);
+    if (SteadyClock::now() < report_at) continue;
+    report_progress("  waiting: " + *obstacle);
+    report_at = SteadyClock::now() + kReportEvery;
+  }
+}
+
+}  // namespace
+
+void report_progress(const std::string& line) { std::fprintf(stderr, "%s\n", printable(line).c_str()); }
+
+std::string describe(const std::vector<Outage>& outages) {
+  std::string text;
+  for (size_t i = 0; i < std::min(outages.size(), kOutagesNamed); ++i)
+    text += (i > 0 ? "; " : "") + describe(outages[i]);
+  return outages.size() > kOutagesNamed ? text + "; and " + std::to_string(outages.size() - kOutagesNamed) + " more"
+                                        : text;
+}
+
+Result<std::vector<NodeIndex>> Rolling::selected_nodes() const {
+  const Ring& ring = *ring_.ring();
+  std::vector<NodeIndex> order =
+      restart_order(ring, ring_.contact(), initial_.nodes[ring_.contact().raw].run.has_value());
+  if (options_.nodes.empty()) return order;
+  NodeSet selected;
+  for (const std::string& name : split_list(options_.nodes)) {
+    bool found = false;
+    for (const NodeIndex node : order)
+      if (ring.node(node).address == name || to_string(ring.node(node).id) == name) found = selected[node.raw] = true;
+    if (!found) return fail(Errc::invalid, "the ring has no node '" + name + "'. `ringlet ring` lists its nodes");
+  }
+  std::erase_if(order, [&selected](NodeIndex node) { return !selected[node.raw]; });
+  return order;
+}
+
+Status Rolling::plan() {
+  TRY(initial_, ring_.survey());
+  TRY(const auto order, selected_nodes());
+  for (const NodeIndex node : order) steps_.push_back({.node = node});
+  for (const NodeIndex node : order) TRY_STATUS(check_can_stop(node, *ring_.ring(), initial_.nodes));
+  TRY(const auto keyspaces, ring_.keyspaces());
+  for (RollingStep& step : steps_) {
+    if (const Status planned = operation_.plan(step, initial_); !planned)
+      return fail(planned.error().code, "node " + address_of(step.node) + ": " + planned.error().detail);
+    if (step.state == RollingStep::State::pending)
+      step.outages = outages_without(step.node, ring_.ring(), initial_.nodes, keyspaces, initial_.voters);
+  }
+  return {};
+}
+
+Status Rolling::check_outages(const RollingStep& step) const {
+  if (step.outages.empty() || options_.allow_unavailable) return {};
+  return fail(Errc::invalid, "while node " + address_of(step.node) +
+                                 " is stopped, the following would be unavailable: " + describe(step.outages) +
+                                 ". Add --allow-unavailable to accept that");
+}
+
+Status Rolling::check_outages() const {
+  for (const RollingStep& step : steps_) TRY_STATUS(check_outages(step));
+  return {};
+}
+
+Result<RingSurvey> Rolling::check_ring(RollingStep& step) const {
+  const Ring& ring = *ring_.ring();
+  const auto find = [&](const RingSurvey& now) { return find_regression(ring, initial_.nodes, now.nodes); };
+  TRY(RingSurvey survey, wait_until_clear(ring_, std::min(kSettleSeconds, options_.timeout_s), find));
+  TRY_STATUS(check_can_stop(step.node, ring, survey.nodes));
+  TRY(const auto keyspaces, ring_.keyspaces());
+  step.outages = outages_without(step.node, ring_.ring(), survey.nodes, keyspaces, survey.voters);
+  TRY_STATUS(check_outages(step));
+  return survey;
+}
+
+// With `probes`, the node's CQL port tells whether it has restarted and serves, in case it runs a release that does not report that.
+Result<RingSurvey> Rolling::wait_for_return(NodeIndex node, const NodeCondition& before, bool probes) const {
+  return wait_until_clear(ring_, options_.timeout_s, [&](RingSurvey& now) -> Obstacle {
+    NodeCondition& condition = now.nodes[node.raw];
+    const std::string name = "node " + address_of(node);
+    if (!condition.up) return name + " does not respond";
+    if (probes && !condition.run) {
+      condition.started_s = ring_.probe_start_time(node);
+      if (!condition.started_s) return name + " does not accept CQL connections";
+    }
+    if (!has_restarted(before, condition)) return name + " has not restarted";
+    return find_regression(*ring_.ring(), initial_.nodes, now.nodes);
+  });
+}
+
+Result<RingSurvey> Rolling::wait_for_hints(NodeIndex node) const {
+  return wait_until_clear(ring_, options_.timeout_s, [&](const RingSurvey& now) -> Obstacle {
+    if (auto regression = find_regression(*ring_.ring(), initial_.nodes, now.nodes)) return regression;
+    const auto holder = find_hint_holder(node, *ring_.ring(), now.nodes);
+    if (!holder) return std::nullopt;
+    return "node " + address_of(*holder) + " still has hints for node " + address_of(node);
+  });
+}
+
+Status Rolling::run_step(RollingStep& step) {
+  TRY_STATUS(operation_.prepare(step));
+  const auto probed = step.node == ring_.contact() ? std::nullopt : ring_.probe_start_time(step.node);
+  TRY(const RingSurvey survey, check_ring(step));
+  NodeCondition before = survey.nodes[step.node.raw];
+  if (!before.started_s) before.started_s = probed;
+  if (!step.outages.empty()) report_progress("  unavailable meanwhile: " + describe(step.outages));
+  TRY_STATUS(operation_.begin(step, survey));
+  TRY(const RingSurvey returned, wait_for_return(step.node, before, probed.has_value()));
+  TRY_STATUS(operation_.verify(step, returned));
+  // Drivers reconnect, hints that are still in memory reach the disk, and nodes that report nothing deliver theirs.
+  if (ring_.ring()->nodes().size() > 1) std::this_thread::sleep_for(std::chrono::seconds(options_.pause_s));
+  TRY(const RingSurvey settled, wait_for_hints(step.node));
+  if (settled.nodes[step.node.raw].run != returned.nodes[step.node.raw].run && returned.nodes[step.node.raw].run)
+    return fail(Errc::io, "the node started again by itself after its restart, so it may have crashed. See its log");
+  return {};
+}
+
+Status Rolling::run() {
+  for (size_t i = 0; i < steps_.size(); ++i) {
+    RollingStep& step = steps_[i];
+    if (step.state == RollingStep::State::skipped) continue;
+    const std::string place =
+        "node " + address_of(step.node) + " (" + std::to_string(i + 1) + " of " + std::to_string(steps_.size()) + ")";
+    report_progress(place + ":");
+    const auto began = SteadyClock::now();
+    const Status done = run_step(step);
+    step.state = done ? RollingStep::State::done : RollingStep::State::failed;
+    if (!done) return fail(done.error().code, "stopped at " + place + ": " + done.error().detail);
+    report_progress("  done after " + time_span(std::chrono::duration<double>(SteadyClock::now() - began).count()));
+  }
+  return {};
+}
+
+}  // namespace ringlet::cli
