@@ -9,6 +9,7 @@
 #include "net/admin/health_requests.h"
 #include "net/admin/log_requests.h"
 #include "net/admin/query_requests.h"
+#include "net/admin/reference_requests.h"
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollup_requests.h"
 #include "net/admin/session_requests.h"
@@ -31,22 +32,32 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
     const std::string text = audit_text(request, who, response);
     if (!text.empty()) log.write(response.status < 400 ? LogLevel::info : LogLevel::warning, "audit", text);
   });
-  add_status_requests(routes_, reporter_, commands_);
-  add_health_requests(routes_, node, health);
-  commands_.add_to(routes_);
-  add_clock_requests(routes_, reporter_);
-  add_certificate_requests(routes_, certificates);
-  add_firmware_requests(routes_, node.env());
-  snapshots_.add_to(routes_);
-  add_data_set_requests(routes_, data_sets);
-  add_table_requests(routes_, reporter_);
-  add_ring_requests(routes_, node);
-  add_log_requests(routes_, node);
+  routes_.begin_section("Queries");
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
+  routes_.begin_section("Monitoring");
+  add_status_requests(routes_, reporter_, commands_);
+  add_health_requests(routes_, node, health);
+  add_table_requests(routes_, reporter_);
+  add_log_requests(routes_, node);
+  add_reference_requests(routes_);
+  routes_.begin_section("Maintenance");
+  commands_.add_to(routes_);
+  add_clock_requests(routes_, reporter_);
+  routes_.begin_section("Snapshots and backups");
+  snapshots_.add_to(routes_);
+  routes_.begin_section("Ring");
+  add_ring_requests(routes_, node);
+  routes_.begin_section("Uplinks and roll-ups");
   add_uplink_requests(routes_, node);
   add_rollup_requests(routes_, rollups);
+  routes_.begin_section("Data sets");
+  add_data_set_requests(routes_, data_sets);
+  routes_.begin_section("Sessions and certificates");
   add_session_requests(routes_, gate_);
+  add_certificate_requests(routes_, certificates);
+  routes_.begin_section("Gateway firmware");
+  add_firmware_requests(routes_, node.env());
   add_web_page(routes_);
 }
 

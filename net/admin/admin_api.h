@@ -22,7 +22,7 @@ class AdminApi {
            CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups);
 
   void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
-  Task<Response> handle(const Request& request) const { return routes_.handle(request); }
+  Task<Response> handle(const Request& request, Exposure exposure) const { return routes_.handle(request, exposure); }
   void stop() { commands_.stop(); }                // long work ends at its next step
   Task<void> join() { return snapshots_.join(); }  // after the node has stopped
 

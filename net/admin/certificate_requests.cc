@@ -46,8 +46,18 @@ Task<Response> act(const Request& request, CertificateKeeper& keeper) {
 }  // namespace
 
 void add_certificate_requests(Routes& routes, CertificateKeeper& keeper) {
-  routes.add("GET", "/api/v1/certificates", [&keeper](const Request&) { return answer_show(keeper); });
-  routes.add("POST", "/api/v1/certificates", [&keeper](const Request& request) { return act(request, keeper); });
+  routes.add(RouteSpec("GET", "/api/v1/certificates", Need::login, "Describes the node's TLS certificate and its CA.")
+                 .returns("`node` and `authority` (null without a CA of the node's own), each with `subject`, `hosts`, "
+                          "`valid_until`, `valid_until_ms` and `sha256`. `authority.pem` is the certificate that "
+                          "clients must trust. `brought` is true for a certificate from `--tls-cert`, `file` is its "
+                          "path, and `trouble` says why a newer one was not loaded."),
+             [&keeper](const Request&) { return answer_show(keeper); });
+  routes.add(RouteSpec("POST", "/api/v1/certificates", Need::administrator, "Renews or reloads the node's certificate.")
+                 .field("action", "string",
+                        "`renew` issues a new certificate; `reload` reads the certificate files again. Required.")
+                 .example(R"({"action": "reload"})")
+                 .returns("The same as GET."),
+             [&keeper](const Request& request) { return act(request, keeper); });
 }
 
 }  // namespace ringlet::http

@@ -42,8 +42,16 @@ Task<Response> change_clock(const Request& request, Reporter& reporter) {
 }  // namespace
 
 void add_clock_requests(Routes& routes, Reporter& reporter) {
-  routes.add("GET", "/api/v1/clock", [&reporter](const Request&) { return show_clock(reporter); });
-  routes.add("POST", "/api/v1/clock", [&reporter](const Request& request) { return change_clock(request, reporter); });
+  routes.add(RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
+                 .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
+                          "writes are later than the clock), `newest_write_ms` and `future_sstables`."),
+             [&reporter](const Request&) { return show_clock(reporter); });
+  routes.add(RouteSpec("POST", "/api/v1/clock", Need::administrator,
+                       "Confirms that the clock is correct, until the node stops, or revokes that.")
+                 .field("trusted", "boolean", "Whether the clock is correct. Required.")
+                 .example(R"({"trusted": true})")
+                 .returns("The same as GET."),
+             [&reporter](const Request& request) { return change_clock(request, reporter); });
 }
 
 }  // namespace ringlet::http

@@ -82,15 +82,47 @@ Task<Response> remove(Json json, DataSets& sets) {
 }  // namespace
 
 void add_data_set_requests(Routes& routes, DataSets& sets) {
-  using Asked = Task<Response> (*)(Json, DataSets&);
-  const auto add = [&](const char* method, const char* path, Asked asked) {
-    routes.add(method, path, [asked, &sets](const Request& request) { return asked(parse_json(request.body), sets); });
+  const auto with_body = [&sets](Task<Response> (*handler)(Json, DataSets&)) {
+    return [handler, &sets](const Request& request) { return handler(parse_json(request.body), sets); };
   };
-  routes.add("GET", "/api/v1/datasets", [&sets](const Request&) { return list(sets); });
-  add("POST", "/api/v1/datasets", load);
-  add("POST", "/api/v1/datasets/switch", exchange);
-  add("POST", "/api/v1/datasets/rollback", roll_back);
-  add("DELETE", "/api/v1/datasets", remove);
+  routes.add(RouteSpec("GET", "/api/v1/datasets", Need::login, "Lists the data sets.")
+                 .returns("`sets`, each with `keyspace`, `table`, `name`, `state` (`in use`, `loading`, `ready`, "
+                          "`kept` or `refused`), `source`, `files`, `files_done`, `bytes`, `bytes_done`, `problem` and "
+                          "`behind` (nodes that do not have all of it yet)."),
+             [&sets](const Request&) { return list(sets); });
+  routes.add(RouteSpec("POST", "/api/v1/datasets", Need::administrator,
+                       "Starts loading a data set on every node, in the background.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "Name of the table. Required.")
+                 .field("source", "string", "Absolute path or URL of the data set. Required.")
+                 .field("sha256", "string", "Expected checksum of its manifest, in hexadecimal.")
+                 .field("bytes_per_second", "integer", "Download limit for each node. Default: 0, no limit.")
+                 .example(R"({"keyspace": "shop", "table": "prices", "source": "/share/monday"})")
+                 .returns("`name` of the data set."),
+             with_body(load));
+  routes.add(RouteSpec("POST", "/api/v1/datasets/switch", Need::administrator,
+                       "Atomically makes a loaded data set the table's contents.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "Name of the table. Required.")
+                 .field("name", "string", "The data set. Default: the only one that is waiting.")
+                 .field("without", "list of strings", "Addresses of nodes that need not be ready.")
+                 .example(R"({"keyspace": "shop", "table": "prices"})")
+                 .returns("`name` of the data set now in use."),
+             with_body(exchange));
+  routes.add(RouteSpec("POST", "/api/v1/datasets/rollback", Need::administrator,
+                       "Switches a table back to its previous data set.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "Name of the table. Required.")
+                 .example(R"({"keyspace": "shop", "table": "prices"})")
+                 .returns("`name` of the data set now in use."),
+             with_body(roll_back));
+  routes.add(RouteSpec("DELETE", "/api/v1/datasets", Need::administrator, "Removes a data set from the nodes.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "Name of the table. Required.")
+                 .field("name", "string", "The data set, or a prefix of its name.")
+                 .example(R"({"keyspace": "shop", "table": "prices", "name": "3f2a"})")
+                 .returns("`name`, as given."),
+             with_body(remove));
 }
 
 }  // namespace ringlet::http

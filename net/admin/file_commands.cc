@@ -37,12 +37,76 @@ bool asks_for(const std::string& body, const char* what) {
 }  // namespace
 
 void FileCommands::add_to(Routes& routes) {
-  for (const Work work : {Work::flush, Work::compact, Work::cleanup, Work::scrub, Work::upgrade, Work::verify,
-                          Work::timestamps, Work::repair})
-    routes.add("POST", std::string("/api/v1/") + kWorkNames[static_cast<size_t>(work)],
-               [this, work](const Request& request) { return carry_out(request, work); });
-  routes.add("GET", "/api/v1/compaction", [this](const Request&) { return show_work(); });
-  routes.add("POST", "/api/v1/compaction", [this](const Request& request) { return change_work(request); });
+  const auto add_work = [&](RouteSpec spec, Work work) {
+    spec.field("keyspace", "string", "Default: all keyspaces.")
+        .field("table", "string", "Requires `keyspace`. Default: all tables.")
+        .example(R"({"keyspace": "plant", "table": "readings"})");
+    routes.add(std::move(spec), [this, work](const Request& request) { return carry_out(request, work); });
+  };
+  constexpr const char* kTablesDone = "`done`, with `keyspace` and `table` for each table, and `seconds`.";
+  constexpr const char* kFilesDone =
+      "`done`: for each table, `keyspace`, `table`, `files`, `rewritten`, `bytes_in`, `bytes_out` and `damage` (a list "
+      "of messages); and `seconds`.";
+  add_work(RouteSpec("POST", "/api/v1/flush", Need::administrator, "Writes memtables to sstables.")
+               .exposed_for(Exposure::maintenance)
+               .returns(kTablesDone),
+           Work::flush);
+  add_work(
+      RouteSpec("POST", "/api/v1/compact", Need::administrator, "Merges each table's sstables and purges deleted data.")
+          .exposed_for(Exposure::maintenance)
+          .returns(kTablesDone),
+      Work::compact);
+  add_work(RouteSpec("POST", "/api/v1/cleanup", Need::administrator,
+                     "Rewrites sstables without the data that this node does not own.")
+               .exposed_for(Exposure::maintenance)
+               .returns(kFilesDone),
+           Work::cleanup);
+  add_work(RouteSpec("POST", "/api/v1/scrub", Need::administrator,
+                     "Rewrites sstables with the data that is still readable, and quarantines corrupt files.")
+               .exposed_for(Exposure::maintenance)
+               .returns(kFilesDone),
+           Work::scrub);
+  add_work(RouteSpec("POST", "/api/v1/upgrade", Need::administrator,
+                     "Rewrites sstables of an older format in the current format.")
+               .field("all", "boolean", "Also rewrite sstables that are in the current format.")
+               .exposed_for(Exposure::maintenance)
+               .returns(kFilesDone),
+           Work::upgrade);
+  add_work(RouteSpec("POST", "/api/v1/verify", Need::administrator,
+                     "Verifies the checksums of all sstables. Corruption is reported in `damage`, with status 200.")
+               .exposed_for(Exposure::maintenance)
+               .returns(kFilesDone),
+           Work::verify);
+  add_work(RouteSpec("POST", "/api/v1/timestamps", Need::administrator,
+                     "Resets timestamps in the future to the current time. The clock must be trusted.")
+               .returns(kFilesDone),
+           Work::timestamps);
+  add_work(RouteSpec("POST", "/api/v1/repair", Need::administrator,
+                     "Compares this node's data with the other replicas and synchronizes any differences.")
+               .field("goes_on_with", "object",
+                      "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "
+                      "object for all. The node finishes those tables if it restarts.")
+               .returns("`done`: for each table, `keyspace`, `table`, `parts` (ranges compared), `differed` and "
+                        "`writes`; and `seconds`."),
+           Work::repair);
+  routes.add(
+      RouteSpec("GET", "/api/v1/compaction", Need::login,
+                "Reports the compaction limits and the running sstable tasks.")
+          .exposed_for(Exposure::monitoring)
+          .returns(
+              "`bytes_per_second`, `flash_write_budget` and `tasks`, each with `id`, `keyspace`, `table`, `kind`, "
+              "`sstables`, `bytes_total`, `bytes_done`, `bytes_written`, `percent`, `seconds` and `seconds_left`."),
+      [this](const Request&) { return show_work(); });
+  routes.add(RouteSpec("POST", "/api/v1/compaction", Need::administrator,
+                       "Changes the compaction limits until the node restarts, or cancels the maintenance requests "
+                       "that are running.")
+                 .field("bytes_per_second", "integer", "Limit on compaction I/O; 0 means no limit.")
+                 .field("flash_write_budget", "integer", "Daily write budget in bytes; 0 means no limit.")
+                 .field("cancel", "boolean", "Cancel running maintenance instead. Completed work is not undone.")
+                 .example(R"({"bytes_per_second": 8388608})")
+                 .exposed_for(Exposure::maintenance)
+                 .returns("The same as GET; after `cancel`, the list `cancelled`."),
+             [this](const Request& request) { return change_work(request); });
 }
 
 Task<Response> FileCommands::show_work() {

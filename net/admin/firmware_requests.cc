@@ -95,11 +95,30 @@ Status write_firmware_order(Disk& disk, const std::string& order) {
 }
 
 void add_firmware_requests(Routes& routes, Env& env) {
-  routes.add("GET", "/api/v1/firmware", [&env](const Request&) { return on_disk(env, read_firmware_status); });
-  routes.add("POST", "/api/v1/firmware/update", [&env](const Request& request) { return take_piece(request, env); });
-  routes.add("POST", "/api/v1/firmware", [&env](const Request& request) {
-    return on_disk(env, [&request](Disk& disk) { return leave_order(disk, request.body); });
-  });
+  routes.add(RouteSpec("GET", "/api/v1/firmware", Need::login, "Reports the state of a gateway's firmware.")
+                 .returns("null if the node is not a gateway. Otherwise `version`, `board`, `built_s`, `slot`, `next`, "
+                          "`kept` (the running slot passed its self-test), "
+                          "`spare` (the other slot: `none`, `whole` or `failed`), `doing` (the running task, or "
+                          "empty), `trouble` (why the last task failed, or empty), `network` and `network_on_trial`."),
+             [&env](const Request&) { return on_disk(env, read_firmware_status); });
+  routes.add(RouteSpec("POST", "/api/v1/firmware/update", Need::administrator,
+                       "Uploads part of an update file. The body is the raw bytes, at most 1 MiB. Send the parts in "
+                       "order; repeating one is safe.")
+                 .parameter("at", "integer", "Offset of this part in the file. Default: 0.")
+                 .returns("`bytes` received so far."),
+             [&env](const Request& request) { return take_piece(request, env); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/firmware", Need::administrator,
+                "Starts a firmware task in the background. Poll GET for the outcome.")
+          .field("action", "string",
+                 "`install` the uploaded update, `rollback` to the other slot, `reset` (erases all data), test new "
+                 "`network` settings, or `keep` the settings being tested. Required.")
+          .field("network", "object", "For `network`: the strings `name`, `address`, `router`, `dns` and `time`.")
+          .example(R"({"action": "install"})")
+          .returns("The same as GET."),
+      [&env](const Request& request) {
+        return on_disk(env, [&request](Disk& disk) { return leave_order(disk, request.body); });
+      });
 }
 
 }  // namespace ringlet::http

@@ -104,10 +104,28 @@ Json health_json(const Verdict& verdict, const Node& node) {
 }
 
 void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
-  routes.add("GET", "/api/v1/health", [&](const Request&) { return show_health(node, monitor); });
-  routes.add("GET", "/api/v1/history", [&](const Request& request) { return show_history(request, node, monitor); });
-  routes.add("GET", "/healthz", Need::nothing, [&](const Request&) { return say_healthy(monitor); });
-  routes.add("GET", "/readyz", Need::nothing, [&](const Request&) { return say_ready(node, monitor); });
+  routes.add(RouteSpec("GET", "/api/v1/health", Need::login,
+                       "Checks the node's health and reports each finding with its remedy.")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
+                          "`title`, `since_ms`, `means`, `todo` and `action`."),
+             [&](const Request&) { return show_health(node, monitor); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
+          .parameter("step", "integer", "Seconds per point: 1 (the default), 12, 288 or 2016.")
+          .parameter("last", "integer", "Number of most recent points. Default: all.")
+          .exposed_for(Exposure::monitoring)
+          .returns(
+              "`until_ms`, `step_seconds`, `findings` (codes), `flash_days` and `series`: lists for `requests`, `p50`, "
+              "`p99`, `errors`, `timeouts`, `refusals`, `memory` and `disk`, with null for unknown points."),
+      [&](const Request& request) { return show_history(request, node, monitor); });
+  routes.add(RouteSpec("GET", "/healthz", Need::nothing, "Health probe for monitoring.")
+                 .returns("Status 200 with `healthy` true, or 503 with `why` and `todo` of the most serious finding."),
+             [&](const Request&) { return say_healthy(monitor); });
+  routes.add(RouteSpec("GET", "/readyz", Need::nothing, "Readiness probe for load balancers.")
+                 .returns("Status 200 with `ready` true, or 503 with `why` and `todo` if the node has no administrator "
+                          "yet or rejects writes."),
+             [&](const Request&) { return say_ready(node, monitor); });
 }
 
 }  // namespace ringlet::http

@@ -56,7 +56,12 @@ Task<Response> show_log(const Request& request, const Log& log) {
 }  // namespace
 
 void add_log_requests(Routes& routes, Node& node) {
-  routes.add("GET", "/api/v1/log", Need::administrator,
+  routes.add(RouteSpec("GET", "/api/v1/log", Need::administrator,
+                       "Returns the recent log lines that are in memory, oldest first.")
+                 .parameter("after", "integer", "Return only lines with a higher number.")
+                 .parameter("level", "string", "Lowest level: `debug` (the default), `info`, `warning` or `error`.")
+                 .returns("`lines`, each with `number`, `time_ms`, `level`, `component` and `text`, and `last`, the "
+                          "value for `after` in the next request."),
              [&node](const Request& request) { return show_log(request, node.env().log); });
 }
 

@@ -2,11 +2,19 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "net/admin/node_report.h"
 
 namespace ringlet::http {
 
 std::string metrics_text(const NodeReport& report, const Node& node);
+
+struct MetricDescription {
+  std::string_view section, when, name, type, help;
+  std::vector<std::string_view> labels;
+};
+std::vector<MetricDescription> describe_metrics();  // also those that a node exports only in some configurations
 
 }  // namespace ringlet::http

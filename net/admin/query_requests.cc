@@ -27,17 +27,20 @@ struct Asked {
 Result<Consistency> consistency_of(const std::string& name) {
   for (uint16_t code = 0; code <= static_cast<uint16_t>(Consistency::local_one); ++code)
     if (name == to_string(static_cast<Consistency>(code))) return static_cast<Consistency>(code);
-  return fail(Errc::invalid, "there is no consistency level \"" + name + "\"");
+  return fail(Errc::invalid, "unknown consistency level \"" + name + "\"");
 }
 
 Status read(const std::string& body, Asked& asked) {
   const Json json = parse_json(body);
   if (!json.is_object()) return fail(Errc::invalid, "the body must be a JSON object: {\"text\": \"SELECT ...\"}");
   TRY(asked.text, string_of(json, "text"));
+  if (!json.contains("text"))
+    return fail(Errc::invalid, "\"text\" is required: the body must be {\"text\": \"SELECT ...\"}");
   TRY(asked.keyspace, string_of(json, "keyspace"));
   TRY(const std::string consistency, string_of(json, "consistency"));
   TRY(const std::string page_state, string_of(json, "page_state"));
-  if (!from_hex(page_state, asked.page_state)) return fail(Errc::invalid, "\"page_state\" is none that was answered");
+  if (!from_hex(page_state, asked.page_state))
+    return fail(Errc::invalid, "\"page_state\" is invalid: pass the value from the previous response unchanged");
   if (!page_state.empty()) asked.options.paging_state = asked.page_state;
   if (!consistency.empty()) {
     TRY(asked.options.consistency, consistency_of(consistency));
@@ -160,10 +163,28 @@ class Queries {
 }  // namespace
 
 void add_query_requests(Routes& routes, Node& node) {
-  routes.add_for_caller("POST", "/api/v1/query", Need::login,
-                        [queries = std::make_shared<Queries>(node)](const Request& request, const Identity& who) {
-                          return queries->run(request, who);
-                        });
+  routes.add_for_caller(
+      RouteSpec(
+          "POST", "/api/v1/query", Need::login,
+          "Runs one CQL statement with the permissions of the caller's role. The statement cannot have bind markers, "
+          "so write values as CQL literals and double any single quote in a string. It times out after 10 seconds.")
+          .field("text", "string", "The statement. Required.")
+          .field("keyspace", "string", "Keyspace for table names that have none.")
+          .field("consistency", "string", "Consistency level in capitals, such as `QUORUM`. Default: `ONE`.")
+          .field("page_size", "integer",
+                 "Rows per page, from 1 to 1000 (the default). A page of large rows can be shorter.")
+          .field("page_state", "string",
+                 "`page_state` of the previous response, to get the next page of the same statement.")
+          .field("trace", "boolean", "Include a trace of the execution.")
+          .example(R"({"text": "SELECT cluster_name FROM system.local"})")
+          .returns("`columns` (each with `name` and `type`) and `rows`. A row is a list of values, each a string in "
+                   "the format of `ringlet export`, or null; numbers are strings too, so that none loses precision. "
+                   "`page_state` is null on the last page. Also `warnings`, `micros` (execution time), `trace`, "
+                   "`changed` (the schema change, if any) and, after USE, `keyspace`. A syntax error has status 400 "
+                   "and adds `line` (from 1) and `column` (from 0) to `error`."),
+      [queries = std::make_shared<Queries>(node)](const Request& request, const Identity& who) {
+        return queries->run(request, who);
+      });
 }
 
 }  // namespace ringlet::http

@@ -144,10 +144,35 @@ Task<Response> let_go(const Request& request, Node& node) {
 }  // namespace
 
 void add_ring_requests(Routes& routes, Node& node) {
-  routes.add("GET", "/api/v1/ring", [&node](const Request&) { return show_ring(node); });
-  routes.add("POST", "/api/v1/ring", [&node](const Request& request) { return let_go(request, node); });
-  routes.add("POST", "/api/v1/ring/finalize", [&node](const Request&) { return finalize(node); });
-  routes.add("POST", "/api/v1/invitations", [&node](const Request& request) { return invite(request, node); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/ring", Need::login, "Lists the ring's nodes as this node sees them.")
+          .exposed_for(Exposure::monitoring)
+          .returns("`copies` (the highest replication factor) and `nodes`, each with `name`, `address`, "
+                   "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
+                   "`leaving`), `since_ms`, `owns` (0 to 1) and, where they apply, `progress` and `trouble`. "
+                   "A node whose release is known has `version` and `format_supported`. The responding node adds "
+                   "`memory_limit`, `disk_total` and `disk_used`. `format` has the ring's `active` format version, the "
+                   "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),
+      [&node](const Request&) { return show_ring(node); });
+  routes.add(RouteSpec("POST", "/api/v1/ring", Need::administrator, "Starts removing a node from the ring.")
+                 .field("leaves", "string",
+                        "Address or ID of a dead node, or an empty string to decommission this node. Required.")
+                 .example(R"({"leaves": "10.0.0.8"})")
+                 .returns("The same as GET."),
+             [&node](const Request& request) { return let_go(request, node); });
+  routes.add(RouteSpec("POST", "/api/v1/ring/finalize", Need::administrator,
+                       "Finalizes an [upgrade](upgrade.md) once every node supports the new format version. After "
+                       "that, no node can return to the previous release.")
+                 .returns("The same as `GET /api/v1/ring`."),
+             [&node](const Request&) { return finalize(node); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/invitations", Need::administrator, "Creates a join token for `ringlet serve --join`.")
+          .field("uses", "integer", "Nodes that can join with it, from 1 (the default) to 256.")
+          .field("hours", "integer", "Hours until it expires, from 1 to 720. Default: 24.")
+          .field("replaces", "string", "Address or ID of a node that the joining node replaces.")
+          .example(R"({"uses": 2})")
+          .returns("`token` and the peer `port`."),
+      [&node](const Request& request) { return invite(request, node); });
 }
 
 }  // namespace ringlet::http

@@ -64,8 +64,26 @@ Task<Response> answered(Request request, Rollups& rollups) {
 }  // namespace
 
 void add_rollup_requests(Routes& routes, Rollups& rollups) {
-  for (const char* method : {"GET", "POST", "DELETE"})
-    routes.add(method, "/api/v1/rollups", [&rollups](const Request& request) { return answered(request, rollups); });
+  const auto handler = [&rollups](const Request& request) { return answered(request, rollups); };
+  routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
+                 .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
+                          "to date` or `waiting`), `written_windows`, `open_windows` and, after an error, `trouble`."),
+             handler);
+  routes.add(RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "The source table. Required.")
+                 .field("every_seconds", "integer", "Window length. Default: 60.")
+                 .field("keep", "list of strings", "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
+                 .field("columns", "list of strings", "Columns to aggregate. Default: all that can be.")
+                 .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
+                 .returns("The same as GET."),
+             handler);
+  routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
+                 .field("keyspace", "string", "Keyspace of the table. Required.")
+                 .field("table", "string", "The roll-up table. Required.")
+                 .example(R"({"keyspace": "plant", "table": "readings_60s"})")
+                 .returns("The same as GET."),
+             handler);
 }
 
 }  // namespace ringlet::http

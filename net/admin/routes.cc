@@ -20,18 +20,37 @@ bool is_own_host(std::string_view host, const std::vector<std::string>& names) {
          std::ranges::any_of(names, is_host);
 }
 
-void Routes::add(std::string_view method, std::string_view path, Handler handler) {
-  add(method, path, method == "GET" ? Need::login : Need::administrator, std::move(handler));
+static Routes::CallersHandler for_any_caller(Handler handler) {
+  return [answers = std::move(handler)](const Request& request, const Identity&) { return answers(request); };
 }
 
-void Routes::add(std::string_view method, std::string_view path, Need need, Handler handler) {
-  add_for_caller(method, path, need,
-                 [answers = std::move(handler)](const Request& request, const Identity&) { return answers(request); });
+void Routes::add(RouteSpec spec, Handler handler) {
+  add_for_caller(std::move(spec), for_any_caller(std::move(handler)));
 }
 
-void Routes::add_for_caller(std::string_view method, std::string_view path, Need need, CallersHandler handler) {
-  MUST(std::ranges::none_of(routes_, [&](const Route& r) { return r.method == method && r.path == path; }));
-  routes_.push_back({std::string(method), std::string(path), need, std::move(handler)});
+void Routes::add_for_caller(RouteSpec spec, CallersHandler handler) {
+  MUST(!spec.help.empty() && !spec.response.empty());
+  MUST(spec.fields.empty() == spec.example_body.empty());
+  const std::string_view path = spec.path;
+  insert(path, std::move(spec), std::move(handler));
+}
+
+void Routes::add_file(std::string_view path, Handler handler) {
+  MUST(!path.starts_with("/api/"));
+  insert(path, RouteSpec("GET", {}, Need::nothing, {}).exposed_for(Exposure::monitoring),
+         for_any_caller(std::move(handler)));
+}
+
+void Routes::insert(std::string_view path, RouteSpec spec, CallersHandler handler) {
+  MUST(std::ranges::none_of(routes_, [&](const Route& r) { return r.spec.method == spec.method && r.path == path; }));
+  routes_.push_back({std::string(path), std::move(spec), section_, std::move(handler)});
+}
+
+std::vector<std::pair<std::string_view, const RouteSpec*>> Routes::documented() const {
+  std::vector<std::pair<std::string_view, const RouteSpec*>> specs;
+  for (const Route& route : routes_)
+    if (!route.spec.help.empty()) specs.emplace_back(route.section, &route.spec);
+  return specs;
 }
 
 static bool leads_to(std::string_view route, std::string_view path) {
@@ -44,8 +63,9 @@ const Routes::Route* Routes::find(const Request& request, Response& refusal) con
   std::string allowed;
   for (const Route& route : routes_) {
     if (!leads_to(route.path, request.path)) continue;
-    if (route.method == method) return &route;
-    allowed += (allowed.empty() ? "" : ", ") + (route.method == "GET" ? "GET, HEAD" : route.method);
+    if (route.spec.method == method) return &route;
+    allowed +=
+        (allowed.empty() ? "" : ", ") + std::string(route.spec.method == "GET" ? "GET, HEAD" : route.spec.method);
   }
   refusal =
       allowed.empty() ? refuse(404, "no such path") : refuse(405, "only " + allowed + " is allowed for this path");
@@ -53,19 +73,24 @@ const Routes::Route* Routes::find(const Request& request, Response& refusal) con
   return nullptr;
 }
 
-Task<Response> Routes::handle(const Request& request) const {
+Task<Response> Routes::handle(const Request& request, Exposure exposure) const {
   Response refusal;
   const Route* route = find(request, refusal);
   if (route == nullptr) co_return refusal;
+  const RouteSpec& spec = route->spec;
+  if (spec.exposure > exposure)
+    co_return refuse(
+        403,
+        "this route is not served to other machines: use 127.0.0.1 on the node, or start the node with --http-listen");
   // Whoever knows a name that leads here learns no more by it than that something answers.
-  const bool tells_nothing = route->need == Need::nothing && route->method == "GET";
+  const bool tells_nothing = spec.need == Need::nothing && spec.method == "GET";
   if (!tells_nothing && !is_own_host(request.header("host").value_or("localhost"), hosts_))
     co_return refuse(
         403, "the Host header is not a known name of this node: use its address, or add the name to --host-names");
-  const auto who = co_await let_in_(request, route->need);
+  const auto who = co_await let_in_(request, spec.need);
   if (!who) co_return who.error();
   Response response = co_await route->handler(request, *who);
-  if (changed_ && route->need == Need::administrator && route->method != "GET") changed_(request, *who, response);
+  if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
   co_return response;
 }
 

@@ -4,7 +4,7 @@
 // Always holds
 //   - a Host that is no name of this node is refused: no page can reach in by pointing its name here (DNS rebinding)
 //   - nobody gets to a handler whom the gate has not let in (gate.h)
-//   - without a word about it, GET needs a login, and what may change something needs an administrator
+//   - every route but the web console's files has a RouteSpec, which states who may call it and documents it
 //   - a path that ends with a slash, but for "/" itself, stands for all below it
 //   - GET answers HEAD, too; another method of a known path is 405 and names what is allowed, an unknown path 404
 // Each group of requests has a file of its own, with a function that adds its routes; admin_api.cc calls them all.
@@ -12,9 +12,11 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "net/admin/gate.h"
+#include "net/admin/route_spec.h"
 #include "net/http/http.h"
 
 namespace ringlet::http {
@@ -26,10 +28,13 @@ class Routes {
   explicit Routes(LetIn let_in) : let_in_(std::move(let_in)) {}
 
   // Before the first request. The handler, and what it refers to, outlive every request.
-  void add(std::string_view method, std::string_view path, Handler handler);
-  void add(std::string_view method, std::string_view path, Need need, Handler handler);
-  void add_for_caller(std::string_view method, std::string_view path, Need need, CallersHandler handler);
-
+  void add(RouteSpec spec, Handler handler);
+  void add_for_caller(RouteSpec spec, CallersHandler handler);
+  // A file of the web console or the manual: public, GET only, and not part of the API. The path is copied.
+  void add_file(std::string_view path, Handler handler);
+  // The heading under which the routes added from now on are documented.
+  void begin_section(std::string_view heading) { section_ = heading; }
+  std::vector<std::pair<std::string_view, const RouteSpec*>> documented() const;  // each with its section, in order
   // Names that this node may be asked for by, besides localhost and addresses.
   void know_hosts(std::vector<std::string> names) { hosts_ = std::move(names); }
 
@@ -37,20 +42,23 @@ class Routes {
   using ChangeListener = std::function<void(const Request&, const Identity&, const Response&)>;
   void on_change(ChangeListener listener) { changed_ = std::move(listener); }
 
-  Task<Response> handle(const Request& request) const;
+  Task<Response> handle(const Request& request, Exposure exposure = Exposure::everything) const;
 
  private:
   struct Route {
-    std::string method, path;
-    Need need;
+    std::string path;
+    RouteSpec spec;  // of a file: without a path and a description
+    std::string_view section;
     CallersHandler handler;
   };
+  void insert(std::string_view path, RouteSpec spec, CallersHandler handler);
   const Route* find(const Request& request, Response& refusal) const;
 
   const LetIn let_in_;
   std::vector<Route> routes_;
   std::vector<std::string> hosts_;
   ChangeListener changed_;
+  std::string_view section_;
 };
 
 // An address, localhost or one of `names`, whatever its case, with or without a port.

@@ -260,17 +260,74 @@ Task<Response> SnapshotRequests::show_restore() const {
 }
 
 void SnapshotRequests::add_to(Routes& routes) {
-  const auto add = [&](const char* method, const char* path, Asked asked) {
-    routes.add(method, path, [asked, this](const Request& request) { return carry_out(asked, request.body, node_); });
+  const auto with_body = [this](Asked asked) {
+    return [asked, this](const Request& request) { return carry_out(asked, request.body, node_); };
   };
-  add("GET", "/api/v1/snapshots", list_snapshots);
-  add("POST", "/api/v1/snapshots", take_snapshot);
-  add("DELETE", "/api/v1/snapshots", delete_snapshot);
-  add("GET", "/api/v1/backups", list_backups);
-  add("POST", "/api/v1/backups", switch_backups);
-  add("DELETE", "/api/v1/backups", clear_backups);
-  routes.add("GET", "/api/v1/restore", [this](const Request&) { return show_restore(); });
-  routes.add("POST", "/api/v1/restore", [this](const Request& request) { return restore(request); });
+  routes.add(RouteSpec("GET", "/api/v1/snapshots", Need::login, "Lists the ring's snapshots.")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("`snapshots`, each with `name`, `taken_ms`, `whole`, `shards`, `files`, `bytes`, "
+                          "`alone_bytes`, `backup_run`, `tables` and, in a ring, `nodes`; a corrupt one has `name` and "
+                          "`damage`. Also `auto_hours`, `backups` and `running`."),
+             with_body(list_snapshots));
+  routes.add(RouteSpec("POST", "/api/v1/snapshots", Need::administrator,
+                       "Takes a snapshot on all nodes, or sets how long automatic snapshots are retained.")
+                 .field("name", "string", "Default: the current time.")
+                 .field("keyspace", "string", "Default: all keyspaces.")
+                 .field("table", "string", "Requires `keyspace`. Default: all tables.")
+                 .field("auto_hours", "integer",
+                        "Instead of taking a snapshot: hours to retain the snapshots of DROP and TRUNCATE, until the "
+                        "node restarts. Must be the only field.")
+                 .example(R"({"name": "monday"})")
+                 .exposed_for(Exposure::maintenance)
+                 .returns("`snapshot`, as in the list, and `seconds`; or `auto_hours`."),
+             with_body(take_snapshot));
+  routes.add(RouteSpec("DELETE", "/api/v1/snapshots", Need::administrator, "Deletes a snapshot on all nodes.")
+                 .field("name", "string", "The snapshot. Required.")
+                 .example(R"({"name": "monday"})")
+                 .exposed_for(Exposure::maintenance)
+                 .returns("`deleted` and, if some nodes did not respond, their addresses in `left_on`."),
+             with_body(delete_snapshot));
+  routes.add(
+      RouteSpec("GET", "/api/v1/backups", Need::login, "Reports this node's incremental backups.")
+          .exposed_for(Exposure::monitoring)
+          .returns("`on`, `linking` (backups are being made), `since_ms`, `why`, `files`, `bytes`, `held_files`, "
+                   "`held_bytes` and `runs`. A run's `gap_before` describes data that is missing before it."),
+      with_body(list_backups));
+  routes.add(
+      RouteSpec("POST", "/api/v1/backups", Need::administrator, "Enables or disables incremental backups on this node.")
+          .field("on", "boolean", "Required.")
+          .example(R"({"on": true})")
+          .exposed_for(Exposure::maintenance)
+          .returns("The same as GET."),
+      with_body(switch_backups));
+  routes.add(RouteSpec("DELETE", "/api/v1/backups", Need::administrator, "Deletes this node's incremental backups.")
+                 .field("before", "string", "Delete only the backups made before this snapshot. Default: all.")
+                 .example(R"({"before": "monday"})")
+                 .exposed_for(Exposure::maintenance)
+                 .returns("`cleared_runs`."),
+             with_body(clear_backups));
+  routes.add(RouteSpec("GET", "/api/v1/restore", Need::login, "Reports the progress of a snapshot or restore.")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("`running` (null, or `kind`, `name`, `step`, `percent` and counts of files and bytes) and "
+                          "`last`, the outcome of the last restore started with `wait` false."),
+             [this](const Request&) { return show_restore(); });
+  routes.add(RouteSpec("POST", "/api/v1/restore", Need::administrator,
+                       "Restores a snapshot on all nodes, merging it with the current data.")
+                 .field("name", "string", "The snapshot. Required.")
+                 .field("keyspace", "string", "Default: all keyspaces.")
+                 .field("table", "string", "Requires `keyspace`. Default: all tables.")
+                 .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
+                 .field("replace", "boolean", "Replace the current data instead of merging.")
+                 .field("backups", "boolean", "Also restore later incremental backups.")
+                 .field("undo_losses", "boolean", "With `backups`: also restore what TRUNCATE or DROP removed later.")
+                 .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")
+                 .field("wait", "boolean", "If false, respond immediately and report the outcome through GET.")
+                 .example(R"({"name": "monday", "keyspace": "plant"})")
+                 .exposed_for(Exposure::maintenance)
+                 .returns("`restored` (the tables) and `seconds`. Where they apply: `kept` (the snapshot of the "
+                          "replaced data), `waits_for` (nodes that restore their part when they are back), `missing`, "
+                          "`left_out` and `through_ms`."),
+             [this](const Request& request) { return restore(request); });
 }
 
 }  // namespace ringlet::http

@@ -165,8 +165,17 @@ void add_status_requests(Routes& routes, Reporter& reporter, const FileCommands&
   const auto shows = [&reporter, &commands](Page page) {
     return [&reporter, &commands, page](const Request&) { return show(page, reporter, commands); };
   };
-  routes.add("GET", "/api/v1/status", shows(Page::status));
-  routes.add("GET", "/metrics", shows(Page::metrics));
+  routes.add(RouteSpec("GET", "/api/v1/status", Need::login,
+                       "Reports the node's health and statistics, as `ringlet status --json` does.")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("`node`, `version`, `release_version`, `started_ms`, `uptime_seconds`, `shards`, `tables`, "
+                          "`health`, `clients`, `memory`, `log`, `engine`, `flash`, `cache`, `disk`, `clock`, "
+                          "`backups`, `auto_snapshots`, `strays`, `rebuild`, `work` and `format`."),
+             shows(Page::status));
+  routes.add(RouteSpec("GET", "/metrics", Need::login, "Exports the node's [metrics](metrics.md).")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("Prometheus text format 0.0.4."),
+             shows(Page::metrics));
 }
 
 }  // namespace ringlet::http

@@ -93,7 +93,19 @@ Task<Response> show_tables(const Request& request, Reporter& reporter) {
 }  // namespace
 
 void add_table_requests(Routes& routes, Reporter& reporter) {
-  routes.add("GET", "/api/v1/tables", [&reporter](const Request& request) { return show_tables(request, reporter); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/tables", Need::login, "Lists the tables with this node's statistics for each.")
+          .parameter("find", "string", "Only tables whose KEYSPACE.TABLE contains this text, ignoring case.")
+          .parameter("sort", "string",
+                     "`name` (the default), or largest first by `size`, `rows`, `tombstones`, `files` or `memory`.")
+          .parameter("backwards", "integer", "1 reverses the order.")
+          .parameter("from", "integer", "Number of tables to skip.")
+          .parameter("count", "integer", "Maximum number of tables.")
+          .exposed_for(Exposure::monitoring)
+          .returns("`tables`, each with `keyspace`, `table`, `id`, `memtable_bytes`, `sstables`, `sstable_bytes`, "
+                   "`rows_stored`, `tombstones`, `write_amplification` and further counters; `found` and `found_bytes` "
+                   "cover all matching tables."),
+      [&reporter](const Request& request) { return show_tables(request, reporter); });
 }
 
 }  // namespace ringlet::http

@@ -111,9 +111,13 @@ Task<Response> show_trace(const Request& request, const Identity& who, Node& nod
 }  // namespace
 
 void add_trace_requests(Routes& routes, Node& node) {
-  routes.add_for_caller("GET", kPath, Need::login, [&node](const Request& request, const Identity& who) {
-    return show_trace(request, who, node);
-  });
+  routes.add_for_caller(
+      RouteSpec("GET", kPath, Need::login,
+                "Exports a request trace. ID is the session ID that drivers and `TRACING ON` report. The caller needs "
+                "SELECT permission on `system_traces`.")
+          .returns("The trace in OpenTelemetry's JSON format, as a collector accepts it at `/v1/traces`; 404 if it has "
+                   "not been written yet."),
+      [&node](const Request& request, const Identity& who) { return show_trace(request, who, node); });
 }
 
 }  // namespace ringlet::http

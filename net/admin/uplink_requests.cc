@@ -146,14 +146,43 @@ Task<Response> answered(Task<Result<std::string>> work) { co_return answer(co_aw
 }  // namespace
 
 void add_uplink_requests(Routes& routes, Node& node) {
-  routes.add("GET", "/api/v1/uplinks", [&node](const Request&) { return answered(list_uplinks(node)); });
-  routes.add("POST", "/api/v1/uplinks",
-             [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
-  routes.add("DELETE", "/api/v1/uplinks",
+  routes.add(RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists this node's uplinks. Passwords are not shown.")
+                 .returns("`in_ring` and `uplinks`, each with its settings, `state` (`up to date`, `sending`, "
+                          "`waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `sent_rows`, `sent_bytes`, "
+                          "`refused_rows`, `lost_rows` and, after an error, `trouble`."),
+             [&node](const Request&) { return answered(list_uplinks(node)); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
+                "Creates an uplink. With `paused`, `copy` or `noted`, changes an existing one instead; only the first "
+                "of these three applies.")
+          .field("name", "string", "Name of the uplink. Required.")
+          .field("to", "list of objects", "Nodes of the target, each with `host` and `port` (default: 9042).")
+          .field("tables", "list of objects",
+                 "Each with `keyspace` and `table`, and optionally `to_keyspace`, `to_table`, `columns` and `where`.")
+          .field("user", "string", "Role for the target.")
+          .field("password", "string", "Its password.")
+          .field("tls", "boolean", "Use TLS.")
+          .field("authority", "string", "CA certificate to trust, in PEM. Implies `tls`.")
+          .field("keep_bytes", "integer", "Size limit of the backlog. Default: 1 GiB.")
+          .field("keep_seconds", "integer", "Age limit of the backlog. Default: 10 days.")
+          .field("bytes_per_second", "integer", "Limit on the send rate. Default: 0, no limit.")
+          .field("paused", "boolean", "Pause or resume the uplink.")
+          .field("copy", "boolean", "Also send the rows that are already stored.")
+          .field("noted", "boolean", "Clear the record of rejected and lost rows.")
+          .example(
+              R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
+          .returns("The same as GET."),
+      [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
+  routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")
+                 .field("name", "string", "Name of the uplink. Required.")
+                 .example(R"({"name": "cloud"})")
+                 .returns("The same as GET."),
              [&node](const Request& request) { return answered(remove_uplink(request.body, node)); });
-  routes.add("GET", "/api/v1/uplinks/refused", Need::administrator, [&node](const Request& request) {
-    return answered(show_refused(request.parameter("name").value_or(""), node));
-  });
+  routes.add(
+      RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator, "Returns the rows that the target rejected.")
+          .parameter("name", "string", "Name of the uplink. Required.")
+          .returns("`refused`: the rows as CQL statements, in one string."),
+      [&node](const Request& request) { return answered(show_refused(request.parameter("name").value_or(""), node)); });
 }
 
 }  // namespace ringlet::http

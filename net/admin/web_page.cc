@@ -35,8 +35,7 @@ Task<Response> show(const WebFile& file) {
 }  // namespace
 
 void add_web_page(Routes& routes) {
-  for (const WebFile& file : kWebFiles)
-    routes.add("GET", file.path, Need::nothing, [&file](const Request&) { return show(file); });
+  for (const WebFile& file : kWebFiles) routes.add_file(file.path, [&file](const Request&) { return show(file); });
 }
 
 }  // namespace ringlet::http

@@ -1,0 +1,54 @@
+// The route specs and the table of metrics as JSON.
+#include "net/admin/reference_requests.h"
+
+#include "net/admin/answers.h"
+#include "net/admin/metrics.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr const char* kNeedNames[] = {"public", "login", "administrator"};
+constexpr const char* kExposureNames[] = {"monitoring", "maintenance", "everything"};
+
+Json inputs_json(const std::vector<RouteSpec::Input>& inputs) {
+  Json list = Json::array();
+  for (const RouteSpec::Input& input : inputs)
+    list.push_back({{"name", input.name}, {"type", input.type}, {"help", input.help}});
+  return list;
+}
+
+Task<Response> show_reference(const Routes& routes) {
+  Json json = {{"routes", Json::array()}, {"metrics", Json::array()}};
+  for (const auto& [section, spec] : routes.documented())
+    json["routes"].push_back({{"section", section},
+                              {"method", spec->method},
+                              {"path", spec->path},
+                              {"access", kNeedNames[static_cast<size_t>(spec->need)]},
+                              {"exposure", kExposureNames[static_cast<size_t>(spec->exposure)]},
+                              {"help", spec->help},
+                              {"parameters", inputs_json(spec->parameters)},
+                              {"fields", inputs_json(spec->fields)},
+                              {"example", spec->example_body},
+                              {"returns", spec->response}});
+  for (const MetricDescription& metric : describe_metrics())
+    json["metrics"].push_back({{"section", metric.section},
+                               {"when", metric.when},
+                               {"name", metric.name},
+                               {"type", metric.type},
+                               {"labels", metric.labels},
+                               {"help", metric.help}});
+  co_return Response{.body = dump(json)};
+}
+
+}  // namespace
+
+void add_reference_requests(Routes& routes) {
+  routes.add(RouteSpec("GET", "/api/v1/reference", Need::login,
+                       "Describes every route and metric that this version of the node has.")
+                 .returns("`routes` and `metrics`: the contents of this page and of the metrics page."),
+             [&routes](const Request&) { return show_reference(routes); });
+}
+
+}  // namespace ringlet::http
