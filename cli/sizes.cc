@@ -21,7 +21,7 @@ static Result<uint64_t> parse_bytes(const std::string& text) {
   else if (suffix == "G" || suffix == "g")
     shift = 30;
   if (error != std::errc{} || shift < 0 || number == 0 || number > (UINT64_MAX >> shift))
-    return fail(Errc::config, "'" + text + "', which is not a valid size: use a value such as 64M, 256M or 1G");
+    return fail(Errc::config, "'" + text + "': expected a size such as 64M, 256M or 1G");
   return number << shift;
 }
 

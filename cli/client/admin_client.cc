@@ -63,6 +63,10 @@ Result<std::string> ask_admin(const AdminAddress& address, const std::string& me
   if (answer.compare(9, 3, "401") == 0 && address.user.empty())
     return fail(Errc::io, "the node at " + where + " requires a login: use --user NAME --password-file FILE");
   const std::string error = error_of(content);
+  // Both releases report an unknown route with this text, and nothing else in their response identifies the case.
+  if (answer.compare(9, 3, "404") == 0 && error == "there is nothing at this path")
+    return fail(Errc::not_found, "the node at " + where + " runs an older release that does not support " + method +
+                                     " " + path + ": upgrade it to use this command");
   return fail(answer.compare(9, 3, "404") == 0 ? Errc::not_found : Errc::io,
               error.empty() ? "the node at " + where + " responded with HTTP status " + answer.substr(9, 3) : error);
 }

@@ -152,6 +152,16 @@ int run_interactive(CqlSession session, const CqlCommand& command) {
   return kDone;
 }
 
+// The name is tried exactly as it is, and then as CQL reads it: folded to lower case, or in double quotes.
+Status use_keyspace(CqlSession& session, const std::string& name) {
+  TRY(const auto exact, session.query("USE " + quote_if_needed(name), {}));
+  const auto* error = std::get_if<CqlError>(&exact.body);
+  if (error == nullptr) return {};
+  TRY(const auto as_cql, session.query("USE " + name, {}));
+  if (std::holds_alternative<CqlError>(as_cql.body)) return fail(as_error(*error));
+  return {};
+}
+
 int run_cql(CqlCommand command) {
   if (!command.address.empty()) command.flags.host = command.address;
   if (command.json) command.format = "json";
@@ -162,11 +172,8 @@ int run_cql(CqlCommand command) {
   const bool interactive = command.statement.empty() && command.file.empty() && can_edit();
   auto session = CqlSession::open(*std::move(target), interactive ? kPatienceMs : 0);
   if (!session) return fail_with(session.error());
-  if (!command.keyspace.empty()) {
-    const auto used = session->query("USE " + quote_if_needed(command.keyspace), {});
-    if (!used) return fail_with(used.error());
-    if (const auto* error = std::get_if<CqlError>(&used->body)) return fail_with(as_error(*error));
-  }
+  if (!command.keyspace.empty())
+    if (const Status used = use_keyspace(*session, command.keyspace); !used) return fail_with(used.error());
   if (interactive) return run_interactive(*std::move(session), command);
   Shell shell(*std::move(session), *format, {});
   const int code = command.statement.empty()

@@ -87,7 +87,8 @@ void add_import(CommandLine& line) {
       ->add_option("--errors-file", &import->options.errors_file,
                    "write rejected rows to this file, to correct and import later")
       ->type_name("FILE");
-  command->add_option("--connections", &import->options.connections)->between(1, 64);
+  command->add_option("--connections", &import->options.connections, "number of connections to the node")
+      ->between(1, 64);
   command->add_option("--in-flight", &import->options.window, "rows in flight per connection")->between(1, 1000);
   command->add_flag("--restart", import->options.restart, "start from the first row instead of resuming");
   command->add_flag("--json", import->json, "print the summary as JSON");

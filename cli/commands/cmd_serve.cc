@@ -2,6 +2,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/serve/data_directory.h"
+#include "cli/serve/http_listeners.h"
 #include "cli/serve/machine.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/serve_log.h"
@@ -34,7 +36,6 @@
 #include "net/admin/admin_api.h"
 #include "net/admin/gateway_slots.h"
 #include "net/cql/server.h"
-#include "net/http/http_server.h"
 #include "net/transport/certificate_keeper.h"
 #include "net/transport/own_hosts.h"
 
@@ -89,7 +90,8 @@ struct Serving {
   std::unique_ptr<Rollups> rollups;
   std::unique_ptr<CqlServer> cql;
   std::unique_ptr<http::AdminApi> admin;
-  std::unique_ptr<http::HttpServer> http;
+  std::unique_ptr<HttpListeners> http;
+  bool is_migrated = false;  // the data directory was created by release 49c4b78
   std::unique_ptr<Telemetry> telemetry;
   std::unique_ptr<RingTime> ring_time;
   TaskGroup closing;  // the port for CQL, before the node stops
@@ -118,10 +120,9 @@ Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving)
   std::vector<std::string> names = own_names();
   for (std::string& name : host_names(config)) names.push_back(std::move(name));
   serving.admin->know_hosts(std::move(names));
+  const auto remote = serving.is_migrated ? http::Exposure::maintenance : http::Exposure::monitoring;
   TRY(serving.http,
-      http::HttpServer::open(
-          *machine.loops().front(), http_address(config), config.http_port,
-          [&serving](const http::Request& request) { return serving.admin->handle(request); }, serving.tls.get()));
+      HttpListeners::open(*machine.loops().front(), config, *serving.admin, remote, *serving.tls, machine.env().log));
   TRY(serving.cql, CqlServer::open(*serving.node, machine.loops(), config.listen, config.cql_port, serving.tls.get()));
   return {};
 }
@@ -226,8 +227,26 @@ Task<Status> stop(Machine& machine, Serving& serving) {
   co_return stopped;
 }
 
-void tell_ready(const Serving& serving, const ServeConfig& config) {
+bool is_same_file(int one, int other) {
+  struct stat a{}, b{};
+  return fstat(one, &a) == 0 && fstat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+// Scripts wait for this line: for "is ready: CQL on" in the log (c8fff28), or for "serves CQL on" on standard output (49c4b78).
+void print_ready_line(const Serving& serving, const ServeConfig& config) {
   const NodeInfo& info = serving.node->info();
+  const std::string cql = join_host_port(config.listen, serving.cql->port());
+  const std::string url = "http://" + join_host_port(serving.http->host(), serving.http->port()) + "/";
+  const std::string text = "ringlet " + info.version + " is ready: CQL on " + cql + ", console on " + url + ", with " +
+                           counted(info.shards, "shard") + " and " + config.memory + " of memory; it serves CQL on " +
+                           cql + " and its page on " + url;
+  serving.node->env().log.info("node", text);
+  if (is_same_file(STDOUT_FILENO, STDERR_FILENO)) return;
+  std::puts(text.c_str());
+  std::fflush(stdout);
+}
+
+void tell_ready(const Serving& serving, const ServeConfig& config) {
   const std::string& code = serving.node->logins().claim_code();
   if (!code.empty() && serving.node->catalog().schema()->access == nullptr)
     std::printf(
@@ -236,10 +255,7 @@ void tell_ready(const Serving& serving, const ServeConfig& config) {
         code.c_str());
   std::fflush(stdout);
   if (serving.node->missed_node().is_closed()) return serving.node->missed_node().tell();
-  serving.node->env().log.info("node", "ringlet " + info.version + " is ready: CQL on " +
-                                           join_host_port(config.listen, serving.cql->port()) + ", console on http://" +
-                                           join_host_port(http_address(config), serving.http->port()) + "/, with " +
-                                           counted(info.shards, "shard") + " and " + config.memory + " of memory");
+  print_ready_line(serving, config);
 }
 
 const char* why_stop(int signal_number) {
@@ -264,14 +280,17 @@ Status check_before_new(const ServeConfig& config) {
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca})
     if (!file.empty()) TRY_STATUS(read_whole_file(file));
   TRY_STATUS(can_listen(config.listen, config.cql_port));
-  TRY_STATUS(can_listen(http_address(config), config.http_port));
+  TRY_STATUS(HttpListeners::check_available(config));
   return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);
 }
 
 int serve(ServeConfig config) {
   if (const Status named = resolve_addresses(config); !named) return fail_with(named.error());
   const std::optional<uint64_t> host_memory_bytes = OsHostProbe().read_now().memory_total_bytes;
-  if (const Status status = check(config, host_memory_bytes); !status) return fail_with(status.error());
+  const bool lacks_peer_port = yield_default_peer_port(config);
+  // A node that has data starts even with a --memory that the machine lacks: the limit is rarely reached, and there may be no operator.
+  if (const Status status = check(config, holds_node(config.data) ? std::nullopt : host_memory_bytes); !status)
+    return fail_with(status.error());
   auto options = node_options(config);
   if (!options) return fail_with(options.error());
   options->versions.slots = std::make_shared<http::GatewaySlots>();
@@ -286,7 +305,13 @@ int serve(ServeConfig config) {
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
+  if (const Status fits = check(config, host_memory_bytes); !fits)
+    (*machine)->env().log.warning("node", fits.error().detail + "; lower it, or the node may run out of memory");
+  if (lacks_peer_port)
+    (*machine)->env().log.warning(
+        "ring", "the default peer port is used for CQL or HTTP; set --peer-port so that other nodes can connect");
   Serving serving;
+  if (serving.is_migrated) lift_limits_for_migrated_data(config, *options);
   LoopExecutor& first = *(*machine)->loops().front();
   const Status started = run_and_wait(first, start(**machine, config, *std::move(options), serving));
   if (!started) return fail_to_serve(started.error(), log.format);

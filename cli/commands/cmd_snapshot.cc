@@ -29,7 +29,7 @@ std::string whole_on(const Json& line) {
 
 std::vector<std::string> row_of(const Json& line, bool of_ring) {
   const std::string name = printable(line.at("name").get<std::string>());
-  std::vector<std::string> row = {name, "damaged", "", "", ""};
+  std::vector<std::string> row = {name, "corrupt", "", "", ""};
   if (!line.contains("damage"))
     row = {name, utc_time(line.at("taken_ms").get<int64_t>()), grouped(line.at("tables").size()),
            grouped(line.at("files").get<uint64_t>()), byte_size(line.at("bytes").get<uint64_t>())};
@@ -48,7 +48,10 @@ bool tell_of_gaps(const Json& line) {
     std::string why = node.value("why", "");
     if (!why.empty()) why = ": " + printable(why);
     std::fprintf(stderr, "%s is %s on %s%s\n", printable(line.at("name").get<std::string>()).c_str(),
-                 state == "silent" ? "not known of" : state.c_str(), printable(address).c_str(), why.c_str());
+                 state == "silent"    ? "in an unknown state"
+                 : state == "damaged" ? "corrupt"
+                                      : state.c_str(),
+                 printable(address).c_str(), why.c_str());
   }
   return any;
 }
@@ -56,7 +59,7 @@ bool tell_of_gaps(const Json& line) {
 std::string backups_line(const Json& backups) {
   const bool on = backups.at("on").get<bool>(), linking = backups.at("linking").get<bool>();
   const auto since_ms = backups.at("since_ms").get<int64_t>();
-  std::string text = linking ? "whole" : on ? "ON, BUT NOT MADE" : "off";
+  std::string text = linking ? "complete" : on ? "ON, BUT FAILING" : "off";
   if (on && since_ms > 0) text += " since " + utc_time(since_ms);
   if (on && !linking) text += " (" + printable(backups.at("why").get<std::string>()) + ")";
   return "incremental backups: " + text + "; " + counted(backups.at("files").get<uint64_t>(), "file") + ", " +
@@ -69,13 +72,13 @@ void print_list(const Json& json) {
   const bool of_ring = !snapshots.empty() && snapshots.front().contains("nodes");
   for (const Json& line : snapshots) rows.push_back(row_of(line, of_ring));
   std::vector<std::string> head = {"snapshot", "taken at", "tables", "files", "bytes"};
-  if (of_ring) head.emplace_back("whole on");
+  if (of_ring) head.emplace_back("complete on");
   std::fputs(text_table(head, rows).c_str(), stdout);
   std::printf("%s\n", backups_line(json.at("backups")).c_str());
   for (const Json& line : snapshots) tell_of_gaps(line);
   for (const Json& line : snapshots)
     if (line.contains("damage"))
-      std::fprintf(stderr, "damaged: %s\n", printable(line["damage"].get<std::string>()).c_str());
+      std::fprintf(stderr, "corrupt: %s\n", printable(line["damage"].get<std::string>()).c_str());
 }
 
 void print_names(const Json& json) {
@@ -91,9 +94,11 @@ void print_taken(const Json& json) {
               byte_size(taken.at("bytes").get<uint64_t>()).c_str());
   for (const Json& table : taken.at("tables"))
     if (const uint64_t damaged = table.value("damaged_files", uint64_t{0}); damaged > 0)
-      std::fprintf(stderr, "damaged: %s of %s.%s, and so of the snapshot: a restore brings what can be read\n",
-                   counted(damaged, "file").c_str(), printable(table.at("keyspace").get<std::string>()).c_str(),
-                   printable(table.at("table").get<std::string>()).c_str());
+      std::fprintf(
+          stderr,
+          "corrupt: %s of %s.%s, also in the snapshot; `ringlet restore --incomplete` restores what is readable\n",
+          counted(damaged, "file").c_str(), printable(table.at("keyspace").get<std::string>()).c_str(),
+          printable(table.at("table").get<std::string>()).c_str());
 }
 
 int list(const SnapshotWork& work) {
@@ -107,19 +112,21 @@ int remove(const SnapshotWork& work) {
   return print_answer(answer, work.admin.json, [&](const Json& json) {
     std::printf("deleted the snapshot %s\n", printable(*work.doomed).c_str());
     for (const Json& address : json.value("left_on", Json::array()))
-      std::fprintf(stderr, "%s does not answer, and still has it\n", printable(address.get<std::string>()).c_str());
+      std::fprintf(stderr, "%s did not respond and still has the snapshot; repeat the command when it is back\n",
+                   printable(address.get<std::string>()).c_str());
   });
 }
 
 int take(const SnapshotWork& work) {
-  if (work.target == "list") return wrong_usage("write `ringlet snapshot --list`");
   if (const Status whole = whole_name(work.target); !whole) return fail_with(whole.error());
   const auto [keyspace, table] = split_name(work.target);
   Json body = {{"name", work.name}, {"keyspace", keyspace}};
   if (!table.empty()) body["table"] = table;
   auto answer = ask_watched(work.admin, "/api/v1/snapshots", body.dump());
+  if (!answer && work.target == "list" && (answer.error().code == Errc::not_found || work.name.empty()))
+    return wrong_usage("to list snapshots, use `ringlet snapshot --list`");
   if (!answer && answer.error().code == Errc::not_found && !work.target.empty())
-    answer.error().detail += "; --name " + work.target + " gives a snapshot of everything this name";
+    answer.error().detail += "; use --name " + work.target + " to take a snapshot of all tables under that name";
   bool has_gaps = false;
   const auto print = [&](const Json& json) {
     print_taken(json);
@@ -133,7 +140,8 @@ int set_hours(const SnapshotWork& work) {
   const Json body = {{"auto_hours", *work.auto_hours}};
   const auto answer = ask_admin(work.admin.address, "POST", "/api/v1/snapshots", body.dump());
   return print_answer(answer, work.admin.json, [&](const Json&) {
-    std::printf("what DROP and TRUNCATE take away is kept for %s\n", counted(*work.auto_hours, "hour").c_str());
+    std::printf("automatic snapshots taken by DROP and TRUNCATE are retained for %s\n",
+                counted(*work.auto_hours, "hour").c_str());
   });
 }
 
@@ -146,20 +154,19 @@ int run(const SnapshotWork& work) {
 }  // namespace
 
 void add_snapshot(CommandLine& line) {
-  Verb* command = line.add_verb(
-      "snapshot", "keep what tables hold now, on all nodes of the ring, under a name, by hard links in snapshots/");
+  Verb* command =
+      line.add_verb("snapshot", "take, list or delete snapshots on all nodes of the ring (hard links in snapshots/)");
   auto work = std::make_shared<SnapshotWork>();
-  command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE; everything when left out")
-      ->type_name("TABLE");
-  command->add_option("--name", &work->name, "what it is called; the time when left out");
-  auto* list_flag = command->add_flag("--list", work->list, "show what snapshots there are");
-  command->add_flag("--names", work->names, "the names of those that there are, one a line");
-  command->add_option("--delete", &work->doomed, "remove the snapshot of this name")
+  command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: all tables)")->type_name("TABLE");
+  command->add_option("--name", &work->name, "name of the snapshot (default: the current time)");
+  auto* list_flag = command->add_flag("--list", work->list, "list the snapshots");
+  command->add_flag("--names", work->names, "print only the snapshot names, one per line");
+  command->add_option("--delete", &work->doomed, "delete the snapshot with this name")
       ->excludes(list_flag)
       ->type_name("SNAPSHOT");
   command->add_option(
       "--auto-hours", &work->auto_hours,
-      "how long snapshots are kept that DROP and TRUNCATE take, until the node starts again; 0: none is taken");
+      "hours to retain the automatic snapshots of DROP and TRUNCATE, until the node restarts; 0 disables them");
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });
 }

@@ -137,7 +137,7 @@ void add_sstable(CommandLine& line) {
       ->type_name("DIR");
   command->add_option("--http-port", &work->http_port, "for export of KEYSPACE.TABLE: the node's HTTP port")
       ->type_name("PORT");
-  command->add_option("--connections", &work->connections)->between(1, 64);
+  command->add_option("--connections", &work->connections, "number of connections to the node")->between(1, 64);
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);
   command->add_examples(

@@ -72,6 +72,17 @@ void print_health(const Json& health) {
   std::printf("\n");
 }
 
+// Release 49c4b78 has no health check, so its problems are read from the statistics.
+void print_problems_without_health(const Json& status) {
+  std::puts("The node runs a release without health checks.");
+  if (status.at("disk").value("full", false)) std::puts("Its disk is full, so it rejects writes.");
+  if (number(status.at("engine"), "damaged_sstables") > 0) std::puts("It has corrupt sstables: run `ringlet scrub`.");
+  if (!status.at("log").at("replay").at("holes").empty()) std::puts("Its commit log was corrupt at the last start.");
+  if (const Json& backups = status.at("backups"); backups.value("on", false) && !backups.value("linking", false))
+    std::puts("Its incremental backups are failing: see `ringlet backup`.");
+  std::puts("");
+}
+
 void print_work(const Json& work) {
   if (work.is_null()) return;
   line("running", printable(work.at("what").get<std::string>()) + ", " + grouped(number(work, "tables_done")) + " of " +
@@ -85,7 +96,10 @@ void print_compaction(const CompactionView& view) {
 }
 
 void print_status(const Json& status) {
-  print_health(status.at("health"));
+  if (status.contains("health"))
+    print_health(status.at("health"));
+  else
+    print_problems_without_health(status);
   if (status.contains("format") && status.at("format").at("pending") == true) {
     print_format(status);
     std::printf("\n");

@@ -9,6 +9,9 @@ void add_upgrade(CommandLine& line) {
                         .description = "rewrite sstables of an older format in the current format",
                         .takes_all = true,
                         .path = "upgrade"});
+  add_table_work(
+      line,
+      {.verb = "upgrade", .done = "upgraded", .description = "another name for upgradesstables", .takes_all = true});
 }
 
 }  // namespace ringlet::cli

@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "cli/command.h"
+#include "cli/commands/answer.h"
 #include "cli/serve/sample_config.h"
 #include "cli/serve/serve_settings.h"
 #include "cli/version.h"
@@ -13,6 +14,37 @@ namespace {
 int print(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   return kDone;
+}
+
+Json examples_json(const std::vector<Example>& examples) {
+  Json list = Json::array();
+  for (const Example& example : examples) list.push_back({{"command", example.command}, {"help", example.meaning}});
+  return list;
+}
+
+Json verb_json(const VerbUsage& verb) {
+  Json arguments = Json::array();
+  for (const ArgumentUsage& argument : verb.arguments)
+    arguments.push_back({{"names", argument.names},
+                         {"value", argument.value},
+                         {"help", argument.help},
+                         {"default", argument.preset},
+                         {"group", argument.group},
+                         {"positional", argument.positional},
+                         {"required", argument.required}});
+  return {{"name", verb.name},
+          {"group", verb.group},
+          {"help", verb.help},
+          {"synopsis", synopsis(verb)},
+          {"arguments", std::move(arguments)},
+          {"examples", examples_json(verb.examples)}};
+}
+
+int help_as_json(const CommandLine& line, const std::string& name) {
+  Json commands = Json::array();
+  for (const auto& verb : line.verbs())
+    if (name.empty() || verb->name() == name) commands.push_back(verb_json(verb->usage()));
+  return commands.empty() ? no_such_command(line, name) : print(Json{{"commands", std::move(commands)}}.dump(2) + "\n");
 }
 
 int help(const CommandLine& line, const std::string& name) {
@@ -34,7 +66,9 @@ void add_words(CommandLine& line) {
   auto verb = std::make_shared<std::string>(), shell = std::make_shared<std::string>();
   Verb* command = line.add_verb("help", "show a command's description, flags and examples");
   command->add_option("command", verb.get(), "command to describe (default: list all commands)")->type_name("COMMAND");
-  command->runs([&line, verb] { return help(line, *verb); });
+  auto as_json = std::make_shared<bool>();
+  command->add_flag("--json", *as_json, "print the descriptions as JSON");
+  command->runs([&line, verb, as_json] { return *as_json ? help_as_json(line, *verb) : help(line, *verb); });
 
   command = line.add_verb("version", "print the version, commit, target and compiler");
   command->runs([] { return print(version_text() + "\n"); });

@@ -12,6 +12,24 @@ namespace {
 
 constexpr size_t kWidth = 98;
 
+// In the order of Guardrail.
+constexpr const char* kGuardrailHelp[] = {
+    "number of keyspaces",
+    "number of tables",
+    "columns in a table",
+    "secondary indexes on a table",
+    "fields in a user-defined type",
+    "bytes in one value, element, key or field",
+    "items in a collection",
+    "bytes in a collection",
+    "rows requested per page",
+    "partition keys in a SELECT",
+    "combinations of IN values in a SELECT",
+    "percentage of the data disk in use when writing",
+    "bytes of a partition in one sstable; exceeding either threshold is only logged",
+    "tombstones of a partition in one sstable; exceeding either threshold is only logged"};
+static_assert(std::size(kGuardrailHelp) == kGuardrails);
+
 void add_comment(std::string& text, std::string_view sentence) {
   const std::string lines = wrapped(sentence, kWidth, 0, 0);
   for (size_t at = 0; at < lines.size();) {
@@ -63,10 +81,14 @@ void add_guardrails(std::string& text, const Guardrails& guardrails) {
   const Guardrails presets;
   for (size_t i = 0; i < kGuardrails; ++i) {
     const auto which = static_cast<Guardrail>(i);
+    text.append("\n");
+    add_comment(text, kGuardrailHelp[i]);
     add(which, "_warn_threshold", guardrails.of(which).warn, presets.of(which).warn);
     add(which, "_fail_threshold", guardrails.of(which).fail, presets.of(which).fail);
   }
   const bool allows = guardrails.allows_filtering();
+  text.append("\n");
+  add_comment(text, "whether statements may use ALLOW FILTERING");
   text.append(allows ? "#" : "").append(kAllowFilteringEnabled).append(allows ? " = true\n" : " = false\n");
 }
 

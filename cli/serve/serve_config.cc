@@ -87,6 +87,20 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   return {};
 }
 
+static bool is_given(const ServeConfig& config, std::string_view setting) {
+  return std::ranges::find(config.given, setting) != config.given.end();
+}
+
+bool yield_default_peer_port(ServeConfig& config) {
+  if (is_given(config, "peer-port") || !config.join.empty() || check_ports(config)) return false;
+  config.peer_port = 0;
+  return true;
+}
+
+void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& options) {
+  if (!is_given(config, "batch-size-fail-threshold")) options.info.batches.fail_bytes = 0;
+}
+
 uint16_t shard_count(const ServeConfig& config) {
   if (config.shards != 0) return config.shards;
   const int spare_cores = std::clamp(static_cast<int>(std::thread::hardware_concurrency()) - 1, 1, 64);

@@ -23,6 +23,7 @@ struct ServeConfig {
   uint16_t shards = 0;      // 0: cores - 1, as far as the memory goes; at least 1
   bool must_exist = false;  // a data directory without a node in it is an error
   std::string config_file;
+  std::vector<std::string_view> given;  // the settings that a flag or the file sets; the others have their defaults
   std::string name, cluster_name = "ringlet", dc = "datacenter1", rack = "rack1";
   std::string log_mode = "group";  // or "periodic"
   uint32_t log_period_ms = 1000, log_window_us = 0;
@@ -54,6 +55,10 @@ inline constexpr const char* kAcceptRisk = "i-accept-the-risk";
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes);
 // Names that stand for addresses become those, and are among --host-names from then on; a port behind one is that of CQL or HTTP.
 Status resolve_addresses(ServeConfig& config);
+// Defaults that later releases introduced must not break what worked in 49c4b78. Neither function overrides a given setting.
+// Returns whether the peer port was disabled, because CQL or HTTP is configured to use its default number.
+bool yield_default_peer_port(ServeConfig& config);
+void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& options);
 Result<NodeOptions> node_options(const ServeConfig& config);
 uint16_t shard_count(const ServeConfig& config);
 bool is_loopback(const std::string& host);

@@ -57,7 +57,8 @@ constexpr Setting kSettings[] = {
     {kReached, "admin-password-file", &C::admin_password_file, "FILE",
      "at the first start, create the role admin with the password in this file and require logins from then on"},
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,
-     "listen on a non-loopback address without requiring TLS and passwords"},
+     "listen on a non-loopback address without requiring TLS and passwords; without --http-listen, the monitoring "
+     "routes of the HTTP port are then served on that address too"},
     {kUsed, "memory", &C::memory, "SIZE", "memory limit for the node, such as 64M or 1G"},
     {kUsed, "shards", &C::shards, "N",
      "number of threads that own data; 0 uses one per core minus one, as far as memory allows"},
@@ -103,7 +104,8 @@ constexpr Setting kSettings[] = {
     {kBounds, "batch-size-warn-threshold", &C::batch_size_warn_threshold, "SIZE",
      "warn about multi-partition batches larger than this; 0 disables the warning"},
     {kBounds, "batch-size-fail-threshold", &C::batch_size_fail_threshold, "SIZE",
-     "reject multi-partition batches larger than this; 0 means no limit"},
+     "reject multi-partition batches larger than this; 0 means no limit, which is the default for data migrated from "
+     "release 49c4b78"},
     {kBounds, "unlogged-batch-across-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
      "warn about unlogged batches that span more partitions than this"},
     {kTold, "log-format", &C::log_format, "text|json|journal",
@@ -151,14 +153,14 @@ bool take(const toml::node& node, std::string& into) {
 bool take(const toml::node& node, bool& into) {
   const auto text = node.value_exact<std::string>();
   if (text && !is_one_of("on|off", *text)) return false;
-  const auto value = text ? std::optional(*text == "on") : node.value_exact<bool>();
+  const auto value = text ? std::optional(*text == "on") : node.value<bool>();
   if (value) into = *value;
   return value.has_value();
 }
 
 template <std::unsigned_integral T>
 bool take(const toml::node& node, T& into) {
-  const auto value = node.value_exact<int64_t>();
+  const auto value = node.value<int64_t>();
   if (!value || *value < 0 || *value > std::numeric_limits<T>::max()) return false;
   into = static_cast<T>(*value);
   return true;
@@ -260,6 +262,7 @@ Status read_settings(std::string_view text, const std::string& path, ServeConfig
                       std::visit([](auto member) { return std::string(kind_of(member)); }, setting->member));
     if (const Status fits = check_text(*setting, config); !fits)
       return fail(Errc::config, where + "'" + name + "' is " + fits.error().detail);
+    config.given.emplace_back(setting->name);
   }
   return {};
 }
@@ -286,8 +289,10 @@ Result<ServeConfig> merge_settings(const Verb& command, const ServeConfig& flags
     TRY_STATUS(read_settings(*text, flags.config_file, config));
   }
   for (const Setting& setting : kSettings)
-    if (command.find(std::string("--") + setting.name)->is_given())
+    if (command.find(std::string("--") + setting.name)->is_given()) {
       std::visit([&](auto member) { config.*member = flags.*member; }, setting.member);
+      config.given.emplace_back(setting.name);
+    }
   return config;
 }
 

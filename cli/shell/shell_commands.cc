@@ -15,6 +15,7 @@
 #include "cli/shell/shell.h"
 #include "cli/transfer/copy_request.h"
 #include "cli/words/nearest.h"
+#include "cli/words/value_forms.h"
 
 namespace ringlet::cli {
 
@@ -70,23 +71,27 @@ constexpr CqlExample kExamples[] = {
     {"GRANT", "GRANT SELECT ON KEYSPACE plant TO dashboard;"},
     {"LIST", "LIST ALL PERMISSIONS OF dashboard;"}};
 
+// Where a command confirms a setting. Rows as JSON or CSV are for programs, so nothing else may be mixed into them.
+std::FILE* notices_of(const ResultPrinter& printer) { return printer.format == ResultFormat::table ? stdout : stderr; }
+
 // ON, OFF, or what is set when no word says.
-Status switch_of(std::span<const CqlWord> words, const char* what, const char* name, bool& on) {
+Status switch_of(std::span<const CqlWord> words, const char* what, const char* name, bool& on, std::FILE* out) {
   if (words.empty()) {
-    std::printf("%s is currently %s. Use %s %s to %s\n", what, on ? "enabled" : "disabled", name, on ? "OFF" : "ON",
-                on ? "disable" : "enable");
+    std::fprintf(out, "%s is currently %s. Use %s %s to %s\n", what, on ? "enabled" : "disabled", name,
+                 on ? "OFF" : "ON", on ? "disable" : "enable");
     return {};
   }
-  if (words.size() != 1 || (!words[0].is("ON") && !words[0].is("OFF")))
-    return fail(Errc::invalid, std::string(name) + " must be ON or OFF, not '" + words[0].text + "'");
-  on = words[0].is("ON");
-  std::printf(on ? "Now %s is enabled\n" : "Disabled %s.\n", what);
+  const auto wanted = words.size() == 1 ? read_boolean(words[0].text) : std::nullopt;
+  if (!wanted) return fail(Errc::invalid, std::string(name) + " must be ON or OFF, not '" + words[0].text + "'");
+  on = *wanted;
+  std::fprintf(out, on ? "Now %s is enabled\n" : "Disabled %s.\n", what);
   return {};
 }
 
-Status set_level(std::span<const CqlWord> words, const char* what, std::optional<uint16_t>& level, uint16_t otherwise) {
+Status set_level(std::span<const CqlWord> words, const char* what, std::optional<uint16_t>& level, uint16_t otherwise,
+                 std::FILE* out) {
   if (words.empty()) {
-    std::printf("Current %s level is %s.\n", what, consistency_name(level.value_or(otherwise)).c_str());
+    std::fprintf(out, "Current %s level is %s.\n", what, consistency_name(level.value_or(otherwise)).c_str());
     return {};
   }
   const auto code = consistency_code(words[0].text);
@@ -98,7 +103,7 @@ Status set_level(std::span<const CqlWord> words, const char* what, std::optional
                                    (code ? "" : did_you_mean(words[0].text, levels)));
   }
   level = *code;
-  std::printf("%c%s level set to %s.\n", what[0] - 'a' + 'A', what + 1, consistency_name(*code).c_str());
+  std::fprintf(out, "%c%s level set to %s.\n", what[0] - 'a' + 'A', what + 1, consistency_name(*code).c_str());
   return {};
 }
 
@@ -143,18 +148,22 @@ Result<bool> Shell::run_own(const std::string& statement) {
 
 Status Shell::set_consistency(Words words) {
   std::optional<uint16_t> level = options_.consistency;
-  TRY_STATUS(set_level(words, "consistency", level, options_.consistency));
+  TRY_STATUS(set_level(words, "consistency", level, options_.consistency, notices_of(printer_)));
   options_.consistency = *level;
   return {};
 }
 
 Status Shell::set_serial_consistency(Words words) {
   if (words.empty() || !words[0].is("CONSISTENCY")) return fail(Errc::invalid, "usage: SERIAL CONSISTENCY [LEVEL]");
-  return set_level(words.subspan(1), "serial consistency", options_.serial_consistency, 8);
+  return set_level(words.subspan(1), "serial consistency", options_.serial_consistency, 8, notices_of(printer_));
 }
 
-Status Shell::set_tracing(Words words) { return switch_of(words, "Tracing", "TRACING", options_.trace); }
-Status Shell::set_expand(Words words) { return switch_of(words, "Expanded output", "EXPAND", printer_.expand); }
+Status Shell::set_tracing(Words words) {
+  return switch_of(words, "Tracing", "TRACING", options_.trace, notices_of(printer_));
+}
+Status Shell::set_expand(Words words) {
+  return switch_of(words, "Expanded output", "EXPAND", printer_.expand, notices_of(printer_));
+}
 
 Status Shell::set_paging(Words words) {
   const int rows = words.size() == 1 ? std::atoi(words[0].text.c_str()) : 0;
@@ -162,9 +171,9 @@ Status Shell::set_paging(Words words) {
     page_rows_ = rows;
     pages_ = true;
   } else {
-    TRY_STATUS(switch_of(words, "Query paging", "PAGING", pages_));
+    TRY_STATUS(switch_of(words, "Query paging", "PAGING", pages_, notices_of(printer_)));
   }
-  if (pages_) std::printf("Page size: %d\n", page_rows_);
+  if (pages_) std::fprintf(notices_of(printer_), "Page size: %d\n", page_rows_);
   return {};
 }
 

@@ -141,7 +141,7 @@ constexpr Known kKnown[] = {
     {"ERRFILE", [](auto& given, auto& copy) { return take_text(given, copy.errors_file); },
      "FROM: file for rejected rows (default: import_KEYSPACE_TABLE.err)"},
     {"RATEFILE", [](auto& given, auto& copy) { return take_text(given, copy.rate_file); },
-     "file for the row count and rate"},
+     "file for the number of rows and the rate"},
     {"FLOATPRECISION", [](auto& given, auto& copy) { return take_digits(given, copy.forms.float_digits); },
      "TO: digits of a float (default: all significant digits)"},
     {"DOUBLEPRECISION", [](auto& given, auto& copy) { return take_digits(given, copy.forms.double_digits); },

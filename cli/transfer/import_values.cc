@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cli/client/cell_text.h"
+#include "core/base/numbers.h"
 #include "core/base/utf8.h"
 
 namespace ringlet::cli {
@@ -34,8 +35,7 @@ Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> 
   const bool has_more = std::any_of(texts.begin() + static_cast<ptrdiff_t>(std::min(texts.size(), fields.size())),
                                     texts.end(), [](const auto& text) { return text.has_value(); });
   if (texts.size() < fields.size() || has_more) {
-    return fail(Errc::invalid,
-                std::to_string(texts.size()) + " fields for " + std::to_string(fields.size()) + " columns");
+    return fail(Errc::invalid, counted(texts.size(), "field") + " for " + counted(fields.size(), "column"));
   }
   CqlValues values;
   values.reserve(file.columns.size());

@@ -2,10 +2,10 @@
 #include "cli/words/command_line.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "cli/words/nearest.h"
+#include "cli/words/value_forms.h"
 #include "core/base/ascii.h"
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
@@ -45,8 +45,9 @@ std::string text_of(const std::optional<T>*) {
 }
 
 bool read(std::string_view text, uint64_t, uint64_t, bool* into) {
-  *into = text == "on" || text == "true";
-  return *into || text == "off" || text == "false";
+  const auto value = read_boolean(text);
+  if (value) *into = *value;
+  return value.has_value();
 }
 bool read(std::string_view text, uint64_t, uint64_t, std::string* into) {
   *into = text;
@@ -57,8 +58,10 @@ bool read(std::string_view text, uint64_t, uint64_t, std::vector<std::string>* i
   return true;
 }
 bool read(std::string_view text, uint64_t least, uint64_t most, std::unsigned_integral auto* into) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *into);
-  return error == std::errc() && end == text.data() + text.size() && *into >= least && *into <= most;
+  const auto value = read_integer(text);
+  if (!value || *value < least || *value > std::min(most, most_of(into))) return false;
+  *into = static_cast<std::decay_t<decltype(*into)>>(*value);
+  return true;
 }
 template <class T>
 bool read(std::string_view text, uint64_t least, uint64_t most, std::optional<T>* into) {
@@ -119,31 +122,33 @@ Argument* Argument::needs(const Argument* other) {
 
 Status Argument::take(std::string_view text) {
   given_ = true;
-  if (!has_value()) {
+  if (!has_value() && text.empty()) {
     *std::get<bool*>(target_) = true;
     return {};
   }
   const std::vector<std::string> choices = usage_.choices();
   const std::string_view kind = std::visit([](const auto* value) { return kind_of(value); }, target_);
-  const bool is_choice = choices.empty() || std::holds_alternative<bool*>(target_) ||  // true and false, too
+  const bool is_unset = text.empty() && usage_.preset.empty() && !usage_.positional;  // as if the flag were omitted
+  const bool is_choice = choices.empty() || is_unset ||
+                         std::holds_alternative<bool*>(target_) ||  // true and false, too
                          std::ranges::find(choices, text) != choices.end();
   if (is_choice && std::visit([&](auto* into) { return read(text, least_, most_, into); }, target_)) return {};
-  std::string wanted = kind == "N" ? "a whole number" : "on or off";
+  std::string wanted = kind == "N" ? "an integer" : "on or off";
   if (!choices.empty())
     wanted = choices_in_words(usage_.value);
   else if (kind == "N")
     wanted += " from " + std::to_string(least_) + " to " +
               std::to_string(std::visit([&](const auto* into) { return std::min(most_, most_of(into)); }, target_));
-  return fail(Errc::config, name() + " is '" + std::string(text) + "': it can be " + wanted);
+  return fail(Errc::config, name() + " is '" + std::string(text) + "': expected " + wanted);
 }
 
 Status Argument::check() const {
-  if (usage_.required && !given_) return fail(Errc::config, name() + " is missing");
+  if (usage_.required && !given_) return fail(Errc::config, name() + " is required");
   if (!given_) return {};
   for (const Argument* other : excluded_)
-    if (other->given_) return fail(Errc::config, name() + " and " + other->name() + " do not go together");
+    if (other->given_) return fail(Errc::config, name() + " and " + other->name() + " cannot be used together");
   for (const Argument* other : needed_)
-    if (!other->given_) return fail(Errc::config, name() + " is nothing without " + other->name());
+    if (!other->given_) return fail(Errc::config, name() + " requires " + other->name());
   return {};
 }
 
@@ -202,12 +207,9 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
     const std::string problem = "unknown flag " + std::string(name);
     return meant.empty() ? fail(Errc::config, problem) : fail(with_advice(Errc::config, problem, meant));
   }
-  if (!argument->has_value()) {
-    if (name_size != word.size()) return fail(Errc::config, std::string(name) + " takes no value");
-    return argument->take("");
-  }
+  if (!argument->has_value() && name_size == word.size()) return argument->take("");
   if (name_size != word.size()) return argument->take(word.substr(name_size + (word[name_size] == '=' ? 1 : 0)));
-  if (words.empty()) return fail(Errc::config, std::string(name) + " wants a value: " + argument->usage().value);
+  if (words.empty()) return fail(Errc::config, std::string(name) + " requires a value: " + argument->usage().value);
   const std::string_view value = words.front();
   words = words.subspan(1);
   return argument->take(value);
@@ -216,7 +218,7 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
 Status Verb::take_positional(std::string_view word) {
   for (const auto& argument : arguments_)
     if (argument->usage().positional && (!argument->is_given() || argument->takes_many())) return argument->take(word);
-  return fail(Errc::config, "more arguments than " + synopsis(usage()) + " has");
+  return fail(Errc::config, "too many arguments for " + synopsis(usage()));
 }
 
 VerbUsage Verb::usage() const {
@@ -224,7 +226,7 @@ VerbUsage Verb::usage() const {
   for (const bool positional : {true, false})
     for (const auto& argument : arguments_)
       if (argument->usage().positional == positional) usage.arguments.push_back(argument->usage());
-  usage.arguments.push_back({{"-h", "--help"}, "", "this text", "", "Flags"});
+  usage.arguments.push_back({{"-h", "--help"}, "", "show this help", "", "Flags"});
   return usage;
 }
 

@@ -349,7 +349,7 @@ def import_names_bad_rows():
         outcome = done(ringlet("import", "cli_bad.t", folder / "x.csv", *CQL, "--max-errors", 4))
         for line in (3, 4, 5, 6):
             assert f"line {line}: " in outcome.err, outcome
-        assert "4 rows were refused" in outcome.out, outcome
+        assert "4 rows were rejected" in outcome.out, outcome
         assert sorted(row["k"] for row in done(cql("SELECT k FROM cli_bad.t", "--json")).rows()) == [1, 6]
         (folder / "y.csv").write_text("k,nope\n1,1\n")
         refused(ringlet("import", "cli_bad.t", folder / "y.csv", *CQL), "nope")

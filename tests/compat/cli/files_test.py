@@ -221,7 +221,7 @@ def files_that_are_refused():
         is_refused(b"id,name,\n1,a,lost\n", "line 2", "field 3", "'lost'")
         is_refused(b"id,name\n1,a,lost\n", "line 2", "3 fields")
         is_refused(b"id,nope\n1,a\n", "'nope'", "id, name")
-        is_refused(b"PK\x03\x04" + bytes(100), "workbook", "CSV")
+        is_refused(b"PK\x03\x04" + bytes(100), "spreadsheet", "CSV")
         is_refused(b"\x1f\x8b" + bytes(100), "gunzip")
         assert ringlet("import", "cli_refused.t", file, *CQL, "--delimiter", "ab").code == 2
         assert ringlet("import", "cli_refused.t", file, *CQL, "--encoding", "klingon").code == 2

@@ -49,7 +49,7 @@ def wrong_settings():
     """Settings that make no sense are one line that names them, and exit code 2."""
     with Folder() as folder:
         for words, *flags in (("8M", "--memory", "8M"), ("more than the", "--memory", "900G"), ("--cql-port", "--cql-port", "seventy"),
-                              ("it can be group or periodic", "--log-mode", "fast"),
+                              ("expected group or periodic", "--log-mode", "fast"),
                               ("--cql-port and --peer-port are both 9042", "--peer-port", "9042"),
                               ("--http-port and --peer-port are both 8080", "--peer-port", "8080"),
                               ("--tombstone-failure-threshold", "--tombstone-failure-threshold", "10"), ("0.0.0.0", "--listen", "0.0.0.0")):

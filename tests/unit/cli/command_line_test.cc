@@ -67,14 +67,14 @@ TEST_SUITE("the command line") {
     CHECK_EQ(out, "x");
   }
   TEST_CASE("what is wrong is one sentence that names the flag") {
-    CHECK_EQ(Loader().parse({}), "TABLE is missing");
+    CHECK_EQ(Loader().parse({}), "TABLE is required");
     CHECK_EQ(Loader().parse({"t", "--prot", "1"}), "unknown flag --prot: did you mean --port?");
-    CHECK_EQ(Loader().parse({"t", "--port"}), "--port wants a value: N");
-    CHECK_EQ(Loader().parse({"t", "--port", "0"}), "--port is '0': it can be a whole number from 1 to 60000");
-    CHECK_EQ(Loader().parse({"t", "--port", "66000"}), "--port is '66000': it can be a whole number from 1 to 60000");
-    CHECK_EQ(Loader().parse({"t", "--mode", "fast"}), "--mode is 'fast': it can be group or periodic");
-    CHECK_EQ(Loader().parse({"t", "--json=1"}), "--json takes no value");
-    CHECK_EQ(Loader().parse({"a", "b", "c"}), "more arguments than ringlet load TABLE [FILE] [FLAGS] has");
+    CHECK_EQ(Loader().parse({"t", "--port"}), "--port requires a value: N");
+    CHECK_EQ(Loader().parse({"t", "--port", "0"}), "--port is '0': expected an integer from 1 to 60000");
+    CHECK_EQ(Loader().parse({"t", "--port", "66000"}), "--port is '66000': expected an integer from 1 to 60000");
+    CHECK_EQ(Loader().parse({"t", "--mode", "fast"}), "--mode is 'fast': expected group or periodic");
+    CHECK_EQ(Loader().parse({"t", "--json=perhaps"}), "--json is 'perhaps': expected on or off");
+    CHECK_EQ(Loader().parse({"a", "b", "c"}), "too many arguments for ringlet load TABLE [FILE] [FLAGS]");
   }
   TEST_CASE("what is on or off may be true or false as well, as in a configuration file") {
     bool telemetry = true;
@@ -87,7 +87,7 @@ TEST_SUITE("the command line") {
       CHECK_EQ(telemetry, is_on);
     }
     const std::string_view wrong[] = {"--telemetry=perhaps"};
-    CHECK_EQ(verb.parse(wrong).error().detail, "--telemetry is 'perhaps': it can be on or off");
+    CHECK_EQ(verb.parse(wrong).error().detail, "--telemetry is 'perhaps': expected on or off");
   }
   TEST_CASE("flags may need or exclude each other") {
     Verb verb("restore", "bring back");
@@ -96,8 +96,8 @@ TEST_SUITE("the command line") {
     verb.add_flag("--incomplete", incomplete, "")->needs(with_backups);
     verb.add_flag("--replace", replace, "")->excludes(with_backups);
     const std::string_view alone[] = {"--incomplete"}, both[] = {"--with-backups", "--replace"};
-    CHECK_EQ(verb.parse(alone).error().detail, "--incomplete is nothing without --with-backups");
-    CHECK_EQ(verb.parse(both).error().detail, "--replace and --with-backups do not go together");
+    CHECK_EQ(verb.parse(alone).error().detail, "--incomplete requires --with-backups");
+    CHECK_EQ(verb.parse(both).error().detail, "--replace and --with-backups cannot be used together");
   }
 }
 

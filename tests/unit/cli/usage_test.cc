@@ -18,7 +18,7 @@ TEST_SUITE("usage") {
   TEST_CASE("help shows how a command is called, its flags, what they are when left out, and examples") {
     const std::string text = help_text(small().verbs[0], 80);
     for (const char* part : {"ringlet read: read a file", "Usage: ringlet read FILE [FLAGS]", "-m, --mode fast|safe",
-                             "how it's read (safe)", "ringlet read x\n      reads x"})
+                             "how it's read (default: safe)", "ringlet read x\n      reads x"})
       CHECK_MESSAGE(text.contains(part), text);
   }
   TEST_CASE("text is wrapped at blanks to the width of the terminal") {
