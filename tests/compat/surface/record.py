@@ -1,0 +1,325 @@
+#!/usr/bin/env python3
+"""record.py BINARY: prints the public surface of a ringlet binary, one entry per line, sorted.
+
+To add a release:  tests/compat/surface/record.py "$(tests/compat/releases/build.sh NAME)" >tests/compat/surface/NAME.txt
+
+The same probes run against every release. They read its help, then work through a scenario on temporary loopback nodes. A probe that a
+release does not support records nothing. Entries hold only what programs rely on, never messages, and nothing that varies between runs.
+"""
+
+import contextlib
+import http.client
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from free_port import free_port  # noqa: E402
+
+# JSON fields whose values are recorded too: enumerations, and echoes that show that a request's field took effect.
+VALUES = {"state", "kind", "type", "change", "target", "table", "into", "deleted", "on", "auto_hours", "bytes_per_second",
+          "flash_write_budget", "every_seconds", "keep_bytes", "keep_seconds", "to_table", "vouched", "step_seconds"}
+# JSON whose presence depends on the machine or on timing.
+VOLATILE = re.compile(r"findings\[\]\.action\.|tasks\[\]|waiting_since_ms|trouble_since_ms|behind\[\]|flash_days\[\]|\.series\.\w+\[\]"
+                      r"|uplinks\[\]\.state = |rollups\[\]\.state = |nodes\[\]\.progress")
+# Paths that the binary assembles at run time, so that they are not among its strings.
+PATHS = ["/", "/metrics", "/healthz", "/readyz", "/api/v1/traces/0",
+         *(f"/api/v1/{work}" for work in ("flush", "compact", "cleanup", "scrub", "upgrade", "verify", "timestamps", "repair"))]
+FLAG_VALUES = [*(f"--compaction {word}" for word in "on off true false 1 0 yes no TRUE Off y n t f enable disable 2 -1 ''".split()),
+               "--telemetry=1", "--telemetry=off", "--shards +1", "--shards 0x1", "--shards ''",
+               "--incremental-backups ''", "--incremental-backups on", "--log-mode periodic"]
+TOML_VALUES = ["compaction = false", "compaction = 0", "telemetry = 1", 'telemetry = "off"', "shards = 1", "shards = 1.0",
+               'incremental-backups = ""', 'incremental-backups = "on"']
+SCHEMA = """
+CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+CREATE KEYSPACE list WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
+CREATE TYPE k.u (a int, b text);
+CREATE TABLE list.t (id int PRIMARY KEY);
+CREATE TABLE k.t (id int, ts timestamp, v double, PRIMARY KEY (id, ts));
+CREATE TABLE k.sink (id int, ts timestamp, v double, PRIMARY KEY (id, ts));
+CREATE TABLE k.prices (id int, ts timestamp, v double, PRIMARY KEY (id, ts));
+CREATE TABLE k.types (id int PRIMARY KEY, a ascii, b bigint, bl blob, bo boolean, d date, de decimal, db double, du duration, f float,
+  i inet, te text, ti time, ts timestamp, u uuid, vi varint, l list<text>, s set<int>, m map<text, double>, tp tuple<int, text>, ud frozen<u>);
+INSERT INTO k.types (id, a, b, bl, bo, d, de, db, du, f, i, te, ti, ts, u, vi, l, s, m, tp, ud) VALUES (1, 'a', -5, 0xff00, true,
+  '2026-01-02', 1.50, 1e20, 1h30m, 0.1, '::1', 'a "b", c', '10:00:01.5', '2026-01-02 03:04:05.678Z', 50554d6e-29bb-11e5-b345-feff819cdc9f,
+  123456789012345678901234, ['a''b'], {1, 2}, {'x': 0.5}, (1, 't'), {a: 1, b: 'z'});
+INSERT INTO k.types (id, te) VALUES (2, '');
+"""
+
+
+def json_entries(value, path=""):
+    """Each field with its type. A null has no type, since the field may hold a value in another run."""
+    if isinstance(value, dict):
+        yield f"{path or '.'}: object"
+        for name, member in value.items():
+            yield from json_entries(member, f"{path}.{name}")
+            if name in VALUES and isinstance(member, (str, int)):
+                yield f"{path}.{name} = {json.dumps(member)}"
+    elif isinstance(value, list):
+        yield f"{path}: list"
+        for item in value:
+            yield from json_entries(item, path + "[]") if isinstance(item, dict) else ()
+    elif value is None:
+        yield path or "."
+    else:
+        yield f"{path}: {'boolean' if isinstance(value, bool) else 'string' if isinstance(value, str) else 'number'}"
+
+
+def until(what, condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out waiting until {what}"
+        time.sleep(0.05)
+
+
+class Recorder:
+    def __init__(self, binary, folder):
+        self.binary, self.folder = str(pathlib.Path(binary).resolve()), folder
+        self.entries, self.flags = set(), {}
+        self.cql_port, self.http_port, self.peer_port = free_port(), free_port(), free_port()
+
+    def run(self, *arguments):
+        return subprocess.run([self.binary, *map(str, arguments)], capture_output=True, text=True, timeout=120, cwd=self.folder,
+                              stdin=subprocess.DEVNULL, check=False)
+
+    def add_json(self, source, value):
+        self.entries |= {f"json {source} {entry}" for entry in json_entries(value) if not VOLATILE.search(entry)}
+
+    def read_help(self):
+        """Understands the help of 49c4b78, which a library printed, and that of later releases."""
+        for command in sorted(set(re.findall(r"^  ([a-z]+)  +\S", self.run("--help").stdout, re.MULTILINE))):
+            self.entries.add(f"command {command}")
+            self.flags[command] = set()
+            text = self.run(command, "--help").stdout.partition("\nExamples:")[0]
+            for names, value in re.findall(r"^  (-[\w-]+(?:, ?-[\w-]+)*)( (?!Excludes|Needs)\S+)?", text, re.MULTILINE):
+                for name in re.split(", ?", names):
+                    self.flags[command].add(name)
+                    self.entries.add(f"flag {command} {name}{' VALUE' if value else ''}")
+                    self.entries |= {f"choice {command} {name} {word}" for word in value.strip().split("|") if "|" in value}
+            for choices in re.findall(r"\{([a-z,]+)\}", text) + re.findall(r"[a-z-]+(?:\|[a-z-]+)+", re.search("Usage:.*", text)[0]):
+                self.entries |= {f"action {command} {word}" for word in re.split("[,|]", choices)}
+            positionals = re.search(r"^(?:Positionals|Arguments):\n(.*?)\n\n", text, re.MULTILINE | re.DOTALL)
+            count = len(re.findall(r"^  \S", positionals[1], re.MULTILINE)) if positionals else 0
+            self.entries |= {f"argument {command} {place + 1}" for place in range(count)}
+
+    def read_settings(self):
+        """Without --data no node starts, and the complaint about --data shows that everything else was accepted."""
+        def complaint(toml):
+            (self.folder / "probe.toml").write_text(toml + "\n")
+            return self.run("serve", "--config", "probe.toml").stderr
+
+        assert "unknown setting" in complaint("nonsense = []") and "--data" in complaint("")
+        self.entries |= {f"setting {flag[2:]}" for flag in self.flags["serve"] if flag.startswith("--")
+                         and "unknown setting" not in complaint(f"{flag[2:]} = []")}
+        self.entries |= {f"setting guardrails.{name}" for name in re.findall(r"^#(\w+_\w+) = ", self.run("config").stdout, re.MULTILINE)}
+        self.entries |= {f"accepts setting {line}" for line in TOML_VALUES if "--data" in complaint(line)}
+        self.entries |= {f"accepts serve {flags}" for flags in FLAG_VALUES if "--data" in self.run("serve", *shlex.split(flags)).stderr}
+
+    def command(self, line, output=False, shown=None):
+        """Runs a client command against the node. Records its exit code, the fields of its JSON and, if asked, its output."""
+        words = shlex.split(line)
+        known = self.flags.get(words[0])
+        if known is None or any(word.startswith("--") and word.partition("=")[0] not in known for word in words):
+            return None
+        ports = [word for flag, port in (("--port", self.cql_port), ("--http-port", self.http_port)) if flag in known for word in (flag, port)]
+        result = self.run(*words, *ports)
+        name = f"`{shown or line}`"
+        self.entries.add(f"exit {name} {result.returncode}")
+        if output:
+            self.entries.add(f"output {name} {json.dumps(result.stdout)}")
+        elif "--json" in line and result.stdout:
+            try:
+                values = [json.loads(result.stdout)]
+            except json.JSONDecodeError:
+                values = [json.loads(row) for row in result.stdout.splitlines()]
+            for value in values:
+                self.add_json(name, value)
+        return result.stdout
+
+    def fetch(self, method, path, body=None):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=120)) as connection:
+            connection.request(method, path, body)
+            response = connection.getresponse()
+            return response, response.read()
+
+    def get(self, path):
+        return json.loads(self.fetch("GET", path)[1])
+
+    def request(self, method, path, body=None, shown=None):
+        if f"route {method} {(shown or path).partition('?')[0]}" not in self.entries:
+            return None
+        text = None if body is None else json.dumps(body, separators=(",", ":"))
+        response, content = self.fetch(method, path, text)
+        name = f"`{method} {shown or path}{' ' + text if text else ''}`".replace(f":{self.cql_port}", ":PORT")
+        self.entries.add(f"status {name} {response.status}")
+        self.add_json(name, json.loads(content))
+        return json.loads(content)
+
+    def read_routes(self):
+        """A method that no route has is rejected with the list of those that the path has."""
+        strings = {path.decode() for path in re.findall(rb"/api/v1/[a-z/]+[a-z]", pathlib.Path(self.binary).read_bytes())}
+        for path in sorted(strings | set(PATHS)):
+            allowed = self.fetch("OPTIONS", path)[0].getheader("Allow", "")
+            self.entries |= {f"route {method} {path}" for method in allowed.split(", ") if method}
+        if "route GET /api/v1/reference" in self.entries:
+            reference = self.get("/api/v1/reference")
+            self.entries |= {f"metric {metric['name']} {metric['type']}" for metric in reference["metrics"]}
+            for route in reference["routes"]:
+                self.entries |= {f"input {route['method']} {route['path']} {i['name']}" for i in route["parameters"] + route["fields"]}
+
+    def read_metrics(self):
+        text = self.fetch("GET", "/metrics")[1].decode()
+        self.entries |= {f"metric {name} {kind}" for name, kind in re.findall(r"^# TYPE (\S+) (\S+)", text, re.MULTILINE)}
+        for name, labels in re.findall(r"^(\w+)\{(.*)\} ", text, re.MULTILINE):
+            for label, value in re.findall(r'(\w+)="([^"]*)"', labels):
+                self.entries.add(f"label {name} {label}" + (f" = {value}" if label in ("kind", "error", "to", "cause", "code", "le") else ""))
+
+    @contextlib.contextmanager
+    def node(self, data, *flags):
+        ports = ["--cql-port", self.cql_port, "--http-port", self.http_port, "--peer-port", self.peer_port]
+        command = [self.binary, "serve", "--data", data, "--shards", 1, "--memory", "64M", "--telemetry", "off", *ports, *flags]
+        streams = {name: self.folder / f"{data}.{name}" for name in ("stdout", "stderr")}
+        with streams["stdout"].open("w") as out, streams["stderr"].open("w") as err:
+            process = subprocess.Popen(list(map(str, command)), stdout=out, stderr=err, cwd=self.folder)
+        try:
+            until("the node is ready", lambda: process.poll() is not None or any("CQL on" in s.read_text() for s in streams.values()))
+            assert process.poll() is None, streams["stderr"].read_text()
+            yield
+            process.terminate()
+            self.entries.add(f"exit `serve` on SIGTERM {process.wait(60)}")
+            self.entries |= {f"ready line on {name} has '{phrase}'" for name, stream in streams.items()
+                             for phrase in ("serves CQL on", "and its page on http://", "is ready: CQL on", "console on http://")
+                             if phrase in stream.read_text()}
+        finally:
+            process.kill()
+            process.wait()
+
+    def use_data(self):
+        (self.folder / "schema.cql").write_text(SCHEMA)
+        (self.folder / "rows.csv").write_text("id,ts,v\n1,2026-01-02T03:04:05Z,1.5\n2,1767323045000,\n")
+        (self.folder / "bad.csv").write_text("id,ts,v\nx,2026-01-02T03:04:05Z,1\n")
+        for line in ("cql -f schema.cql", "import k.t rows.csv --json", "import k.t bad.csv", "import k.t bad.csv --max-errors 1 --json",
+                     "import k.t missing.csv", "import k rows.csv", "export k.t out.csv --json", "export k.missing -", "export k -",
+                     "cql -e nonsense", "status a b c", "flush k.missing", "compact --rate 1x"):
+            self.command(line)
+        for line in ("export k.types -", "export k.t -", "cql --json -e 'SELECT * FROM k.types'", "cql -e 'SELECT * FROM k.t'",
+                     "cql --format csv -e 'SELECT * FROM k.t'", "cql --json=true -e 'SELECT id FROM k.t'",
+                     "cql --json -e 'CONSISTENCY QUORUM; PAGING 1; EXPAND ON; SELECT id FROM k.t'", "cql --json -k K -e 'SELECT id FROM t'",
+                     "cql --json -k '\"k\"' -e 'SELECT id FROM t'", "cql --json -e 'EXPAND no; PAGING 0;'", "tables --names"):
+            self.if_accepted(line, output=True)
+        for body in ({"text": "SELECT * FROM t", "keyspace": "k", "consistency": "QUORUM", "page_size": 1, "trace": True},
+                     {"text": "USE k"}, {"text": "CREATE TABLE list.more (id int PRIMARY KEY)"}, {"text": "nonsense"}):
+            trace = (self.request("POST", "/api/v1/query", body) or {}).get("trace")
+            if trace:
+                path = f"/api/v1/traces/{trace['id']}"
+                until("the trace is stored", lambda path=path: b"timeUnixNano" in self.fetch("GET", path)[1])
+                self.request("GET", path, shown="/api/v1/traces/0")
+
+    def if_accepted(self, line, output=False):
+        """For forms that some release rejects: a rejection is not part of its surface."""
+        before = set(self.entries)
+        self.command(line, output)
+        if f"exit `{line}` 0" not in self.entries:
+            self.entries = before
+
+    def maintain(self):
+        table = {"keyspace": "k", "table": "t"}
+        self.request("POST", "/api/v1/clock", {"trusted": True})
+        self.request("POST", "/api/v1/backups", {"on": True})
+        for work in ("flush", "compact", "cleanup", "scrub", "upgrade", "verify", "timestamps", "repair"):
+            self.request("POST", f"/api/v1/{work}", table)
+            self.command(f"{work} k.t --json")
+        for line in ("upgrade k.t --all --json", "upgradesstables k.t --all --json", "compact --rate 8M --json", "compact --cancel --json",
+                     "snapshot k.t --name one --json", "snapshot k.t --name one", "snapshot --list --json", "restore one k.t --json",
+                     "restore one k.t --as k.copy --with-backups --json", "restore missing", "snapshot --auto-hours 2 --json",
+                     "lake export data/snapshots/one --out lake --json", "sstable export data/snapshots/one --out files --json",
+                     "sstable import files/k/t --table k.sink --json", "backup --json", "backup flush --json"):
+            self.command(line)
+        for size in ("65536k", "67108864", "64MiB", "1g"):
+            self.if_accepted(f"compact --rate {size} --json")
+        self.command("snapshot --names", output=True)
+        self.if_accepted("snapshot list --name of-list")
+        for method, path, body in (
+                ("POST", "flush", None), ("POST", "flush", {"table": "t"}), ("POST", "flush", {"keyspace": "missing"}),
+                ("POST", "upgrade", {**table, "all": True}), ("POST", "compaction", {"cancel": True}),
+                ("POST", "compaction", {"bytes_per_second": 1000000, "flash_write_budget": 1}),
+                ("POST", "snapshots", {"name": "two", **table}), ("POST", "snapshots", {"name": "two"}), ("POST", "snapshots", {"auto_hours": 3}),
+                ("POST", "restore", {"name": "two", **table, "as": {"keyspace": "k", "table": "other"}, "backups": True, "incomplete": True,
+                                     "undo_losses": True}),
+                ("POST", "restore", {"name": "missing"}), ("POST", "certificates", {"action": "reload"}),
+                ("POST", "firmware", {"action": "keep"}), ("POST", "invitations", {"uses": 2, "hours": 1})):
+            self.request(method, f"/api/v1/{path}", body)
+
+    def monitor(self):
+        """The write budget is exceeded by now, so that there is a health finding."""
+        for path in ("status", "health", "tables", "compaction", "snapshots",
+                     "restore", "backups", "history?step=12&last=1", "log?after=0&level=info", "clock", "certificates", "firmware", "ring",
+                     "session"):
+            self.request("GET", f"/api/v1/{path}")
+        for path in ("/healthz", "/readyz"):
+            self.request("GET", path)
+        for command in ("status", "tables", "ring", "log", "clock", "cert"):
+            self.command(f"{command} --json")
+        self.read_metrics()
+        for pattern in ("sstables/*/*.sst", "commitlog/*.log"):
+            files = sorted((self.folder / "data").glob(pattern), key=lambda file: -file.stat().st_size if "sst" in pattern else file.name)
+            self.command(f"inspect {files[0]} --json", shown=f"inspect {pattern} --json")
+        self.request("DELETE", "/api/v1/backups", {"before": "two"})
+        self.request("DELETE", "/api/v1/snapshots", {"name": "two"})
+        for line in ("backup clear --json", "snapshot --delete one --json", "backup off --json", "compact --flash-write-budget 0 --json"):
+            self.command(line)
+
+    def use_later_features(self):
+        """Table search, uplinks, roll-ups, data sets and rings, which 49c4b78 does not have."""
+        table = {"keyspace": "k", "table": "t"}
+        self.request("GET", "/api/v1/tables?find=k.t&sort=name&backwards=1&from=1&count=1")
+        self.request("POST", "/api/v1/uplinks", {"name": "up", "to": [{"host": "127.0.0.1", "port": self.cql_port}], "keep_bytes": 1 << 26,
+                                                 "tables": [{**table, "to_table": "sink"}], "keep_seconds": 7200, "bytes_per_second": 99999})
+        self.request("POST", "/api/v1/uplinks", {"name": "up", "paused": True})
+        self.request("GET", "/api/v1/uplinks/refused?name=up")
+        self.request("POST", "/api/v1/rollups", {**table, "every_seconds": 30, "keep": ["max"], "columns": ["v"]})
+        until("the roll-up is listed", lambda: self.get("/api/v1/rollups")["rollups"])
+        self.command(f"compare k.t --with 127.0.0.1:{self.cql_port} --json", shown="compare k.t --with HOST --json")
+        for line in ("uplink --json", "rollup --json", "dataset build k.prices --schema schema.cql --from rows.csv --out set --json",
+                     "dataset load k.prices set --switch --json", "dataset status --json"):
+            self.command(line)
+        self.read_metrics()
+        self.request("DELETE", "/api/v1/uplinks", {"name": "up"})
+        self.request("DELETE", "/api/v1/rollups", {"keyspace": "k", "table": "t_30s"})
+        token = self.command("invite")
+        if re.fullmatch(r"\S+\n", token):
+            self.entries.add("output `invite` is one word on one line")
+        with self.node("second", "--listen", "127.0.0.2", "--join", f"127.0.0.1:{self.peer_port}", "--token", token.strip()):
+            until("both nodes are up", lambda: [node["state"] for node in self.get("/api/v1/ring")["nodes"]] == ["up", "up"])
+            self.request("GET", "/api/v1/ring")
+            self.request("POST", "/api/v1/snapshots", {"name": "ring", **table})
+            self.read_metrics()
+
+
+def record(binary):
+    with tempfile.TemporaryDirectory(prefix="ringlet-") as folder:
+        recorder = Recorder(binary, pathlib.Path(folder))
+        recorder.read_help()
+        recorder.read_settings()
+        for line in ("--version", "--help", "nonsense", "status --nonsense", "serve", "inspect missing"):
+            recorder.entries.add(f"exit `{line}` {recorder.run(*line.split()).returncode}")
+        recorder.command("status", shown="status, with no node running")
+        with recorder.node("data"):
+            recorder.read_routes()
+            recorder.use_data()
+            recorder.maintain()
+            recorder.monitor()
+            if "invite" in recorder.flags:
+                recorder.use_later_features()
+        return recorder.entries
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    print("\n".join(sorted(record(sys.argv[1]))))

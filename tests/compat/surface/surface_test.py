@@ -1,0 +1,169 @@
+"""The public surface: what releases offered still works, and the reference pages match the program. Needs only the new binary."""
+
+import http.client
+import http.server
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import threading
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+from record import record  # noqa: E402
+from suite import BINARY, ROOT, Folder, Node, Skip, done, refused, ringlet, run_all, test  # noqa: E402
+
+MIGRATION_MARK = "MIGRATED-FROM-49c4b78"
+ADDRESS = "192.0.2.7"  # of the loopback interface in a private network namespace
+
+
+def lines_of(path):
+    return [line for line in path.read_text().splitlines() if line and not line.startswith("#")]
+
+
+@test
+def releases():
+    """Every command, flag, setting, exit code, JSON field, route and metric of every release is still there."""
+    surface = record(BINARY)
+    # A field that was null in a release's run may have a value now.
+    surface |= {re.sub(r": [a-z]+$", "", entry) for entry in surface if entry.startswith("json ")}
+    surface |= set(lines_of(HERE / "conflicts.txt"))
+    missing = [f"{release}: {entry}" for release, _ in map(str.split, lines_of(HERE.parent / "releases/releases.txt"))
+               for entry in lines_of(HERE / f"{release}.txt") if entry not in surface]
+    assert not missing, f"{len(missing)} entries of a release's public surface are gone; restore them:\n  " + "\n  ".join(missing[:40])
+
+
+@test
+def older_nodes():
+    """Client commands read the recorded responses of nodes of earlier releases, and say so when such a node lacks a route."""
+    for release, headline in (("49c4b78", "without health checks"), ("c8fff28", "The node is healthy.")):
+        responses = json.loads((HERE / f"{release}.responses.json").read_text())
+
+        class OldNode(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def do_GET(self, responses=responses):
+                self.send_response_only(200 if self.path in responses else 404)
+                self.end_headers()
+                self.wfile.write(json.dumps(responses.get(self.path, {"error": "there is nothing at this path"})).encode())
+
+        with http.server.HTTPServer(("127.0.0.1", 0), OldNode) as server:
+            threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+            port = ("--http-port", server.server_port)
+            status = done(ringlet("status", *port)).out
+            assert headline in status and responses["/api/v1/status"]["node"]["host_id"] in status, status
+            for command in ("tables", "snapshot --list", "backup"):
+                done(ringlet(*command.split(), *port))
+            refused(ringlet("ring", *port), "older release", "GET /api/v1/ring")
+            server.shutdown()
+
+
+def check_reference(*flags):
+    return subprocess.run([ROOT / "toolchains/reference.py", "--check", *flags, BINARY], capture_output=True, text=True, check=False)
+
+
+@test
+def reference_is_current():
+    """The generated pages of the manual match the binary."""
+    checked = check_reference()
+    assert checked.returncode == 0, checked.stdout + checked.stderr
+
+
+@test
+def stale_reference_is_noticed():
+    """A page that differs from the binary fails the check, which names the page and the command that regenerates it."""
+    with Folder() as folder:
+        shutil.copytree(ROOT / "web/docs", folder / "docs")
+        page = folder / "docs/metrics.md"
+        page.write_text(page.read_text().replace("ringlet_peer_up", "ringlet_peer_down"))
+        checked = check_reference("--docs", folder / "docs")
+        assert checked.returncode == 1 and re.search(r"metrics\.md is stale.*toolchains/reference\.py", checked.stdout), checked
+
+
+@test
+def inputs_are_documented():
+    """Every query parameter and body field that a handler reads is named on the page of the HTTP API."""
+    page = (ROOT / "web/docs/http-api.md").read_text()
+    reads = r'(?:\b(?:string_of|flag_of|count_of|number_of|text_of|words_of|asks_for)\([\w.*]+, |\bparameter\(|\bjson\.(?:value|find|contains)\()"(\w+)"'
+    names = {name for source in (ROOT / "net/admin").glob("*.cc") for name in re.findall(reads, source.read_text())}
+    assert {"page_size", "undo_losses", "after"} <= names, "the pattern finds no inputs"
+    assert not (undocumented := sorted(name for name in names if f"`{name}`" not in page)), undocumented
+
+
+def in_private_network(function):
+    """Runs the test again in a network namespace of its own, where ADDRESS exists and every port is free."""
+    def run():
+        if os.environ.get("RINGLET_OWN_NETWORK"):
+            return function()
+        unshare = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
+        if not shutil.which("ip") or subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
+            raise Skip("this machine does not allow a network namespace with iptables")
+        prepare = f'ip link set lo up && ip address add {ADDRESS}/32 dev lo && exec "$@"'
+        inner = subprocess.run([*unshare, "sh", "-c", prepare, "sh", sys.executable, __file__, function.__name__],
+                               env={**os.environ, "RINGLET_OWN_NETWORK": "1"}, capture_output=True, text=True, check=False)
+        assert inner.returncode == 0 and "1 passed" in inner.stdout, inner.stdout + inner.stderr
+        return None
+
+    run.__name__, run.__doc__ = function.__name__, function.__doc__
+    return run
+
+
+def status_of(host, node, route):
+    method, path = route.split()
+    connection = http.client.HTTPConnection(host, node.http_port, timeout=60)
+    try:
+        connection.request(method, path)
+        return connection.getresponse().status
+    except ConnectionRefusedError:
+        return None
+    finally:
+        connection.close()
+
+
+@test
+@in_private_network
+def insecure_listen():
+    """--insecure-listen serves 49c4b78's GET routes on --listen, its other routes only after a migration, and everything on loopback."""
+    old = [entry[6:] for entry in lines_of(HERE / "49c4b78.txt") if re.match("route (GET|POST|DELETE) ", entry)]
+    reading, changing = [route for route in old if route.startswith("GET")], [route for route in old if not route.startswith("GET")]
+    newer = ["POST /api/v1/query", "GET /api/v1/log", "POST /api/v1/invitations", "POST /api/v1/ring", "POST /api/v1/claim",
+             "GET /api/v1/uplinks", "POST /api/v1/firmware", "POST /api/v1/datasets"]
+    assert "GET /metrics" in reading and "POST /api/v1/restore" in changing
+    insecure = ("--insecure-listen", "i-accept-the-risk", "--advertise", ADDRESS)
+    for listen in (ADDRESS, "0.0.0.0"):
+        with Folder() as folder:
+            for migrated in (False,):
+                with Node(folder / "data", "--listen", listen, *insecure) as node:
+                    assert {status_of(ADDRESS, node, route) for route in reading} == {200}
+                    for route in changing:
+                        assert (status_of(ADDRESS, node, route) == 403) != migrated, (route, migrated)
+                    assert {status_of(ADDRESS, node, route) for route in newer} == {403}
+                    assert not {403, None} & {status_of("127.0.0.1", node, route) for route in old + newer}
+                (folder / "data" / MIGRATION_MARK).touch()
+    with Folder() as folder:
+        for flags in (("--http-listen", "127.0.0.1", *insecure), ()):
+            with Node(folder / "data", "--listen", ADDRESS, *flags) as node:
+                assert status_of(ADDRESS, node, "GET /metrics") is None, flags
+
+
+@test
+@in_private_network
+def occupied_ports():
+    """As in 49c4b78, CQL or HTTP can use port 7000; with --insecure-listen, the HTTP port needs only one of its two addresses."""
+    with Folder() as folder:
+        for port in ("port", "http_port"):
+            node = Node(folder / "data")
+            setattr(node, port, 7000)
+            with node:
+                assert json.loads(done(node.cql("SELECT key FROM system.local", "--json")).out) == {"key": "local"}
+        node = Node(folder / "other", "--listen", ADDRESS, "--insecure-listen", "i-accept-the-risk")
+        with socket.create_server((ADDRESS, node.http_port)), node:
+            assert "open only on 127.0.0.1" in done(ringlet("log", "--http-port", node.http_port)).out
+
+
+if __name__ == "__main__":
+    run_all()
