@@ -114,6 +114,10 @@ Result<BackupRun> decode_backup_run(BytesView bytes, const std::string& path) {
     if (!found) break;
     const auto kind = static_cast<Kind>(found->kind);
     auto event = decode_event(kind, found->payload);
+    if (!event && kind == Kind::schema) {
+      const Error why = decode_schema(found->payload).error();
+      if (why.code == Errc::invalid) return fail(why.code, path + ": " + why.detail);  // of another version
+    }
     if (!event || (kind == Kind::begins) != run.records.empty()) return reader.damaged();
     run.records.push_back({Timestamp{static_cast<int64_t>(found->number)}, *std::move(event)});
   }

@@ -84,14 +84,16 @@ Result<SnapshotManifest> decode_snapshot(BytesView bytes, const std::string& pat
     return damaged(path, "checksum mismatch");
   if (version != kVersion)
     return fail(Errc::invalid, path + ": format version " + std::to_string(version) + ", this program reads version " +
-                                   std::to_string(kVersion));
+                                   std::to_string(kVersion) + ": use the release that wrote it");
   ByteReader in(bytes.substr(kHeadBytes, body_end - kHeadBytes));
   SnapshotManifest manifest;
   manifest.taken_at = Timestamp{in.signed_vint()};
   manifest.shards = static_cast<uint16_t>(in.unsigned_vint());
   manifest.whole = in.unsigned_vint() == 1;
   manifest.backups = decode_backup_place(in);
-  TRY(manifest.schema, decode_schema(in.sized_bytes()));
+  auto schema = decode_schema(in.sized_bytes());
+  if (!schema) return fail(schema.error().code, path + ": " + schema.error().detail);
+  manifest.schema = *std::move(schema);
   const uint64_t files = in.unsigned_vint();
   if (in.bad() || files > in.left() / kFileBytesLeast) return damaged(path, "the manifest is malformed");
   for (uint64_t n = 0; n < files; ++n) manifest.files.push_back(decode_snapshot_file(in));

@@ -6,13 +6,13 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/cluster/hint_format.h"
 #include "core/env/read_file.h"
 #include "core/env/run_on.h"
 
 namespace ringlet {
 namespace {
 
-constexpr RecordLogFormat kFormat{"RINGHINT", 1};
 constexpr uint32_t kMutation = 1;
 constexpr std::string_view kLost = "lost";
 constexpr size_t kHintCosts = 100;  // in memory, beside its bytes
@@ -24,7 +24,7 @@ std::string path_of(const NodeId& node, uint64_t number) { return folder_of(node
 
 HintFile decode_hints(BytesView bytes) {
   HintFile file;
-  auto reader = RecordLogReader::open(kFormat, bytes, "hints");
+  auto reader = RecordLogReader::open(kHintFormat, bytes, "hints");
   file.damaged = !reader;
   while (!file.damaged) {
     const auto record = reader->next();
@@ -129,10 +129,11 @@ Status Hints::write(const Batch& batch) {
 Status Hints::write_to(const NodeId& node, std::span<const LoggedRecord> records) {
   OfNode& of = nodes_[node];
   if (!of.writer) {
-    const uint64_t number = of.files.empty() ? 1 : of.files.back().first + 1;
+    uint64_t number = of.files.empty() ? 1 : of.files.back().first + 1;
+    while (env_.disk.exists(path_of(node, number)).value_or(false)) ++number;  // a file of another version stays
     TRY_STATUS(env_.disk.make_directory(folder_of(node)));
     TRY_STATUS(env_.disk.sync_directory("hints"));
-    TRY(of.writer, RecordLogWriter::create(env_.disk, path_of(node, number), encode_record_log_header(kFormat)));
+    TRY(of.writer, RecordLogWriter::create(env_.disk, path_of(node, number), encode_record_log_header(kHintFormat)));
     of.files.emplace_back(number, 0);
   }
   const Status appended = of.writer->append(records);
@@ -205,6 +206,13 @@ std::vector<Hint> Hints::read_oldest(const NodeId& node) {
     if (of.files.size() == 1) of.writer.reset();
     const std::string path = path_of(node, of.files.front().first);
     const auto bytes = read_file_now(env_.disk, path);
+    if (const Status readable = bytes ? check_hint_version(*bytes, path) : Status{}; !readable) {
+      env_.log.warning("node", readable.error().detail + ". The file is kept, and its node is told to repair");
+      lose_here(node);
+      bytes_ -= of.files.front().second;
+      of.files.pop_front();
+      continue;
+    }
     HintFile file = bytes ? decode_hints(*bytes) : HintFile{{}, true};
     if (file.damaged) {
       ++forgotten_;

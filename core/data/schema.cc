@@ -1,5 +1,5 @@
-// Finds columns, tables and keyspaces, and encodes and decodes them. What is cut short or of another version is
-// Errc::corrupt.
+// Finds columns, tables and keyspaces, and encodes and decodes them. What is cut short is Errc::corrupt, and a
+// table of another version is Errc::invalid.
 #include "core/data/schema.h"
 
 #include <algorithm>
@@ -270,7 +270,10 @@ void encode_table(const Table& table, ByteWriter& out) {
 Result<TableRef> decode_table(ByteReader& in) {
   Table table;
   const uint8_t version = in.u8();
-  if (version != kTableVersion && version != kIndexedTableVersion) return fail(Errc::corrupt, "table: unknown version");
+  if (version == 0) return fail(Errc::corrupt, "table: no format version");
+  if (version != kTableVersion && version != kIndexedTableVersion)
+    return fail(Errc::invalid, "a table definition has format version " + std::to_string(version) +
+                                   ", this program reads versions 2 and 3: use the release that wrote it");
   const BytesView id = in.bytes(16);
   if (in.bad()) return fail(Errc::corrupt, "table: truncated");
   table.id = uuid_from_bytes(id);

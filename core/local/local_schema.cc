@@ -49,6 +49,10 @@ Status set_up_local_schema(SqliteDatabase& database, const Uuid& manifest) {
   if (format == 0 && application == 0) return make_tables(database, manifest);
   if (application != kApplicationId)
     return fail(Errc::corrupt, "metadata.db belongs to another program: check the --data directory");
+  if (format == 1)
+    return fail(Errc::invalid,
+                "metadata.db has format 1, which release 49c4b78 wrote: run `ringlet serve` once to migrate the data "
+                "directory");
   if (format != kLocalFormat)
     return fail(Errc::invalid, "metadata.db has format " + std::to_string(format) + ", " +
                                    (format > kLocalFormat ? "a newer" : "an older") +

@@ -56,7 +56,7 @@ Result<RecordLogReader> RecordLogReader::open(const RecordLogFormat& format, Byt
     return damaged_at(path, 0);
   if (const auto version = load_little<uint32_t>(bytes.data() + 8); version != format.version)
     return fail(Errc::invalid, path + ": format version " + std::to_string(version) + ", this program reads version " +
-                                   std::to_string(format.version));
+                                   std::to_string(format.version) + ": use the release that wrote it");
   return RecordLogReader(bytes, std::move(path));
 }
 

@@ -55,6 +55,9 @@ Status look_at(Disk& disk, const std::string& folder, const TableId& table, cons
   if (id && live.contains(*id)) return {};
   if (id) {
     const auto reader = SstableReader::open(disk, table, *id, SstableAccess::background, nullptr);
+    // It may be a leftover or somebody's data, and only the release that wrote it can tell.
+    if (!reader && reader.error().code == Errc::invalid)
+      return fail(Errc::invalid, reader.error().detail + ", or move the file out of the data directory");
     if (reader && (*reader)->manifest() == manifest.id) {
       unlink(disk, folder + name, report);
       report.unlinked.push_back(*id);

@@ -61,7 +61,9 @@ TEST_SUITE("schema") {
       Bytes changed = good;
       changed[n] = static_cast<char>(changed[n] ^ (1 << roll(dice, 8)));
       ByteReader in{changed};
-      if (const Result<TableRef> other = decode_table(in); !other) CHECK(other.error().code == Errc::corrupt);
+      const bool other_version = n == 0 && changed[0] != 0 && changed[0] != 3;
+      if (const Result<TableRef> other = decode_table(in); !other)
+        CHECK(other.error().code == (other_version ? Errc::invalid : Errc::corrupt));
     }
   }
   TEST_CASE("columns are found by name and by id, and * lists keys, clustering, statics, regulars") {

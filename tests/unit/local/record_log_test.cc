@@ -98,7 +98,7 @@ TEST_SUITE("record_log") {
   TEST_CASE("another version is refused with both numbers, another kind of file is damage") {
     CHECK_EQ(read_all(encode_record_log_header({kFormat.magic, 8})).error().code, Errc::invalid);
     CHECK_EQ(read_all(encode_record_log_header({kFormat.magic, 8})).error().detail,
-             "folder/log: format version 8, this program reads version 7");
+             "folder/log: format version 8, this program reads version 7: use the release that wrote it");
     CHECK_EQ(read_all(encode_record_log_header({"RINGELSE", 7})).error().code, Errc::corrupt);
     CHECK_EQ(read_all("").error().code, Errc::corrupt);
   }
