@@ -38,6 +38,7 @@ ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/loca
 ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
 ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
                                  core/recovery)
+ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/storage core/meta core/backup)
 ringlet_folder(core/membership LINKS core/base core/env core/data core/local core/raft core/meta core/access core/shard core/ring
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
@@ -68,7 +69,7 @@ embed_web(ringlet_net_admin)
 file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli/transfer/*.cc cli/words/*.cc)
 list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
                       ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc)
-ringlet_targets_of(cli_links core/node core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
+ringlet_targets_of(cli_links core/node core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})
 target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
 ringlet_without_exceptions(ringlet_cli_parts)
@@ -82,7 +83,7 @@ endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).
-ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/dataset core/rollup core/health)
+ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/migrate core/dataset core/rollup core/health)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)

@@ -12,6 +12,8 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/env/read_file.h"
+#include "core/migrate/legacy_sstable.h"
+#include "core/migrate/legacy_view.h"
 #include "core/storage/log/log_replay.h"
 #include "core/storage/sstable/sstable_format.h"
 
@@ -20,15 +22,17 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// What was found, and what is wrong with it: damage is reported beside the rest, not instead of it.
+// What was found, and what is wrong with it: damage is reported beside the rest, not instead of it. A file of a version
+// that this release cannot read is an error (Errc::invalid), never damage.
 struct Finding {
   Json facts = Json::object();
   std::vector<std::string> damage;
 };
 
-Finding inspect_log(const std::string& path, BytesView bytes) {
+Result<Finding> inspect_log(const std::string& path, BytesView bytes) {
   Finding finding{{{"kind", "commit log segment"}}, {}};
   const auto header = log_format::decode_segment_header(bytes.substr(0, log_format::kSegmentHeaderBytes));
+  if (!header && header.error().code == Errc::invalid) return fail(Errc::invalid, path + ": " + header.error().detail);
   if (bytes.size() >= 24 && !header &&
       log_format::is_made_segment(bytes, SegmentId{load_little<uint64_t>(bytes.data() + 16)})) {
     finding.facts["records"] = 0;  // ready, and not begun
@@ -90,33 +94,44 @@ void add_statistics(const SstableReader& reader, Json& facts) {
   facts["compacted_from"] = std::move(from);
 }
 
-void add_dictionary(SstableReader& reader, Finding& finding, const std::string& path) {
+Status add_dictionary(SstableReader& reader, Finding& finding, const std::string& path) {
   const auto table = reader.dictionary();
-  if (!table) return finding.damage.push_back(path + ": " + table.error().detail);
+  if (!table && table.error().code == Errc::invalid) return fail(Errc::invalid, path + ": " + table.error().detail);
+  if (!table) {
+    finding.damage.push_back(path + ": " + table.error().detail);
+    return {};
+  }
   Json columns = Json::array();
   for (const Column* column : (*table)->star())
     columns.push_back({{"name", column->name}, {"type", to_cql(*column->type)}});
   finding.facts["table"] = (*table)->keyspace + "." + (*table)->name;
   finding.facts["table_id"] = to_string((*table)->id);
   finding.facts["columns"] = std::move(columns);
+  return {};
 }
 
-Finding inspect_sstable(OneFileDisk& disk, const std::string& path, BytesView footer_bytes) {
+// A file of release 49c4b78 is read as converted, and described with its own version and size.
+Result<Finding> inspect_sstable(OneFileDisk& disk, const std::string& path, bool is_legacy, uint64_t file_bytes) {
   Finding finding{{{"kind", "sstable"}}, {}};
+  migrate::LegacyView view(disk, migrate::LegacyView::Scope::all_files);
+  TRY(const auto file, view.open(path, OpenMode::read));
+  TRY(const Bytes footer_bytes, migrate::read_last_bytes(*file));
   const auto footer = decode_footer(footer_bytes, path);
+  if (!footer && footer.error().code == Errc::invalid) return fail(footer.error());
   if (!footer) {
     finding.damage.push_back(footer.error().detail);
     return finding;
   }
-  finding.facts["format_version"] = footer->version;
+  finding.facts["format_version"] = is_legacy ? migrate::kLegacySstableVersion : footer->version;
   disk.answer_to(sstable_path(TableId{}, footer->id));  // the reader asks for it by its place in a data directory
-  const auto reader = SstableReader::open(disk, TableId{}, footer->id, SstableAccess::background, nullptr);
+  const auto reader = SstableReader::open(view, TableId{}, footer->id, SstableAccess::background, nullptr);
   if (!reader) {
     finding.damage.push_back(path + ": " + reader.error().detail);
     return finding;
   }
-  add_dictionary(**reader, finding, path);
+  TRY_STATUS(add_dictionary(**reader, finding, path));
   add_statistics(**reader, finding.facts);
+  finding.facts["file_bytes"] = file_bytes;
   if (const Status verified = (*reader)->verify(); !verified)
     finding.damage.push_back(path + ": " + verified.error().detail);
   return finding;
@@ -133,10 +148,9 @@ Result<Finding> inspect(const std::string& path) {
     TRY(const Bytes bytes, read_file_now(*disk, path));
     return inspect_log(path, bytes);
   }
-  Bytes footer(std::min<uint64_t>(size, kFooterBytes), '\0');
-  TRY(const size_t footer_read, file->read_now(size - footer.size(), footer));
-  footer.resize(footer_read);
-  if (path.ends_with(".sst") || footer.ends_with("RINGLSST")) return inspect_sstable(*disk, path, footer);
+  TRY(const Bytes footer, migrate::read_last_bytes(*file));
+  if (path.ends_with(".sst") || footer.ends_with("RINGLSST"))
+    return inspect_sstable(*disk, path, migrate::is_legacy_footer(footer), size);
   TRY(MetadataFacts metadata, inspect_metadata(*disk, path, magic));
   Finding finding{{{"kind", metadata.kind}}, std::move(metadata.damage)};
   for (const auto& [name, value] : metadata.facts)

@@ -11,6 +11,7 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/lake/lake_export.h"
+#include "core/migrate/legacy_view.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
 #include "core/os/run_and_wait.h"
@@ -79,7 +80,8 @@ int run(const LakeWork& work) {
   // Even so Linux's scheduler (EEVDF) now and then lets such a thread run up to the next tick, ahead of one that is ready.
   options->give_way = [] { sched_yield(); };
   WorkerExecutor executor(clock, "lake", ThreadPriority::idle);
-  const auto reports = run_and_wait(executor, export_to_lake(**disk, clock, *std::move(options)));
+  migrate::LegacyView view(**disk, migrate::LegacyView::Scope::all_files);
+  const auto reports = run_and_wait(executor, export_to_lake(view, clock, *std::move(options)));
   progress.clear();
   if (!reports) return fail_with(reports.error());
   nlohmann::ordered_json tables = nlohmann::ordered_json::array();

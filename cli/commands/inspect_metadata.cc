@@ -3,18 +3,34 @@
 #include "cli/commands/inspect_metadata.h"
 
 #include "core/backup/backup_log.h"
+#include "core/cluster/hint_format.h"
 #include "core/cluster/hints.h"
 #include "core/env/read_file.h"
 #include "core/local/disk_reserve.h"
 #include "core/local/schema_log.h"
 #include "core/local/sqlite_file.h"
 #include "core/local/sqlite_vfs.h"
+#include "core/migrate/legacy_view.h"
 
 namespace ringlet::cli {
 namespace {
 
 constexpr size_t kLogHeaderBytes = 32, kFrameHeaderBytes = 24;  // of SQLite's write-ahead log
 constexpr size_t kDamageMax = 1000;                             // further pages are not told one by one
+
+constexpr size_t kDatabaseFormatAt = 60;  // SQLite's user_version, in its first page
+
+// A file that cannot be decoded is damaged, unless it is of another version.
+Result<MetadataFacts> undecodable(MetadataFacts found, const Error& why) {
+  if (why.code == Errc::invalid) return fail(why);
+  found.damage.push_back(why.detail);
+  return found;
+}
+
+Result<Bytes> read_converted(OneFileDisk& disk, const std::string& path) {
+  migrate::LegacyView view(disk, migrate::LegacyView::Scope::all_files);
+  return read_file_now(view, path);
+}
 
 SqliteFile sqlite_file(OneFileDisk& disk, const std::string& path, SqliteFileKind kind, std::unique_ptr<File> file) {
   return SqliteFile(disk, path, kind, std::move(file), false);
@@ -31,6 +47,9 @@ Result<MetadataFacts> inspect_database(OneFileDisk& disk, const std::string& pat
     if (const auto read = database.read(n * kSqlitePageBytes, page); !read) found.damage.push_back(read.error().detail);
   if (size % kSqlitePageBytes != 0) found.damage.push_back(path + ": ends in the middle of a page");
   found.facts = {{"file_bytes", size}, {"pages", pages}};
+  // Until the first checkpoint the format is only in the write-ahead log.
+  const uint32_t format = pages > 0 && database.read(0, page) ? load_big<uint32_t>(page.data() + kDatabaseFormatAt) : 0;
+  if (format != 0) found.facts.emplace_back("format_version", uint64_t{format});
   return found;
 }
 
@@ -49,11 +68,10 @@ Result<MetadataFacts> inspect_write_ahead_log(OneFileDisk& disk, const std::stri
 Result<MetadataFacts> inspect_schema_log(OneFileDisk& disk) {
   MetadataFacts found{.kind = "schema log"};
   disk.answer_to(std::string(SchemaLog::kFile));
-  const auto content = SchemaLog::read(disk);
-  if (!content || !*content) {
-    found.damage.push_back(content ? std::string("the schema log is empty") : content.error().detail);
-    return found;
-  }
+  migrate::LegacyView view(disk, migrate::LegacyView::Scope::all_files);
+  const auto content = SchemaLog::read(view);
+  if (!content) return undecodable(found, content.error());
+  if (!*content) return undecodable(found, {Errc::corrupt, "the schema log is empty"});
   found.facts = {{"schema_version", (*content)->version().raw},
                  {"commands", uint64_t{(*content)->catalog.commands.size()}},
                  {"truncations", uint64_t{(*content)->flushed.size()}},
@@ -64,12 +82,10 @@ Result<MetadataFacts> inspect_schema_log(OneFileDisk& disk) {
 
 Result<MetadataFacts> inspect_manifest(OneFileDisk& disk, const std::string& path) {
   MetadataFacts found{.kind = "snapshot manifest"};
-  TRY(const Bytes bytes, read_file_now(disk, path));
-  const auto manifest = decode_snapshot(bytes, path);
-  if (!manifest) {
-    found.damage.push_back(manifest.error().detail);
-    return found;
-  }
+  const auto bytes = read_converted(disk, path);
+  if (!bytes && bytes.error().code != Errc::corrupt) return fail(bytes.error());
+  const auto manifest = bytes ? decode_snapshot(*bytes, path) : fail(bytes.error());
+  if (!manifest) return undecodable(found, manifest.error());
   found.facts = {{"taken_at_us", static_cast<uint64_t>(manifest->taken_at.raw)},
                  {"shards", uint64_t{manifest->shards}},
                  {"backup_run", manifest->backups.number},
@@ -80,12 +96,10 @@ Result<MetadataFacts> inspect_manifest(OneFileDisk& disk, const std::string& pat
 
 Result<MetadataFacts> inspect_backup_log(OneFileDisk& disk, const std::string& path) {
   MetadataFacts found{.kind = "log of backups"};
-  TRY(const Bytes bytes, read_file_now(disk, path));
-  const auto run = decode_backup_run(bytes, path);
-  if (!run) {
-    found.damage.push_back(run.error().detail);
-    return found;
-  }
+  const auto bytes = read_converted(disk, path);
+  if (!bytes && bytes.error().code != Errc::corrupt) return fail(bytes.error());
+  const auto run = bytes ? decode_backup_run(*bytes, path) : fail(bytes.error());
+  if (!run) return undecodable(found, run.error());
   uint64_t files = 0, file_bytes = 0, truncations = 0;
   for (const BackupRecord& record : run->records) {
     const auto* one = std::get_if<SnapshotFile>(&record.what);
@@ -109,6 +123,7 @@ Result<MetadataFacts> inspect_backup_log(OneFileDisk& disk, const std::string& p
 
 Result<MetadataFacts> inspect_hints(OneFileDisk& disk, const std::string& path) {
   TRY(const Bytes bytes, read_file_now(disk, path));
+  TRY_STATUS(check_hint_version(bytes, path));
   const HintFile file = decode_hints(bytes);
   MetadataFacts found{"hints", {{"file_bytes", uint64_t{bytes.size()}}, {"writes", uint64_t{file.hints.size()}}}, {}};
   if (file.damaged) found.damage.push_back(path + " is damaged after " + std::to_string(file.hints.size()) + " writes");

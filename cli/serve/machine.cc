@@ -1,6 +1,7 @@
 // Members are made in the order in which they need each other. The loops' threads start last, and have ended before anything goes.
 #include "cli/serve/machine.h"
 
+#include "core/migrate/legacy_view.h"
 #include "core/os/io_ring.h"
 #include "core/os/resolver.h"
 
@@ -22,6 +23,8 @@ void run_loop(LoopExecutor& loop, OsDisk& disk) {
 Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory, uint16_t shards, OsLog::Options log) {
   std::unique_ptr<Machine> machine(new Machine(log));
   TRY(machine->disk_, OsDisk::open(data_directory));
+  machine->view_ =
+      std::make_unique<migrate::LegacyView>(*machine->disk_, migrate::LegacyView::Scope::snapshots_and_backups);
   machine->background_ = std::make_unique<WorkerExecutor>(machine->clock_, "background", ThreadPriority::low);
   machine->merges_ = std::make_unique<WorkerExecutor>(machine->clock_, "merges", ThreadPriority::idle);
   machine->local_ = std::make_unique<WorkerExecutor>(machine->clock_, "local");
@@ -38,7 +41,7 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   machine->net_ =
       std::make_unique<PeerNet>(machine->clock_, machine->log_, *machine->handshakes_, machine->loop_pointers_);
   machine->net_->resolve_with(*machine->names_, [](const std::string& host) { return resolve_host(host); });
-  machine->env_ = std::make_unique<Env>(Env{machine->clock_, *machine->disk_, *machine->net_, machine->rng_,
+  machine->env_ = std::make_unique<Env>(Env{machine->clock_, *machine->view_, *machine->net_, machine->rng_,
                                             machine->log_, std::move(executors), *machine->background_,
                                             *machine->merges_, *machine->local_, *machine->hashing_, *machine->asked_});
   for (LoopExecutor* loop : machine->loop_pointers_)

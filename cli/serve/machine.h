@@ -39,6 +39,7 @@ class Machine {
   OsRng rng_;
   OsLog log_;
   std::unique_ptr<OsDisk> disk_;
+  std::unique_ptr<Disk> view_;  // what the node sees: disk_, with snapshots and backups of release 49c4b78 converted
   std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_;
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
   std::vector<LoopExecutor*> loop_pointers_;

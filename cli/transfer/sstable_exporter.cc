@@ -10,6 +10,7 @@
 #include "core/backup/snapshot_manifest.h"
 #include "core/base/limits.h"
 #include "core/env/read_file.h"
+#include "core/migrate/legacy_view.h"
 #include "core/os/os_disk.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/stream/merge_stream.h"
@@ -79,8 +80,9 @@ Result<std::vector<ExportedTable>> export_sstables(const SstableExportOptions& o
   struct stat about{};
   if (::stat((options.snapshot + "/manifest").c_str(), &about) != 0)
     return fail(Errc::not_found, options.snapshot + " is not a snapshot directory: expected DATA/snapshots/NAME");
-  TRY(const auto snapshot, OsDisk::open(options.snapshot, {.io_threads = 0}));
-  TRY(const Bytes bytes, read_file_now(*snapshot, "manifest", kSnapshotManifestBytesMax));
+  TRY(const auto folder, OsDisk::open(options.snapshot, {.io_threads = 0}));
+  migrate::LegacyView snapshot(*folder, migrate::LegacyView::Scope::all_files);
+  TRY(const Bytes bytes, read_file_now(snapshot, "manifest", kSnapshotManifestBytesMax));
   TRY(const SnapshotManifest manifest, decode_snapshot(bytes, options.snapshot + "/manifest"));
   TRY(const auto out, OsDisk::open(options.out, {.io_threads = 0}));
   Progress progress("export", options.quiet);
@@ -89,7 +91,7 @@ Result<std::vector<ExportedTable>> export_sstables(const SstableExportOptions& o
     if (options.keyspace.empty() ? is_system_keyspace(keyspace) : options.keyspace != keyspace) continue;
     for (const auto& [name, table] : tables->tables) {
       if (!options.table.empty() && options.table != name) continue;
-      auto done = export_table(*snapshot, manifest, table, *out, progress);
+      auto done = export_table(snapshot, manifest, table, *out, progress);
       progress.clear();
       if (!done) return fail(done.error());
       exported.push_back(*std::move(done));

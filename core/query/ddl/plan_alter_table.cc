@@ -146,9 +146,10 @@ class TableChange {
     return {};
   }
 
+  // Release 49c4b78 gave a column a new id each time it was added, so a name may be in the list twice. The last drop counts.
   ColumnId id_for(const std::string& name) {
-    const auto known = std::ranges::find(table_.dropped, name, &DroppedColumn::name);
-    return known != table_.dropped.end() ? known->id : ColumnId{table_.next_column_id.raw++};
+    const auto known = std::ranges::find(table_.dropped.rbegin(), table_.dropped.rend(), name, &DroppedColumn::name);
+    return known != table_.dropped.rend() ? known->id : ColumnId{table_.next_column_id.raw++};
   }
 
   std::unexpected<Error> not_found(const std::string& column) const {

@@ -172,6 +172,8 @@ def tiny(folder, binary):
         session = node.start().connect()
         workload.execute(session, [
             f"CREATE KEYSPACE k WITH replication = {workload.REPLICATION}", "CREATE TABLE k.t (id int PRIMARY KEY, v text)",
+            "CREATE TYPE k.gone (a int)", "DROP TYPE k.gone", "CREATE TABLE k.gone (id int PRIMARY KEY)", "DROP TABLE k.gone",
+            f"CREATE KEYSPACE gone WITH replication = {workload.REPLICATION}", "DROP KEYSPACE gone",  # every kind of catalog command
             "INSERT INTO k.t (id, v) VALUES (1, 'in the snapshot')"])
         node.admin("snapshot", "--name", SNAPSHOT)
         session.execute(f"INSERT INTO k.t (id, v) VALUES (2, 'in the backups') USING TTL {workload.LONG_TTL}")

@@ -7,6 +7,7 @@ import json
 import tarfile
 import time
 
+import xxhash
 from answers import shown
 from cassandra.util import SortedSet
 from suite import ROOT
@@ -47,6 +48,12 @@ def unpack(release, scene, folder):
     with tarfile.open(GOLDEN / release / f"{scene}.tar.xz") as tar:
         tar.extractall(folder)
     return json.loads((folder / ANSWERS).read_text())
+
+
+def checksum(content, seed):
+    """checksum32() of core/base/checksum.h, for tests that edit a fixture."""
+    digest = xxhash.xxh3_64_intdigest(bytes(content), seed)
+    return (digest ^ digest >> 32) & 0xFFFFFFFF
 
 
 def plain(value):
@@ -98,6 +105,11 @@ def difference(session, recorded):
     answer = ask(session, recorded["query"])
     for row, recorded_row in zip(answer["rows"], recorded["rows"], strict=False):
         for at in recorded["ttls"]:
+            # For a user type, 49c4b78 left null fields out of the lists of write times and TTLs, where Cassandra has nulls.
+            times, recorded_times = row[at - 1], recorded_row[at - 1]
+            if isinstance(times, list) and None in times and None not in (recorded_times or []):
+                row[at] = [ttl for ttl, written in zip(row[at], times, strict=True) if written is not None]
+                row[at - 1] = [written for written in times if written is not None]
             if same_expiry(row[at], answer["between"], recorded_row[at], recorded["between"]):
                 row[at] = recorded_row[at]
     if answer["rows"] == recorded["rows"]:
