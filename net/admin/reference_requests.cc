@@ -1,6 +1,7 @@
 // The route specs and the table of metrics as JSON.
 #include "net/admin/reference_requests.h"
 
+#include "core/base/json.h"
 #include "net/admin/answers.h"
 #include "net/admin/metrics.h"
 
