@@ -17,7 +17,9 @@
 #include "cli/serve/data_directory.h"
 #include "cli/serve/http_listeners.h"
 #include "cli/serve/machine.h"
+#include "cli/serve/migrate_at_start.h"
 #include "cli/serve/ring_time.h"
+#include "cli/serve/self_restart.h"
 #include "cli/serve/serve_log.h"
 #include "cli/serve/serve_ring.h"
 #include "cli/serve/serve_settings.h"
@@ -30,11 +32,15 @@
 #include "core/health/telemetry.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
+#include "core/migrate/migration_mark.h"
+#include "core/node/drain.h"
 #include "core/os/os_host_probe.h"
 #include "core/os/run_and_wait.h"
+#include "core/recovery/data_format.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/admin_api.h"
 #include "net/admin/gateway_slots.h"
+#include "net/admin/relay_message.h"
 #include "net/cql/server.h"
 #include "net/transport/certificate_keeper.h"
 #include "net/transport/own_hosts.h"
@@ -45,6 +51,8 @@ namespace {
 // The contract allows ten seconds from SIGTERM to the end.
 constexpr Duration kAnswersWithin = seconds(2), kStopWithin = seconds(7);
 constexpr unsigned kEndAfterSeconds = 9;
+static_assert(kDrainWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
+constexpr unsigned kRestartResponseMicros = 200'000;  // for the response to the request to leave
 
 // Signals are waited for, not handled: blocked here before any thread exists, so that every thread inherits it.
 sigset_t block_stop_signals() {
@@ -52,6 +60,7 @@ sigset_t block_stop_signals() {
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SelfRestart::signal_number());
   // The terminal is gone. Under nohup it is ignored; blocked, it would be waited for all the same.
   struct sigaction hangup{};
   if (sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN) sigaddset(&signals, SIGHUP);
@@ -66,6 +75,7 @@ void end_in_time() {
   signal(SIGALRM, [](int) {
     constexpr std::string_view kWords = "ringlet: shutdown timed out; the next start will replay the commit log\n";
     (void)!write(STDERR_FILENO, kWords.data(), kWords.size());
+    SelfRestart::execute();
     _exit(kDone);
   });
   alarm(kEndAfterSeconds);
@@ -81,6 +91,7 @@ void tune_allocator() {
 }
 
 struct Serving {
+  http::ProcessControl process;
   OsHostProbe probe;
   std::unique_ptr<TlsServer> tls;
   std::unique_ptr<CertificateKeeper> certificates;
@@ -116,7 +127,7 @@ std::unique_ptr<HealthMonitor> make_health(Serving& serving) {
 Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving) {
   serving.admin = std::make_unique<http::AdminApi>(
       *serving.node, serving.probe, *serving.health, [&serving] { return count_clients(*serving.cql); },
-      *serving.certificates, *serving.data_sets, *serving.rollups);
+      *serving.certificates, *serving.data_sets, *serving.rollups, serving.process);
   std::vector<std::string> names = own_names();
   for (std::string& name : host_names(config)) names.push_back(std::move(name));
   serving.admin->know_hosts(std::move(names));
@@ -188,6 +199,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   const bool is_alone = serving.node->is_alone();
   if (serving.telemetry && is_alone) co_await serving.telemetry->start();  // the first query finds something there
   serving.health->start();
+  machine.peers().divert(http::is_relay_message, serving.admin->relay());
   run_cql(serving);
   serving.http->run();
   serving.data_sets->start();
@@ -201,7 +213,8 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
 // The admin port's long work ends with the node's, so its handlers are waited for after that.
 Task<Status> stop(Machine& machine, Serving& serving) {
   const Instant deadline = machine.env().clock.now() + kStopWithin;
-  serving.node->ring_keeper().set_serves_clients(false);
+  if (!serving.node->is_alone()) co_await serving.cql->announce_shutdown();
+  co_await drain(*serving.node, serving.cql->connections() > 0);
   serving.admin->stop();
   serving.http->stop();
   co_await serving.data_sets->stop();
@@ -263,12 +276,21 @@ const char* why_stop(int signal_number) {
   return signal_number == SIGINT ? "interrupted (SIGINT)" : "received SIGTERM";
 }
 
-void run_until_told(const Env& env, const sigset_t& signals) {
+void run_until_told(const Env& env, const sigset_t& signals, SelfRestart& restart) {
   const ServiceManager manager(std::getenv("NOTIFY_SOCKET"), std::getenv("WATCHDOG_USEC"));
   manager.tell("READY=1");
   const Watchdog watchdog(manager, env.shards);
   int signal_number = 0;
-  sigwait(&signals, &signal_number);
+  do sigwait(&signals, &signal_number);
+  while (signal_number == SelfRestart::signal_number() && !restart.is_requested());
+  if (signal_number == SelfRestart::signal_number()) {
+    env.log.info("node", "shutting down: a restart was requested");
+    usleep(kRestartResponseMicros);
+    restart.prepare(signals);
+    end_in_time();
+    return manager.tell(
+        "RELOADING=1");  // after STOPPING=1 systemd would wait for the process to exit, and then kill it
+  }
   env.log.info("node", std::string("shutting down: ") + why_stop(signal_number));
   end_in_time();
   manager.tell("STOPPING=1");
@@ -284,7 +306,16 @@ Status check_before_new(const ServeConfig& config) {
   return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);
 }
 
-int serve(ServeConfig config) {
+// What --check adds to the checks of the settings. It changes nothing, so it may run beside the node.
+Status check_files(const ServeConfig& config) {
+  for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca})
+    if (!file.empty()) TRY_STATUS(read_whole_file(file));
+  if (!holds_node(config.data)) return {};
+  TRY(const auto disk, OsDisk::open(config.data));
+  return check_data_format(*disk, kNewestFormat);
+}
+
+int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   if (const Status named = resolve_addresses(config); !named) return fail_with(named.error());
   const std::optional<uint64_t> host_memory_bytes = OsHostProbe().read_now().memory_total_bytes;
   const bool lacks_peer_port = yield_default_peer_port(config);
@@ -293,6 +324,10 @@ int serve(ServeConfig config) {
     return fail_with(status.error());
   auto options = node_options(config);
   if (!options) return fail_with(options.error());
+  if (only_checks) {
+    const Status usable = check_files(config);
+    return usable ? kDone : fail_with(usable.error());
+  }
   options->versions.slots = std::make_shared<http::GatewaySlots>();
   const sigset_t signals = block_stop_signals();
   tune_allocator();
@@ -305,22 +340,29 @@ int serve(ServeConfig config) {
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
+  const Status migrated = migrate_at_start(**machine, signals);
+  if (!migrated) return fail_to_serve(migrated.error(), log.format);
   if (const Status fits = check(config, host_memory_bytes); !fits)
     (*machine)->env().log.warning("node", fits.error().detail + "; lower it, or the node may run out of memory");
   if (lacks_peer_port)
     (*machine)->env().log.warning(
         "ring", "the default peer port is used for CQL or HTTP; set --peer-port so that other nodes can connect");
   Serving serving;
+  serving.process = {running_program(), [&] { return restart.check(config.data); }, [&restart] { restart.request(); }};
+  serving.is_migrated = was_migrated_from_49c4b78((*machine)->disk());
   if (serving.is_migrated) lift_limits_for_migrated_data(config, *options);
   LoopExecutor& first = *(*machine)->loops().front();
   const Status started = run_and_wait(first, start(**machine, config, *std::move(options), serving));
   if (!started) return fail_to_serve(started.error(), log.format);
   tell_ready(serving, config);
-  run_until_told((*machine)->env(), signals);
+  run_until_told((*machine)->env(), signals, restart);
   const Status stopped = run_and_wait(first, stop(**machine, serving));
   if (!stopped) return fail_to_serve(stopped.error(), log.format);
   (*machine)->env().log.info("node", "stopped cleanly");
-  signal(SIGALRM, [](int) { _exit(kDone); });  // nothing is left to tell, however long the memory takes to go
+  signal(SIGALRM, [](int) {
+    SelfRestart::execute();
+    _exit(kDone);
+  });  // nothing is left to tell, however long the memory takes to go
   return kDone;
 }
 
@@ -334,6 +376,9 @@ void add_serve(CommandLine& line) {
       ->add_option("--config", &config->config_file,
                    "TOML file with settings named like these flags; flags override the file")
       ->type_name("FILE");
+  auto only_checks = std::make_shared<bool>(false);
+  command->add_flag("--check", *only_checks,
+                    "check the settings and the data directory's format, then exit; safe while the node runs");
   command->add_examples(
       {{"ringlet serve --data mydata",
         "start a node for clients on this machine, with CQL on port 9042 and the web console on port 8080"},
@@ -341,9 +386,13 @@ void add_serve(CommandLine& line) {
         "start a second node that joins the first one's ring; `ringlet invite` on the first node prints the token"},
        {"ringlet serve --config ringlet.toml",
         "read settings from a file, where the line `memory = \"512M\"` means --memory 512M"}});
-  command->runs([command, config] {
+  command->runs([command, config, only_checks] {
     auto merged = merge_settings(*command, *config);
-    return merged ? serve(*std::move(merged)) : fail_with(merged.error());
+    if (!merged) return fail_with(merged.error());
+    SelfRestart restart;
+    const int exit_code = serve(*std::move(merged), *only_checks, restart);
+    SelfRestart::execute();  // also after a failed stop: the commit log has every acknowledged write
+    return exit_code;
   });
 }
 

@@ -22,16 +22,19 @@
 namespace ringlet::http {
 
 AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups)
+                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, ProcessControl process)
     : reporter_(node, probe, health, rollups, std::move(cql)),
       gate_(node),
       commands_(reporter_, data_sets),
       snapshots_(node),
+      process_(std::move(process)),
+      relay_(node),
       routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); }) {
-  routes_.on_change([&log = node.env().log](const Request& request, const Identity& who, const Response& response) {
+  const auto audit = [&log = node.env().log](const Request& request, const Identity& who, const Response& response) {
     const std::string text = audit_text(request, who, response);
     if (!text.empty()) log.write(response.status < 400 ? LogLevel::info : LogLevel::warning, "audit", text);
-  });
+  };
+  routes_.on_change(audit);
   routes_.begin_section("Queries");
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
@@ -48,6 +51,8 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   snapshots_.add_to(routes_);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);
+  add_restart_requests(routes_, node, health, process_);
+  relay_.add_to(routes_);
   routes_.begin_section("Uplinks and roll-ups");
   add_uplink_requests(routes_, node);
   add_rollup_requests(routes_, rollups);
@@ -59,6 +64,10 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());
   add_web_page(routes_);
+
+  relay_.routes().on_change(audit);
+  add_restart_requests(relay_.routes(), node, health, process_);
+  add_firmware_requests(relay_.routes(), node.env());
 }
 
 }  // namespace ringlet::http

@@ -9,6 +9,8 @@
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
 #include "net/admin/node_report.h"
+#include "net/admin/relay.h"
+#include "net/admin/restart_requests.h"
 #include "net/admin/routes.h"
 #include "net/admin/snapshot_requests.h"
 #include "net/transport/certificate_keeper.h"
@@ -19,10 +21,11 @@ class AdminApi {
  public:
   // Everything outlives it. On shard 0's executor, as is all below.
   AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups);
+           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, ProcessControl process);
 
   void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
   Task<Response> handle(const Request& request, Exposure exposure) const { return routes_.handle(request, exposure); }
+  PeerService& relay() { return relay_; }          // serves the requests that other nodes relay
   void stop() { commands_.stop(); }                // long work ends at its next step
   Task<void> join() { return snapshots_.join(); }  // after the node has stopped
 
@@ -31,6 +34,8 @@ class AdminApi {
   Gate gate_;
   FileCommands commands_;
   SnapshotRequests snapshots_;
+  const ProcessControl process_;
+  Relay relay_;
   Routes routes_;
 };
 

@@ -1,0 +1,54 @@
+// Peers learn of the drain from the reply to their next heartbeat, which every release understands.
+#include "core/node/drain.h"
+
+#include <algorithm>
+
+#include "core/base/ring_limits.h"
+#include "core/cluster/replicas.h"
+#include "core/membership/ring_keeper.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kPollEvery = millis(10), kTransferWithin = millis(600);
+constexpr Duration kPeersHearWithin = millis(kPeerGreetingMillis + 200);
+
+// The responsive voters. Those that serve no clients come last, because they may be stopping too.
+std::vector<RingNode> successors(Node& node, const Replicas& replicas) {
+  std::vector<RingNode> found;
+  for (const RingNode& peer : replicas.ring()->nodes())
+    if (!replicas.is_self(peer) && node.catalog().members().voters.contains(peer.id) &&
+        !replicas.health().is_silent(peer.id))
+      found.push_back(peer);
+  std::ranges::partition(found,
+                         [&](const RingNode& peer) { return replicas.health().serves_clients(peer.id) == true; });
+  return found;
+}
+
+Task<void> transfer_leadership(Node& node, std::vector<RingNode> candidates, Instant deadline) {
+  Catalog& catalog = node.catalog();
+  const Clock& clock = node.env().clock;
+  for (const RingNode& voter : candidates) {
+    if (!catalog.leads() || clock.now() >= deadline) co_return;
+    if (!co_await catalog.hand_over(voter.id)) continue;
+    const Instant given_up = std::min(deadline, clock.now() + kTransferWithin);
+    // This node's vote may be needed until the new leader is known.
+    while ((catalog.leads() || !catalog.leader()) && clock.now() < given_up)
+      co_await Executor::current()->sleep_until(clock.now() + kPollEvery);
+    if (catalog.leader() == voter.id)
+      node.env().log.info("ring", "transferred Raft leadership to node " + voter.address);
+  }
+}
+
+}  // namespace
+
+Task<void> drain(Node& node, bool has_clients) {
+  const Instant began = node.env().clock.now();
+  node.ring_keeper().set_serves_clients(false);
+  const Replicas* const replicas = node.coordinator(ShardId{0}).replicas();
+  if (replicas == nullptr || replicas->ring()->nodes().size() == 1) co_return;
+  co_await transfer_leadership(node, successors(node, *replicas), began + kDrainWithin);
+  if (has_clients) co_await Executor::current()->sleep_until(began + kPeersHearWithin);
+}
+
+}  // namespace ringlet
