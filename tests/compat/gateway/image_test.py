@@ -155,6 +155,28 @@ def updates():
 
 
 @test
+def from_previous_release():
+    """A gateway with the previous release's real image takes this update, can roll back with all of its data, and cannot once it is finalized"""
+    with Gateway(image=os.environ["RINGLET_PREVIOUS_IMAGE"]) as gateway:
+        gateway.start().hear("this system works")
+        previous = gateway.ask("/api/v1/status")["version"]
+        with gateway.connect() as cluster:
+            make_table(cluster.connect())
+        refused(gateway.ringlet("ring", "update", UPDATE), "keyspace plant", "--allow-unavailable")
+        update = ["ring", "update", UPDATE, "--allow-unavailable", "--timeout", str(3 * WAIT_SECONDS)]
+        for at, (command, slot) in enumerate(((update, "b"), (["firmware", "rollback"], "a"), (update, "b"))):
+            with gateway.connect() as cluster:
+                cluster.connect().execute("INSERT INTO plant.readings (device, at, value) VALUES (1, %s, 'kept')", (at,))
+            done(gateway.ringlet(*command))
+            assert gateway.ask("/api/v1/firmware")["slot"] == slot
+            assert (gateway.ask("/api/v1/status")["version"] == previous) == (slot == "a")
+            with gateway.connect() as cluster:
+                assert [row.at for row in cluster.connect().execute("SELECT at FROM plant.readings")] == list(range(at + 1))
+        done(gateway.ringlet("ring", "finalize"))
+        refused(gateway.ringlet("firmware", "rollback"), "other slot")
+
+
+@test
 def cut_updates():
     """An update on the boot partition installs itself; with the power cut at any moment of that, the gateway starts by itself, with its data"""
     rng = random.Random(SEED)

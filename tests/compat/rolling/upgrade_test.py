@@ -1,0 +1,84 @@
+"""A ring of the previous release's real binary is upgraded under load, as the manual describes it."""
+
+import json
+import os
+import subprocess
+
+from installed import InstalledRing, restart, steps
+from mixed_load import MixedLoad
+from suite import BINARY, done, refused, run_all, test
+
+PREVIOUS = os.environ["RINGLET_PREVIOUS"]
+
+
+def restart_as_asked(ring, contact, *flags):
+    """Runs the command and plays the operator: a node that it names gets SIGTERM and is started again. Returns the addresses named."""
+    command = [BINARY, "ring", "restart", "--host", contact.address, "--timeout", "120", *flags]
+    named, said = [], ""
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
+        for line in process.stderr:
+            said += line
+            for member in ring.members:
+                if f"Restart node {member.address} now" in line:
+                    named.append(member.address)
+                    member.process.terminate()
+                    assert member.process.wait(10) == 0
+                    member.launch()
+    assert process.returncode == 0, said
+    return named
+
+
+def active_format(member):
+    return json.loads(done(member.ask("ring", "--json")).out)["format"]["active"]
+
+
+@test
+def upgrade():
+    """Three nodes are upgraded one at a time, one goes back and forward again, and the ring is finalized and restarted: nothing is lost or fails"""
+    with InstalledRing(binary=PREVIOUS) as ring:
+        one, two, three = ring.members
+        session = ring.connect()
+        with MixedLoad(session) as load:
+            def after(step, *binaries):
+                load.goes_on(f"after {step}")
+                assert all(member.executes(binary) for member, binary in zip(ring.members, binaries, strict=True)), step
+                table = f"load.after_{step.replace(' ', '_')}"  # schema changes work in every mix of releases
+                session.execute(f"CREATE TABLE {table} (id int PRIMARY KEY)")
+                session.execute(f"INSERT INTO {table} (id) VALUES (1)")
+                print(f"after {step}: {load.summary()}", flush=True)
+
+            assert restart_as_asked(ring, one, "--nodes", three.address) == [three.address]
+            after("a restart of the previous release", PREVIOUS, PREVIOUS, PREVIOUS)
+
+            for member in ring.members:
+                member.install(BINARY)
+            assert restart_as_asked(ring, two, "--nodes", f"{one.address},{two.address}") == [two.address, one.address]
+            after("two upgrades", BINARY, BINARY, PREVIOUS)
+            refused(two.ask("ring", "finalize"), three.address)
+            assert restart_as_asked(ring, two, "--nodes", three.address) == [three.address]
+            after("the third upgrade", BINARY, BINARY, BINARY)
+
+            for contact, how in ((two, "through a peer"), (one, "by itself")):
+                one.install(PREVIOUS)
+                assert steps(done(restart(contact, "--nodes", one.address, "--json")), "method", "state") == [("request", "done")]
+                after(f"going back {how}", PREVIOUS, BINARY, BINARY)
+                one.install(BINARY)
+                assert restart_as_asked(ring, contact, "--nodes", one.address) == [one.address]
+                after(f"upgrading again {how}", BINARY, BINARY, BINARY)
+
+            assert active_format(one) == 1
+            done(one.ask("ring", "finalize"))
+            after("finalizing", BINARY, BINARY, BINARY)
+            three.install(PREVIOUS)
+            refused(restart(one), "no node was restarted", three.address, "finalized")
+            three.install(BINARY)
+
+            before = ring.starts()
+            done(restart(one))
+            after("the rolling restart", BINARY, BINARY, BINARY)
+            assert ring.starts() == [starts + 1 for starts in before]
+            assert [active_format(member) for member in ring.members] == [2, 2, 2]
+
+
+if __name__ == "__main__":
+    run_all()
