@@ -9,12 +9,23 @@
 
 namespace ringlet::cql {
 
-using Statement =
+using StatementVariant =
     std::variant<Select, Insert, Update, Delete, Batch, Truncate, Use, CreateKeyspace, AlterKeyspace, DropKeyspace,
                  CreateTable, AlterTable, DropTable, CreateIndex, DropIndex, CreateType, AlterType, DropType,
                  CreateView, AlterView, DropView, CreateFunction, DropFunction, CreateAggregate, DropAggregate,
                  CreateTrigger, DropTrigger, Describe, CreateRole, AlterRole, DropRole, ListRoles, GrantPermissions,
                  RevokePermissions, ListPermissions, GrantRole, RevokeRole, AddIdentity, DropIdentity>;
+
+// Copying, moving or destroying a variant of this size is a lot of code, so ast.cc defines these members once for all files.
+struct Statement : StatementVariant {
+  using StatementVariant::StatementVariant;
+  Statement();
+  Statement(const Statement&);
+  Statement(Statement&&) noexcept;
+  Statement& operator=(const Statement&);
+  Statement& operator=(Statement&&) noexcept;
+  ~Statement();
+};
 
 struct ParsedStatement {
   Statement statement;
