@@ -13,7 +13,7 @@ namespace {
 Bytes with_valid_header(BytesView body, const TableId& table) {
   Bytes bytes = encode_paging_state({.table = table}).substr(0, 1 + table.bytes().size());
   ByteWriter out(bytes);
-  out.big<uint32_t>(checksum32(body, load_little<uint64_t>(table.bytes().data())));
+  out.big<uint32_t>(checksum32(body, load_little<uint64_t>(&bytes[1])));
   out.bytes(body);
   return bytes;
 }
