@@ -1,6 +1,6 @@
 # Unity builds: files that cannot affect each other's names are compiled as one unit (toolchains/unity/units.py), so that the templates and
-# inline functions that they share are compiled once. The presets `release` and `debug` compile every file alone, which keeps rebuilds small.
-option(RINGLET_UNITY "Compile the files of a folder in units" OFF)
+# inline functions that they share are compiled once. The preset `release` has units only in tests/, and `debug` has none.
+set(RINGLET_UNITY "" CACHE STRING "The top folders whose files are compiled in units")
 set(RINGLET_UNITS ${CMAKE_BINARY_DIR}/units)
 
 # ringlet_unit(target file...): replaces these files of the target with their unit. The generated units.cmake calls it.
@@ -9,8 +9,10 @@ function(ringlet_unit target first)
   list(TRANSFORM members PREPEND ${CMAKE_SOURCE_DIR}/)
   set(unit ${RINGLET_UNITS}/${target}/${first})
   get_target_property(sources ${target} SOURCES)
+  list(FIND sources ${CMAKE_SOURCE_DIR}/${first} position)
+  list(INSERT sources ${position} ${unit})
   list(REMOVE_ITEM sources ${members})
-  set_target_properties(${target} PROPERTIES SOURCES "${unit};${sources}")
+  set_target_properties(${target} PROPERTIES SOURCES "${sources}")
   get_property(options SOURCE ${CMAKE_SOURCE_DIR}/${first} PROPERTY COMPILE_OPTIONS)
   set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS ${options})
 endfunction()
@@ -20,19 +22,24 @@ function(ringlet_unity)
   if(NOT RINGLET_UNITY)
     return()
   endif()
+  find_program(PYTHON python3)
+  if(NOT PYTHON AND RINGLET_UNITY STREQUAL "tests")  # building the program itself needs no Python
+    return()
+  endif()
+  list(JOIN RINGLET_UNITY "|" folders)
   get_directory_property(targets BUILDSYSTEM_TARGETS)
   foreach(target IN LISTS targets)
     get_target_property(sources ${target} SOURCES)
     foreach(source IN LISTS sources)
       string(REPLACE ${CMAKE_SOURCE_DIR}/ "" path "${source}")
-      if(path MATCHES "^(core|net|cli|tests)/.*\\.cc$" AND NOT path STREQUAL source)
+      if(path MATCHES "^(${folders})/.*\\.cc$" AND NOT path STREQUAL source)
         get_property(options SOURCE ${source} PROPERTY COMPILE_OPTIONS)
         string(APPEND listing "${target}|${options}|${path}\n")
       endif()
     endforeach()
   endforeach()
   file(WRITE ${RINGLET_UNITS}/sources.txt "${listing}")
-  execute_process(COMMAND python3 ${CMAKE_SOURCE_DIR}/toolchains/unity/units.py ${CMAKE_SOURCE_DIR} ${CMAKE_SYSROOT}
+  execute_process(COMMAND python3 -B ${CMAKE_SOURCE_DIR}/toolchains/unity/units.py ${CMAKE_SOURCE_DIR} ${CMAKE_SYSROOT}
                           ${RINGLET_UNITS}/sources.txt ${RINGLET_UNITS} COMMAND_ERROR_IS_FATAL ANY)
   include(${RINGLET_UNITS}/units.cmake)
   # Any edit can add a name, so it groups the files again.
