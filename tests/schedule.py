@@ -22,6 +22,7 @@ from pathlib import Path
 from outcome import Outcome, failures_in, outcome_of
 
 LOGS = Path("build/tests")
+AUTOGROUP = Path("/proc/self/autogroup")
 GRACE_SECONDS = 20  # between SIGTERM and SIGKILL
 REPORT_EVERY_SECONDS = 60
 
@@ -54,9 +55,19 @@ def read_groups() -> dict[str, Group]:
 
 
 def lower_priority() -> None:
+    """Where Linux shares the processor between sessions (autogroups), the job also gets a session with the lowest share."""
     os.nice(19)
     with contextlib.suppress(OSError):  # some sandboxes refuse it; the nice value remains
         os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    if not os.access(AUTOGROUP, os.W_OK):
+        os.setpgrp()
+        return
+    os.setsid()
+    for _ in range(20):  # without root, the kernel accepts ten such writes a second
+        with contextlib.suppress(OSError):
+            AUTOGROUP.write_text("19")
+            return
+        time.sleep(0.1)
 
 
 class Job:
@@ -67,7 +78,7 @@ class Job:
         with group.log.open("ab") as log:
             self.process = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, "RINGLET_BUILT": built},
-                process_group=0, preexec_fn=lower_priority if is_idle else None)
+                preexec_fn=lower_priority if is_idle else os.setpgrp)
 
     def seconds(self) -> float:
         return time.monotonic() - self.began
