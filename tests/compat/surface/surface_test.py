@@ -94,6 +94,24 @@ def inputs_are_documented():
     assert not (undocumented := sorted(name for name in names if f"`{name}`" not in page)), undocumented
 
 
+@test
+def limits_of_later_releases():
+    """A migrated directory takes the large batches that 49c4b78 took, unless a limit is set. An existing node starts with any --memory."""
+    rows = "".join(f"INSERT INTO k.t (id, v) VALUES ({i}, '{'x' * 30_000}');" for i in (1, 2))
+    batch = f"BEGIN BATCH {rows} APPLY BATCH"
+    with Folder() as folder:
+        with Node(folder / "data") as node:
+            done(node.cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
+                          "CREATE TABLE k.t (id int PRIMARY KEY, v text)"))
+            refused(node.cql(batch), "Batch too large")
+        (folder / "data" / MIGRATION_MARK).touch()
+        with Node(folder / "data", "--memory", "9000G") as node:
+            done(node.cql(batch))
+            assert "--memory 9000G is more than" in done(ringlet("log", "--http-port", node.http_port)).out
+        with Node(folder / "data", "--batch-size-fail-threshold", "50K") as node:
+            refused(node.cql(batch), "Batch too large")
+
+
 def in_private_network(function):
     """Runs the test again in a network namespace of its own, where ADDRESS exists and every port is free."""
     def run():
@@ -136,7 +154,7 @@ def insecure_listen():
     insecure = ("--insecure-listen", "i-accept-the-risk", "--advertise", ADDRESS)
     for listen in (ADDRESS, "0.0.0.0"):
         with Folder() as folder:
-            for migrated in (False,):
+            for migrated in (False, True):
                 with Node(folder / "data", "--listen", listen, *insecure) as node:
                     assert {status_of(ADDRESS, node, route) for route in reading} == {200}
                     for route in changing:
