@@ -340,8 +340,11 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   auto machine = Machine::open(config.data, shard_count(config), log);
   if (!machine) return fail_to_serve(machine.error(), log.format);
   if (!mended->empty()) (*machine)->env().log.warning("node", *mended);
-  const Status migrated = migrate_at_start(**machine, signals);
-  if (!migrated) return fail_to_serve(migrated.error(), log.format);
+  if (const Status migrated = migrate_at_start(**machine, signals); !migrated) {
+    if (migrated.error().code != Errc::cancelled) return fail_to_serve(migrated.error(), log.format);
+    (*machine)->env().log.info("migration", migrated.error().detail);
+    return kDone;
+  }
   if (const Status fits = check(config, host_memory_bytes); !fits)
     (*machine)->env().log.warning("node", fits.error().detail + "; lower it, or the node may run out of memory");
   if (lacks_peer_port)
