@@ -17,7 +17,7 @@ constexpr uint32_t kLoggedSchema = 1, kLoggedCommand = 2;  // and in schema.log
 using Converted = Result<std::optional<Bytes>>;
 using ConvertPayload = std::function<Result<Bytes>(const LoggedRecord& record)>;
 
-uint64_t manifest_hash(BytesView body) { return hash64(body, load_little<uint64_t>(kManifestMagic.data())); }
+uint64_t manifest_hash(BytesView body) { return hash64(body, ByteReader(kManifestMagic).little<uint64_t>()); }
 
 Converted convert_manifest(BytesView old, const std::string& path, const Relist& relist) {
   if (old.size() < kMagicBytes + sizeof(uint64_t)) return std::nullopt;

@@ -1,6 +1,8 @@
 // Finds out from the directory alone which step comes next, so that there is no journal that could disagree with it.
 #include "core/migrate/migration.h"
 
+#include <tuple>
+
 #include "core/base/numbers.h"
 #include "core/migrate/legacy_lists.h"
 #include "core/migrate/legacy_metadata.h"
@@ -99,9 +101,9 @@ Status commit_again(Disk& disk) {
 Error give_up(Disk& disk, const Error& why, bool sync_failed) {
   const bool may_resume = why.code == Errc::io || why.code == Errc::cancelled;
   // 49c4b78 needs the space, and nothing may be built on what a failed sync should have saved.
-  if (!may_resume || sync_failed) (void)remove_staging(disk);
+  if (!may_resume || sync_failed) std::ignore = remove_staging(disk);
   if (why.code == Errc::io && !sync_failed && write_synced(disk, kRetriedFile, {}))
-    (void)disk.sync_directory(kStagingFolder);
+    std::ignore = disk.sync_directory(kStagingFolder);
   return {why.code, "cannot migrate " + disk.place() + " from release 49c4b78: " + why.detail +
                         ". The data is unchanged, and that release can still open it" +
                         (may_resume ? ". The next start resumes the migration" : "")};

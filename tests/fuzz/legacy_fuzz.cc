@@ -1,5 +1,6 @@
 // Any bytes as what release 49c4b78 stored: as they are, and behind sound checksums, or the converters would never be reached.
 #include <cstdint>
+#include <tuple>
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
@@ -67,7 +68,7 @@ void as_list(BytesView bytes) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView input(reinterpret_cast<const char*>(data), size);
-  (void)convert_table(input);
+  std::ignore = convert_table(input);
   if (const auto command = convert_command(input)) MUST(command->size() == size && !convert_command(*command));
   if (const auto snapshot = convert_catalog_snapshot(input)) MUST(decode_catalog_snapshot(*snapshot).has_value());
   as_sstable(input);

@@ -1,6 +1,8 @@
 // The migration of a data directory of release 49c4b78, under power cuts, full disks and read errors.
 #include <doctest/doctest.h>
 
+#include <tuple>
+
 #include "core/base/limits.h"
 #include "core/migrate/migration.h"
 #include "core/migrate/migration_mark.h"
@@ -54,7 +56,7 @@ Cuts cuts_of_a_migration(SimWorld& world) {
 
 void migrate_with(SimWorld& world, const Fault& fault) {
   world.disk.plan(fault);
-  (void)migrate_directory(world.env);
+  std::ignore = migrate_directory(world.env);
   world.disk.clear_faults();
 }
 
