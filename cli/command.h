@@ -42,6 +42,7 @@ void add_sstable(CommandLine& line);
 void add_inspect(CommandLine& line);
 void add_firmware(CommandLine& line);
 void add_gateway(CommandLine& line);
+void add_manual(CommandLine& line);
 void add_words(CommandLine& line);
 
 // One line on stderr: what, where and what to do. The exit code: kWrongUsage for Errc::config, which is what a person set.

@@ -26,7 +26,7 @@ const Group kGroups[] = {
     {"Say who may log in", {add_role}},
     {"Work on its files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
     {"A gateway's own system", {add_firmware, add_gateway}},
-    {"This program", {add_words}},
+    {"This program", {add_manual, add_words}},
 };
 
 void add_verbs(CommandLine& line) {

@@ -1,11 +1,12 @@
 // The page's frame: the verdict that goes with the reader, the ways between views, the keys, and one beat a second for all that lives.
 //
-// A view is { element, ready?, tick?, look?, judged?, refresh? }: made once when the reader comes; ready() when it is in the page, tick()
+// A view is { element, title?, ready?, arrived?, tick?, look?, judged?, refresh? }: made once when the reader comes; ready() when it is in
+// the page and after each resize, arrived() once after the frame has reset the focus and the scroll position, tick()
 // each second, look() when the reader looks elsewhere in the charts, judged() when the node's health has changed, refresh() when
 // something was changed here.
 import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
 import { accessView } from "./access.js";
-import { ask, beat, live, mayManage } from "./node.js";
+import { ask, beat, live, mayManage, mustLogIn } from "./node.js";
 import { backupsView, takeSnapshot } from "./backups.js";
 import { dialog } from "./dialog.js";
 import { door } from "./door.js";
@@ -26,6 +27,7 @@ const places = {
   backups: ["Backups", backupsView],
   access: ["Access", accessView],
   log: ["Log", logView],
+  manual: ["Manual", async (path) => (await import("./manual.js")).manualView(path)],
 };
 // Loaded before they are needed: the worst is told when the node cannot be asked for an icon.
 const icons = Object.fromEntries(
@@ -60,8 +62,9 @@ function top() {
     h(
       "nav",
       { "aria-label": "Views" },
-      ways().map(([id, [label]]) => link(id, { "data-view": id }, icon(id), h("span", {}, label))),
+      ways().filter(([id]) => id !== "manual").map(([id, [label]]) => link(id, { "data-view": id }, icon(id), h("span", {}, label))),
     ),
+    link("manual", { class: "button to-manual", "data-view": "manual" }, icon("manual"), h("span", {}, "Manual")),
     h(
       "button",
       { type: "button", class: "find", onclick: palette, "aria-keyshortcuts": "Control+K" },
@@ -73,12 +76,16 @@ function top() {
   );
 }
 
+// The header of the manual before a login. It shows nothing about the node.
+const publicTop = () =>
+  byId("top").replaceChildren(link("manual", { class: "brand" }, icons.good, h("b", {}, "Ringlet")), link("health", { class: "button to-log-in" }, "Log in"));
+
 // What stands above every view but health's own: the sentence that matters most.
 function strip() {
   const found = worst(),
     at = document.body.dataset.at;
   document.querySelector(".strip")?.remove();
-  document.title = `${found ? found.title + " " : ""}${places[at] ? places[at][0] + ", " : ""}${live.health?.cluster || "Ringlet"}`;
+  document.title = `${found ? found.title + " " : ""}${view.title ? view.title + ", " : ""}${places[at] ? places[at][0] + ", " : ""}${live.health?.cluster || "Ringlet"}`;
   byId("main").classList.toggle("lost", live.lostSince > 0);
   if (found && at !== "health" && places[at]) byId("main").prepend(h("p", { class: `strip ${found.level}` }, link("health", {}, say(found.title))));
   for (const way of document.querySelectorAll("[data-view]"))
@@ -100,8 +107,9 @@ async function go() {
   const slow = setTimeout(() => mine === turn && main.replaceChildren(h("h1", { class: "waiting" }, "Loading…")), 300);
   let next;
   try {
-    if (!live.health) await enter();
-    next = ["claim", "login"].includes(live.me.state) ? null : await places[name][1](decodeURIComponent(rest));
+    // The manual needs no login, and opens even if the node cannot report its health.
+    if (!live.health) await (name === "manual" ? enter().catch(() => {}) : enter());
+    next = mustLogIn() && name !== "manual" ? null : await places[name][1](decodeURIComponent(rest));
   } catch (error) {
     next = { element: h("div", {}, trouble(error)) };
   }
@@ -110,6 +118,7 @@ async function go() {
   document.body.dataset.at = next ? name : "door";
   view = next || door(() => location.reload());
   if (next && live.health) top();
+  else if (next && name === "manual") publicTop();
   else byId("top").replaceChildren();
   main.replaceChildren(view.element);
   strip();
@@ -118,11 +127,12 @@ async function go() {
     main.focus({ preventScroll: true });
     scrollTo(0, 0);
   }
+  view.arrived?.();
 }
 
 async function enter() {
   live.me = await ask("/api/v1/session");
-  if (["claim", "login"].includes(live.me.state)) return;
+  if (mustLogIn()) return;
   keepFor(live.me.role || "");
   live.health = await ask("/api/v1/health");
   await beat();
@@ -177,7 +187,7 @@ function you() {
 }
 
 document.addEventListener("keydown", (event) => {
-  if (document.body.dataset.at === "door") return;
+  if (document.body.dataset.at === "door" || mustLogIn()) return;
   if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
     event.preventDefault();
     return palette();
@@ -199,7 +209,7 @@ document.addEventListener("beat", () => {
   if (!live.paused) view.tick?.();
 });
 document.addEventListener("health", () => {
-  if (!places[document.body.dataset.at]) return;
+  if (!places[document.body.dataset.at] || !live.health) return;
   top();
   strip();
   view.judged?.();

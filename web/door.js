@@ -1,5 +1,5 @@
 // The two doors: a new node's first administrator, and the login. Behind neither is a number told.
-import { h, newPassword, prose } from "./elements.js";
+import { h, link, newPassword, prose } from "./elements.js";
 import { ask, live } from "./node.js";
 import { ring } from "./ring.js";
 
@@ -67,6 +67,7 @@ export function door(entered) {
             : "Use the name and password that an administrator gave you.",
         ),
         form,
+        h("p", { class: "below" }, link("manual", {}, "Read the manual")),
       ),
     ),
     ready: () => {

@@ -11,7 +11,7 @@ export const keys = (views) =>
       "dl",
       { class: "keys" },
       [
-        ["Ctrl K", "search views, tables and actions"],
+        ["Ctrl K", "search views, tables, actions and the manual"],
         ["/", "search in this view"],
         [`G then ${views.map((name) => name[0]).join(" ")}`, `go to ${views.join(", ")}`],
         ["Ctrl Enter", "run the selection, or all statements"],
@@ -42,6 +42,8 @@ export function find(actions) {
   const show = () => {
     const word = input.value.toLowerCase();
     shown = actions.filter(([name]) => name.toLowerCase().includes(word)).slice(0, 9);
+    const query = input.value.trim();
+    if (query) shown.push([`Search the manual for "${query}"`, "help", () => (location.hash = `#/manual?q=${encodeURIComponent(query)}`)]);
     at = Math.max(0, Math.min(at, shown.length - 1));
     list.replaceChildren(
       ...shown.map(([name, kind], i) =>

@@ -26,6 +26,9 @@ export const worst = () => (live.lostSince > 0 ? lost() : troubles()[0]);
 
 const sinceWords = (found) => `Since ${when(found.since_ms)}, for ${span(Date.now() - found.since_ms)}`;
 
+// finding.manual is a link as the manual's pages write it: "troubleshooting.md#disk_full".
+const toManual = (found, attributes) => found.manual && link("manual/" + found.manual.replace(".md#", "/"), attributes, "Read more in the manual");
+
 function words(found, isEmpty, address) {
   if (found)
     return [
@@ -33,15 +36,17 @@ function words(found, isEmpty, address) {
       h("h1", {}, say(found.title)),
       h("p", { class: "lead" }, prose(found.means)),
       h("p", { class: "todo" }, prose(found.todo)),
-      found.action?.go && h("a", { class: "button main", href: found.action.go }, say(found.action.label)),
+      h("div", { class: "actions" }, found.action?.go && h("a", { class: "button main", href: found.action.go }, say(found.action.label)), toManual(found, { class: "button" })),
     ];
   if (isEmpty)
     return [
       h("h1", {}, "Ready for your first table."),
       h("p", { class: "lead" }, "Connect any Cassandra driver to ", say(address), `, port ${live.health.cql_port}.${mayCreate() ? " Or start here:" : ""}`),
       mayCreate() && link("query/first", { class: "button main" }, "Create a table"),
+      " ",
+      link("manual/tutorial", { class: "button" }, "Read the tutorial"),
     ];
-  return [h("h1", {}, "All is well."), h("p", { class: "lead" }, "No action is needed.")];
+  return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
 }
 
 function verdict(dial, isEmpty, address) {
@@ -56,7 +61,7 @@ function verdict(dial, isEmpty, address) {
         h(
           "ul",
           { class: "also" },
-          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", prose(f.todo))),
+          more.map((f) => h("li", { class: f.level }, h("b", {}, say(f.title)), " ", prose(f.todo), " ", toManual(f, {}))),
         ),
       live.lostSince === 0 &&
         h(

@@ -18,6 +18,8 @@ export const live = {
 // What changes the node, beyond what is in it, is an administrator's; without passwords everybody is one.
 export const mayManage = () => live.me.state === "open" || live.me.administrator === true;
 
+export const mustLogIn = () => ["claim", "login"].includes(live.me.state);
+
 export const mayCreate = () => live.me.state === "open" || live.me.may_create === true;
 
 export class Refused extends Error {
@@ -92,7 +94,7 @@ export async function loadHealth() {
 let asking = false,
   healthAt = 0;
 export async function beat() {
-  if (document.hidden || live.paused || document.body.dataset.at === "door") return;
+  if (document.hidden || live.paused || document.body.dataset.at === "door" || mustLogIn()) return;
   if (asking) return tell("beat"); // time goes on while the node is silent
   asking = true;
   try {

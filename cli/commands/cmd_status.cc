@@ -66,9 +66,14 @@ void print_health(const Json& health) {
     return printable(finding.at(name).get<std::string>());
   };
   if (findings.empty() || findings.front().at("level") == "note") std::printf("The node is healthy.\n");
-  for (const Json& finding : findings)
+  for (const Json& finding : findings) {
     std::printf("%s\n  %s\n  %s\n", text(finding, "title").c_str(), text(finding, "means").c_str(),
                 text(finding, "todo").c_str());
+    if (!finding.contains("manual")) continue;  // from an older node
+    std::string topic = text(finding, "manual");
+    if (const size_t at = topic.find(".md#"); at != std::string::npos) topic.replace(at, 4, " ");
+    std::printf("  See `ringlet manual %s`.\n", topic.c_str());
+  }
   std::printf("\n");
 }
 

@@ -77,6 +77,8 @@ Verdict judge(const HealthFacts& facts) {
   return verdict;
 }
 
+std::string manual_link_of(std::string_view code) { return "troubleshooting.md#" + std::string(code); }
+
 std::vector<std::string_view> finding_codes() {
   std::vector<std::string_view> codes;
   for (const FindingKind& kind : kFindings) codes.emplace_back(kind.code);

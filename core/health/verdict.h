@@ -108,4 +108,7 @@ Verdict judge(const HealthFacts& facts);
 
 std::vector<std::string_view> finding_codes();  // all that there can be
 
+// The section of the manual that explains a finding, as a link between its pages: "troubleshooting.md#disk_full".
+std::string manual_link_of(std::string_view code);
+
 }  // namespace ringlet

@@ -1,18 +1,22 @@
-# embed_web(target): the files of web/ become bytes of the program, packed with gzip: but for the page itself, which people ask for with
-# curl, and fonts, which are packed in their own way.
+# embed_web(target): compiles the console (web/) and the manual (web/docs/) into the target, as one generated source file each, so that
+# a changed page recompiles only its own bytes. net/admin/embedded_files.h declares what those files define.
 #
-# All but the page itself lie under a name made of everything's hash, so that a browser may keep them for ever: index.html says
-# VERSION where that name stands. The same files make the same bytes on every machine. Also run as a script (-DOUT=... -P), by the build.
+# Files are compressed with gzip, except index.html and the formats that are compressed already. The console's files are served under a
+# hash of them all, so a browser may cache them for ever; index.html has VERSION in place of that hash. The manual is served under /docs/.
+# The same files give the same bytes on every machine. The build runs this file as a script (-DOUT=... -DNAME=... -DFILES=... -P).
 if(CMAKE_SCRIPT_MODE_FILE)
-  set(types html "text/html" js "text/javascript" css "text/css" svg "image/svg+xml" txt "text/plain" woff2 "font/woff2")
+  set(types html "text/html" js "text/javascript" css "text/css" svg "image/svg+xml" png "image/png" txt "text/plain" md "text/plain"
+            woff2 "font/woff2")
   separate_arguments(FILES UNIX_COMMAND "${FILES}")
-  set(hashes)
-  foreach(file IN LISTS FILES)
-    file(SHA256 ${file} hash)
-    string(APPEND hashes ${hash})
-  endforeach()
-  string(SHA256 version ${hashes})
-  string(SUBSTRING ${version} 0 16 version)
+  if(NOT FOLDER)
+    set(hashes)
+    foreach(file IN LISTS FILES)
+      file(SHA256 ${file} hash)
+      string(APPEND hashes ${hash})
+    endforeach()
+    string(SHA256 version ${hashes})
+    string(SUBSTRING ${version} 0 16 FOLDER)
+  endif()
   set(arrays)
   set(list)
   foreach(file IN LISTS FILES)
@@ -22,15 +26,15 @@ if(CMAKE_SCRIPT_MODE_FILE)
     list(FIND types ${extension} at)
     math(EXPR at "${at} + 1")
     list(GET types ${at} type)
-    set(path "/${version}/${name}")
+    set(path "/${FOLDER}/${name}")
     set(packed true)
-    if(extension MATCHES "^(html|woff2)$")
+    if(extension MATCHES "^(html|woff2|png)$")
       set(packed false)
     endif()
     if(name STREQUAL "index.html")
       set(path "/")
       file(READ ${file} text)
-      string(REPLACE "VERSION" ${version} text "${text}")
+      string(REPLACE "VERSION" ${FOLDER} text "${text}")
       file(WRITE ${OUT}.page "${text}")
       set(file ${OUT}.page)
     endif()
@@ -43,20 +47,28 @@ if(CMAKE_SCRIPT_MODE_FILE)
     string(REGEX REPLACE "(..)" "0x\\1," numbers "${hex}")
     string(MAKE_C_IDENTIFIER "${name}" identifier)
     string(APPEND arrays "constexpr unsigned char k_${identifier}[] = {${numbers}};\n")
-    string(APPEND list "    {\"${path}\", \"${type}\", ${packed}, k_${identifier}, sizeof k_${identifier}},\n")
+    string(APPEND list "    {\"${path}\", \"${type}\", ${packed}, k_${identifier}},\n")
   endforeach()
-  file(WRITE ${OUT} "${arrays}constexpr WebFile kWebFiles[] = {\n${list}};\n")
+  file(WRITE ${OUT} "#include \"net/admin/embedded_files.h\"\nnamespace ringlet::http {\n${arrays}"
+                    "constexpr EmbeddedFile kFiles[] = {\n${list}};\n"
+                    "std::span<const EmbeddedFile> ${NAME}() { return kFiles; }\n}\n")
   return()
 endif()
 
-function(embed_web target)
-  file(GLOB files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/web/*.html ${CMAKE_SOURCE_DIR}/web/*.js ${CMAKE_SOURCE_DIR}/web/*.css
-       ${CMAKE_SOURCE_DIR}/web/*.svg ${CMAKE_SOURCE_DIR}/web/*.txt ${CMAKE_SOURCE_DIR}/web/*.woff2)
-  set(out ${CMAKE_BINARY_DIR}/generated/net/admin/web_files.inc)
+# embed_files(target name folder glob...): defines the function name(), which lists these files. An empty folder means their hash.
+function(embed_files target name folder)
+  list(TRANSFORM ARGN PREPEND ${CMAKE_SOURCE_DIR}/)
+  file(GLOB files CONFIGURE_DEPENDS ${ARGN})
+  set(out ${CMAKE_BINARY_DIR}/generated/net/admin/${name}.cc)
   file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/generated/net/admin)
   list(JOIN files " " joined)
-  add_custom_command(OUTPUT ${out} DEPENDS ${files} ${CMAKE_SOURCE_DIR}/toolchains/cmake/web.cmake
-    COMMAND ${CMAKE_COMMAND} "-DFILES=${joined}" -DOUT=${out} -P ${CMAKE_SOURCE_DIR}/toolchains/cmake/web.cmake VERBATIM)
+  add_custom_command(OUTPUT ${out} DEPENDS ${files} ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
+    COMMAND ${CMAKE_COMMAND} "-DFILES=${joined}" -DNAME=${name} -DFOLDER=${folder} -DOUT=${out} -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE} VERBATIM)
   target_sources(${target} PRIVATE ${out})
-  target_include_directories(${target} PRIVATE ${CMAKE_BINARY_DIR}/generated)
+  set_source_files_properties(${out} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+endfunction()
+
+function(embed_web target)
+  embed_files(${target} console_files "" web/*.html web/*.js web/*.css web/*.svg web/*.txt web/*.woff2)
+  embed_files(${target} manual_files docs web/docs/*.md web/docs/*.svg web/docs/*.png)
 endfunction()

@@ -21,7 +21,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.code }}"
-          description: "Run 'ringlet status' on that node, or open http://{{ $labels.instance }}/#/manual/troubleshooting#{{ $labels.code }}"
+          description: "Run 'ringlet status' on that node, or open http://{{ $labels.instance }}/#/manual/troubleshooting/{{ $labels.code }}"
       - alert: RingletDiskFullSoon
         expr: predict_linear(ringlet_disk_free_bytes[6h], 3 * 86400) < 0
         for: 1h

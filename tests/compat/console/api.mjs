@@ -51,6 +51,7 @@ test("Another page may not change anything, and a name that could be pointed her
 test("How the node is can be asked with a login and without, and by charts", async () => {
   const health = await ask("/api/v1/health");
   must(health.healthy && health.checks.length >= 4 && health.findings.every((f) => f.level !== "bad"), JSON.stringify(health));
+  for (const finding of health.findings) same(finding.manual, `troubleshooting.md#${finding.code}`);
   const probe = await fetch(`${base}/healthz`);
   same([probe.status, await probe.json()], [200, { healthy: true }]);
   same((await fetch(`${base}/readyz`)).status, 200);

@@ -45,6 +45,11 @@ test("A new node is claimed with its code; then its page wants a login, and tell
   withNode(async (node, code) => {
     const page = await open(node + "/");
     await page.getByRole("heading", { name: "This node is new." }).waitFor();
+    await page.getByRole("link", { name: "Read the manual" }).click();
+    await page.getByRole("searchbox", { name: "Search the manual" }).fill("claim");
+    await page.locator(".results a").first().click();
+    await page.locator(".manual footer").waitFor();
+    await page.getByRole("link", { name: "Log in", exact: true }).first().click();
     await page.getByLabel("Code").fill("WRONG-CODE");
     await page.getByLabel("Your name").fill("ada");
     await page.getByLabel("New password").fill("four words are good");

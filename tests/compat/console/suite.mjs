@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import "./words.mjs";
 import "./api.mjs";
 import "./login.mjs";
+import "./manual.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -387,9 +388,9 @@ test("Every view fits a phone, in the dark, and has nothing that a screen reader
     const page = await open("/", { width, height, scheme });
     await page.getByRole("heading", { level: 1 }).waitFor();
     await page.evaluate(axe);
-    for (const view of ["health", "ring", "tables", "query", "backups", "access", "log"]) {
+    for (const view of ["health", "ring", "tables", "query", "backups", "access", "log", "manual/tutorial"]) {
       await page.goto(`${base}/#/${view}`);
-      await page.waitForFunction((name) => document.body.dataset.at === name, view);
+      await page.waitForFunction((name) => document.body.dataset.at === name, view.split("/")[0]);
       const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
       must(over <= 0, `${view} is ${over} px wider than ${width}`);
       const findings = await page.evaluate(async () => {

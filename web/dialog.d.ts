@@ -1,0 +1,2 @@
+// Types of the functions in dialog.js that type-checked modules use.
+export function copy(text: string): Promise<void>;

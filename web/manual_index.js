@@ -1,0 +1,88 @@
+// The structure of the manual: its table of contents, the console's address for each link, and full-text search. Pure.
+import { isHeading, textOf } from "./markdown.js";
+
+/** @typedef {import("./markdown.js").Branch} Branch */
+/** @typedef {import("./markdown.js").Tree} Tree */
+/** @typedef {{ name: string, title: string }} Entry */
+/** @typedef {{ page: string, pageTitle: string, anchor: string, title: string, text: string }} Section */
+
+export const contentsPage = "README";
+const resultsMax = 30,
+  excerptBefore = 60,
+  excerptLength = 220;
+
+/** @param {string} page @param {string} [anchor] */
+export const addressOf = (page, anchor) => (anchor ? `#/manual/${page}/${anchor}` : page === contentsPage ? "#/manual" : `#/manual/${page}`);
+
+/**
+ * Where a link on `page` leads in the console; null for a file of the source tree, which the binary does not have.
+ * @param {string} href @param {string} page
+ */
+export function resolve(href, page) {
+  if (/^https?:/.test(href)) return href;
+  if (/^[\w-]+\.(svg|png)$/.test(href)) return `/docs/${href}`;
+  const target = /^(?:([\w-]+)\.md)?(?:#(.*))?$/.exec(href);
+  return target && addressOf(target[1] ?? page, target[2]);
+}
+
+/** @param {Tree} tree @returns {Branch[]} */
+const linksIn = (tree) => (typeof tree === "string" ? [] : tree.tag === "a" ? [tree] : tree.children.flatMap(linksIn));
+
+/** The groups of the contents page: each list item's first link, under its heading. @param {Branch[]} blocks */
+export function contentsOf(blocks) {
+  /** @type {{ title: string, entries: Entry[] }[]} */
+  const groups = [];
+  for (const block of blocks) {
+    if (block.tag === "h2") groups.push({ title: textOf(block), entries: [] });
+    if (block.tag !== "ul") continue;
+    for (const [link] of block.children.map(linksIn)) {
+      const name = /^([\w-]+)\.md$/.exec(link?.href ?? "")?.[1];
+      if (name) groups.at(-1)?.entries.push({ name, title: textOf(link) });
+    }
+  }
+  return groups;
+}
+
+/** @param {Entry} entry @param {Branch[]} blocks @returns {Section[]} */
+export function sectionsOf({ name: page, title: pageTitle }, blocks) {
+  const sections = [{ page, pageTitle, anchor: "", title: pageTitle, text: "" }];
+  for (const block of blocks) {
+    if (!isHeading(block)) sections[sections.length - 1].text += textOf(block).replace(/\s+/g, " ");
+    else if (block.tag !== "h1") sections.push({ page, pageTitle, anchor: block.id ?? "", title: textOf(block), text: "" });
+  }
+  return sections;
+}
+
+/** The query's words in lower case. A plural matches its singular. @param {string} query */
+export const wordsOf = (query) => query.toLowerCase().split(/\s+/).filter(Boolean).map((word) => word.replace(/(?<=[a-z]{2}[a-rt-z])s$/, ""));
+
+/** 0 unless the section or its page title has every word. Headings count most, then the phrase. @param {Section} section @param {string[]} words */
+function score(section, words) {
+  const [title, pageTitle, text] = [section.title, section.pageTitle, section.text].map((part) => part.toLowerCase());
+  let sum = words.length > 1 && `${title} ${text}`.includes(words.join(" ")) ? 6 : 0;
+  for (const word of words) {
+    const points = (title.includes(word) ? 10 : 0) + (pageTitle.includes(word) ? 3 : 0) + Math.min(4, text.split(word).length - 1);
+    if (points === 0) return 0;
+    sum += points;
+  }
+  return sum;
+}
+
+/** @param {string} text @param {string[]} words */
+function excerptOf(text, words) {
+  const first = [words.join(" "), ...words].map((word) => text.toLowerCase().indexOf(word)).find((at) => at >= 0) ?? 0;
+  const from = first > excerptBefore ? text.lastIndexOf(" ", first - excerptBefore) + 1 : 0,
+    to = text.indexOf(" ", from + excerptLength);
+  return (from > 0 ? "… " : "") + (to < 0 || to === text.length - 1 ? text.slice(from) : `${text.slice(from, to)} …`);
+}
+
+/** The best matches first; equal ones in the order of the manual. @param {Section[]} sections @param {string} query */
+export function search(sections, query) {
+  const words = wordsOf(query);
+  return sections
+    .map((section) => ({ section, points: score(section, words) }))
+    .filter(({ points }) => points > 0)
+    .sort((a, b) => b.points - a.points)
+    .slice(0, resultsMax)
+    .map(({ section }) => ({ ...section, excerpt: excerptOf(section.text, words) }));
+}
