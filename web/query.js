@@ -18,12 +18,12 @@ const levels = ["LOCAL_QUORUM", "LOCAL_ONE", "ONE", "TWO", "THREE", "QUORUM", "E
 const start = "-- The latest metrics of this machine\nSELECT * FROM telemetry.latest;";
 
 // A table to begin with, under a name that is free, in the reader's own keyspace if there is one.
-function firstTable(tables) {
+function firstTable(tables, nodes) {
   const own = [...tables.values()].map((t) => t.keyspace).find((name) => !/^(system.*|telemetry)$/.test(name)),
     keyspace = quoted(own || "shop");
   let table = "orders";
   for (let n = 2; tables.has(`${keyspace}.${table}`); n++) table = `orders_${n}`;
-  const make = `CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};\n\n`;
+  const make = `CREATE KEYSPACE IF NOT EXISTS ${keyspace} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': ${Math.min(3, nodes.length)}};\n\n`;
   return `${own ? "" : make}CREATE TABLE ${keyspace}.${table} (\n  customer text,\n  placed timestamp,\n  total decimal,\n  PRIMARY KEY (customer, placed)\n);`;
 }
 
@@ -91,7 +91,7 @@ export async function queryView(path) {
   const learn = () => schema().then((known) => (tables = known), () => {});
   if (path === "first") await learn();
   else learn();
-  const text = path === "first" ? firstTable(tables) : path || handed || draft() || start;
+  const text = path === "first" ? firstTable(tables, (await ask("/api/v1/ring")).nodes) : path || handed || draft() || start;
   handed = null;
   if (path) history.replaceState(null, "", "#/query"); // whoever comes back finds what they wrote
 

@@ -1,6 +1,6 @@
 // The ring and its nodes. Of the others this one knows less: they tell it themselves, on their own pages.
 import { button, h, heading, say } from "./elements.js";
-import { ask } from "./node.js";
+import { ask, live, loadHealth } from "./node.js";
 import { dialog } from "./dialog.js";
 import { requestsOf } from "./health.js";
 import { ring } from "./ring.js";
@@ -34,6 +34,8 @@ export const showNode = (n, copies) => dialog(say(n.name), facts(n, copies));
 
 export async function ringView() {
   const { nodes, copies, format } = await ask("/api/v1/ring");
+  await loadHealth();
+  const [, replicas] = live.health.checks.find(([about]) => about === "Replicas") || [];
   const alone = nodes.length === 1,
     up = nodes.filter((n) => n.state !== "down").length;
   const dial = ring(nodes, {
@@ -92,7 +94,7 @@ export async function ringView() {
         alone ? "This node stores all data." : `${up === nodes.length ? "All " : `${up} of `}${nodes.length} nodes are up.`,
         alone
           ? "Each row has one replica. Take snapshots and copy them to another device."
-          : `Each row has ${many(copies, "replica")}${copies > 1 ? ", in different racks where possible" : ""}.`,
+          : replicas ? ["Replicas: ", say(replicas), "."] : "Each keyspace sets its own number of replicas.",
       ),
       h(
         "div",

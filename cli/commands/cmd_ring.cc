@@ -68,12 +68,20 @@ int invite(const Inviting& inviting) {
 struct Leaving {
   AdminOptions admin;
   std::string node;
+  bool accept_data_loss = false;
 };
 
 int decommission(const Leaving& leaving) {
-  const Json wanted = {{"leaves", leaving.node}};
+  Json wanted = {{"leaves", leaving.node}};
+  if (leaving.accept_data_loss) wanted["accept_data_loss"] = true;
+  const auto print = [&leaving](const Json& ring) {
+    print_ring(ring);
+    std::printf(
+        "The removal of %s has started. It is complete when `ringlet ring` on the remaining nodes does not list it.\n",
+        leaving.node.empty() ? "this node" : printable(leaving.node).c_str());
+  };
   return print_answer(ask_admin(leaving.admin.address, "POST", "/api/v1/ring", wanted.dump()), leaving.admin.json,
-                      print_ring);
+                      print);
 }
 
 }  // namespace
@@ -123,6 +131,8 @@ void add_decommission(CommandLine& line) {
   auto leaving = std::make_shared<Leaving>();
   command->add_option("node", &leaving->node,
                       "address or ID of a dead node to remove (default: decommission the node given by --host)");
+  command->add_flag("--accept-data-loss", leaving->accept_data_loss,
+                    "remove a dead node even if it stores the last copy of some rows");
   add_admin_options(*command, leaving->admin);
   command->add_examples(
       {{"ringlet decommission", "remove this node; stop it once `ringlet ring` on another node stops listing it"},

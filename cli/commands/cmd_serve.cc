@@ -115,6 +115,13 @@ Task<http::CqlCounts> count_clients(CqlServer& cql) {
   co_return counts;
 }
 
+std::vector<std::string> stopped_rollups(const Rollups& rollups) {
+  std::vector<std::string> stopped;
+  for (const RollupStatus& rollup : rollups.status())
+    if (!rollup.trouble.empty()) stopped.push_back(rollup.keyspace + "." + rollup.target + ": " + rollup.trouble);
+  return stopped;
+}
+
 std::unique_ptr<HealthMonitor> make_health(Serving& serving) {
   const auto certificate = [&serving] {
     const CertificateState& shown = serving.certificates->state();
@@ -198,6 +205,7 @@ Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions opti
   if (config.telemetry) serving.telemetry = std::make_unique<Telemetry>(*serving.node, serving.probe);
   const bool is_alone = serving.node->is_alone();
   if (serving.telemetry && is_alone) co_await serving.telemetry->start();  // the first query finds something there
+  serving.health->watch_rollups([&serving] { return stopped_rollups(*serving.rollups); });
   serving.health->start();
   machine.peers().divert(http::is_relay_message, serving.admin->relay());
   run_cql(serving);

@@ -12,6 +12,7 @@
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/replicated_read.h"
 #include "core/cluster/replicated_write.h"
+#include "core/cluster/telemetry_placement.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
 #include "core/env/task_group.h"
@@ -63,7 +64,11 @@ void Coordinator::take_part(Env& env, RingMember& self, RingRef ring) {
 }
 
 PlacementRef Coordinator::placement_of(const TableId& table) {
-  return replicas_ ? replicas_->placement_of(table) : nullptr;
+  PlacementRef usual = replicas_ ? replicas_->placement_of(table) : nullptr;
+  if (!usual || usual->factors().total != 1) return usual;
+  const NodeSet up = replicas_->health().alive(usual->ring());
+  PlacementRef substitute = up.all() ? nullptr : telemetry_placement(*replicas_->table(table), *usual, up);
+  return substitute ? substitute : usual;
 }
 
 uint32_t Coordinator::alive() const { return replicas_ ? UINT32_MAX : 1; }

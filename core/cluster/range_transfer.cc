@@ -9,6 +9,7 @@
 #include "core/cluster/quorum_page.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
+#include "core/data/own_telemetry.h"
 #include "core/data/token_range.h"
 #include "core/meta/data_set_note.h"
 
@@ -50,7 +51,10 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
     marks_ = decode_transfer_marks(stored.value_or(Bytes()));
     local_ = &local;
   }
-  if (marks_.ring != ring->version()) marks_ = {ring->version()};
+  if (marks_.ring != ring->version()) {
+    marks_ = {ring->version()};
+    has_lost_ = false;
+  }
   store_at_ = replicas.now() + kStoreEvery;
   wanted_ = brought_ = 0;
   of_next_ = 0;
@@ -62,7 +66,10 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
       const auto run = static_cast<uint64_t>(table->durable_writes ? 0 : replicas.member().info.started.raw);
       TransferMark& mark = marks_.of_tables[transfer_key(keyspace->replication, table->id) ^ run];
       if (!mark.done && !is_waiting(*table) && !is_change_log(table->id)) {
-        CO_TRY_STATUS(co_await bring_table(replicas, placement, table->id, mark));
+        const bool had_lost = has_lost_;
+        const Status brought = co_await bring_table(replicas, placement, table->id, mark);
+        if (is_telemetry_table(*table)) has_lost_ = had_lost;
+        if (!brought) co_return brought;
         mark.done = true;
       }
       ++brought_;

@@ -5,6 +5,7 @@
 
 #include "core/base/numbers.h"
 #include "core/env/clock.h"
+#include "core/health/ring_findings.h"
 
 namespace ringlet {
 namespace {
@@ -141,7 +142,8 @@ Found log_holes(Facts facts) {
   for (const std::string& hole : facts.log_holes) where += (where.empty() ? "" : "; ") + hole;
   Finding found = finding(
       HealthLevel::bad, "The commit log was corrupt.", "Writes from before a restart may be missing: " + where + ".",
-      std::string("Restore them from a snapshot or a backup if you have one. ") + kSaidUntilSnapshot);
+      with_all_nodes(facts,
+                     std::string("Restore them from a snapshot or a backup if you have one. ") + kSaidUntilSnapshot));
   found.since = facts.log_holes_since;
   return found;
 }
@@ -171,8 +173,9 @@ Found scrub_losses(Facts facts) {
   }
   Finding found = finding(HealthLevel::warn, "Corrupt data was lost from " + tables + ".",
                           "Scrub salvaged the readable rows. " + losses + ".",
-                          "Restore the rest from a snapshot with `ringlet restore`. This finding clears when you "
-                          "restore the table or take a full snapshot.");
+                          with_all_nodes(facts,
+                                         "Restore the rest from a snapshot with `ringlet restore`. This finding clears "
+                                         "when you restore the table or take a full snapshot."));
   found.since = facts.scrub_losses_since;
   found.action_label = "Show snapshots";
   found.action_way = "#/backups";
@@ -183,7 +186,7 @@ Found rebuilt(Facts facts) {
   if (facts.rebuilt_why.empty()) return {};
   Finding found = finding(HealthLevel::warn, "The node's metadata was rebuilt.",
                           facts.rebuilt_why + ". Tables or settings may be missing.",
-                          std::string("Check with `ringlet tables` that all tables exist. ") + kSaidUntilSnapshot);
+                          "Check with `ringlet tables` that all tables exist. " + std::string(kSaidUntilSnapshot));
   found.since = facts.rebuilt_since;
   return found;
 }
@@ -315,18 +318,6 @@ Found ring_looks_here(Facts facts) {
   return against_writes(finding(HealthLevel::bad, "A ring expects one of its nodes at this address.", means, todo));
 }
 
-Found nodes_silent(Facts facts) {
-  if (facts.silent_nodes.empty()) return {};
-  const std::string all = all_silent(facts);
-  const bool one = facts.silent_nodes.size() == 1;
-  return finding(
-      HealthLevel::warn,
-      one ? "A node is down: " + all + "." : counted(facts.silent_nodes.size(), "node") + " are down: " + all + ".",
-      "Missed writes are stored as hints for a limited time. Requests that need more replicas than are up fail.",
-      "Start the node or check the network. Replace a node that has lost its data with `ringlet invite --replace`, and "
-      "remove one that is permanently down with `ringlet decommission`.");
-}
-
 std::string in_a_row(const std::vector<std::string>& all) {
   std::string text;
   for (const std::string& one : all) text += (text.empty() ? "" : "; ") + one;
@@ -338,7 +329,8 @@ Found uplinks_stuck(Facts facts) {
   return finding(
       HealthLevel::warn, "An uplink is stalled.",
       in_a_row(facts.stuck_uplinks) + ". New rows wait in the backlog; beyond its limits the oldest are never sent.",
-      "Fix the cause, and the uplink resumes by itself. `ringlet uplink` shows the backlog.");
+      "Restore the connection, or create the table or permission that the target lacks; the uplink then resumes by "
+      "itself. If its address, login or CA is wrong, remove it, add it again and run `ringlet uplink copy NAME`.");
 }
 
 Found uplink_losses(Facts facts) {
@@ -347,6 +339,16 @@ Found uplink_losses(Facts facts) {
                  in_a_row(facts.uplink_losses) + ". The target lacks these rows; they were not deleted here.",
                  "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
                  "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
+}
+
+Found rollups_stopped(Facts facts) {
+  if (facts.stopped_rollups.empty()) return {};
+  return finding(HealthLevel::warn, "A roll-up has stopped.",
+                 in_a_row(facts.stopped_rollups) +
+                     ". No new windows are written, and source rows that expire meanwhile will be missing from them.",
+                 with_all_nodes(facts,
+                                "Fix the error, and the roll-up catches up within a minute. If you do not need it, "
+                                "remove it with `ringlet rollup remove KEYSPACE.TABLE`."));
 }
 
 Found memory_near_cap(Facts facts) {
@@ -370,20 +372,24 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"lost_files", lost_files},
      {"flush_fails", flush_fails},
      {"damaged_files", damaged_files},
+     {"data_unavailable", data_unavailable, true, "every row has a live replica again"},
      {"log_holes", log_holes},
      {"scrub_losses", scrub_losses},
      {"certificate_ends", certificate_ends, true},
      {"disk_nearly_full", disk_nearly_full, true},
      {"failed_syncs", failed_syncs, true},
+     {"majority_lost", majority_lost, true, "the ring has a majority again"},
+     {"nodes_silent", nodes_silent},
      {"requests_timed_out", requests_timed_out},
      {"requests_refused", requests_refused},
-     {"nodes_silent", nodes_silent},
+     {"single_replica", single_replica, true},
      {"clock_behind", clock_behind},
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
      {"data_from_future", data_from_future},
      {"backups_gap", backups_gap},
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
      {"uplink_losses", uplink_losses},
+     {"rollups_stopped", rollups_stopped},
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},

@@ -8,6 +8,7 @@
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
 #include "core/membership/missed_node.h"
+#include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/uplink/uplinks.h"
 
@@ -123,7 +124,8 @@ Task<Result<Verdict>> HealthMonitor::look() {
 }
 
 bool HealthMonitor::healthy() const {
-  return looked_at_ != Instant{} && node_.env().clock.now() - looked_at_ < kLookLate && latest_.healthy();
+  return looked_at_ != Instant{} && node_.env().clock.now() - looked_at_ < kLookLate &&
+         latest_.local_fault() == nullptr;
 }
 
 // A finding holds since it was first there; what has gone and comes back begins anew.
@@ -217,6 +219,9 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
       if (facts.has_left_ring || other.id == node_.info().host_id || sight.answers) continue;
       facts.silent_nodes.push_back(other.address + (sight.has_lost_data ? ", which has lost its data" : ""));
     }
+    if (const Repairs* repairs = node_.repairs();
+        repairs != nullptr && !facts.has_left_ring && ring->nodes().size() > 1)
+      facts.ring = assess_safety(node_.ring_keeper().state_of(ring, repairs->unrepaired_replications()));
   }
   ask_node(facts);
   co_return facts;
@@ -256,6 +261,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
     facts.disk_seconds_left = static_cast<double>(facts.disk->free_bytes) / *pace;
   facts.failed_syncs = failed_syncs();
   ask_losses(facts);
+  if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
   facts.clock_trusted = clock.trusted();
   facts.clock_behind = node_.clock_mark().behind();
   facts.flash_budget = node_.flash().budget();

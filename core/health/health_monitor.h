@@ -28,12 +28,15 @@ class HealthMonitor {
   HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate)  // all outlive it
       : node_(node), probe_(probe), certificate_(std::move(certificate)) {}
 
+  // Lists the roll-ups that have stopped, each with its error. Set it before start().
+  void watch_rollups(std::function<std::vector<std::string>()> stopped) { stopped_rollups_ = std::move(stopped); }
+
   void start();
   Task<void> stop();  // before the node stops
 
   Task<Result<Verdict>> look();                      // as of now
   const Verdict& latest() const { return latest_; }  // as of a few seconds ago: costs nothing
-  bool healthy() const;                              // the same; false: that is not known
+  bool healthy() const;                              // the same, of this node alone; false: that is not known
   const History& history() const { return history_; }
   Instant history_ends() const { return counted_at_; }
 
@@ -53,6 +56,7 @@ class HealthMonitor {
   Node& node_;
   HostProbe& probe_;
   const CertificateTeller certificate_;
+  std::function<std::vector<std::string>()> stopped_rollups_;
   History history_;
   StatementCounts counted_;
   std::vector<uint64_t> requests_;  // of each shard by then

@@ -45,6 +45,12 @@ HealthCheck backups_check(const HealthFacts& facts) {
   return {"Backups", "incremental backups on", "good"};
 }
 
+HealthCheck replicas_check(const DataSafety& ring, size_t fewest) {
+  if (fewest == 0) return {"Replicas", "none up for some rows", "bad"};
+  const bool is_good = ring.down.empty() && ring.single_replicas.empty();
+  return {"Replicas", "at least " + std::to_string(fewest) + " up for every row", is_good ? "good" : "warn"};
+}
+
 }  // namespace
 
 const char* name_of(HealthLevel level) {
@@ -54,6 +60,12 @@ const char* name_of(HealthLevel level) {
 
 const Finding* Verdict::against_writes() const {
   const auto found = std::ranges::find_if(findings, &Finding::stops_writes);
+  return found == findings.end() ? nullptr : &*found;
+}
+
+const Finding* Verdict::local_fault() const {
+  const auto is_fault = [](const Finding& finding) { return finding.is_local && finding.level == HealthLevel::bad; };
+  const auto found = std::ranges::find_if(findings, is_fault);
   return found == findings.end() ? nullptr : &*found;
 }
 
@@ -67,6 +79,8 @@ Verdict judge(const HealthFacts& facts) {
       verdict.findings.insert(lesser, *std::move(found));
     }
   verdict.checks = {disk_check(facts), flash_check(facts), clock_check(facts), backups_check(facts)};
+  if (const auto fewest = facts.ring.fewest_live_replicas)
+    verdict.checks.push_back(replicas_check(facts.ring, *fewest));
   const auto worse = [&](const char* code, HealthCheck& check) {
     for (const Finding& found : verdict.findings)
       if (found.code == code) check.level = name_of(found.level);

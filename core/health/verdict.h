@@ -4,6 +4,7 @@
 //   - a fact that is not known speaks for nothing and against nothing
 //   - the gravest finding comes first; each code is there once at most, and says what to do
 //   - the node is healthy while no finding is bad
+//   - /healthz and /readyz depend only on local findings: a fault of another node never takes this one out of service
 #pragma once
 
 #include <optional>
@@ -14,6 +15,7 @@
 
 #include "core/base/types.h"
 #include "core/env/disk.h"
+#include "core/membership/data_safety.h"
 
 namespace ringlet {
 
@@ -65,9 +67,11 @@ struct HealthFacts {
   std::string node_of_other_time;         // whose clock is furthest from this node's,
   int64_t other_time_ahead_s = 0;         // and how far
   std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
+  DataSafety ring;                        // empty on a standalone node
 
-  std::vector<std::string> stuck_uplinks;  // each with why nothing gets through
-  std::vector<std::string> uplink_losses;  // the same, with how many rows never will
+  std::vector<std::string> stuck_uplinks;    // each with why nothing gets through
+  std::vector<std::string> uplink_losses;    // the same, with how many rows never will
+  std::vector<std::string> stopped_rollups;  // each with its error
 
   // In the last kRefusalSeconds.
   uint64_t timeouts = 0, refusals = 0;
@@ -88,6 +92,7 @@ struct Finding {
   std::string action_label, action_way;  // a button of the page and the view that it leads to; empty: there is none
   Timestamp since{};                     // 0: not known
   bool stops_writes = false;
+  bool is_local = true;  // false: it is about the ring, and this node itself works
 };
 
 // A line of the page's short list: "Disk", "lasts 14 months at this pace".
@@ -103,6 +108,7 @@ struct Verdict {
   std::optional<double> card_seconds_left;
   bool healthy() const { return findings.empty() || findings.front().level != HealthLevel::bad; }
   const Finding* against_writes() const;  // null: they go on
+  const Finding* local_fault() const;     // the first bad finding about this node itself; null if there is none
 };
 Verdict judge(const HealthFacts& facts);
 

@@ -28,6 +28,8 @@ Task<Status> Repairs::open() {
   if (stored) marks_ = decode_repair_marks(*stored);
   CO_TRY(const auto replications, co_await local_.setting("repair-replications"));
   if (replications) replications_ = decode_replications(*replications);
+  CO_TRY(const auto unrepaired, co_await local_.setting("repair-unrepaired"));
+  if (unrepaired) unrepaired_ = decode_replications(*unrepaired);
   if (std::ranges::any_of(replications_, [](const auto& known) { return known.second.size() > 1; })) look_soon();
   co_await tell_engines();
   if (std::ranges::any_of(marks_, [](const auto& known) { return known.second.began.raw != 0; })) look_soon();
@@ -109,6 +111,7 @@ Task<void> Repairs::ask_for_old_writes() {
 // The marks first: after a power cut in between, a change of a replication is noticed once more.
 Task<Status> Repairs::store() {
   CO_TRY_STATUS(co_await store_marks());
+  CO_TRY_STATUS(co_await local_.set_setting("repair-unrepaired", encode_replications(unrepaired_)));
   co_return co_await local_.set_setting("repair-replications", encode_replications(replications_));
 }
 
@@ -157,13 +160,27 @@ bool Repairs::note_replications(const Schema& schema) {
   for (const auto& [name, keyspace] : schema.keyspaces) {
     auto& all = replications_[name];
     if (!all.empty() && all.back() == keyspace->replication) continue;
-    if (!all.empty())
+    if (!all.empty()) {
       for (const auto& [table_name, table] : keyspace->tables) want(table->id);
+      if (std::ranges::count(unrepaired_[name], all.back()) == 0) unrepaired_[name].push_back(all.back());
+    }
     std::erase(all, keyspace->replication);
     all.push_back(keyspace->replication);
     changed = true;
   }
   return changed;
+}
+
+// Returns true if there is something new to store.
+bool Repairs::drop_repaired_replications(const Schema& schema) {
+  const auto is_repaired = [this](const auto& table) {
+    const auto mark = marks_.find(table.second->id);
+    return mark == marks_.end() || mark->second.through.raw != 0;
+  };
+  return std::erase_if(unrepaired_, [&](const auto& known) {
+           const KeyspaceRef keyspace = schema.keyspace(known.first);
+           return !keyspace || (!has_to_hand_over(*keyspace) && std::ranges::all_of(keyspace->tables, is_repaired));
+         }) > 0;
 }
 
 bool Repairs::has_to_hand_over(const Keyspace& keyspace) const {
@@ -197,7 +214,7 @@ Task<void> Repairs::tell_engines() {
   RepairMarks marks;
   const Seconds latest{now().raw + kClockStepSeconds};
   const SchemaRef schema = shards_[ShardId{0}].schema;
-  const bool has_news = note_replications(*schema);
+  bool has_news = note_replications(*schema);
   for (const auto& [name, keyspace] : schema->keyspaces)
     for (const auto& [table_name, table] : keyspace->tables)
       if (!is_data_set(table->id) && is_shared(*table)) {
@@ -205,6 +222,7 @@ Task<void> Repairs::tell_engines() {
         if (std::max(mark.through, mark.began) > latest) mark = {};
       }
   marks_ = std::move(marks);
+  has_news |= drop_repaired_replications(*schema);
   std::erase_if(failed_, [this](const auto& failed) { return !marks_.contains(failed.first); });
   auto repaired = std::make_shared<Engine::RepairedThrough>();
   if (no_old_writes_at_ > latest) no_old_writes_at_ = {};

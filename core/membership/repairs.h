@@ -48,6 +48,8 @@ class Repairs {
   Task<void> expect(
       std::vector<TableRef> tables);  // that repair() is called for each: after a kill the node does so by itself
   bool has_to_hand_over(const Keyspace& keyspace) const;  // rows of a former replication, perhaps
+  // The earlier replications of keyspaces that this node has not repaired since they changed. Their new replicas may lack rows.
+  const Replications& unrepaired_replications() const { return unrepaired_; }
   // How far each table is: after every change of the schema, too, before anything of a new table can be forgotten.
   Task<void> tell_engines();
 
@@ -60,6 +62,7 @@ class Repairs {
   Task<std::string> find_old_writes();  // the address of a node that may hold some; empty: none does
   std::vector<TableId> due_tables() const;
   bool note_replications(const Schema& schema);
+  bool drop_repaired_replications(const Schema& schema);
   Task<Status> hand_over(std::string keyspace);
   Task<Status> store();
   Task<Status> repair_in_turn(TableRef table, RepairReport& report);
@@ -75,7 +78,7 @@ class Repairs {
   Replicas& replicas_;
   RingMember& member_;
   RepairMarks marks_;  // of tables that other nodes hold, too
-  Replications replications_;
+  Replications replications_, unrepaired_;
   std::map<TableId, Instant> failed_;  // when their last repair did
   RangeTransfer transfer_;
   Seconds no_old_writes_at_{0};  // on any node of the ring

@@ -200,6 +200,9 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
       env_.log.warning("ring",
                        "the ring continues without this node because it was unreachable or has a full disk: it "
                        "restarts its join as soon as it can");
+    const auto is_arriving = [](State state) { return state == State::joining || state == State::joined; };
+    if (was && is && is_arriving(before->node(*was).state) && ring_->node(*is).state == State::normal)
+      env_.log.info("ring", "this node has joined the ring");
     if (was && is && before->node(*was).state == State::leaving && ring_->node(*is).state == State::normal)
       env_.log.warning("ring",
                        "the decommission of this node was cancelled because a dead node must be removed first: run "
@@ -312,6 +315,12 @@ RingKeeper::Sight RingKeeper::sight_of(const NodeId& node) const {
   // Requests may have found out since the last look.
   if (replicas_ != nullptr) sight.answers &= !replicas_->health().is_down(node);
   return sight;
+}
+
+RingState RingKeeper::state_of(RingRef ring, Replications unrepaired) const {
+  NodeSet down;
+  for (size_t i = 0; i < ring->nodes().size(); ++i) down[i] = !sight_of(ring->nodes()[i].id).answers;
+  return {std::move(ring), catalog_.schema(), down, catalog_.members().voters, std::move(unrepaired)};
 }
 
 // One answer in vain keeps a node from moving, two end its move.
@@ -444,7 +453,7 @@ bool RingKeeper::is_another_down(const Ring& ring, const NodeId& beside) const {
   });
 }
 
-Task<Status> RingKeeper::let_go(std::string which) {
+Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replications unrepaired) {
   const Instant patience = env_.clock.now() + seconds(kCatalogSecondsMax);
   while (true) {
     const SchemaVersion base = catalog_.schema()->version;
@@ -476,6 +485,8 @@ Task<Status> RingKeeper::let_go(std::string which) {
     const bool is_joining = found->state == State::joining;                         // nothing is read from it yet
     if (!has_its_place(*found) && !died_moving && !is_joining) co_return Status{};  // it is on its way
     if (is_self && !is_joining) CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found));
+    const NodeIndex index{static_cast<uint16_t>(found - ring->nodes().data())};
+    if (!is_self && !accept_data_loss) CO_TRY_STATUS(check_removal_is_lossless(state_of(ring, unrepaired), index));
     RingNode leaving = *found;
     leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
     if (is_joining) leaving.tokens.clear();

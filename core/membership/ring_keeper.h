@@ -15,6 +15,7 @@
 #pragma once
 
 #include "core/cluster/range_transfer.h"
+#include "core/membership/data_safety.h"
 #include "core/membership/ring_event.h"
 #include "core/meta/catalog.h"
 #include "core/query/disk_usage.h"
@@ -51,7 +52,8 @@ class RingKeeper {
 
   // This node begins to leave; or another one, by its address or id, which does not answer any more. Dead nodes go together:
   // the data of one may have to be read from another, or brought there.
-  Task<Status> let_go(std::string which);
+  // Removing the last replica of any rows is Errc::invalid without `accept_data_loss`. `unrepaired`: see RingState.
+  Task<Status> let_go(std::string which, bool accept_data_loss, Replications unrepaired);
 
   // This node takes part in the catalog's ring, or in a newer version of it.
   void ring_changed(RingRef ring, Replicas& replicas);
@@ -68,6 +70,7 @@ class RingKeeper {
     double progress = 0;         // of its transfer, 0 to 1
   };
   Sight sight_of(const NodeId& node) const;
+  RingState state_of(RingRef ring, Replications unrepaired) const;  // as this node sees it now
   const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone
   bool is_alone() const { return replicas_ == nullptr; }
   bool was_let_go() const { return replicas_ != nullptr && replicas_->was_let_go(); }

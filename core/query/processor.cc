@@ -8,6 +8,7 @@
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/cluster/replicas.h"
+#include "core/cluster/telemetry_placement.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/query/authorization.h"
@@ -298,6 +299,9 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
     StoredSource source(services_.coordinator, *table, statement.replication_factor, options.consistency);
     CO_TRY(result.body, co_await run_select(request, source, own, result.warnings, size));
     home().requests.of(plan.table()->id).add_read(size.rows, size.tombstones);
+    if (Replicas* replicas = services_.coordinator.replicas())
+      if (std::string gap = telemetry_gap_warning(*replicas, *table); !gap.empty())
+        result.warnings.push_back(std::move(gap));
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;

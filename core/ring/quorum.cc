@@ -21,10 +21,19 @@ bool is_local(Consistency level) {
   return level == Consistency::local_one || level == Consistency::local_quorum || level == Consistency::local_serial;
 }
 
+// Follows Cassandra's text, which stays the beginning of the message.
+std::string down_replicas(const Ring& ring, const NodeSet& down) {
+  std::string addresses;
+  for (size_t i = 0; i < ring.nodes().size(); ++i)
+    if (down.test(i)) addresses += (addresses.empty() ? "" : ", ") + ring.nodes()[i].address;
+  if (addresses.empty()) return {};
+  return down.count() == 1 ? ": replica " + addresses + " is down" : ": replicas " + addresses + " are down";
+}
+
 }  // namespace
 
 Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes& replicas, const std::string& own)
-    : level_(level) {
+    : level_(level), ring_(&placement.ring()) {
   const ReplicationFactors& factors = placement.factors();
   const NodeSet all = set_of(replicas.owners) | set_of(replicas.joining);
   if (level == Consistency::each_quorum && factors.by_data_center) {
@@ -68,7 +77,10 @@ Status Quorum::check_alive(const NodeSet& alive) const {
   if (level_ == Consistency::any) return {};
   for (const Part& part : parts_) {
     const uint32_t there = count(part.replicas & alive);
-    if (there < part.needed) return unavailable(level_, part.needed, there, part.data_center);
+    if (there >= part.needed) continue;
+    auto error = unavailable(level_, part.needed, there, part.data_center);
+    error.error().detail += down_replicas(*ring_, part.replicas & ~alive);
+    return error;
   }
   return {};
 }

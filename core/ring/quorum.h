@@ -26,8 +26,8 @@ class Quorum {
   static Quorum of_read(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
                         const std::string& own_data_center);
 
-  // Errc::unavailable, as the client is told, where not enough replicas are alive to begin with. A write at ANY can always
-  // begin: a hint is enough for it.
+  // Errc::unavailable, as the client is told, where not enough replicas are alive to begin with; it names those that are down.
+  // A write at ANY can always begin: a hint is enough for it.
   Status check_alive(const NodeSet& alive) const;
 
   // Puts those first whose answers suffice: under EACH_QUORUM some of each data centre.
@@ -59,6 +59,7 @@ class Quorum {
   Quorum(Consistency level, const Placement& placement, const ReplicaNodes& replicas, const std::string& own);
 
   const Consistency level_;
+  const Ring* ring_;  // of the placement, which must still exist when check_alive() is called
   std::vector<Part> parts_;
   NodeSet asked_, answered_, failed_, refused_;  // who refuses has failed, and is neither slow nor dead
   NodeSet broken_;                               // of those, who has refused for its disk or its files

@@ -57,6 +57,7 @@ constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"before", " from before the snapshot "},
                                {"action", ": "},
                                {"leaves", ": "},
+                               {"accept_data_loss", ", accepting data loss"},
                                {"auto_hours", ": hours to retain automatic snapshots: "},
                                {"bytes_per_second", ": bytes per second: "},
                                {"flash_write_budget", ": bytes per day: "}};

@@ -13,13 +13,9 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Json finding_json(const Finding& finding) {
-  Json json = {{"level", name_of(finding.level)},
-               {"code", finding.code},
-               {"title", finding.title},
-               {"since_ms", finding.since.raw / 1000},
-               {"means", finding.means},
-               {"todo", finding.todo},
-               {"action", nullptr}};
+  Json json = {{"level", name_of(finding.level)},        {"code", finding.code},   {"title", finding.title},
+               {"since_ms", finding.since.raw / 1000},   {"means", finding.means}, {"todo", finding.todo},
+               {"manual", manual_link_of(finding.code)}, {"action", nullptr}};
   if (!finding.action_way.empty()) json["action"] = {{"label", finding.action_label}, {"go", finding.action_way}};
   return json;
 }
@@ -74,11 +70,11 @@ Response say(const char* what, bool yes, const std::string& why, const std::stri
 }
 
 Task<Response> say_healthy(const HealthMonitor& monitor) {
-  const Verdict& latest = monitor.latest();
-  if (latest.healthy())
+  const Finding* fault = monitor.latest().local_fault();
+  if (fault == nullptr)
     co_return say("healthy", monitor.healthy(), "The node's health check is overdue.",
                   "If this persists, check the disk and the load on the machine.");
-  co_return say("healthy", false, latest.findings.front().title, latest.findings.front().todo);
+  co_return say("healthy", false, fault->title, fault->todo);
 }
 
 Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
@@ -104,12 +100,14 @@ Json health_json(const Verdict& verdict, const Node& node) {
 }
 
 void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
-  routes.add(RouteSpec("GET", "/api/v1/health", Need::login,
-                       "Checks the node's health and reports each finding with its remedy.")
-                 .exposed_for(Exposure::monitoring)
-                 .returns("`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
-                          "`title`, `since_ms`, `means`, `todo` and `action`."),
-             [&](const Request&) { return show_health(node, monitor); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/health", Need::login,
+                "Checks the node's health and reports each finding with its remedy.")
+          .exposed_for(Exposure::monitoring)
+          .returns(
+              "`healthy`, `cluster`, `cql_port`, `checks` and `findings`, each with `level`, `code`, "
+              "`title`, `since_ms`, `means`, `todo`, `manual` (a link to the section that explains it) and `action`."),
+      [&](const Request&) { return show_health(node, monitor); });
   routes.add(
       RouteSpec("GET", "/api/v1/history", Need::login, "Returns the data of the web console's charts.")
           .parameter("step", "integer", "Seconds per point: 1 (the default), 12, 288 or 2016.")
@@ -119,7 +117,8 @@ void add_health_requests(Routes& routes, Node& node, HealthMonitor& monitor) {
               "`until_ms`, `step_seconds`, `findings` (codes), `flash_days` and `series`: lists for `requests`, `p50`, "
               "`p99`, `errors`, `timeouts`, `refusals`, `memory` and `disk`, with null for unknown points."),
       [&](const Request& request) { return show_history(request, node, monitor); });
-  routes.add(RouteSpec("GET", "/healthz", Need::nothing, "Health probe for monitoring.")
+  routes.add(RouteSpec("GET", "/healthz", Need::nothing,
+                       "Health probe for this node alone; it ignores findings about the ring.")
                  .returns("Status 200 with `healthy` true, or 503 with `why` and `todo` of the most serious finding."),
              [&](const Request&) { return say_healthy(monitor); });
   routes.add(RouteSpec("GET", "/readyz", Need::nothing, "Readiness probe for load balancers.")

@@ -6,6 +6,7 @@
 #include "core/base/json.h"
 #include "core/env/run_on.h"
 #include "core/membership/invitations.h"
+#include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/query/system/system_tables.h"
 #include "core/ring/token_allocator.h"
@@ -136,7 +137,11 @@ Task<Response> let_go(const Request& request, Node& node) {
   const Json json = parse_json(request.body);
   if (!json.is_object() || !json.contains("leaves") || !json["leaves"].is_string())
     co_return refuse(400, R"(the body must be {"leaves": an address or ID, or "" for this node})");
-  const Status begun = co_await node.ring_keeper().let_go(json["leaves"].get<std::string>());
+  const Json accepts = json.value("accept_data_loss", Json(false));
+  if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
+  Replications unrepaired = node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
+  const Status begun =
+      co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), std::move(unrepaired));
   if (!begun) co_return refuse(begun.error());
   co_return co_await show_ring(node);
 }
@@ -157,6 +162,9 @@ void add_ring_requests(Routes& routes, Node& node) {
   routes.add(RouteSpec("POST", "/api/v1/ring", Need::administrator, "Starts removing a node from the ring.")
                  .field("leaves", "string",
                         "Address or ID of a dead node, or an empty string to decommission this node. Required.")
+                 .field("accept_data_loss", "boolean",
+                        "Remove a dead node even if it stores the last copy of some rows. Without it, the request is "
+                        "rejected and names the tables.")
                  .example(R"({"leaves": "10.0.0.8"})")
                  .returns("The same as GET."),
              [&node](const Request& request) { return let_go(request, node); });

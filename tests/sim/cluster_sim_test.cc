@@ -382,7 +382,9 @@ TEST_CASE(
       co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(10));
       const Status refused = co_await write_and_read(scene, Consistency::each_quorum, 0, 0);
       CHECK_EQ(refused.error().code, Errc::unavailable);
-      CHECK_EQ(refused.error().detail, "Cannot achieve consistency level EACH_QUORUM in DC dc1");
+      CHECK_EQ(refused.error().detail, "Cannot achieve consistency level EACH_QUORUM in DC dc1: replicas " +
+                                           cluster.world(1).net.address() + ", " + cluster.world(3).net.address() +
+                                           ", " + cluster.world(5).net.address() + " are down");
       co_await cluster.heal();
       co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(20));
       for (const size_t there : {1, 3, 5}) co_await check_all(scene, there);

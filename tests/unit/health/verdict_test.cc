@@ -48,9 +48,10 @@ TEST_SUITE("health verdict") {
   TEST_CASE("requests that timed out are laid to the nodes that did not answer, and to scans where all did") {
     HealthFacts facts = well();
     facts.timeouts = 3;
-    const auto why = [&] { return judge(facts).findings.front().means + judge(facts).findings.front().todo; };
+    const auto why = [&] { return judge(facts).findings.back().means + judge(facts).findings.back().todo; };
     CHECK(why().contains("Scans"));
     facts.silent_nodes = {"10.0.0.2"};
+    CHECK_EQ(codes(judge(facts)), "nodes_silent requests_timed_out");  // the cause first
     CHECK(why().contains("10.0.0.2"));
     facts.late_nodes = "10.0.0.3";
     CHECK(why().contains("10.0.0.3"));
@@ -75,6 +76,7 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.future_files = 1; }), "data_from_future");
     CHECK_EQ(codes_with([](Facts& f) { f.stuck_uplinks = {"cloud: no route to host"}; }), "uplinks_stuck");
     CHECK_EQ(codes_with([](Facts& f) { f.uplink_losses = {"cloud: 3 rows lost, 0 refused"}; }), "uplink_losses");
+    CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollups = {"k.t_60s: no change log"}; }), "rollups_stopped");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_made = false; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_gap_why = "they were switched off"; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.write_error = "sda: read-only file system"; }), "writes_fail");

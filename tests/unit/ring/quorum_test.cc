@@ -134,17 +134,19 @@ TEST_SUITE("quorum") {
     CHECK_EQ(quorum.hinted(node(0)), Verdict::done);
   }
 
-  TEST_CASE("too few live replicas are Unavailable, with Cassandra's words and numbers") {
+  TEST_CASE("too few live replicas are Unavailable, with Cassandra's words and numbers and the nodes that are down") {
     const Placement both(two_centers(), by_center({{"dc1", "3"}, {"dc2", "3"}}));
     CHECK(write_at(Consistency::quorum, both).check_alive(nodes({0, 1, 3, 4})));
     const Status quorum = write_at(Consistency::quorum, both).check_alive(nodes({0, 1, 3}));
     REQUIRE_FALSE(quorum);
     CHECK_EQ(quorum.error().code, Errc::unavailable);
-    CHECK_EQ(quorum.error().detail, "Cannot achieve consistency level QUORUM");
+    CHECK_EQ(quorum.error().detail,
+             "Cannot achieve consistency level QUORUM: replicas 10.0.0.3, 10.0.0.5, 10.0.0.6 are down");
     CHECK(has_payload(quorum.error(), Unavailable{Consistency::quorum, 4, 3}));
     const Status each = write_at(Consistency::each_quorum, both).check_alive(nodes({0, 1, 2, 3}));
     REQUIRE_FALSE(each);
-    CHECK_EQ(each.error().detail, "Cannot achieve consistency level EACH_QUORUM in DC dc2");
+    CHECK_EQ(each.error().detail,
+             "Cannot achieve consistency level EACH_QUORUM in DC dc2: replicas 10.0.0.5, 10.0.0.6 are down");
     CHECK(has_payload(each.error(), Unavailable{Consistency::each_quorum, 2, 1}));
     const Status elsewhere = write_at(Consistency::local_one, both, "dc9").check_alive(nodes({0, 1, 2, 3, 4, 5}));
     REQUIRE_FALSE(elsewhere);

@@ -1,0 +1,114 @@
+// Words the decisions of core/membership/data_safety.h.
+#include "core/health/ring_findings.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/base/numbers.h"
+
+namespace ringlet {
+namespace {
+
+constexpr size_t kStatementsMax = 3;
+
+std::string start_advice(size_t nodes) {
+  return nodes == 1 ? "Start the node, or check its network." : "Start the nodes, or check their network.";
+}
+
+// What to do if the nodes never return; empty if no command can work yet.
+std::string removal_advice(const DataSafety& ring) {
+  if (!ring.has_majority || ring.down.empty()) return {};
+  if (std::ranges::all_of(ring.down, &DownNode::is_being_removed))
+    return "The removal is in progress; `ringlet ring` shows when it is done.";
+  const bool loses_rows = !ring.unavailable.tables.empty();
+  const auto node =
+      std::ranges::find_if(ring.down, [](const DownNode& down) { return down.can_remove || down.can_replace; });
+  if (node == ring.down.end()) return "No node can be removed until the change that `ringlet ring` shows has finished.";
+  const std::string replace = "replace it with `ringlet invite --replace " + node->address + "`";
+  const std::string remove =
+      "remove it with `ringlet decommission " + node->address + (loses_rows ? " --accept-data-loss`" : "`");
+  const std::string choices = !node->can_remove                  ? replace
+                              : node->can_replace && !loses_rows ? replace + " or " + remove
+                                                                 : remove;
+  return "If " + node->address + " is permanently down, " + choices + "." +
+         (ring.down.size() > 1 ? " Do the same for every other node that is permanently down." : "") +
+         (loses_rows ? " That gives up the unavailable rows; only a backup can restore them." : "");
+}
+
+std::string joined(const std::string& first, const std::string& second) {
+  return second.empty() ? first : first + " " + second;
+}
+
+}  // namespace
+
+std::optional<Finding> data_unavailable(const HealthFacts& facts) {
+  const StrandedRows& rows = facts.ring.unavailable;
+  if (rows.tables.empty()) return {};
+  const long percent = std::max(1L, std::lround(rows.share * 100));
+  return Finding{.level = HealthLevel::bad,
+                 .title = "Some rows have no live replica.",
+                 .means = std::string(rows.tables.size() == 1 ? "About " : "Up to ") + std::to_string(percent) +
+                          " % of the partitions of " + name_list(rows.tables) + " are stored only on " +
+                          name_list(rows.nodes) + (rows.nodes.size() == 1 ? ", which is down." : ", which are down.") +
+                          " Requests for them fail or miss rows.",
+                 .todo = joined(start_advice(rows.nodes.size()), removal_advice(facts.ring)),
+                 .is_local = false};
+}
+
+std::optional<Finding> majority_lost(const HealthFacts& facts) {
+  const DataSafety& ring = facts.ring;
+  if (ring.has_majority) return {};
+  const std::string voters = ring.voters == 1 ? "Its only voting node is down: "
+                                              : std::to_string(ring.down_voters.size()) + " of its " +
+                                                    std::to_string(ring.voters) + " voting nodes are down: ";
+  return Finding{.level = HealthLevel::warn,
+                 .title = "The ring has lost its majority.",
+                 .means = voters + name_list(ring.down_voters) +
+                          ". The schema and the roles cannot change, and no node can be added, replaced or removed. "
+                          "Rows with enough live replicas can still be read and written.",
+                 .todo = start_advice(ring.down_voters.size()) +
+                         " If the majority is permanently lost, keep this node's data directory and see the manual.",
+                 .is_local = false};
+}
+
+std::optional<Finding> nodes_silent(const HealthFacts& facts) {
+  const std::vector<std::string>& nodes = facts.silent_nodes;
+  if (nodes.empty()) return {};
+  const bool is_all_available = facts.ring.unavailable.tables.empty();  // otherwise that finding has the advice
+  return Finding{
+      .level = HealthLevel::warn,
+      .title = (nodes.size() == 1 ? "A node is down: " : counted(nodes.size(), "node") + " are down: ") +
+               name_list(nodes) + ".",
+      .means =
+          std::string(is_all_available ? "Every row still has a live replica. " : "") +
+          "Requests that need more replicas than are up fail. Missed writes are stored as hints for a limited time.",
+      .todo = joined(start_advice(nodes.size()), is_all_available ? removal_advice(facts.ring) : ""),
+      .is_local = false};
+}
+
+std::optional<Finding> single_replica(const HealthFacts& facts) {
+  const std::vector<SingleReplica>& found = facts.ring.single_replicas;
+  if (found.empty()) return {};
+  std::vector<std::string> names;
+  std::string statements;
+  for (const SingleReplica& one : found) {
+    if (names.size() < kStatementsMax) statements += (names.empty() ? "`" : " and `") + one.alter + "`";
+    names.push_back(one.keyspace);
+  }
+  if (names.size() > kStatementsMax) statements += ", and likewise for the others";
+  const bool is_one = names.size() == 1;
+  return Finding{
+      .level = HealthLevel::warn,
+      .title = (is_one ? "Keyspace " + names.front() + " has" : counted(names.size(), "keyspace") + " have") +
+               " only one replica.",
+      .means = "Each row of " + name_list(names) +
+               " is stored on a single node. It is unavailable while that node is down, and lost if that node is lost.",
+      .todo = with_all_nodes(facts, "Run " + statements + ", then `ringlet repair` on every node."),
+      .is_local = false};
+}
+
+std::string with_all_nodes(const HealthFacts& facts, const std::string& advice) {
+  return facts.silent_nodes.empty() ? advice : "Wait until every node of the ring is up. " + advice;
+}
+
+}  // namespace ringlet

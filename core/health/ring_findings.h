@@ -1,0 +1,17 @@
+// The findings about the ring's replicas and membership. Private to core/health. Their advice names only commands that can work in the
+// ring's present state.
+#pragma once
+
+#include "core/health/verdict.h"
+
+namespace ringlet {
+
+std::optional<Finding> data_unavailable(const HealthFacts& facts);
+std::optional<Finding> majority_lost(const HealthFacts& facts);
+std::optional<Finding> nodes_silent(const HealthFacts& facts);
+std::optional<Finding> single_replica(const HealthFacts& facts);
+
+// Advice that needs every node, such as a restore or a repair, is preceded by that condition while a node is down.
+std::string with_all_nodes(const HealthFacts& facts, const std::string& advice);
+
+}  // namespace ringlet

@@ -1,0 +1,232 @@
+// Tables that have the same replicas are assessed together, so the cost grows with the number of replication settings, not of tables.
+#include "core/membership/data_safety.h"
+
+#include <algorithm>
+
+#include "core/base/must.h"
+#include "core/data/change_log.h"
+#include "core/data/identifier.h"
+#include "core/data/own_telemetry.h"
+#include "core/meta/data_set_note.h"
+#include "core/ring/placement.h"
+
+namespace ringlet {
+namespace {
+
+using State = RingNode::State;
+using Replication = std::map<std::string, std::string>;
+
+constexpr size_t kNamesMax = 20;
+constexpr size_t kAdvisedReplicas = 3;
+
+struct TableGroup {
+  std::vector<Replication> replications;  // the current one first
+  NodeSet without_copy;                   // nodes that a data set was not loaded on
+  std::vector<TableRef> tables;
+};
+
+bool is_user_table(const Table& table) {
+  return !table.is_virtual && !is_system_keyspace(table.keyspace) && !is_change_log(table.id) &&
+         !is_telemetry_table(table) && !is_waiting(table);
+}
+
+std::vector<TableGroup> table_groups(const RingState& state) {
+  std::vector<TableGroup> groups;
+  for (const auto& [name, keyspace] : state.schema->keyspaces) {
+    std::vector<Replication> replications{keyspace->replication};
+    if (const auto earlier = state.unrepaired.find(name); earlier != state.unrepaired.end())
+      replications.insert(replications.end(), earlier->second.begin(), earlier->second.end());
+    for (const auto& [table_name, table] : keyspace->tables) {
+      if (!is_user_table(*table)) continue;
+      const NodeSet without_copy = nodes_left_out(*table, *state.ring);
+      auto group = std::ranges::find_if(groups, [&](const TableGroup& known) {
+        return known.replications == replications && known.without_copy == without_copy;
+      });
+      if (group == groups.end()) group = groups.insert(group, {replications, without_copy, {}});
+      group->tables.push_back(table);
+    }
+  }
+  return groups;
+}
+
+NodeSet set_of(std::span<const NodeIndex> nodes) {
+  NodeSet set;
+  for (const NodeIndex node : nodes) set.set(node.raw);
+  return set;
+}
+
+template <class Predicate>
+NodeSet nodes_where(const Ring& ring, Predicate holds) {
+  NodeSet set;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) set[i] = holds(ring.nodes()[i]);
+  return set;
+}
+
+std::vector<std::string> addresses_of(const Ring& ring, const NodeSet& nodes) {
+  std::vector<std::string> addresses;
+  for (size_t i = 0; i < ring.nodes().size(); ++i)
+    if (nodes[i]) addresses.push_back(ring.nodes()[i].address);
+  return addresses;
+}
+
+// Calls visit(replicas, share of all tokens) for each range that has replicas. A node that replaces the only replica stands for it.
+template <class Visit>
+void visit_ranges(const RingRef& ring, const Replication& replication, const NodeSet& without_copy, Visit visit) {
+  const Placement placement(ring, replication);
+  double start = -0x1p63;
+  for (const Placement::Range& range : placement.ranges()) {
+    const ReplicaNodes nodes = placement.replicas_of(range);
+    const NodeSet replicas = set_of(nodes.owners.empty() ? nodes.joining : nodes.owners) & ~without_copy;
+    const auto end = static_cast<double>(range.last.raw);
+    if (replicas.any()) visit(replicas, (end - start) / 0x1p64);
+    start = end;
+  }
+}
+
+// Ranges whose replicas are all `gone`, and of which at least one is among `blamed`.
+StrandedRows stranded(const RingState& state, const std::vector<TableGroup>& groups, const NodeSet& gone,
+                      const NodeSet& blamed) {
+  StrandedRows rows;
+  NodeSet holders;
+  for (const TableGroup& group : groups) {
+    NodeSet of_group;
+    for (const Replication& replication : group.replications) {
+      double sum = 0;
+      visit_ranges(state.ring, replication, group.without_copy, [&](const NodeSet& replicas, double share) {
+        if ((replicas & ~gone).any() || (replicas & blamed).none()) return;
+        of_group |= replicas;
+        sum += share;
+      });
+      rows.share = std::max(rows.share, sum);
+    }
+    if (of_group.none()) continue;
+    holders |= of_group;
+    for (const TableRef& table : group.tables) rows.tables.push_back(table->keyspace + "." + table->name);
+  }
+  std::ranges::sort(rows.tables);
+  rows.nodes = addresses_of(*state.ring, holders);
+  return rows;
+}
+
+std::optional<size_t> fewest_live_replicas(const RingState& state, const std::vector<TableGroup>& groups) {
+  std::optional<size_t> fewest;
+  for (const TableGroup& group : groups)
+    for (const Replication& replication : group.replications)
+      visit_ranges(state.ring, replication, group.without_copy, [&](const NodeSet& replicas, double) {
+        fewest = std::min(fewest.value_or(SIZE_MAX), (replicas & ~state.down).count());
+      });
+  return fewest;
+}
+
+std::string cql_string(const std::string& text) {
+  std::string literal = "'";
+  for (const char c : text) literal.append(c == '\'' ? 2 : 1, c);
+  return literal + "'";
+}
+
+// Keeps the strategy, and asks for no more replicas than there are nodes. It adds data centres only if the present ones have one node.
+std::string alter_statement(const Ring& ring, const Keyspace& keyspace) {
+  const ReplicationFactors factors = ReplicationFactors::of(keyspace.replication);
+  std::map<std::string, size_t> all, used;
+  for (const RingNode& node : ring.nodes()) {
+    if (node.state != State::normal) continue;
+    const std::string option = factors.by_data_center ? node.data_center : "replication_factor";
+    ++all[option];
+    if (factors.in(node.data_center) > 0) ++used[option];
+  }
+  const bool has_spare_nodes = std::ranges::any_of(used, [](const auto& nodes) { return nodes.second > 1; });
+  std::string options = factors.by_data_center ? "'NetworkTopologyStrategy'" : "'SimpleStrategy'";
+  for (const auto& [option, nodes] : has_spare_nodes ? used : all)
+    options += ", " + cql_string(option) + ": " + std::to_string(std::min(nodes, kAdvisedReplicas));
+  return "ALTER KEYSPACE " + quote_if_needed(keyspace.name) + " WITH replication = {'class': " + options + "}";
+}
+
+// Counts the replicas that the keyspace will have once the nodes that are joining or being replaced have their rows.
+std::vector<SingleReplica> single_replicas(const RingState& state, const std::vector<TableGroup>& groups) {
+  if (std::ranges::count(state.ring->nodes(), State::normal, &RingNode::state) < 2) return {};
+  std::set<std::string> keyspaces;
+  for (const TableGroup& group : groups) {
+    const Placement placement(state.ring, group.replications.front());
+    const auto has_one = [](const Placement::Range& range) { return range.owners + range.joining == 1; };
+    if (std::ranges::none_of(placement.ranges(), has_one)) continue;
+    for (const TableRef& table : group.tables) keyspaces.insert(table->keyspace);
+  }
+  std::vector<SingleReplica> found;
+  found.reserve(keyspaces.size());
+  for (const std::string& name : keyspaces)
+    found.push_back({name, alter_statement(*state.ring, *state.schema->keyspace(name))});
+  return found;
+}
+
+NodeSet down_voters(const RingState& state) {
+  return state.down & nodes_where(*state.ring, [&](const RingNode& node) { return state.voters.contains(node.id); });
+}
+
+bool has_majority(const RingState& state) {
+  return state.voters.empty() || 2 * down_voters(state).count() < state.voters.size();
+}
+
+// Mirrors the conditions of RingKeeper::let_go and RingKeeper::replace. A replacement is advised only if no other node is down,
+// because it waits for the other replicas.
+DownNode remedies_for(const RingState& state, size_t index) {
+  const Ring& ring = *state.ring;
+  const RingNode& node = ring.nodes()[index];
+  DownNode down{.address = node.address, .is_being_removed = node.state == State::dead || node.state == State::left};
+  if (!has_majority(state)) return down;
+  const auto others_in = [&](State wanted) {
+    return nodes_where(ring, [&](const RingNode& other) { return other.id != node.id && other.state == wanted; });
+  };
+  const bool is_blocked = (others_in(State::replacing) | others_in(State::joined) | others_in(State::left)).any();
+  const bool is_another_down = (others_in(State::normal) & state.down).any();
+  const bool is_another_leaving = (others_in(State::leaving) | others_in(State::dead)).any();
+  const bool is_removable = (node.state == State::normal && others_in(State::normal).any()) ||
+                            node.state == State::leaving || (node.state == State::replacing && is_another_down);
+  down.can_remove = node.state == State::joining || (is_removable && !is_blocked);
+  down.can_replace = (node.state == State::normal || node.state == State::replacing) && !is_blocked &&
+                     !is_another_down && !is_another_leaving;
+  return down;
+}
+
+}  // namespace
+
+DataSafety assess_safety(const RingState& state) {
+  MUST(state.ring && state.schema);
+  const std::vector<TableGroup> groups = table_groups(state);
+  DataSafety safety;
+  if (state.down.any()) safety.unavailable = stranded(state, groups, state.down, state.down);
+  safety.single_replicas = single_replicas(state, groups);
+  safety.fewest_live_replicas = fewest_live_replicas(state, groups);
+  for (size_t i = 0; i < state.ring->nodes().size(); ++i)
+    if (state.down[i]) safety.down.push_back(remedies_for(state, i));
+  safety.has_majority = has_majority(state);
+  safety.voters = state.voters.size();
+  safety.down_voters = addresses_of(*state.ring, down_voters(state));
+  return safety;
+}
+
+StrandedRows lost_without(const RingState& state, NodeIndex node) {
+  MUST(state.ring && state.schema && node.raw < state.ring->nodes().size());
+  const NodeSet removed = NodeSet().set(node.raw);
+  const NodeSet dead = nodes_where(*state.ring, [](const RingNode& other) { return other.state == State::dead; });
+  return stranded(state, table_groups(state), dead | removed, removed);
+}
+
+Status check_removal_is_lossless(const RingState& state, NodeIndex node) {
+  const StrandedRows lost = lost_without(state, node);
+  if (lost.tables.empty()) return {};
+  const std::string& address = state.ring->node(node).address;
+  const std::string problem = "removing node " + address + " would lose the last copy of its rows in " +
+                              name_list(lost.tables) + ". Start the node again if you can. ";
+  if (!has_majority(state))
+    return fail(Errc::invalid, problem + "No node can be removed while the ring has no majority of its voters");
+  return fail(Errc::invalid, problem + "If it is permanently lost, run `ringlet decommission " + address +
+                                 " --accept-data-loss` and restore those tables from a backup");
+}
+
+std::string name_list(const std::vector<std::string>& names) {
+  std::string text;
+  for (size_t i = 0; i < std::min(names.size(), kNamesMax); ++i) text += (i == 0 ? "" : ", ") + names[i];
+  return names.size() > kNamesMax ? text + " and " + std::to_string(names.size() - kNamesMax) + " more" : text;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,84 @@
+"""Health answers whether the data is safe, and decommission does not lose rows unless it is told to."""
+
+import json
+import re
+import urllib.request
+
+from members import Ring, all_up, states, until
+from suite import done, ringlet, test
+
+ROWS = 60
+ONE_REPLICA = "WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
+
+
+def cql(member, text, *flags):
+    return ringlet("cql", "--host", member.address, "-e", text, *flags)
+
+
+def findings(member):
+    return {finding["code"]: finding for finding in json.loads(member.ask("status", "--json").out)["health"]["findings"]}
+
+
+def get(member, path):
+    with urllib.request.urlopen(f"http://{member.address}:8080{path}") as response:
+        return response.read().decode()
+
+
+def count(member, table):
+    return done(cql(member, f"SELECT count(*) AS n FROM {table}", "--json")).rows()[0]["n"]
+
+
+def telemetry_hosts(member):
+    return {row["host"] for row in done(cql(member, "SELECT host FROM telemetry.latest", "--json")).rows()}
+
+
+@test
+def last_copy():
+    """one replica is a warning whose fix works; a dead node then makes the ring unhealthy, and removing it needs --accept-data-loss"""
+    with Ring(3, lambda number: ("--telemetry", "on")) as ring:
+        one, two, three = ring.members
+        for keyspace in ("fixed", "late", "plant"):
+            inserts = "".join(f"INSERT INTO {keyspace}.readings (id) VALUES ({i});" for i in range(ROWS))
+            done(cql(one, f"CREATE KEYSPACE {keyspace} {ONE_REPLICA}; CREATE TABLE {keyspace}.readings (id int PRIMARY KEY); {inserts}"))
+        assert done(one.ask("status")).out.startswith("3 keyspaces have only one replica.\n")
+        fix_now, fix_too_late, _, repair = re.findall("`([^`]+)`", findings(one)["single_replica"]["todo"])
+        done(cql(one, fix_now))
+        for member in ring.members:
+            done(member.ask(*repair.split()[1:]))
+
+        three.kill()
+        until("the others notice", lambda: all(states(member)[three.address] == "down" for member in (one, two)))
+        done(cql(one, fix_too_late))  # the new replicas cannot get the dead node's rows
+        status = one.ask("status")
+        assert status.code == 1 and status.out.startswith("Some rows have no live replica.\n"), status
+        assert f"of late.readings, plant.readings are stored only on {three.address}," in status.out, status
+        assert "ringlet manual troubleshooting data_unavailable" in status.out, status
+        assert done(ringlet("manual", "troubleshooting", "data_unavailable")).out.startswith("## data_unavailable\n")
+        assert "\nringlet_healthy 0\n" in get(one, "/metrics")
+        assert json.loads(get(one, "/healthz"))["healthy"] and json.loads(get(one, "/readyz"))["ready"]
+        read = cql(one, "SELECT * FROM plant.readings")
+        assert read.code == 1 and re.search(f"Cannot achieve consistency level \\w+: replica {three.address} is down", read.err), read
+        until("telemetry is readable on the live nodes", lambda: telemetry_hosts(one) and telemetry_hosts(two))
+
+        rejected = one.ask("decommission", three.address)
+        assert rejected.code == 1 and "rows in late.readings, plant.readings. " in rejected.err, rejected
+        assert states(one)[three.address] == "down"
+        advised, = re.findall("`ringlet (decommission [^`]+)`", findings(one)["data_unavailable"]["todo"])
+        assert advised == f"decommission {three.address} --accept-data-loss" and advised in rejected.err, advised
+        assert "has started" in done(one.ask(*advised.split())).out
+        until("the dead node is removed", lambda: all_up(one, two))
+        done(one.ask("status"))
+        assert count(one, "fixed.readings") == ROWS and 0 < count(one, "plant.readings") < ROWS
+
+
+@test
+def stopped_rollup():
+    """a roll-up whose source has lost its change log is a warning until the log is back"""
+    with Ring(1) as ring:
+        one, = ring.members
+        done(cql(one, f"CREATE KEYSPACE k {ONE_REPLICA}; CREATE TABLE k.t (id int, at timestamp, v double, PRIMARY KEY (id, at))"))
+        done(one.ask("rollup", "add", "k.t", "--every", "1s"))
+        done(cql(one, "ALTER TABLE k.t WITH cdc = false"))
+        until("health reports it", lambda: "cdc = true" in findings(one).get("rollups_stopped", {}).get("means", ""))
+        done(cql(one, "ALTER TABLE k.t WITH cdc = true"))
+        until("the finding ends", lambda: "rollups_stopped" not in findings(one))
