@@ -56,8 +56,7 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
     has_lost_ = false;
   }
   store_at_ = replicas.now() + kStoreEvery;
-  wanted_ = brought_ = 0;
-  of_next_ = 0;
+  forget_progress();
   for (const auto& [name, keyspace] : schema->keyspaces) wanted_ += keyspace->tables.size();
   for (const auto& [name, keyspace] : schema->keyspaces) {
     const auto placement = std::make_shared<const Placement>(ring, keyspace->replication);

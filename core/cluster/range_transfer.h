@@ -28,6 +28,10 @@ class RangeTransfer {
   double done() const {
     return wanted_ == 0 ? 0 : (static_cast<double>(brought_) + of_next_) / static_cast<double>(wanted_);
   }
+  void forget_progress() {  // of a transfer that has ended
+    wanted_ = brought_ = 0;
+    of_next_ = 0;
+  }
   bool has_lost() const { return has_lost_; }
 
  private:

@@ -195,6 +195,7 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
   if (before) {
     tell_of_changes(before);
     const auto was = before->find(info_.host_id), is = ring_->find(info_.host_id);
+    if (!bringing_ && is && !ring_->node(*is).is_moving()) transfer_.forget_progress();
     if (was && is && before->node(*was).is_moving() && ring_->node(*is).state == State::joining &&
         ring_->node(*is).tokens.empty())
       env_.log.warning("ring",
@@ -418,6 +419,8 @@ Task<void> RingKeeper::bring(RingRef ring) {
                                        : ""));
   }
   bringing_ = false;
+  if (const auto own = ring_->find(info_.host_id); own && ring_->node(*own).state == State::normal && brought)
+    transfer_.forget_progress();
   if (brought) news_.notify_all();
 }
 
