@@ -57,7 +57,10 @@ cql::WriteDefaults Processor::write_defaults(const QueryOptions& options, Client
   defaults.stamped_by = by_client ? StampedBy::client : options.own_record ? StampedBy::record : StampedBy::node;
   const Timestamp wall = services_.env.clock.wall();
   // A timestamp before 1970 tells no clock: the protocol allows any number.
-  if (by_client && *options.timestamp >= 0) defaults.client_behind_us = client.behind_by(*options.timestamp, wall.raw);
+  if (by_client && *options.timestamp >= 0) {
+    client.follow_steps(wall.raw - services_.env.clock.now().nanos / 1000);
+    defaults.client_behind_us = client.behind_by(*options.timestamp, wall.raw);
+  }
   defaults.client_has_node_time = client.has_node_time;
   defaults.now = options.now_in_seconds ? Seconds{*options.now_in_seconds} : to_seconds(wall);
   // A clock that stands before the data: what is to live for a week must not be gone once the clock is set.

@@ -23,6 +23,13 @@ class ClientClock {
   // they win over earlier ones of clients whose clocks are ahead of the node's.
   bool has_node_time = false;
 
+  // Call before behind_by(), with the node's wall clock minus its monotonic clock. After a step forward, the distances seen so far are too
+  // small, and the client's next writes would be placed before its earlier ones.
+  void follow_steps(int64_t wall_offset_us) {
+    if (wall_offset_us - wall_offset_us_ > kStepMicros) least_ = before_ = kNothing;
+    wall_offset_us_ = wall_offset_us;
+  }
+
   // Microseconds; 0 where the client's clock is ahead, or none is known. At most wall - timestamp, some microseconds apart: a timestamp
   // moved by so much is none of the future.
   int64_t behind_by(int64_t timestamp, int64_t wall) {
@@ -52,6 +59,8 @@ class ClientClock {
 
   static constexpr int64_t kPeriodMicros = 1'000'000, kNothing = std::numeric_limits<int64_t>::max();
   static constexpr int64_t kUnderWayMicros = 5'000, kTimeOfItsOwnMicros = 50'000;
+  static constexpr int64_t kStepMicros = 1'000;
+  int64_t wall_offset_us_ = 0;
   int64_t last_ = 0, last_behind_ = 0;
   int64_t until_ = 0, least_ = kNothing, before_ = kNothing;
   int64_t apart_ = 0, since_ = 0;  // a clock that is far behind, since when it goes on

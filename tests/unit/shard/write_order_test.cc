@@ -40,6 +40,15 @@ struct Scene {
 };
 
 TEST_SUITE("write_order") {
+  TEST_CASE("a slow client's distance is measured again when the node's clock steps forward") {
+    constexpr int64_t kWall = 100 * kSecond, kSlow = 70 * kMilli, kStep = 30 * kMilli;
+    ClientClock client;
+    client.follow_steps(0);
+    CHECK_EQ(client.behind_by(kWall - kSlow, kWall), kSlow);
+    client.follow_steps(kStep);
+    CHECK_EQ(client.behind_by(kWall + kMilli - kSlow, kWall + kMilli + kStep), kSlow + kStep);
+  }
+
   TEST_CASE("where clocks are a little apart, who writes last has the newest timestamp") {
     for (const int64_t off : {-5 * kSecond, -30 * kMilli, int64_t{0}, 30 * kMilli, 5 * kSecond, 1800 * kSecond}) {
       CAPTURE(off);
