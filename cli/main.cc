@@ -21,12 +21,12 @@ const Group kGroups[] = {
     {"Run a node", {add_serve, add_invite, add_decommission}},
     {"Work with data",
      {add_cql, add_import, add_export, add_dataset, add_sstable, add_lake, add_uplink, add_rollup, add_compare}},
-    {"See how a node is", {add_status, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
-    {"Keep data and bring it back", {add_snapshot, add_restore, add_backup}},
-    {"Say who may log in", {add_role}},
-    {"Work on its files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
-    {"A gateway's own system", {add_firmware, add_gateway}},
-    {"This program", {add_manual, add_words}},
+    {"Monitor a node", {add_status, add_ring, add_log, add_tables, add_clock, add_cert, add_inspect}},
+    {"Back up and restore", {add_snapshot, add_restore, add_backup}},
+    {"Manage access", {add_role}},
+    {"Maintain data files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
+    {"Manage a gateway", {add_firmware, add_gateway}},
+    {"Help and configuration", {add_manual, add_words}},
 };
 
 void add_verbs(CommandLine& line) {
@@ -66,11 +66,11 @@ int run(const std::vector<std::string_view>& words) {
 }  // namespace
 
 Usage usage_of(const CommandLine& line) {
-  Usage usage{
-      "Ringlet: a small ring of small machines. A Cassandra-compatible database in one binary.",
-      "ringlet " + std::string(build_info().version),
-      {},
-      {{"ringlet serve --data mydata", "run a node for programs on this machine"}, {"ringlet cql", "talk to it"}}};
+  Usage usage{"Ringlet is a Cassandra-compatible database for small machines, in one binary.",
+              "ringlet " + std::string(build_info().version),
+              {},
+              {{"ringlet serve --data mydata", "start a node that accepts connections from this machine"},
+               {"ringlet cql", "open a CQL shell on that node"}}};
   for (const auto& verb : line.verbs()) usage.verbs.push_back(verb->usage());
   return usage;
 }
@@ -91,7 +91,8 @@ int no_such_command(const CommandLine& line, const std::string& name) {
   std::vector<std::string> names;
   for (const auto& verb : line.verbs()) names.push_back(verb->name());
   const std::string meant = did_you_mean(name, names);
-  return wrong_usage("no command '" + name + "'" + (meant.empty() ? "; `ringlet help` lists them" : meant));
+  return wrong_usage("unknown command '" + name + "'" +
+                     (meant.empty() ? "; `ringlet help` lists the commands" : meant));
 }
 
 }  // namespace ringlet::cli

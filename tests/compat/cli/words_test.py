@@ -14,7 +14,7 @@ def words_that_help():
     def meant(words, *arguments):
         outcome = ringlet(*arguments)
         assert outcome.code == 2 and words in outcome.err and outcome.err.count("\n") == 1, outcome
-    meant("no command 'statsu': did you mean status?", "statsu")
+    meant("unknown command 'statsu': did you mean status?", "statsu")
     meant("unknown flag --memroy: did you mean --memory?", "serve", "--memroy", "64M")
     meant("ringlet help export", "export", "a.b", "c", "d")
     with Folder() as folder:
