@@ -259,6 +259,8 @@ void add_dataset(CommandLine& line) {
   command->add_option(
       "--columns", &work->build.file.columns,
       "for build: comma-separated column names for CSV without a header, or the columns to read from Parquet");
+  command->add_flag("--skip-header", work->build.file.passes_header,
+                    "for build, with --columns: the first row of the CSV is a header, whatever names it has");
   command->add_option("--delimiter", &work->delimiter,
                       "for build: CSV delimiter, one character or the word tab (default: detected from the first row)");
   command->add_option("--null", &work->build.file.null,

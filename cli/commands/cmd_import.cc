@@ -65,7 +65,10 @@ void add_import(CommandLine& line) {
       ->required()
       ->type_name("FILE");
   command->add_option("--columns", &import->options.file.columns,
-                      "comma-separated column names for a file without a header; an empty name skips that field");
+                      "comma-separated names of the table's columns, in the order of the file's fields; an empty name "
+                      "skips that field");
+  command->add_flag("--skip-header", import->options.file.passes_header,
+                    "with --columns: the first row is a header, whatever names it has");
   command->add_option("--delimiter", &import->delimiter,
                       "field delimiter: one character or the word tab (default: comma, semicolon, tab or |, detected "
                       "from the first row)");
@@ -78,7 +81,7 @@ void add_import(CommandLine& line) {
       "date format as in date(1), such as %d.%m.%Y %H:%M, or %s for seconds since 1970; separate alternatives with |");
   command->add_flag("--decimal-comma", import->options.file.forms.decimal_comma, "read numbers written as 1.234,5");
   command->add_option("--skip-rows", &import->options.file.rows_skipped,
-                      "number of rows to skip at the start, not counting the header");
+                      "number of data rows to skip at the start; to skip a header, use --skip-header");
   command->add_option("--ttl", &import->options.ttl_seconds,
                       "time to live of the rows in seconds (default: the table's default_time_to_live)");
   command->add_option("--max-errors", &import->options.errors_max,
@@ -95,6 +98,8 @@ void add_import(CommandLine& line) {
   add_cql_flags(*command, import->flags);
   command->add_examples(
       {{"ringlet import shop.orders orders.csv", "import a file whose header names the columns"},
+       {"ringlet import shop.orders sales.csv --columns id,total --skip-header",
+        "import a file whose header has other names"},
        {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"}});
   command->runs([import] { return run_import(*import); });
 }

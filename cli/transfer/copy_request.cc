@@ -275,8 +275,11 @@ std::string copy_help() {
 
 std::string in_words_of_copy(std::string text) {
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {
-      {"; for a file without a header, use --columns NAME,...", "; for a file without a header, use HEADER = false"},
-      {"; to skip fields, use --columns NAME,,NAME", "; or list the columns in parentheses after the table name"},
+      {"; for a file without a header, use --columns NAME,...; for a header with other names, add --skip-header",
+       "; for a file without a header, use HEADER = false"},
+      {"; to rename or skip fields, use --columns NAME,,NAME --skip-header",
+       "; or list the columns in parentheses after the table name"},
+      {"; if this line is a header, add --skip-header", ""},
       {" (use --cqlsh for files written by cqlsh's COPY TO)", ""},
       {" (use --max-errors N to tolerate N rejected rows)", ""},
       {"--columns", "the column list"},

@@ -82,9 +82,12 @@ Status ImportSource::read_head(const FileOptions& options, std::span<const Table
     return wrong("line " + std::to_string(reader_.record().line) + ": " + reader_.problem());
   auto fields = fields_of_header(reader_.record(), columns);
   if (!fields && columns_named(reader_.record(), columns) == 0)
-    return wrong("the first row contains no column names: " + fields.error().detail +
-                 "; for a file without a header, use --columns NAME,...");
-  if (!fields) return wrong("header row: " + fields.error().detail + "; to skip fields, use --columns NAME,,NAME");
+    return wrong(
+        "the first row contains no column names: " + fields.error().detail +
+        "; for a file without a header, use --columns NAME,...; for a header with other names, add --skip-header");
+  if (!fields)
+    return wrong("header row: " + fields.error().detail +
+                 "; to rename or skip fields, use --columns NAME,,NAME --skip-header");
   fields_ = std::move(*fields);
   return {};
 }

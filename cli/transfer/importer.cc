@@ -20,6 +20,13 @@ constexpr uint64_t kProblemsShown = 10;
 constexpr auto kTrustAfter = std::chrono::seconds(3);
 constexpr auto kMarkEvery = std::chrono::milliseconds(500);
 
+constexpr std::string_view kHeaderAdvice = "; if this line is a header, add --skip-header";
+
+// The guardrail for disk usage rejects good rows as invalid too.
+bool is_fault_of_row(const CqlError& error) {
+  return error.code == kCqlInvalid && !error.message.contains("disk usage exceeds");
+}
+
 bool is_same_file(const std::string& one, const std::string& other) {
   struct stat first{}, second{};
   return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
@@ -156,7 +163,8 @@ Status Importer::send(const CsvRecord& record) {
   auto values = values_of(record, source_.fields(), file_, options_.file);
   const auto part = values ? part_of(*values, file_.columns, parts_) : Result<size_t>(fail(values.error()));
   if (!part) {
-    refuse(pending_.back(), part.error().detail);
+    const bool may_be_header = record.line == 1 && !options_.file.columns.empty();
+    refuse(pending_.back(), part.error().detail + std::string(may_be_header ? kHeaderAdvice : ""));
     return {};
   }
   if (counters_) {
@@ -259,6 +267,11 @@ void Importer::acknowledge(uint64_t row, const CqlError* error) {
   Pending& pending = pending_[row - mark_.rows];
   for (const PlaceWritten& one : pending.written) under_way_.remove(one);
   if (error != nullptr) {
+    // A good row is passed over only if --errors-file keeps it. Otherwise it stays pending, and so the mark stays before it.
+    if (!is_fault_of_row(*error) && (options_.errors_max == 0 || !refused_rows_->are_kept())) {
+      if (node_problem_.empty()) node_problem_ = printable(error->message);
+      return;
+    }
     ++refused_by_node_;
     return refuse(pending, error->message);
   }
@@ -308,11 +321,13 @@ Status Importer::keep_mark() {
 }
 
 Status Importer::check_errors() const {
+  if (!node_problem_.empty()) return fail(Errc::io, node_problem_);
   const std::string& file = source_.input().name();
   const uint64_t unreadable = options_.unreadable_max ? refused_ - refused_by_node_ : 0;
   const uint64_t unreadable_max = options_.unreadable_max.value_or(0);
   if (unreadable <= unreadable_max && refused_ - unreadable <= options_.errors_max) return {};
   const uint64_t bound = unreadable > unreadable_max ? unreadable_max : options_.errors_max;
+  if (bound == 0 && first_problem_.ends_with(kHeaderAdvice)) return fail(Errc::invalid, file + ": " + first_problem_);
   if (bound == 0)
     return fail(Errc::invalid, file + ": " + first_problem_ + " (use --max-errors N to tolerate N rejected rows)");
   return fail(Errc::invalid,

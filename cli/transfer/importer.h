@@ -99,6 +99,7 @@ class Importer {
   bool goes_on_ = false;  // where an earlier attempt was interrupted
   bool keeps_marks_ = true, looks_at_times_ = true;
   std::string first_problem_;
+  std::string node_problem_;  // why the node takes no rows, such as a full disk; it ends the run
   std::optional<RefusedRows> refused_rows_;
   Progress progress_;
 };

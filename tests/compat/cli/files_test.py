@@ -217,6 +217,13 @@ def files_that_are_refused():
             refused(ringlet("import", "cli_refused.t", file, *CQL, *flags), "x.csv", *words)
 
         is_refused(b"1,a\n2,b\n", "contains no column names", "--columns")
+        is_refused(b"Number,Who\n1,a\n", "--columns", "--skip-header")
+        is_refused(b"id,Who\n1,a\n", "--columns", "--skip-header")
+        is_refused(b"Number,Who\n1,a\n", "line 1", "if this line is a header, add --skip-header", flags=("--columns", "id,name"))
+        for header, columns in (("Number,Who", "id,name"), ("id,name", "id,name"), ("id,Who", "id,")):
+            file.write_text(header + "\n1,a\n2,b\n")
+            assert "imported 2 rows" in done(ringlet("import", "cli_refused.t", file, *CQL, "--columns", columns, "--skip-header")).out
+        done(cql("TRUNCATE cli_refused.t"))
         is_refused(b"id,name\n1,Zo\xeb\n", "line 2", "column name", "--encoding windows-1252")
         is_refused(b"id,name,\n1,a,lost\n", "line 2", "field 3", "'lost'")
         is_refused(b"id,name\n1,a,lost\n", "line 2", "3 fields")
