@@ -43,8 +43,12 @@ function wayBack(snapshots) {
     const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
     return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, "Snapshots are stored on the nodes' own disks. To survive a disk failure, copy snapshots/ from the data directory to another device."];
   }
-  const some = snapshots.some((snapshot) => !snapshot.damage);
-  return [some ? "Only individual tables can be restored." : "There is nothing to restore from yet.", "A full snapshot is quick and initially uses no extra disk space."];
+  const usable = snapshots.filter((snapshot) => !snapshot.damage),
+    cost = "A full snapshot is quick and initially uses no extra disk space.";
+  if (usable.length === 0) return ["There is nothing to restore from yet.", cost];
+  if (usable.some(({ nodes = [] }) => nodes.some((node) => node.state !== "whole")))
+    return ["No full snapshot is confirmed on every node.", "Some nodes are down or lack a snapshot, as listed below, so a restore may miss their rows. Take a snapshot when every node is up."];
+  return ["There is no full snapshot yet.", `The snapshots below hold only some of the tables. ${cost}`];
 }
 
 // In a ring, which nodes lack it.

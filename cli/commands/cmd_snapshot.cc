@@ -47,10 +47,11 @@ bool tell_of_gaps(const Json& line) {
     any = true;
     std::string why = node.value("why", "");
     if (!why.empty()) why = ": " + printable(why);
-    std::fprintf(stderr, "%s is %s on %s%s\n", printable(line.at("name").get<std::string>()).c_str(),
-                 state == "silent"    ? "in an unknown state"
-                 : state == "damaged" ? "corrupt"
-                                      : state.c_str(),
+    if (state == "silent") why = ", which did not respond" + why;
+    std::fprintf(stderr, "the snapshot %s %s on %s%s\n", printable(line.at("name").get<std::string>()).c_str(),
+                 state == "silent"    ? "may be missing"
+                 : state == "damaged" ? "is corrupt"
+                                      : "is missing",
                  printable(address).c_str(), why.c_str());
   }
   return any;
@@ -131,6 +132,9 @@ int take(const SnapshotWork& work) {
   const auto print = [&](const Json& json) {
     print_taken(json);
     has_gaps = tell_of_gaps(json.at("snapshot"));
+    if (has_gaps)
+      std::fputs("the snapshot is incomplete; when every node is up and healthy, take another one under a new name\n",
+                 stderr);
   };
   const int printed = print_answer(answer, work.admin.json, print);
   return has_gaps ? kFailed : printed;

@@ -65,7 +65,10 @@ void print_health(const Json& health) {
   const auto text = [](const Json& finding, const char* name) {
     return printable(finding.at(name).get<std::string>());
   };
-  if (findings.empty() || findings.front().at("level") == "note") std::printf("The node is healthy.\n");
+  const std::string worst = findings.empty() ? "note" : text(findings.front(), "level");
+  std::puts(worst == "bad"    ? "The node is unhealthy."
+            : worst == "warn" ? "The node is healthy, but needs attention."
+                              : "The node is healthy.");
   for (const Json& finding : findings) {
     std::printf("%s\n  %s\n  %s\n", text(finding, "title").c_str(), text(finding, "means").c_str(),
                 text(finding, "todo").c_str());

@@ -28,7 +28,7 @@ Finding finding(HealthLevel level, std::string title, std::string means, std::st
 
 std::string were(uint64_t count, const char* what) { return counted(count, what) + (count == 1 ? " was" : " were"); }
 
-constexpr const char* kMakeRoom = "Delete snapshots that you do not need, or enlarge the disk.";
+constexpr const char* kMakeRoom = "Remove other programs' files from the disk, or enlarge the disk.";
 
 constexpr const char* kSaidUntilSnapshot = "To clear this finding, take a full snapshot with `ringlet snapshot`.";
 
@@ -37,29 +37,22 @@ Finding against_writes(Finding found) {
   return found;
 }
 
-Finding with_snapshots(Finding found) {
-  found.action_label = "Choose snapshots to delete";
-  found.action_way = "#/backups";
-  return found;
-}
-
 Found disk_full(Facts facts) {
   if (!facts.disk_full) return {};
-  return against_writes(with_snapshots(
-      finding(HealthLevel::bad, "The disk is full. Writes are rejected.",
-              "Stored data is intact, and reads and deletes still work. Writes resume as soon as there is free space.",
-              kMakeRoom)));
+  return against_writes(finding(
+      HealthLevel::bad, "The disk is full. Writes are rejected.", "Stored data is intact, and reads still work.",
+      std::string(kMakeRoom) + " You can also `TRUNCATE` or `DROP` a table; `DELETE` frees no space on a full disk."));
 }
 
 Found disk_guardrail(Facts facts) {
   if (facts.disk_full || !facts.disk || facts.disk->total_bytes == 0) return {};
   const uint64_t percent = 100 - facts.disk->free_bytes * 100 / facts.disk->total_bytes;
   if (percent <= facts.disk_percent_max) return {};
-  return against_writes(with_snapshots(finding(
-      HealthLevel::bad, "Disk usage is above its guardrail. Writes are rejected.",
-      "Stored data is intact. The disk is " + std::to_string(percent) +
-          " % full, and `data_disk_usage_percentage_fail_threshold` is " + std::to_string(facts.disk_percent_max) + ".",
-      kMakeRoom)));
+  return against_writes(finding(HealthLevel::bad, "Disk usage is above its guardrail. Writes are rejected.",
+                                "Stored data is intact. The disk is " + std::to_string(percent) +
+                                    " % full, and `data_disk_usage_percentage_fail_threshold` is " +
+                                    std::to_string(facts.disk_percent_max) + ".",
+                                kMakeRoom));
 }
 
 bool stores_nothing(Facts facts) { return facts.data_gone || !facts.write_error.empty(); }
@@ -108,15 +101,13 @@ Found disk_nearly_full(Facts facts) {
   const bool soon = facts.disk_seconds_left && *facts.disk_seconds_left < kDiskDaysLeast * kDay;
   if (!soon && facts.disk->free_bytes >= facts.disk->total_bytes / 100 * kDiskShareLeast) return {};
   if (facts.disk->free_bytes == 0)
-    return with_snapshots(finding(HealthLevel::warn, "The disk has no free space.",
-                                  "The node is using its reserved space. When that runs out, writes will be rejected.",
-                                  kMakeRoom));
+    return finding(HealthLevel::warn, "The disk has no free space.",
+                   "The node is using its reserved space. When that runs out, writes will be rejected.", kMakeRoom);
   const std::string when = facts.disk_seconds_left ? "At the current rate it will be full in " +
                                                          rough_span(*facts.disk_seconds_left) + ". Then writes"
                                                    : "Once it is full, writes";
-  return with_snapshots(finding(HealthLevel::warn,
-                                "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " free.",
-                                when + " will be rejected.", kMakeRoom));
+  return finding(HealthLevel::warn, "The disk is nearly full: " + byte_size(facts.disk->free_bytes) + " free.",
+                 when + " will be rejected.", kMakeRoom);
 }
 
 Found failed_syncs(Facts facts) {

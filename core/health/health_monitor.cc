@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/env/run_on.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
 #include "core/membership/missed_node.h"
@@ -23,6 +25,30 @@ constexpr Duration kStoreEvery = seconds(History::kSteps.back());
 // In the log: what lasts, or comes and goes, is a line a day; what is told to be over may be told anew sooner.
 constexpr Duration kTellAgain = seconds(86400), kTellAnew = seconds(600);
 constexpr int64_t kUplinkPatienceSeconds = 900;  // a mobile network is away now and then
+
+bool is_about_space(const Finding& finding) {
+  return finding.code == "disk_full" || finding.code == "disk_guardrail" || finding.code == "disk_nearly_full";
+}
+
+// A full disk's finding names the same amount of space as the error of a rejected write: "... until 19 MiB are free. ...".
+void add_ways_to_space(Finding& finding, const Error& rejection, bool has_snapshots) {
+  if (finding.code == "disk_full") {
+    constexpr std::string_view kUntil = " until ";
+    const size_t until = rejection.detail.rfind(kUntil);
+    MUST(until != std::string::npos);
+    const std::string rest = rejection.detail.substr(until + kUntil.size());
+    finding.means += " Writes resume automatically once " + rest.substr(0, rest.find('.')) + ".";
+  }
+  if (!has_snapshots) return;
+  finding.todo = "Delete snapshots that you do not need. " + finding.todo;
+  finding.action_label = "Choose snapshots to delete";
+  finding.action_way = "#/backups";
+}
+
+// A node that has left its ring stops observing the ring, so these findings end without their cause ending.
+bool is_about_ring(std::string_view code) {
+  return code == "data_unavailable" || code == "majority_lost" || code == "clocks_differ";
+}
 
 void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, Timestamp now, HealthFacts& facts) {
   for (const Uplinks::Line& line : uplinks) {
@@ -117,6 +143,15 @@ Task<void> HealthMonitor::take_second() {
 Task<Result<Verdict>> HealthMonitor::look() {
   CO_TRY(const HealthFacts known, co_await facts());
   Verdict verdict = judge(known);
+  if (std::ranges::any_of(verdict.findings, is_about_space)) {
+    const auto has_any = [this] {
+      const auto names = node_.env().disk.list("snapshots");
+      return names && !names->empty();
+    };
+    const bool has_snapshots = co_await run_on(node_.env().local, has_any);
+    for (Finding& finding : verdict.findings)
+      if (is_about_space(finding)) add_ways_to_space(finding, node_.local().reserve().refusal(), has_snapshots);
+  }
   remember(verdict);
   latest_ = verdict;
   looked_at_ = node_.env().clock.now();
@@ -161,7 +196,7 @@ void HealthMonitor::tell_ends() {
     const auto told = told_.find(kind.code);
     if (kind.over == nullptr || told == told_.end() || told->second.is_over || since_.contains(kind.code)) continue;
     told->second.is_over = true;
-    node_.env().log.info("health", kind.over);
+    if (!since_.contains("left_ring") || !is_about_ring(kind.code)) node_.env().log.info("health", kind.over);
   }
 }
 

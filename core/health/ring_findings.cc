@@ -58,9 +58,10 @@ std::optional<Finding> data_unavailable(const HealthFacts& facts) {
 std::optional<Finding> majority_lost(const HealthFacts& facts) {
   const DataSafety& ring = facts.ring;
   if (ring.has_majority) return {};
-  const std::string voters = ring.voters == 1 ? "Its only voting node is down: "
-                                              : std::to_string(ring.down_voters.size()) + " of its " +
-                                                    std::to_string(ring.voters) + " voting nodes are down: ";
+  const std::string voters = ring.voters == 1
+                                 ? "Its only voting node is down: "
+                                 : std::to_string(ring.down_voters.size()) + " of its " + std::to_string(ring.voters) +
+                                       " voting nodes " + (ring.down_voters.size() == 1 ? "is" : "are") + " down: ";
   return Finding{.level = HealthLevel::warn,
                  .title = "The ring has lost its majority.",
                  .means = voters + name_list(ring.down_voters) +
@@ -75,15 +76,14 @@ std::optional<Finding> nodes_silent(const HealthFacts& facts) {
   const std::vector<std::string>& nodes = facts.silent_nodes;
   if (nodes.empty()) return {};
   const bool is_all_available = facts.ring.unavailable.tables.empty();  // otherwise that finding has the advice
-  return Finding{
-      .level = HealthLevel::warn,
-      .title = (nodes.size() == 1 ? "A node is down: " : counted(nodes.size(), "node") + " are down: ") +
-               name_list(nodes) + ".",
-      .means =
-          std::string(is_all_available ? "Every row still has a live replica. " : "") +
-          "Requests that need more replicas than are up fail. Missed writes are stored as hints for a limited time.",
-      .todo = joined(start_advice(nodes.size()), is_all_available ? removal_advice(facts.ring) : ""),
-      .is_local = false};
+  return Finding{.level = HealthLevel::warn,
+                 .title = (nodes.size() == 1 ? "A node is down: " : counted(nodes.size(), "node") + " are down: ") +
+                          name_list(nodes) + ".",
+                 .means = std::string(is_all_available ? "Every row still has a live replica. " : "") +
+                          "A request fails if too few replicas are up for its consistency level. Missed writes are "
+                          "stored as hints for a limited time.",
+                 .todo = joined(start_advice(nodes.size()), is_all_available ? removal_advice(facts.ring) : ""),
+                 .is_local = false};
 }
 
 std::optional<Finding> single_replica(const HealthFacts& facts) {

@@ -20,8 +20,8 @@ Error DiskReserve::refusal() const {
   return {Errc::no_space,
           "the disk of " + disk_.place() + " is full: writes are rejected until " +
               std::to_string((room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20) +
-              " MiB are free. Free some space, remove old snapshots and backups, or DELETE, TRUNCATE or DROP unneeded "
-              "data; these operations still work, and writes resume automatically",
+              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, or TRUNCATE or DROP a "
+              "table; DELETE frees no space on a full disk. Writes resume automatically",
           {}};
 }
 

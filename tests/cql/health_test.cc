@@ -72,7 +72,7 @@ TEST_SUITE("health of a node") {
       const auto told = scene.world.log.warnings_of("health");
       REQUIRE_EQ(told.size(), 1);
       CHECK(told.front().contains("nearly full"));
-      CHECK(told.front().contains("snapshots"));
+      CHECK(told.front().contains("Remove other programs' files from the disk, or enlarge the disk"));
       co_await watched.monitor.stop();
     });
   }

@@ -366,11 +366,20 @@ test("What the node kept by itself stands together by table, and only a snapshot
       json = await answer.json();
     await route.fulfill({ response: answer, json: { ...json, snapshots: json.snapshots.filter((s) => !s.whole) } });
   }) });
-  await page.getByRole("heading", { name: "Only individual tables can be restored." }).waitFor();
+  await page.getByRole("heading", { name: "There is no full snapshot yet." }).waitFor();
   const group = page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: `${space}.hundred, before it was truncated` }) });
   same(await group.count(), 1);
   await group.getByText("2 older snapshots").click();
   same(await group.getByRole("button", { name: "Restore" }).count(), 3);
+});
+
+test("Backups says so when a snapshot is not on every node", async () => {
+  const nodes = [{ address: "10.0.0.1", state: "whole" }, { address: "10.0.0.2", state: "silent" }];
+  const snapshots = [{ name: "down", taken_ms: Date.now(), whole: false, files: 1, bytes: 1, alone_bytes: 0, tables: [], nodes }];
+  const page = await open("/#/backups", { before: (p) => p.route("**/api/v1/snapshots", async (route) => {
+    await route.fulfill({ json: { ...(await (await route.fetch()).json()), snapshots } });
+  }) });
+  await page.getByRole("heading", { name: "No full snapshot is confirmed on every node." }).waitFor();
 });
 
 test("The log goes on by itself", async () => {

@@ -4,8 +4,8 @@ import json
 import re
 import urllib.request
 
-from members import Ring, all_up, states, until
-from suite import done, ringlet, test
+from members import CAN_FILL, Ring, all_up, states, until
+from suite import Skip, done, refused, ringlet, test
 
 ROWS = 60
 ONE_REPLICA = "WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
@@ -40,7 +40,7 @@ def last_copy():
         for keyspace in ("fixed", "late", "plant"):
             inserts = "".join(f"INSERT INTO {keyspace}.readings (id) VALUES ({i});" for i in range(ROWS))
             done(cql(one, f"CREATE KEYSPACE {keyspace} {ONE_REPLICA}; CREATE TABLE {keyspace}.readings (id int PRIMARY KEY); {inserts}"))
-        assert done(one.ask("status")).out.startswith("3 keyspaces have only one replica.\n")
+        assert done(one.ask("status")).out.startswith("The node is healthy, but needs attention.\n3 keyspaces have only one replica.\n")
         fix_now, fix_too_late, _, repair = re.findall("`([^`]+)`", findings(one)["single_replica"]["todo"])
         done(cql(one, fix_now))
         for member in ring.members:
@@ -50,7 +50,7 @@ def last_copy():
         until("the others notice", lambda: all(states(member)[three.address] == "down" for member in (one, two)))
         done(cql(one, fix_too_late))  # the new replicas cannot get the dead node's rows
         status = one.ask("status")
-        assert status.code == 1 and status.out.startswith("Some rows have no live replica.\n"), status
+        assert status.code == 1 and status.out.startswith("The node is unhealthy.\nSome rows have no live replica.\n"), status
         assert f"of late.readings, plant.readings are stored only on {three.address}," in status.out, status
         assert "ringlet manual troubleshooting data_unavailable" in status.out, status
         assert done(ringlet("manual", "troubleshooting", "data_unavailable")).out.startswith("## data_unavailable\n")
@@ -82,3 +82,51 @@ def stopped_rollup():
         until("health reports it", lambda: "cdc = true" in findings(one).get("rollups_stopped", {}).get("means", ""))
         done(cql(one, "ALTER TABLE k.t WITH cdc = true"))
         until("the finding ends", lambda: "rollups_stopped" not in findings(one))
+
+
+@test
+def full_disk_advice():
+    """on a full disk the error and the finding give the same true advice, and an import stops without passing over rows"""
+    if not CAN_FILL:
+        raise Skip("this machine does not allow mounting a tmpfs")
+    with Ring(1) as ring:
+        one, = ring.members
+        ring.small_disk(one)
+        until("it serves", one.serves)
+        done(cql(one, f"CREATE KEYSPACE k {ONE_REPLICA}; CREATE TABLE k.t (id int PRIMARY KEY, v text)"))
+        file = ring.path / "rows.csv"
+        file.write_text("id,v\n" + "".join(f"{i},x\n" for i in range(ROWS)))
+        one.fill_disk()
+        until("writes are rejected", lambda: cql(one, f"INSERT INTO k.t (id, v) VALUES (0, '{'v' * 100_000}');").code == 1)
+        for flags in ([], ["--max-errors", ROWS]):
+            stopped = ringlet("import", "k.t", file, "--host", one.address, *flags)
+            refused(stopped, "is full", "other programs' files", "DELETE frees no space", "run the same command again")
+            assert "--max-errors" not in stopped.err, stopped
+        needed, = re.findall(r"until (\d+ MiB are free)", stopped.err)
+        full = findings(one)["disk_full"]
+        assert f"once {needed}." in full["means"] and "other programs' files" in full["todo"], full
+        assert "snapshot" not in full["todo"] and full["action"] is None, full
+        one.free_disk()
+        until("writes resume", lambda: "disk_full" not in findings(one))
+        done(ringlet("import", "k.t", file, "--host", one.address))
+        assert count(one, "k.t") == ROWS
+        done(one.ask("snapshot"))
+        one.fill_disk()
+        until("snapshots are named", lambda: any(f["todo"].startswith("Delete snapshots") and f["action"] for f in findings(one).values()))
+
+
+@test
+def advice_with_node_down():
+    """with a node down, the findings and a snapshot say what it means and what to do, and the log says when the rows are back"""
+    with Ring(3) as ring:
+        one, _, three = ring.members
+        done(cql(one, f"CREATE KEYSPACE k {ONE_REPLICA}; CREATE TABLE k.t (id int PRIMARY KEY)"))
+        three.kill()
+        until("the rows are reported", lambda: "data_unavailable" in findings(one))
+        assert "A request fails if too few replicas are up for its consistency level." in findings(one)["nodes_silent"]["means"]
+        taken = one.ask("snapshot", "--name", "down")
+        assert taken.code == 1 and f"the snapshot down may be missing on {three.address}, which did not respond" in taken.err, taken
+        assert "take another one under a new name" in taken.err, taken
+        three.start()
+        until("the rows are back", lambda: "data_unavailable" not in findings(one))
+        assert "every row has a live replica again" in one.words()
