@@ -13,7 +13,7 @@ const line = (r) =>
       "div",
       {},
       h("h3", {}, say(`${r.keyspace}.${r.into}: ${r.state}`)),
-      h("p", { class: "quiet" }, say(`One row per ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} open.`)),
+      h("p", { class: "quiet" }, say(`One row per ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
       r.trouble && h("p", { class: "failed" }, prose(r.trouble)),
     ),
   );

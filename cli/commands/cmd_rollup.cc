@@ -42,7 +42,8 @@ void print_rollups(const Json& json) {
     if (one.contains("trouble")) troubles += wrapped(name + ": " + text("trouble"), terminal_width(), 2, 0) + "\n";
   }
   const std::string table =
-      rows.empty() ? "there are no roll-ups\n" : text_table({"roll-up", "source", "", "windows written", "open"}, rows);
+      rows.empty() ? "there are no roll-ups\n"
+                   : text_table({"roll-up", "source", "state", "windows written", "windows pending"}, rows);
   std::fputs((table + troubles).c_str(), stdout);
 }
 

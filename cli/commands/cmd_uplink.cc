@@ -109,7 +109,8 @@ void print_uplinks(const Json& json) {
     sentences.emplace_back(
         "an uplink sends only the rows stored on its own node: in a ring, add and monitor it on every node");
   if (!rows.empty())
-    std::fputs(text_table({"uplink", "", "waiting rows", "bytes", "sent", "rejected", "lost"}, rows).c_str(), stdout);
+    std::fputs(text_table({"uplink", "state", "waiting rows", "bytes", "sent", "rejected", "lost"}, rows).c_str(),
+               stdout);
   for (const std::string& sentence : sentences) std::printf("%s\n", wrapped(sentence, terminal_width(), 2, 0).c_str());
 }
 

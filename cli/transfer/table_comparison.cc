@@ -38,6 +38,18 @@ bool has_one_timestamp(const Type& type) {
          type.kind != TypeKind::user && type.kind != TypeKind::counter;
 }
 
+// The client's advice names the flags for this cluster; the other cluster has flags of its own.
+Error of_other_cluster(Error error) {
+  constexpr std::pair<std::string_view, std::string_view> kFlags[] = {
+      {"--user ", "--with-user "}, {"--password-file ", "--with-password-file "}, {"--tls-ca", "--with-ca"}};
+  for (const auto& [flag, other] : kFlags)
+    if (const size_t at = error.detail.find(flag); at != std::string::npos)
+      error.detail.replace(at, flag.size(), other);
+  if (error.detail.contains("requires TLS")) error.detail += "; use --with-ca FILE";
+  error.detail = "the other cluster: " + error.detail;
+  return error;
+}
+
 Result<Question> question_about(CqlClient& client, const ComparisonOptions& options) {
   const auto name = TableName::parse(options.here.name);
   TRY(const TableFacts facts, facts_of(client, *name));
@@ -226,7 +238,9 @@ Result<Comparison> compare_tables(const ComparisonOptions& options) {
   TRY(CqlClient client, CqlClient::connect(options.here.target, options.silent_seconds_max));
   TRY(const Question question, question_about(client, options));
   TRY(Side here, Side::open(options.here, question, options.silent_seconds_max));
-  TRY(Side there, Side::open(options.there, question, options.silent_seconds_max));
+  auto opened = Side::open(options.there, question, options.silent_seconds_max);
+  if (!opened) return fail(of_other_cluster(opened.error()));
+  Side& there = *opened;
   for (size_t i = 0; i < here.columns().size() && i < there.columns().size(); ++i)
     if (auto same = check_type_there(here.columns()[i].name, *here.columns()[i].type, *there.columns()[i].type); !same)
       return fail(Errc::invalid, same.error().detail);

@@ -476,7 +476,8 @@ UplinkReport UplinkSender::report() const {
       report.waiting_rows += file.rows.rows;
       report.waiting_bytes += file.bytes;
     }
-    if (report.trouble.empty() && !of->trouble.empty()) report.trouble = of->wanted.name() + ": " + of->trouble;
+    if (report.trouble.empty() && !of->trouble.empty())
+      report.trouble = of->wanted.name() + ": " + of->trouble + " (retried every minute)";
   }
   return report;
 }

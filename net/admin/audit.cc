@@ -35,7 +35,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
                             {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
-                            {"POST", "/api/v1/uplinks", "change the uplink"},
+                            {"POST", "/api/v1/uplinks", "add the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
 
 // Work on files, table by table: what tables hold stays as it is. And the pieces of an update: that is told once it is installed.
@@ -46,13 +46,16 @@ constexpr std::string_view kUntold[] = {"/api/v1/flush",   "/api/v1/compact", "/
 struct Member {
   std::string_view name, words;
 };
-constexpr std::string_view kUnsaid[] = {"password", "authority", "wait"};  // or not worth a word
+constexpr std::string_view kUnsaid[] = {"password", "authority", "wait",
+                                        "paused",   "copy",      "noted"};  // or not worth a word, or said by what_of()
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
                                {"incomplete", ", skipping unreadable data"},
                                {"cancel", ": cancel running work"},
                                {"trusted", ": trusted"},
+                               {"tls", ", with TLS"},
+                               {"to", ", target "},
                                {"on", " on"},
                                {"before", " from before the snapshot "},
                                {"action", ": "},
@@ -62,7 +65,18 @@ constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"bytes_per_second", ": bytes per second: "},
                                {"flash_write_budget", ": bytes per day: "}};
 
+// One route adds an uplink and changes one. The members are tried in the order of uplink_requests.cc.
+const char* uplink_change_in(const Json& body) {
+  if (!body.is_object()) return nullptr;
+  if (const Json paused = body.value("paused", Json()); paused.is_boolean())
+    return paused == true ? "pause the uplink" : "resume the uplink";
+  if (body.value("copy", Json()) == true) return "copy the stored rows through the uplink";
+  return body.value("noted", Json()) == true ? "clear the losses of the uplink" : nullptr;
+}
+
 std::string what_of(const Request& request) {
+  if (request.method == "POST" && request.path == "/api/v1/uplinks")
+    if (const char* change = uplink_change_in(parse_json(request.body))) return change;
   const auto known = std::ranges::find_if(
       kWords, [&request](const Words& words) { return words.method == request.method && words.path == request.path; });
   if (known != std::end(kWords)) return std::string(known->what);
@@ -79,11 +93,32 @@ std::string table_in(const Json& body) {
   return table.empty() ? keyspace : keyspace + "." + table;
 }
 
+std::string list_of(const Json& list, std::string (*words)(const Json&)) {
+  std::string text;
+  for (const Json& item : list) text += (text.empty() ? "" : ", ") + words(item);
+  return text;
+}
+
+// An uplink's table or a node of its target; anything else as it was sent.
+std::string item_words(const Json& item) {
+  if (!item.is_object()) return text_of(item);
+  const auto member = [&item](const char* name) { return text_of(item.value(name, Json(""))); };
+  if (item.contains("host")) return member("host") + (item.contains("port") ? " port " + member("port") : "");
+  if (!item.contains("table")) return text_of(item);
+  std::string text = table_in(item);
+  if (const std::string there = member("to_keyspace"); !there.empty() || !member("to_table").empty())
+    text += " as " + there + (there.empty() ? "" : ".") + member(member("to_table").empty() ? "table" : "to_table");
+  if (const Json columns = item.value("columns", Json()); !columns.empty())
+    text += " (" + list_of(columns, text_of) + ")";
+  return member("where").empty() ? text : text + " where " + member("where");
+}
+
 std::string words_of(const std::string& name, const Json& value) {
-  if (value.is_null() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
+  if (value.empty() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);
+  if (value.is_array()) return words + list_of(value, item_words);
   if (!value.is_boolean()) return words + text_of(value);
   if (value.get<bool>()) return words;
   return name == "on" ? " off" : name == "trusted" ? ": not trusted" : "";

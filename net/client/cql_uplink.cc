@@ -16,16 +16,17 @@ constexpr Duration kSilence = seconds(8);  // a stop may have to wait for as lon
 constexpr size_t kPreparedMax = 1024;      // of a connection: then it begins anew
 constexpr size_t kBatchesAtOnce = 512;     // the others wait for the next call
 constexpr uint16_t kLocalQuorum = 6;
+constexpr const char* kTargetReports = "the target reports: ";
 
 // What became of a batch, in the words of UplinkBatch::answer.
 Status meaning_of(const CqlAnswer& answer) {
   const auto* error = std::get_if<CqlError>(&answer.body);
   if (error == nullptr) return {};
-  const std::string& why = error->message;
+  const std::string why = kTargetReports + error->message;
   switch (error->code) {
     case kCqlInvalid:
     case kCqlSyntax:
-      return fail(Errc::invalid, why);
+      return fail(Errc::invalid, error->message);  // kept beside the rejected row
     case kCqlUnauthorized:
     case kCqlConfig:
       return fail(Errc::config, why);
@@ -145,7 +146,7 @@ Task<Status> CqlUplink::prepare(const std::vector<UplinkBatch>& batches, Instant
     }
     const Status why = meaning_of(about);
     Error error = why ? Error{Errc::io, "the target did not prepare the statement", {}} : why.error();
-    if (error.code == Errc::invalid) error.code = Errc::config;
+    if (error.code == Errc::invalid) error = {Errc::config, kTargetReports + error.detail, {}};
     if (text.contains("scylla_timeuuid_list_index"))
       error.detail =
           "only Ringlet and ScyllaDB accept elements of non-frozen lists: limit the uplink to the other columns";

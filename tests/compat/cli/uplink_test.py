@@ -60,11 +60,16 @@ def late_table():
         done(a.cql(SCHEMA))
         done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", *admin))
         done(a.cql("INSERT INTO k.t (p, c, v) VALUES (1, 1, 'x')"))
-        until("the target has no such table", lambda: "up to date" not in done(ringlet("uplink", *admin)).out)
+        until("the target has no such table", lambda: "trouble" in done(ringlet("uplink", "--json", *admin)).out)
+        told = " ".join(done(ringlet("uplink", *admin)).out.split())
+        assert "uplink | state |" in told and "k.t: the target reports: " in told and "(retried every minute)" in told, told
         done(b.cql(SCHEMA))
         for action in ("pause", "resume"):
             done(ringlet("uplink", action, "there", *admin))
         arrives(a, b)
+        log = done(ringlet("log", *admin)).out
+        for line in (f'add the uplink "there", tables k.t, target 127.0.0.1 port {b.port}', 'pause the uplink "there"', 'resume the uplink "there"'):
+            assert line + "\n" in log, log
 
 
 @test
@@ -152,6 +157,8 @@ def uplink():
             arrives(gateway, target, *login)
             compare = ["compare", "k.t", "--host", f"127.0.0.1:{gateway.port}", "--with", f"127.0.0.1:{target.port}", "--with-user", "admin",
                        "--with-password-file", secret, "--with-ca", folder / "target" / "certs" / "ca.pem"]
+            refused(ringlet(*compare[:6]), "the other cluster", "--with-user NAME --with-password-file FILE")
+            refused(ringlet(*compare[:-1], folder / "gateway" / "certs" / "ca.pem"), "(--with-ca specifies")
             assert "identical in both clusters" in done(ringlet(*compare)).out
             done(target.cql("INSERT INTO k.t (p, c, v) VALUES (77, 7, 'only there')", *login))
             differs = ringlet(*compare)
