@@ -13,8 +13,10 @@
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
 #include "cli/shell/cql_completion.h"
+#include "cli/shell/cql_words.h"
 #include "cli/shell/error_spot.h"
 #include "cli/shell/shell.h"
+#include "cli/shell/sql_hints.h"
 #include "cli/shell/statement_splitter.h"
 #include "cli/shell/terminal/line_editor.h"
 #include "cli/shell/terminal/terminal.h"
@@ -28,7 +30,7 @@ constexpr std::chrono::seconds kNamesAge{30};
 
 struct CqlCommand {
   CqlFlags flags;
-  std::string address, statement, file, keyspace, format = "table";
+  std::string address, port, statement, file, keyspace, format = "table";
   bool json = false;
 };
 
@@ -48,6 +50,8 @@ int report(Shell& shell, const Error& error, const std::string& statement) {
   const int code = fail_with(shown);
   if (const auto spot = error_spot(error.detail, statement))
     std::fputs(point_at(*spot, statement, terminal_width()).c_str(), stderr);
+  if (const std::string_view hint = sql_hint(error.detail, statement); !hint.empty())
+    std::fprintf(stderr, "hint: %s\n", std::string(hint).c_str());
   return code;
 }
 
@@ -162,6 +166,14 @@ Status use_keyspace(CqlSession& session, const std::string& name) {
   return {};
 }
 
+// The port is read here and not by the parser, because a statement without -e lands in the place of the address or the port.
+Status take_address(CqlCommand& command) {
+  for (const std::string& word : {command.address, command.port})
+    if (without_blanks(word).find_first_of(" \t\n") != std::string_view::npos)
+      return fail(Errc::config, "'" + word + "' is not an address or a port; to run a statement, put -e before it");
+  return command.port.empty() ? Status{} : Argument("cql_port", &command.flags.port, "").take(command.port);
+}
+
 int run_cql(CqlCommand command) {
   if (!command.address.empty()) command.flags.host = command.address;
   if (command.json) command.format = "json";
@@ -188,7 +200,7 @@ void add_cql(CommandLine& line) {
   Verb* command = line.add_verb("cql", "run CQL statements interactively, or from a file or a pipe");
   auto work = std::make_shared<CqlCommand>();
   command->add_option("address", &work->address, "node to connect to: HOST, HOST:PORT or [v6]:PORT");
-  command->add_option("cql_port", &work->flags.port, "CQL port of the node");
+  command->add_option("cql_port", &work->port, "CQL port of the node")->preset("9042");
   auto* statement =
       command->add_option("-e,--execute", &work->statement, "run these statements and exit")->type_name("CQL");
   command->add_option("-f,--file", &work->file, "run the statements in this file and exit")
@@ -203,6 +215,7 @@ void add_cql(CommandLine& line) {
        {"ringlet cql gateway.local -u admin", "connect to another node and prompt for the password"},
        {"ringlet cql -e \"SELECT * FROM telemetry.latest\" --json", "print rows as JSON for a script"},
        {"ringlet cql -f schema.cql", "run a file; errors include the line number"}});
+  command->checks([work] { return take_address(*work); });
   command->runs([work] { return run_cql(*work); });
 }
 

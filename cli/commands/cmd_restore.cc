@@ -64,6 +64,12 @@ void print_restored(const Json& json) {
 }
 
 int run(const RestoreWork& work) {
+  if (work.name.contains('/'))
+    return fail_with({Errc::invalid,
+                      "'" + work.name +
+                          "' is a path, but restore takes the name of a snapshot: copy the snapshot's directory into "
+                          "snapshots/ in the node's data directory, then restore it by the directory's name",
+                      {}});
   for (const std::string& name : {work.target, work.as})
     if (const Status whole = whole_name(name); !whole) return fail_with(whole.error());
   Json body = names_json(work.target);

@@ -254,16 +254,18 @@ bool is_same_file(int one, int other) {
 }
 
 // Scripts wait for this line: for "is ready: CQL on" in the log (c8fff28), or for "serves CQL on" on standard output (49c4b78).
+// Each stream gets its own form. Where both are one file, a script may wait for either, so one line has both.
 void print_ready_line(const Serving& serving, const ServeConfig& config) {
   const NodeInfo& info = serving.node->info();
   const std::string cql = join_host_port(config.listen, serving.cql->port());
   const std::string url = "http://" + join_host_port(serving.http->host(), serving.http->port()) + "/";
-  const std::string text = "ringlet " + info.version + " is ready: CQL on " + cql + ", console on " + url + ", with " +
-                           counted(info.shards, "shard") + " and " + config.memory + " of memory; it serves CQL on " +
-                           cql + " and its page on " + url;
-  serving.node->env().log.info("node", text);
-  if (is_same_file(STDOUT_FILENO, STDERR_FILENO)) return;
-  std::puts(text.c_str());
+  const std::string ready = "ringlet " + info.version + " is ready: CQL on " + cql + ", console on " + url + ", with " +
+                            counted(info.shards, "shard") + " and " + config.memory + " of memory";
+  const std::string serves = "serves CQL on " + cql + " and its page on " + url;
+  const bool is_one_stream = is_same_file(STDOUT_FILENO, STDERR_FILENO);
+  serving.node->env().log.info("node", is_one_stream ? ready + "; it " + serves : ready);
+  if (is_one_stream) return;
+  std::printf("ringlet %s %s\n", info.version.c_str(), serves.c_str());
   std::fflush(stdout);
 }
 

@@ -229,6 +229,24 @@ class GuardrailReader {
   std::vector<std::string> names_;  // two for each Guardrail, then the flag
 };
 
+// Whether that line is NAME = VALUE for a setting that takes text, and the value only lacks its quotes.
+bool lacks_quotes(std::string_view text, size_t line_number) {
+  for (size_t line = 1; line < line_number && !text.empty(); ++line)
+    text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
+  const std::string_view line = text.substr(0, text.find_first_of("#\r\n"));
+  const size_t equals = line.find('=');
+  if (equals == line.npos || line.find_first_not_of(" \t", equals + 1) == line.npos) return false;
+  if (line.find_first_of("\"'") != line.npos || !toml::parse(line).failed()) return false;
+  const toml::parse_result quoted =
+      toml::parse(std::string(line.substr(0, equals + 1)) + "'" + std::string(line.substr(equals + 1)) + "'");
+  if (quoted.failed()) return false;
+  return std::ranges::none_of(kSettings, [&](const Setting& setting) {
+    const bool takes_text = std::holds_alternative<std::string ServeConfig::*>(setting.member) ||
+                            std::holds_alternative<bool ServeConfig::*>(setting.member);
+    return !takes_text && quoted.table().contains(setting.name);
+  });
+}
+
 }  // namespace
 
 Status read_settings(std::string_view text, const std::string& path, ServeConfig& config) {
@@ -237,6 +255,8 @@ Status read_settings(std::string_view text, const std::string& path, ServeConfig
     const toml::parse_error& error = parsed.error();
     const auto at = error.source().begin;
     const std::string where = at.line == 0 ? "" : ", line " + std::to_string(at.line);  // it cannot be read
+    if (lacks_quotes(text, at.line))
+      return fail(Errc::config, path + where + ": put the value in quotes, as in memory = \"64M\"");
     return fail(Errc::config, path + where + ": " + std::string(error.description()));
   }
   const toml::table& table = parsed.table();

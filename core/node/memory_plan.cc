@@ -31,7 +31,9 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   if (memory_bytes < needed)
     return fail(Errc::config, "--memory is too small for " + counted(shards, "shard") + ": use at least " +
                                   std::to_string((needed + (1u << 20) - 1) >> 20) + "M instead of " +
-                                  std::to_string(memory_bytes >> 20) + (shards > 1 ? "M, or fewer --shards" : "M"));
+                                  (memory_bytes % (1u << 20) == 0 ? std::to_string(memory_bytes >> 20) + "M"
+                                                                  : counted(memory_bytes, "byte")) +
+                                  (shards > 1 ? ", or fewer --shards" : ""));
   // What is left goes by quarters: memtables; cache and prepared statements; requests; of the last one half is for reads under way,
   // and half is slack for what the allocator cannot give back.
   const size_t quarter = (memory_bytes - plan.fixed_bytes - plan.background_bytes) / 4;

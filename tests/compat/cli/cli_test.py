@@ -14,6 +14,7 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import files_test  # noqa: E402, F401  their tests run with these
+import hints_test  # noqa: E402, F401
 import log_test  # noqa: E402, F401
 import service_test  # noqa: E402, F401
 import session_test  # noqa: E402, F401
@@ -134,7 +135,8 @@ def status_and_tables():
     assert status["clients"]["requests"] > 0 and status["engine"]["writes"] > 0
     told = done(ringlet("status", *ADMIN)).out
     assert status["health"]["healthy"] and status["node"]["host_id"] in told, told
-    headline = next((f["title"] for f in status["health"]["findings"] if f["level"] != "note"), "The node is healthy.")
+    warnings = [f["title"] for f in status["health"]["findings"] if f["level"] != "note"]
+    headline = f"The node is healthy, but needs attention.\n{warnings[0]}" if warnings else "The node is healthy."
     assert told.startswith(headline + "\n"), told
     tables = {(t["keyspace"], t["table"]): t for t in json.loads(done(ringlet("tables", *ADMIN, "--json")).out)["tables"]}
     assert tables["cli_numbers", "t"]["memtable_bytes"] > 0
