@@ -43,6 +43,17 @@ function codeBlock(block) {
   return h("div", { class: "listing" }, h("pre", { tabindex: 0 }, steps.length > 0 ? shown : text), button);
 }
 
+/**
+ * A phone has no room for more than two columns. It shows each row of a wider table as a block, and the headings as labels of the cells.
+ * @param {(Node | string)[]} parts
+ */
+function table(parts) {
+  const element = h("table", {}, parts),
+    headings = [...element.querySelectorAll("thead tr > *")].map((cell) => cell.textContent ?? "");
+  for (const row of element.querySelectorAll("tbody tr")) [...row.children].forEach((cell, i) => headings[i] && cell.setAttribute("data-label", headings[i]));
+  return h("div", { class: headings.length > 2 ? "table stacks" : "table", tabindex: 0 }, element);
+}
+
 /** @param {Tree} tree @param {string} page the name of the page that it is on @returns {Node | string} */
 export function render(tree, page) {
   if (typeof tree === "string") return tree;
@@ -54,7 +65,7 @@ export function render(tree, page) {
     return h("a", { href: address, target: "_blank" }, h("img", { src: address, alt: textOf(tree) }));
   }
   if (tree.tag === "a") return address ? h("a", { href: address, rel: "noreferrer" }, children) : h("span", { title: `In the source tree: ${tree.href}` }, children);
-  if (tree.tag === "table") return h("div", { class: "table", tabindex: 0 }, h("table", {}, children));
+  if (tree.tag === "table") return table(children);
   if (isHeading(tree) && tree.id) return h(tree.tag, { id: idOf(tree.id), tabindex: -1 }, h("a", { href: addressOf(page, tree.id) }, children));
   return h(tree.tag === "th" && children.length === 0 ? "td" : tree.tag, { start: tree.start, class: tree.align }, children);
 }

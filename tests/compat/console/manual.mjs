@@ -36,6 +36,7 @@ test("Every page of the manual shows what a full Markdown parser makes of it, fi
     const [shown, wanted] = await page.evaluate(outlines, marked.parse(await markdownOf(name)));
     for (const [i, part] of wanted.entries()) same([name, shown[i]], [name, part]);
     same([name, await page.evaluate(() => document.documentElement.scrollWidth - innerWidth)], [name, 0]);
+    same([name, await page.locator(".manual .table").evaluateAll((all) => all.filter((table) => table.scrollWidth > table.clientWidth).length)], [name, 0]);
     await page.evaluate(() => Promise.all([...document.querySelectorAll(".manual img")].map((image) => image.decode())));
     for (const href of await page.locator(".manual a[href^='#']").evaluateAll((all) => all.map((a) => a.getAttribute("href")))) links.add(href);
     targets.add(`#/manual/${name}`);
