@@ -5,6 +5,7 @@
 
 #include "core/base/json.h"
 #include "net/admin/answers.h"
+#include "net/admin/relay.h"
 #include "net/transport/peer_host.h"
 
 namespace ringlet::http {
@@ -33,6 +34,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/firmware", "change the firmware"},
                             {"POST", "/api/v1/invitations", "create a join token"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
+                            {"POST", "/api/v1/restart", "restart the node"},
                             {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
                             {"POST", "/api/v1/uplinks", "add the uplink"},
@@ -46,12 +48,13 @@ constexpr std::string_view kUntold[] = {"/api/v1/flush",   "/api/v1/compact", "/
 struct Member {
   std::string_view name, words;
 };
-constexpr std::string_view kUnsaid[] = {"password", "authority", "wait",
-                                        "paused",   "copy",      "noted"};  // or not worth a word, or said by what_of()
+constexpr std::string_view kUnsaid[] = {"password", "authority", "wait", "paused",
+                                        "copy",     "noted",     "run"};  // or not worth a word, or said by what_of()
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
                                {"incomplete", ", skipping unreadable data"},
+                               {"dry_run", ": only check"},
                                {"cancel", ": cancel running work"},
                                {"trusted", ": trusted"},
                                {"tls", ", with TLS"},
@@ -80,6 +83,7 @@ std::string what_of(const Request& request) {
   const auto known = std::ranges::find_if(
       kWords, [&request](const Words& words) { return words.method == request.method && words.path == request.path; });
   if (known != std::end(kWords)) return std::string(known->what);
+  if (request.path.starts_with(kRelayPrefix)) return "relay to node " + request.path.substr(kRelayPrefix.size());
   return request.path.substr(request.path.rfind('/') + 1);  // scrub, ...
 }
 
@@ -139,6 +143,7 @@ std::string details_of(const std::string& body) {
 
 std::string audit_text(const Request& request, const Identity& who, const Response& response) {
   if (std::ranges::find(kUntold, request.path) != std::end(kUntold)) return "";
+  if (request.path.starts_with(kRelayPrefix) && request.path.ends_with("/firmware/update")) return "";
   std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request) +
                      (request.query.empty() ? "" : " " + request.query) + details_of(request.body);
   if (response.status < 400) return text;
