@@ -32,6 +32,13 @@ std::unexpected<Error> unfit(const std::string& what) {
   return fail(Errc::invalid, "cannot apply the schema change: " + what);
 }
 
+// The bytes have passed the checksum of the file or message that holds them, so another version is no corruption.
+std::unexpected<Error> other_version(const std::string& what, uint8_t version, const char* supported) {
+  if (version == 0) return fail(Errc::corrupt, "a " + what + " has no format version");
+  return fail(Errc::invalid, "a " + what + " has format version " + std::to_string(version) + ", this program reads " +
+                                 supported + ": use the release that wrote it");
+}
+
 // The one keyspace that a change concerns, copied to be changed.
 Result<std::shared_ptr<Keyspace>> open_keyspace(Schema& schema, const std::string& name) {
   const auto it = schema.keyspaces.find(name);
@@ -407,8 +414,7 @@ void encode_command(const CatalogCommand& command, ByteWriter& out) {
 Result<CatalogCommand> decode_command(BytesView bytes) {
   ByteReader in(bytes);
   if (const uint8_t version = in.u8(); version != kCommandVersion)
-    return fail(Errc::corrupt,
-                "schema command of version " + std::to_string(version) + ", this program reads version 3");
+    return other_version("schema command", version, "version 3");
   CatalogCommand command;
   command.base = SchemaVersion{in.unsigned_vint()};
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
@@ -434,8 +440,7 @@ void encode_schema(const Schema& schema, ByteWriter& out) {
 Result<SchemaRef> decode_schema(BytesView bytes) {
   ByteReader in(bytes);
   if (const uint8_t version = in.u8(); version != kSchemaVersion)
-    return fail(Errc::corrupt,
-                "schema snapshot of version " + std::to_string(version) + ", this program reads version 1");
+    return other_version("schema snapshot", version, "version 1");
   auto schema = std::make_shared<Schema>();
   schema->version = SchemaVersion{in.unsigned_vint()};
   const BytesView uuid = in.bytes(16);
@@ -474,8 +479,7 @@ Result<CatalogState> decode_catalog_snapshot(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t version = in.u8();
   if (version != kSnapshotVersion && version != kSnapshotWithFormatVersion)
-    return fail(Errc::corrupt,
-                "catalog snapshot of version " + std::to_string(version) + ", this program reads versions 2 and 3");
+    return other_version("catalog snapshot", version, "versions 2 and 3");
   const BytesView schema_bytes = in.sized_bytes(), access_bytes = in.sized_bytes(), ring_bytes = in.sized_bytes();
   CatalogState state;
   if (version == kSnapshotWithFormatVersion) {

@@ -105,7 +105,8 @@ TEST_SUITE("catalog_command") {
     CHECK_FALSE((first->version_uuid == second->version_uuid));
   }
 
-  TEST_CASE("cut short, lengthened or of another version, commands and schemas are corrupt") {
+  TEST_CASE(
+      "commands and schemas that are cut short or lengthened are rejected, and another version is not called corrupt") {
     const Bytes command = encoded(make_all()), schema = encoded(*applied(Schema{}, make_all()));
     for (size_t bytes = 0; bytes < command.size(); ++bytes)
       CHECK_FALSE(decode_command(BytesView(command).substr(0, bytes)).has_value());
@@ -113,8 +114,8 @@ TEST_SUITE("catalog_command") {
       CHECK_FALSE(decode_schema(BytesView(schema).substr(0, bytes)).has_value());
     CHECK_FALSE(decode_command(command + "x").has_value());
     CHECK_FALSE(decode_schema(schema + "x").has_value());
-    CHECK_FALSE(decode_command("\x01" + command.substr(1)).has_value());
-    CHECK_FALSE(decode_schema("\x02" + schema.substr(1)).has_value());
+    CHECK(decode_command("\x01" + command.substr(1)).error().code == Errc::invalid);
+    CHECK(decode_schema("\x02" + schema.substr(1)).error().detail.contains("has format version 2"));
   }
 
   TEST_CASE("damaged bytes are refused or decoded, never read past") {
