@@ -72,7 +72,8 @@ struct TlsContext::Parts {
   }
   Status take_authority(const std::string& pem) {
     const int error = mbedtls_x509_crt_parse(&authority, text_of(pem), pem.size() + 1);
-    TRY_STATUS(library_says(error > 0 ? MBEDTLS_ERR_X509_INVALID_FORMAT : error, "cannot read the CA certificate"));
+    // A positive result counts the certificates that were skipped; the others of the bundle are loaded.
+    TRY_STATUS(library_says(error > 0 ? 0 : error, "cannot read the CA certificate"));
     mbedtls_ssl_conf_ca_chain(&config, &authority, nullptr);
     return {};
   }

@@ -72,6 +72,14 @@ TEST_SUITE("tls channel") {
              "the peer's certificate was rejected: it has expired, or this machine's clock is ahead");
   }
 
+  TEST_CASE("a certificate that cannot be parsed does not void the rest of a CA bundle") {
+    const TlsAuthority authority;
+    const std::string unparsable = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
+    TlsPair pair(authority.for_server(), {unparsable + authority.own.certificate + unparsable, {}}, "db.local");
+    CHECK(pair.shake_hands());
+    CHECK_FALSE(TlsContext::make(TlsContext::Client{unparsable, {}}));
+  }
+
   TEST_CASE("a client is known by the spiffe:// name of a good certificate, and by nothing else") {
     const TlsAuthority servers, clients, strangers;
     TlsContext::Server server = servers.for_server();
