@@ -1,4 +1,4 @@
-// A server that does not answer in time is asked no second time: the next one is.
+// Each server is asked for IPv4 and IPv6 addresses at the same time. If no server responds for one name, the search ends.
 #include "core/os/resolver.h"
 
 #include <arpa/inet.h>
@@ -8,8 +8,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 
 #include "core/base/ascii.h"
 #include "core/os/dns_message.h"
@@ -20,6 +23,13 @@ namespace {
 constexpr size_t kFileBytesMax = 1u << 20, kServersMax = 3, kSearchMax = 6, kMessageBytesMax = 4096;
 constexpr const char* kLocalNetwork = "224.0.0.251";  // of mDNS
 constexpr uint16_t kLocalNetworkPort = 5353;
+
+using Millis = std::chrono::milliseconds;
+using Deadline = std::chrono::steady_clock::time_point;
+constexpr Millis kLocalNetworkWait{1000};
+constexpr Millis kSecondAnswerWait{300};  // some routers never answer a question for IPv6 addresses
+
+Deadline now() { return std::chrono::steady_clock::now(); }
 
 std::string read_text(const std::string& path) {
   std::FILE* file = std::fopen(path.c_str(), "rbe");
@@ -84,38 +94,72 @@ Server server_at(const std::string& text, uint16_t port) {
   return server;
 }
 
-Result<std::vector<Bytes>> ask(const Server& server, const std::string& name, DnsType type, int wait_ms) {
+struct Question {
+  DnsType type;
   uint16_t id = 0;
-  if (::getrandom(&id, sizeof id, 0) != sizeof id) return fail(Errc::io, "cannot get a random number from the kernel");
-  TRY(const Bytes question, encode_dns_question(id, name, type));
-  const int fd = ::socket(server.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return fail(Errc::io, std::strerror(errno));
-  Result<std::vector<Bytes>> answer = fail(Errc::timeout, "no response in time");
-  if (::sendto(fd, question.data(), question.size(), 0, reinterpret_cast<const sockaddr*>(&server.address),
-               server.size) < 0)
-    answer = fail(Errc::io, std::strerror(errno));
-  else if (pollfd ready{fd, POLLIN, 0}; ::poll(&ready, 1, wait_ms) > 0) {
-    Bytes message(kMessageBytesMax, '\0');
-    const ssize_t got = ::recv(fd, message.data(), message.size(), 0);
-    answer = got < 0 ? fail(Errc::io, std::strerror(errno))
-                     : decode_dns_answer(id, type, BytesView(message).substr(0, static_cast<size_t>(got)));
-  }
-  ::close(fd);
-  return answer;
+  std::optional<std::vector<Bytes>> answer;
+};
+
+bool send_question(int fd, const Server& server, const std::string& name, Question& question) {
+  if (::getrandom(&question.id, sizeof question.id, 0) != sizeof question.id) return false;
+  const auto bytes = encode_dns_question(question.id, name, question.type);
+  const auto* to = reinterpret_cast<const sockaddr*>(&server.address);
+  return bytes && ::sendto(fd, bytes->data(), bytes->size(), 0, to, server.size) >= 0;
 }
 
-// Its addresses of version 4, or of version 6 where it has none; empty where no server knows it.
-std::vector<std::string> ask_all(const std::vector<Server>& servers, const std::string& name, int wait_ms) {
-  std::vector<std::string> found;
-  for (const Server& server : servers) {
-    for (const DnsType type : {DnsType::a, DnsType::aaaa}) {
-      const auto answer = ask(server, name, type, wait_ms);
-      if (!answer) break;
-      for (const Bytes& address : *answer) found.push_back(text_of(address));
-      if (!found.empty()) return found;
-    }
+// nullopt: the server did not respond in time. Empty: it knows no address.
+std::optional<std::vector<std::string>> ask(const Server& server, const std::string& name, Deadline deadline) {
+  const int fd = ::socket(server.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return std::nullopt;
+  Question questions[] = {{DnsType::a}, {DnsType::aaaa}};
+  size_t open = 0;
+  for (Question& question : questions) open += send_question(fd, server, name, question) ? 1 : 0;
+  Bytes message(kMessageBytesMax, '\0');
+  while (open > 0) {
+    const auto left_ms = std::chrono::ceil<Millis>(deadline - now()).count();
+    pollfd ready{fd, POLLIN, 0};
+    if (left_ms <= 0 || ::poll(&ready, 1, static_cast<int>(left_ms)) <= 0) break;
+    const ssize_t got = ::recv(fd, message.data(), message.size(), 0);
+    if (got < 0) break;
+    const BytesView response = BytesView(message).substr(0, static_cast<size_t>(got));
+    const auto asked = std::ranges::find_if(questions, [response](const Question& question) {
+      return !question.answer && ByteReader(response).big<uint16_t>() == question.id;
+    });
+    if (asked == std::end(questions)) continue;
+    asked->answer = decode_dns_answer(asked->id, asked->type, response).value_or(std::vector<Bytes>{});
+    --open;
+    if (!asked->answer->empty()) deadline = std::min(deadline, now() + kSecondAnswerWait);
   }
+  ::close(fd);
+  std::vector<std::string> found;
+  for (const Question& question : questions)
+    for (const Bytes& address : question.answer.value_or(std::vector<Bytes>{})) found.push_back(text_of(address));
+  if (found.empty() && !questions[0].answer) return std::nullopt;
   return found;
+}
+
+// The addresses from the first server that knows any. nullopt: no server responded.
+std::optional<std::vector<std::string>> ask_all(const std::vector<Server>& servers, const std::string& name,
+                                                Millis wait, int attempts, Deadline deadline) {
+  std::optional<std::vector<std::string>> found;
+  for (int attempt = 0; attempt < attempts && !found; ++attempt)
+    for (const Server& server : servers) {
+      if (now() >= deadline) return found;
+      if (auto answer = ask(server, name, std::min(deadline, now() + wait))) found = std::move(answer);
+      if (found && !found->empty()) return found;
+    }
+  return found;
+}
+
+// "ndots:2". The limits are those of resolv.conf(5).
+void read_option(std::string_view word, NameServers& servers) {
+  const auto read = [word](std::string_view prefix, int least, int most, int& into) {
+    if (word.starts_with(prefix)) std::from_chars(word.data() + prefix.size(), word.data() + word.size(), into);
+    into = std::clamp(into, least, most);
+  };
+  read("ndots:", 0, 15, servers.ndots);
+  read("timeout:", 1, 30, servers.timeout_s);
+  read("attempts:", 1, 5, servers.attempts);
 }
 
 }  // namespace
@@ -136,11 +180,28 @@ NameServers name_servers_in(std::string_view resolv_text) {
   each_line(resolv_text, [&](const std::vector<std::string_view>& words) {
     if (words[0] == "nameserver" && words.size() > 1 && servers.addresses.size() < kServersMax)
       servers.addresses.emplace_back(words[1]);
+    if (words[0] == "options")
+      for (const std::string_view word : words) read_option(word, servers);
     if (words[0] != "search" && words[0] != "domain") return;
     servers.search.assign(words.begin() + 1, words.end());
     servers.search.resize(std::min(servers.search.size(), kSearchMax));
   });
   return servers;
+}
+
+std::vector<std::string> names_to_query(const std::string& host, const NameServers& servers) {
+  if (host.ends_with('.')) return {host.substr(0, host.size() - 1)};
+  std::vector<std::string> names;
+  for (const std::string& domain : servers.search)
+    if (domain != ".") names.push_back(host + "." + domain);
+  names.insert(std::ranges::count(host, '.') >= servers.ndots ? names.begin() : names.end(), host);
+  return names;
+}
+
+bool is_multicast_name(std::string_view host) {
+  if (host.ends_with('.')) host.remove_suffix(1);
+  const size_t dot = host.find('.');
+  return dot != std::string_view::npos && equal_ignoring_case(host.substr(dot + 1), "local");
 }
 
 Result<std::vector<std::string>> resolve_host(const std::string& host, const NameSources& sources) {
@@ -156,16 +217,17 @@ Result<std::vector<std::string>> resolve_host(const std::string& host, const Nam
     asked += (asked.empty() ? "" : ", ") + address;
   }
   std::erase_if(servers, [](const Server& server) { return server.size == 0; });
-  if (equal_ignoring_case(std::string_view(host).substr(host.rfind('.') + 1), "local")) {
-    servers.insert(servers.begin(), server_at(kLocalNetwork, kLocalNetworkPort));
+  const Deadline deadline = now() + Millis(sources.wait_ms_max);
+  if (is_multicast_name(host)) {
     asked = "this network" + (asked.empty() ? "" : ", " + asked);
+    const auto answer = ask_all({server_at(kLocalNetwork, kLocalNetworkPort)}, names_to_query(host, {}).front(),
+                                kLocalNetworkWait, 2, deadline);
+    if (answer && !answer->empty()) return *answer;
   }
-  std::vector<std::string> names{host};
-  if (!host.contains('.'))
-    for (const std::string& end : known.search) names.insert(names.end() - 1, host + "." + end);
-  for (const std::string& name : names) {
-    found = ask_all(servers, name, sources.wait_ms);
-    if (!found.empty()) return found;
+  for (const std::string& name : names_to_query(host, known)) {
+    const auto answer = ask_all(servers, name, std::chrono::seconds(known.timeout_s), known.attempts, deadline);
+    if (!answer) break;
+    if (!answer->empty()) return *answer;
   }
   return fail(Errc::not_found, "cannot resolve the host '" + host + "' (tried: " + sources.hosts_file +
                                    (asked.empty() ? "" : ", " + asked) + "): use its IP address");

@@ -46,6 +46,48 @@ TEST_SUITE("resolver") {
     CHECK_EQ(servers.addresses, std::vector<std::string>{"10.0.0.1", "::1"});
     CHECK_EQ(servers.search, std::vector<std::string>{"lan", "example.org"});
   }
+  TEST_CASE("the search list applies to names with dots too, before or after the name itself as ndots says") {
+    using Names = std::vector<std::string>;
+    const NameServers pod = name_servers_in("search ns.svc.cluster.local\noptions ndots:5 timeout:99 attempts:3\n");
+    CHECK_EQ(names_to_query("ringlet-0.ringlet", pod),
+             Names{"ringlet-0.ringlet.ns.svc.cluster.local", "ringlet-0.ringlet"});
+    CHECK_EQ(names_to_query("db.example.com.", pod), Names{"db.example.com"});
+    CHECK((pod.timeout_s == 30 && pod.attempts == 3));
+    const NameServers site = name_servers_in("search lan\n");
+    CHECK_EQ(names_to_query("gw.plant", site), Names{"gw.plant", "gw.plant.lan"});
+    CHECK_EQ(names_to_query("gw", site), Names{"gw.lan", "gw"});
+    CHECK(is_multicast_name("gateway-7.LOCAL"));
+    CHECK_FALSE(is_multicast_name("ringlet.ns.svc.cluster.local"));
+  }
+  TEST_CASE("a lost question is repeated, and a host's IPv4 and IPv6 addresses are both returned") {
+    const int server = ::socket(AF_INET, SOCK_DGRAM, 0);
+    sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    REQUIRE_EQ(::bind(server, reinterpret_cast<sockaddr*>(&address), size), 0);
+    REQUIRE_EQ(::getsockname(server, reinterpret_cast<sockaddr*>(&address), &size), 0);
+    std::thread answering([server] {
+      Bytes questions[4];  // two are lost
+      sockaddr_storage from{};
+      socklen_t from_size = sizeof from;
+      for (Bytes& question : questions) {
+        question.resize(512);
+        question.resize(static_cast<size_t>(
+            ::recvfrom(server, question.data(), question.size(), 0, reinterpret_cast<sockaddr*>(&from), &from_size)));
+      }
+      Bytes v6 = answer_to(questions[3]).substr(0, questions[3].size());
+      v6 += Bytes("\xC0\x0C\x00\x1C\x00\x01\x00\x00\x00\x3C\x00\x10\x20\x01\x0D\xB8", 16) + Bytes(11, '\0') + "\x07";
+      for (const Bytes& answer : {v6, answer_to(questions[2])})
+        ::sendto(server, answer.data(), answer.size(), 0, reinterpret_cast<sockaddr*>(&from), from_size);
+    });
+    const NameSources sources{file_with("hosts", ""), file_with("resolv", "nameserver 127.0.0.1\noptions timeout:2\n"),
+                              ntohs(address.sin_port)};
+    const auto found = resolve_host("gw.lan", sources);
+    answering.join();
+    ::close(server);
+    CHECK_EQ(found.value(), std::vector<std::string>{"192.0.2.7", "2001:db8::7"});
+    ::unlink(sources.hosts_file.c_str());
+    ::unlink(sources.servers_file.c_str());
+  }
   TEST_CASE("a name server's answer is read, and one that is cut or to another question is refused") {
     const Bytes question = encode_dns_question(0x1234, "gw.lan", DnsType::a).value();
     const Bytes answer = answer_to(question);
@@ -81,7 +123,7 @@ TEST_SUITE("resolver") {
     ::close(server);
     CHECK_EQ(resolve_host("other", sources).value(), std::vector<std::string>{"10.0.0.9"});
     CHECK_EQ(resolve_host("::1", sources).value(), std::vector<std::string>{"::1"});
-    sources.wait_ms = 1;
+    sources.wait_ms_max = 1;
     const auto unknown = resolve_host("nowhere.lan", sources);
     REQUIRE_FALSE(unknown.has_value());
     CHECK(unknown.error().detail.contains("'nowhere.lan'"));
