@@ -22,21 +22,27 @@ std::string how_to_replace(const std::string& address) {
 }
 
 // A keyspace of which no quorum could answer any more, in all or in the data centre of the node that leaves.
-Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving) {
+Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving, const PeerHealth& health) {
+  std::string down;
+  for (const RingNode& node : ring.nodes())
+    if (health.is_down(node.id)) down += (down.empty() ? "" : ", ") + node.address;
   for (const auto& [name, keyspace] : schema.keyspaces) {
     const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
     const uint32_t copies = factors.in(leaving.data_center);
     const auto stays = [&](const RingNode& node) {
-      return node.id != leaving.id && node.state == State::normal &&
+      return node.id != leaving.id && node.state == State::normal && !health.is_down(node.id) &&
              (!factors.by_data_center || node.data_center == leaving.data_center);
     };
     const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
     if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
-    return fail(Errc::invalid, "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
-                                   (factors.by_data_center ? " in " + leaving.data_center : "") + ", and only " +
-                                   std::to_string(staying) +
-                                   " nodes would remain, too few for a quorum: add another node first, or lower the "
-                                   "factor with ALTER KEYSPACE");
+    return fail(
+        Errc::invalid,
+        "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
+            (factors.by_data_center ? " in " + leaving.data_center : "") + ", and only " + std::to_string(staying) +
+            (down.empty() ? " nodes would remain, too few for a quorum: add another node first, or lower the "
+                            "factor with ALTER KEYSPACE"
+                          : " of the remaining nodes would be up, too few for a quorum: start " + down +
+                                " first. To remove a node that is down instead, run `ringlet decommission ADDRESS`"));
   }
   return {};
 }
@@ -487,7 +493,8 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     const bool died_moving = cannot_fetch || (!is_self && found->state == State::leaving);
     const bool is_joining = found->state == State::joining;                         // nothing is read from it yet
     if (!has_its_place(*found) && !died_moving && !is_joining) co_return Status{};  // it is on its way
-    if (is_self && !is_joining) CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found));
+    if (is_self && !is_joining)
+      CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found, replicas_->health()));
     const NodeIndex index{static_cast<uint16_t>(found - ring->nodes().data())};
     if (!is_self && !accept_data_loss) CO_TRY_STATUS(check_removal_is_lossless(state_of(ring, unrepaired), index));
     RingNode leaving = *found;

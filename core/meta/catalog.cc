@@ -113,7 +113,8 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
     if (now >= deadline) break;
     (void)co_await news_.wait_until(std::min(deadline, now + millis(kCatalogRetryMillis)));
   }
-  const std::string why = "changing the schema or roles requires a majority of the ring's nodes to be reachable; ";
+  const std::string why =
+      "changing the schema, the roles or the membership requires a majority of the ring's nodes to be reachable; ";
   const auto majority = static_cast<uint32_t>(members_.voters.size() / 2 + 1);
   constexpr Consistency kSerial{8};  // core/ring, which names the levels, is above this folder
   if (under_way)

@@ -16,6 +16,13 @@ bool stays(const RingNode& node) {
          node.state == RingNode::State::replacing;
 }
 
+// Without this voter, are the voters that respond still a majority? Dropping one that does not respond never hurts.
+bool can_drop_vote(const Ring& ring, const raft::Members& members, const NodeId& voter, const NodeSet& answering) {
+  const auto responds = [&](const NodeId& id) { return answering.test(ring.find(id)->raw); };
+  const auto responding = static_cast<size_t>(std::ranges::count_if(members.voters, responds));
+  return !responds(voter) || responding - 1 > (members.voters.size() - 1) / 2;
+}
+
 }  // namespace
 
 std::optional<raft::Members> next_members(const Ring& ring, const raft::Members& members, const NodeId& leader,
@@ -47,7 +54,8 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
   // Who leaves or is dead takes no vote along; the leader gives up its own last, and another one leads then.
   const auto without_vote_of = [&](bool staying_ones, bool leading_one) {
     const auto is_meant = [&](const RingNode& node) {
-      return members.voters.contains(node.id) && stays(node) == staying_ones && (node.id == leader) == leading_one;
+      return members.voters.contains(node.id) && stays(node) == staying_ones && (node.id == leader) == leading_one &&
+             can_drop_vote(ring, members, node.id, answering);
     };
     const auto found = std::ranges::find_if(ring.nodes(), is_meant);
     if (found == ring.nodes().end()) return false;

@@ -240,6 +240,16 @@ TEST_CASE("sim: a node stays that cannot leave for a dead one, which is let go f
   });
 }
 
+TEST_CASE("sim: a node of three does not leave while another is down, and names that one") {
+  in_ring({}, [](Scene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await cluster.crash(2);
+    co_await scene.pass(seconds(10));
+    const Status left = co_await cluster.let_go(0, "");
+    CHECK((!left && left.error().detail.contains("start " + cluster.world(2).net.address() + " first")));
+  });
+}
+
 TEST_CASE("sim: a replacement that cannot fetch for a second dead node is let go with that one") {
   in_ring({.machines = 5}, [](Scene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;

@@ -55,6 +55,24 @@ TEST_SUITE("ring_plan") {
     CHECK_EQ(placed(ring_of({node(1), done, newcomer(3)})).id, id_of(3));
   }
 
+  TEST_CASE("a node that leaves while another is down never takes the majority with it") {
+    for (const int leaving : {1, 2, 3})
+      for (const int down : {2, 3}) {
+        if (down == leaving) continue;
+        const auto state = [leaving](int number) { return number == leaving ? State::leaving : State::normal; };
+        const RingRef ring = ring_of({node(1, state(1)), node(2, state(2)), node(3, state(3))});
+        NodeSet answering = kAll;
+        answering.reset(ring->find(id_of(down))->raw);
+        raft::Members now = members({1, 2, 3}, {});
+        for (int changes = 0; const auto next = next_members(*ring, now, id_of(1), answering); ++changes) {
+          REQUIRE_LT(changes, 20);
+          now = *next;
+          CHECK((now.voters.size() == 3 || !now.voters.contains(id_of(down))));
+        }
+        CHECK(now.voters == std::set{id_of(6 - leaving - down)});
+      }
+  }
+
   TEST_CASE("no write waits for a newcomer that does not answer any more") {
     NodeSet without_second = kAll;
     without_second.reset(1);
