@@ -5,3 +5,5 @@ export type Attributes = Record<string, string | number | boolean | null | undef
 export function h<Name extends keyof HTMLElementTagNameMap>(name: Name, attributes?: Attributes, ...children: Child[]): HTMLElementTagNameMap[Name];
 export function h(name: string, attributes?: Attributes, ...children: Child[]): HTMLElement;
 export function say(text: string): HTMLElement;
+export function button(text: Child, run: () => unknown, kind?: string): HTMLButtonElement;
+export function notice(text: string): void;
