@@ -28,16 +28,19 @@ std::vector<RingNode> successors(Node& node, const Replicas& replicas) {
 Task<void> transfer_leadership(Node& node, std::vector<RingNode> candidates, Instant deadline) {
   Catalog& catalog = node.catalog();
   const Clock& clock = node.env().clock;
-  for (const RingNode& voter : candidates) {
-    if (!catalog.leads() || clock.now() >= deadline) co_return;
-    if (!co_await catalog.hand_over(voter.id)) continue;
-    const Instant given_up = std::min(deadline, clock.now() + kTransferWithin);
-    // This node's vote may be needed until the new leader is known.
-    while ((catalog.leads() || !catalog.leader()) && clock.now() < given_up)
-      co_await Executor::current()->sleep_until(clock.now() + kPollEvery);
+  if (!catalog.leads() || candidates.empty()) co_return;
+  // This node's vote may be needed until the new leader is known.
+  Instant try_next = clock.now();
+  for (size_t tries = 0; (catalog.leads() || !catalog.leader()) && clock.now() < deadline;) {
+    if (catalog.leads() && clock.now() >= try_next) {
+      (void)co_await catalog.hand_over(candidates[tries++ % candidates.size()].id);
+      try_next = clock.now() + kTransferWithin;
+    }
+    co_await Executor::current()->sleep_until(clock.now() + kPollEvery);
+  }
+  for (const RingNode& voter : candidates)
     if (catalog.leader() == voter.id)
       node.env().log.info("ring", "transferred Raft leadership to node " + voter.address);
-  }
 }
 
 }  // namespace

@@ -144,7 +144,7 @@ def text(value):
 def sigterm_drains():
     """On SIGTERM the Raft leader hands over its leadership and tells its drivers that it goes down, before it closes their connections"""
     with InstalledRing() as ring:
-        until("all three vote", lambda: len(ring.members[0].get("restart")["voters"]) == 3)
+        until("all three vote", lambda: all(len(member.get("restart")["voters"]) == 3 for member in ring.members))
         ids = {node["host_id"]: node["address"] for node in json.loads(done(ring.members[0].ask("ring", "--json")).out)["nodes"]}
         address = ids[until("there is a leader", lambda: ring.members[0].get("restart")["leader"])]
         [leader] = [member for member in ring.members if member.address == address]
