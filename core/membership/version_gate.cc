@@ -59,9 +59,8 @@ Status VersionGate::open_directory(Env& env, const NodeInfo& info, FormatVersion
   if (!has_data && !joins) return raise_data_format(env.disk, supported);
   const auto copy = keep_previous_format(env.disk, supported, build_of(info));
   if (!copy)
-    env.log.warning(kComponent,
-                    "cannot keep a copy of the data directory from before this release: " + copy.error().detail +
-                        ". The previous release can still open the directory until the upgrade is finalized");
+    env.log.warning(kComponent, "cannot keep a copy of the data directory from before this release: " +
+                                    copy.error().detail + ". The node starts without it, and its data is unchanged");
   else if (!copy->empty())
     env.log.info(kComponent, "the folder " + *copy +
                                  " keeps the data directory as this release found it; the node deletes that copy when "
@@ -89,7 +88,7 @@ Task<void> VersionGate::start() {
     env_.log.info(
         kComponent,
         "format version " + to_string(catalog_.format()) +
-            " is active, so this node can still go back to the previous release; `ringlet ring finalize` "
+            " is active, so this node can still go back to any release that supports it; `ringlet ring finalize` "
             "raises it to " +
             to_string(options_.supported) +
             (left ? ", which this node does by itself after " + std::to_string(hours) + " h of running time" : ""));

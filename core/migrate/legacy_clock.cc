@@ -18,24 +18,37 @@ namespace {
 constexpr int64_t kCeilingAheadMicros = 300'000'000;
 constexpr uint64_t kSegmentBytesMax = 32u << 20;
 
-Status note_record(const log_format::FoundRecord& record, Timestamp& newest) {
+// The node gave out no timestamp above its ceiling, so such a timestamp is a client's and says nothing about the node's clock.
+struct NewestTimestamp {
+  Timestamp ceiling, below_ceiling{0};
+  bool any_above = false;  // and the file or mutation that has it may hide one of the node's
+
+  void note(Timestamp at) {
+    if (at > ceiling)
+      any_above = true;
+    else
+      below_ceiling = std::max(below_ceiling, at);
+  }
+};
+
+Status note_record(const log_format::FoundRecord& record, NewestTimestamp& newest) {
   if (record.header.kind != log_format::RecordKind::mutation) return {};
   if (record.header.table != kBatchTable) {
     TRY(const Mutation mutation, decode_mutation_body(record.header.table, record.payload));
-    newest = std::max(newest, newest_timestamp(mutation));
+    newest.note(newest_timestamp(mutation));
     return {};
   }
   TRY(const auto batch, decode_batch(record.payload));
   if (const auto* begun = std::get_if<BatchBegun>(&batch))
-    for (const Mutation& mutation : begun->mutations) newest = std::max(newest, newest_timestamp(mutation));
+    for (const Mutation& mutation : begun->mutations) newest.note(newest_timestamp(mutation));
   return {};
 }
 
-Result<Timestamp> newest_in_data(Disk& disk, const std::vector<ManifestFile>& live) {
-  Timestamp newest{0};
+Result<NewestTimestamp> newest_in_data(Disk& disk, const std::vector<ManifestFile>& live, Timestamp ceiling) {
+  NewestTimestamp newest{.ceiling = ceiling};
   for (const ManifestFile& file : live) {
     TRY(const auto reader, SstableReader::open_at(disk, staged(sstable_path(file.table, file.id)), file.id));
-    newest = std::max(newest, reader->statistics().max_timestamp);
+    newest.note(reader->statistics().max_timestamp);
   }
   const VisitFile scan = [&](const std::string& path) -> Status {
     const auto segment = log_segment_of(std::string_view(path).substr(path.rfind('/') + 1));
@@ -58,15 +71,17 @@ Result<Bytes> convert_clock_mark(Disk& disk, BytesView old, bool stopped_cleanly
   auto mark = in.big<int64_t>();
   if (in.bad() || !in.done() || mark < 0)
     return fail(Errc::corrupt, "metadata.db: the stored clock mark is not a time");
+  int64_t ahead = 0;
   if (!stopped_cleanly) {
-    const Result<Timestamp> newest = newest_in_data(disk, live);
+    const Result<NewestTimestamp> newest = newest_in_data(disk, live, Timestamp{mark});
     const bool is_damaged = !newest && (newest.error().code == Errc::corrupt || newest.error().code == Errc::not_found);
     if (!newest && !is_damaged && !tolerant) return fail(newest.error());
-    if (newest) mark = std::clamp(newest->raw, mark - kCeilingAheadMicros, mark);
+    if (newest && newest->any_above) ahead = mark;
+    if (newest) mark = std::max(newest->below_ceiling.raw, mark - kCeilingAheadMicros);
   }
   Bytes bytes;
   ByteWriter out(bytes);
-  for (const int64_t number : {mark, int64_t{0}, int64_t{0}}) out.big(number);
+  for (const int64_t number : {mark, int64_t{0}, ahead}) out.big(number);
   return bytes;
 }
 

@@ -2,7 +2,7 @@
 //
 //   49c4b78        one big-endian i64. After a clean stop it is the newest timestamp that the node gave out. After a crash it is a
 //                  ceiling: five minutes above the newest timestamp at the time when it was stored
-//   data format 1  three of them: the newest timestamp in the data, and two that are 0 here
+//   data format 1  three of them: the newest timestamp in the data, 0, and a timestamp that later writes must exceed, or 0
 //
 // Taking the ceiling for the newest timestamp would make the node report a wrong clock, so after a crash the data is asked.
 #pragma once

@@ -123,7 +123,8 @@ TEST_SUITE("legacy_formats") {
       CHECK_GT(mark(flushed + 4 * kMinute, false), flushed);
       CHECK_LT(mark(flushed + 4 * kMinute, false), flushed + kMinute);
       CHECK_EQ(mark(flushed + 60 * kMinute, false), flushed + 55 * kMinute);
-      CHECK_EQ(mark(flushed - kMinute, false), flushed - kMinute);
+      CHECK_EQ(mark(flushed - 60 * kMinute, false),
+               flushed - 65 * kMinute);  // a client's future is not the node's time
       CHECK_EQ(mark(flushed + 4 * kMinute, true), flushed + 4 * kMinute);
     });
   }
