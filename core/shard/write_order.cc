@@ -30,6 +30,10 @@ void WriteOrder::place(Mutation& mutation) {
 
 int64_t WriteOrder::settle_own(Place& place, int64_t at, StampedBy by) {
   if (by == StampedBy::record) return at;
+  // A conditional write or counter update lies above its own partition's data, which a statement may have dated far ahead. Other
+  // partitions share this place, and must not inherit that.
+  const int64_t known = std::max({place.newest, stamps_.newest().raw, clock_.wall().raw});
+  if (by == StampedBy::owner && at > known && micros_between(known, at) > kClocksApartMicros) return at;
   if (by == StampedBy::node && place.newest >= at && is_mistake(micros_between(at, place.newest)))
     at = place.newest + 1;
   place.given = std::max(place.given, at);

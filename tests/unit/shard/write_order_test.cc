@@ -40,6 +40,16 @@ struct Scene {
 };
 
 TEST_SUITE("write_order") {
+  TEST_CASE("a conditional write above a timestamp of the far future does not cost other partitions their writes") {
+    Scene scene;
+    scene.order.begin(Timestamp{scene.clock.at + 600 * kSecond});  // as after a restart, if a driver's clock was fast
+    const int64_t before = scene.by_client(0);
+    scene.write(scene.clock.at + 70 * kYear, StampedBy::owner);
+    const int64_t after = scene.by_client(0);
+    CHECK_GT(after, before);
+    CHECK_LT(after, before + kSecond);
+  }
+
   TEST_CASE("a slow client's distance is measured again when the node's clock steps forward") {
     constexpr int64_t kWall = 100 * kSecond, kSlow = 70 * kMilli, kStep = 30 * kMilli;
     ClientClock client;
