@@ -211,6 +211,12 @@ Task<Result<FileWorkReport>> Engine::rewrite_files(StoreRef store, FileWork what
     env_.log.error("storage",
                    "scrub of " + store->table->keyspace + "." + store->table->name + ": " + report.damage.back());
   }
+  for (const auto& file : *store->files)
+    if (what == FileWork::scrub && file->shard_count() != shard_count_ && store->damaged.contains(file->id()))
+      co_return fail(Errc::invalid,
+                     "cannot scrub " + sstable_path(store->table->id, file->id()) +
+                         ", which was written with another number of shards: start the node with --shards " +
+                         std::to_string(file->shard_count()) + " and enough --memory, and scrub again");
   co_return report;
 }
 
