@@ -316,10 +316,26 @@ Status check_before_new(const ServeConfig& config) {
   return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);
 }
 
+Status check_certificates(const ServeConfig& config) {
+  const auto naming = [](const std::string& file, const auto& context) -> Status {
+    return context ? Status{} : fail(Errc::config, file + ": " + context.error().detail);
+  };
+  if (!config.tls_client_ca.empty()) {
+    TRY(std::string authority, read_whole_file(config.tls_client_ca));
+    TRY_STATUS(naming(config.tls_client_ca, TlsContext::make(TlsContext::Client{std::move(authority), {}})));
+  }
+  if (config.tls_cert.empty()) return {};
+  TlsContext::Server server{{}, {}, TlsContext::PeerCertificate::ignored};
+  TRY(server.own.certificate, read_whole_file(config.tls_cert));
+  TRY(server.own.key, read_whole_file(config.tls_key.empty() ? config.tls_cert : config.tls_key));
+  return naming(config.tls_cert, TlsContext::make(server));
+}
+
 // What --check adds to the checks of the settings. It changes nothing, so it may run beside the node.
 Status check_files(const ServeConfig& config) {
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca})
     if (!file.empty()) TRY_STATUS(read_whole_file(file));
+  TRY_STATUS(check_certificates(config));
   if (!holds_node(config.data)) return {};
   TRY(const auto disk, OsDisk::open(config.data));
   return check_data_format(*disk, kNewestFormat);

@@ -85,6 +85,9 @@ Result<CertificateKeeper::Found> CertificateKeeper::find(bool renew) const {
   if (found.texts == in_use_) return Found{};
   TRY(found.state.node, read_certificate(found.texts.own.certificate));
   TlsContext::Server server{found.texts.own, found.texts.client_authority, TlsContext::PeerCertificate::ignored};
+  if (!server.peer_authority.empty())
+    if (const auto parsed = TlsContext::make(TlsContext::Client{server.peer_authority, {}}); !parsed)
+      return fail(Errc::config, options_.client_authority_file + ": " + parsed.error().detail);
   if (!server.peer_authority.empty()) server.peers = TlsContext::PeerCertificate::welcome;
   auto context = TlsContext::make(server);
   if (!context) return fail(Errc::config, found.state.file + ": " + context.error().detail);
