@@ -47,6 +47,20 @@ def damaged_sstable():
 
 
 @test
+def damaged_sstable_of_other_shards():
+    """Scrub does not report success for a corrupt sstable that was written with another number of shards, and its advice works."""
+    with Folder() as folder, Node(folder, shards=1) as node:
+        unpack("49c4b78", "killed_after_flush", folder)
+        path = largest_sstable_of(node, "readings")
+        flipped(path, 100, path)
+        node.start().ask("verify", "plant.readings")
+        refused(node.ask("scrub", "plant.readings"), path.name, "--shards 2")
+        node.stop()
+        node.start("--shards", 2).ask("scrub", "plant.readings")
+        assert node.connect().execute("SELECT count(*) FROM plant.readings").one()[0] > 140
+
+
+@test
 def damaged_metadata():
     """With metadata.db or schema.log of 49c4b78 damaged or lost, all rows are there. With both damaged, nothing is changed."""
     for names, lose in ((["metadata.db"], False), (["metadata.db"], True), (["schema.log"], False), (["metadata.db", "schema.log"], False)):

@@ -98,6 +98,8 @@ def lone_node():
             assert ringlet("ring", "--dry-run", "--host", node.address).code == 2
             settings.write_text('nmae = "after"\n')
             refused(restart(node, "--allow-unavailable"), "could not start this node", "nmae")
+            settings.write_text(f'tls-client-ca = "{settings}"\n')
+            refused(restart(node, "--allow-unavailable"), f"{settings}: cannot read the CA certificate")
             settings.write_text('name = "after"\n')
             assert "restarted 1 node" in done(restart(node, "--allow-unavailable")).out
             assert [manager.recv(99).split(b"\n")[0] for _ in range(3)] == [b"READY=1", b"RELOADING=1", b"READY=1"]
