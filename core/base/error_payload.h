@@ -67,6 +67,11 @@ struct AnswerTooLarge {};
 // Errc::invalid: the query would run with ALLOW FILTERING.
 struct NeedsFiltering {};
 
+// Errc::no_space: writes resume once so much is free.
+struct SpaceNeeded {
+  uint64_t mebibytes = 0;
+};
+
 // Any code: the message already tells the user what to do, in these words. A caller then adds no advice of its own.
 struct Advice {
   std::string text;
@@ -74,7 +79,7 @@ struct Advice {
 
 struct ErrorPayload::Value {
   std::variant<Timeout, Unavailable, AlreadyExists, Unprepared, FunctionFailure, SyntaxPosition, AnswerTooLarge,
-               NeedsFiltering, Advice>
+               NeedsFiltering, SpaceNeeded, Advice>
       held;
 };
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
@@ -30,14 +31,12 @@ bool is_about_space(const Finding& finding) {
   return finding.code == "disk_full" || finding.code == "disk_guardrail" || finding.code == "disk_nearly_full";
 }
 
-// A full disk's finding names the same amount of space as the error of a rejected write: "... until 19 MiB are free. ...".
+// A full disk's finding names the same amount of space as the error of a rejected write.
 void add_ways_to_space(Finding& finding, const Error& rejection, bool has_snapshots) {
   if (finding.code == "disk_full") {
-    constexpr std::string_view kUntil = " until ";
-    const size_t until = rejection.detail.rfind(kUntil);
-    MUST(until != std::string::npos);
-    const std::string rest = rejection.detail.substr(until + kUntil.size());
-    finding.means += " Writes resume automatically once " + rest.substr(0, rest.find('.')) + ".";
+    const auto* needed = rejection.payload.get<SpaceNeeded>();
+    MUST(needed != nullptr);
+    finding.means += " Writes resume automatically once " + std::to_string(needed->mebibytes) + " MiB are free.";
   }
   if (!has_snapshots) return;
   finding.todo = "Delete snapshots that you do not need. " + finding.todo;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
+
 namespace ringlet {
 
 constexpr std::string_view kComponent = "storage";
@@ -17,12 +19,12 @@ static uint64_t room_for(uint64_t reserve, uint64_t last, bool last_held) {
 }
 
 Error DiskReserve::refusal() const {
+  const SpaceNeeded needed{std::max<uint64_t>(1, (room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20)};
   return {Errc::no_space,
-          "the disk of " + disk_.place() + " is full: writes are rejected until " +
-              std::to_string((room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20) +
+          "the disk of " + disk_.place() + " is full: writes are rejected until " + std::to_string(needed.mebibytes) +
               " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, or TRUNCATE or DROP a "
               "table; DELETE frees no space on a full disk. Writes resume automatically",
-          {}};
+          needed};
 }
 
 bool DiskReserve::release() {
