@@ -36,7 +36,7 @@ class NodeOperation {
   // Changes nothing. Sets the step's method and versions, or marks it skipped.
   virtual Status plan(RollingStep& step, const RingSurvey& survey) = 0;
   virtual Status prepare(const RollingStep&) { return {}; }  // slow work while the node still serves
-  // Returns once the restart is under way, or over. It may correct the step's method and versions.
+  // Returns once the restart has begun or finished. It may correct the step's method and versions.
   virtual Status begin(RollingStep& step, const RingSurvey& survey) = 0;
   virtual Status verify(RollingStep&, const RingSurvey&) { return {}; }  // after the restart
 };

@@ -108,7 +108,7 @@ class SstableStager {
   uint64_t done_bytes_ = 0;
 };
 
-// A damaged manifest or log stays as it is: whoever restores from it is told of the damage.
+// A damaged manifest or log stays as it is: a restore from it reports the corruption.
 Status stage_list(Env& env, const std::string& path, bool tolerant) {
   const auto converted = read_converted_list(env.disk, path, env.disk, kStagedPrefix, tolerant);
   if (converted) return *converted ? write_synced(env.disk, staged(path), **converted) : Status{};

@@ -512,7 +512,7 @@ def newer_and_damaged_files():
             refused(node.cql("SELECT v FROM k.t"), sstable.name, "ringlet scrub")
             assert done(node.cql("SELECT key FROM system.local", "--json")).rows()
             sick = ringlet("status", "--http-port", node.http_port)
-            assert sick.code == 1 and sick.out.startswith("1 data file cannot be read.\n"), sick
+            assert sick.code == 1 and sick.out.startswith("The node is unhealthy.\n1 data file cannot be read.\n"), sick
             assert ringlet("status", "--json", "--http-port", node.http_port).code == 1
             assert http_status(node, "/healthz") == 503 and http_status(node, "/readyz") == 200
             refused(ringlet("verify", "k.t", "--http-port", node.http_port), "1 file is corrupt")
