@@ -83,7 +83,8 @@ make_sysroot() {
   files=$(fetch "$arch")
   unpack "$target.new" <<<"$files"
   make_links_relative "$target.new"
-  (cd "$target.new" && rm -rf usr/share usr/bin usr/sbin sbin etc)
+  (cd "$target.new" && rm -rf usr/bin usr/sbin sbin etc)
+  find "$target.new/usr/share" -mindepth 1 -maxdepth 1 ! -name zoneinfo ! -name ca-certificates -exec rm -rf {} +
   printf '%s\n' "$stamp" >"$target.new/.stamp"
   rm -rf "$target"
   mv "$target.new" "$target"
