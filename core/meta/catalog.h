@@ -36,7 +36,10 @@ class Catalog {
                                                      FirstStart first = FirstStart::own_ring);
 
   SchemaRef schema() const { return state_.schema; }
-  Task<RingRef> ring();                                                             // from any executor
+  CatalogEntriesRef entries() const {
+    return state_.entries;
+  }                      // as of schema()->version, which a change of one is planned against
+  Task<RingRef> ring();  // from any executor
   FormatVersion format() const { return format_.load(std::memory_order_acquire); }  // the active one; from any thread
   // An empty catalog that founds a ring starts at this version, and stores it with its first command.
   void found_at(FormatVersion version);

@@ -12,6 +12,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint8_t kCommandVersion = 3, kSchemaVersion = 1, kSnapshotVersion = 2, kSnapshotWithFormatVersion = 3;
+constexpr uint8_t kSnapshotWithEntriesVersion = 4;
 enum class Kind : uint8_t {
   put_keyspace = 1,
   drop_keyspace = 2,
@@ -25,7 +26,8 @@ enum class Kind : uint8_t {
   set_identity = 10,
   put_node = 11,
   drop_node = 12,
-  raise_format = 13
+  raise_format = 13,
+  set_entry = 14
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -176,6 +178,18 @@ Status apply_change(Schema& schema, const SetIdentity& set) {
 Status apply_change(Schema&, const PutNode&) { return {}; }
 Status apply_change(Schema&, const DropNode&) { return {}; }
 Status apply_change(Schema&, const RaiseFormat&) { return {}; }
+Status apply_change(Schema&, const SetEntry&) { return {}; }
+
+Result<CatalogEntriesRef> apply_to_entries(CatalogEntriesRef entries, const CatalogCommand& command,
+                                           FormatVersion format) {
+  for (const CatalogChange& change : command.changes) {
+    const auto* set = std::get_if<SetEntry>(&change);
+    if (set == nullptr) continue;
+    TRY_STATUS(require_format(format, kCatalogEntriesFormat, "a setting of the whole ring"));
+    TRY(entries, with_entry(*entries, *set));
+  }
+  return entries;
+}
 
 Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
   for (const CatalogChange& change : command.changes) {
@@ -293,6 +307,11 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
   } else if (const auto* raise = std::get_if<RaiseFormat>(&change)) {
     out.u8(static_cast<uint8_t>(Kind::raise_format));
     out.unsigned_vint(raise->version.raw);
+  } else if (const auto* entry = std::get_if<SetEntry>(&change)) {
+    out.u8(static_cast<uint8_t>(Kind::set_entry));
+    out.sized_bytes(entry->name);
+    out.u8(entry->value ? 1 : 0);
+    if (entry->value) out.sized_bytes(*entry->value);
   }
 }
 
@@ -359,6 +378,12 @@ Result<CatalogChange> decode_change(ByteReader& in) {
       TRY(const FormatVersion version, decode_raised_format(in));
       return RaiseFormat{version};
     }
+    case Kind::set_entry: {
+      SetEntry set;
+      set.name = in.sized_bytes();
+      if (in.u8() != 0) set.value = Bytes(in.sized_bytes());
+      return set;
+    }
   }
   return fail(Errc::corrupt, "unknown kind of schema change");
 }
@@ -401,6 +426,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.schema, apply(*state.schema, command));
   TRY(next.ring, apply_to_ring(state.ring, command));
   TRY(next.format, apply_to_format(state.format, command));
+  TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }
 
@@ -461,7 +487,9 @@ Result<SchemaRef> decode_schema(BytesView bytes) {
 
 void encode_catalog_snapshot(const CatalogState& state, ByteWriter& out) {
   const bool has_format = state.format > kFirstFormat;
-  out.u8(has_format ? kSnapshotWithFormatVersion : kSnapshotVersion);
+  const bool has_entries = !state.entries->empty();
+  MUST(has_format || !has_entries);
+  out.u8(has_entries ? kSnapshotWithEntriesVersion : has_format ? kSnapshotWithFormatVersion : kSnapshotVersion);
   Bytes part;
   ByteWriter part_out(part);
   encode_schema(*state.schema, part_out);
@@ -473,17 +501,21 @@ void encode_catalog_snapshot(const CatalogState& state, ByteWriter& out) {
   if (state.ring) state.ring->encode(part_out);
   out.sized_bytes(part);
   if (has_format) out.unsigned_vint(state.format.raw);
+  if (has_entries) encode_entries(*state.entries, out);
 }
 
 Result<CatalogState> decode_catalog_snapshot(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t version = in.u8();
-  if (version != kSnapshotVersion && version != kSnapshotWithFormatVersion)
-    return other_version("catalog snapshot", version, "versions 2 and 3");
+  if (version < kSnapshotVersion || version > kSnapshotWithEntriesVersion)
+    return other_version("catalog snapshot", version, "versions 2 to 4");
   const BytesView schema_bytes = in.sized_bytes(), access_bytes = in.sized_bytes(), ring_bytes = in.sized_bytes();
   CatalogState state;
-  if (version == kSnapshotWithFormatVersion) {
+  if (version >= kSnapshotWithFormatVersion) {
     TRY(state.format, decode_raised_format(in));
+  }
+  if (version == kSnapshotWithEntriesVersion) {
+    TRY(state.entries, decode_entries(in));
   }
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "the catalog snapshot has the wrong length");
   TRY(state.schema, decode_schema(schema_bytes));

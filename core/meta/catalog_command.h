@@ -8,6 +8,7 @@
 
 #include "core/data/schema.h"
 #include "core/meta/access.h"
+#include "core/meta/catalog_entries.h"
 #include "core/meta/format_version.h"
 #include "core/meta/ring.h"
 
@@ -62,7 +63,7 @@ struct RaiseFormat {  // proposed only once every node has given up the way back
   FormatVersion version;
 };
 using CatalogChange = std::variant<PutKeyspace, DropKeyspace, PutTable, DropTable, PutType, DropType, PutRole, DropRole,
-                                   SetPermissions, SetIdentity, PutNode, DropNode, RaiseFormat>;
+                                   SetPermissions, SetIdentity, PutNode, DropNode, RaiseFormat, SetEntry>;
 
 struct CatalogCommand {
   SchemaVersion base;                  // planned against this version; applies to no other
@@ -74,6 +75,7 @@ struct CatalogState {
   SchemaRef schema = std::make_shared<Schema>();
   RingRef ring = nullptr;               // null: there is one node, which is alone
   FormatVersion format = kFirstFormat;  // the active one
+  CatalogEntriesRef entries = std::make_shared<CatalogEntries>();
 };
 
 // The next schema, version base + 1. Errc::schema_conflict where `schema` is not at `base` (plan again); Errc::invalid where a change
@@ -85,7 +87,7 @@ Result<SchemaRef> apply(const Schema& schema, const CatalogCommand& command);  /
 // of core/data, roles in that of access.h, nodes in that of ring.h. Schema snapshot, version 1: u8 version, vint version, uuid, vint keyspaces, each with its
 // tables; no roles, since copies of it leave the node. Catalog snapshot, version 2: u8 version, then vint length and bytes of the schema
 // snapshot, of access, which is empty where passwords are off, and of the ring, empty where a node is alone. Version 3, from format version 2 on, appends
-// that version as a vint.
+// that version as a vint. Version 4, written only if there are entries, appends them to version 3 (catalog_entries.h).
 void encode_command(const CatalogCommand& command, ByteWriter& out);
 Result<CatalogCommand> decode_command(BytesView bytes);
 void encode_schema(const Schema& schema, ByteWriter& out);

@@ -17,10 +17,9 @@ namespace ringlet {
 
 using FormatVersion = Strong<uint32_t, struct FormatVersionTag>;
 
-// firmware/update.py reads the next two lines. tests/tidy compares the checksum with the versions in core/FORMATS.md, so that no format
-// changes without a look at these numbers.
+// firmware/update.py reads the next two lines.
 inline constexpr FormatVersion kFirstFormat{1};
-inline constexpr FormatVersion kNewestFormat{2};  // stored formats: 68445ca2
+inline constexpr FormatVersion kNewestFormat{2};
 
 inline constexpr uint32_t kFormatVersionMax = 1u << 20;  // a larger number in a file or a message is corruption
 

@@ -73,9 +73,9 @@ def check_data_format(tree):
     medium = (tree.texts.get("core/FORMATS.md") or "").partition("## On the wire")[0]
     versions = [line.split("|")[3].strip() for line in medium.splitlines() if line.count("|") > 3]
     checksum = f"{zlib.crc32(';'.join(filter(None, versions)).encode()):08x}"
-    if f"stored formats: {checksum}" in (tree.texts.get("core/meta/format_version.h") or ""):
+    if f"stored formats: {checksum}" in (tree.texts.get("core/meta/format_version.cc") or ""):
         return []
-    return [f"core/meta/format_version.h:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
+    return [f"core/meta/format_version.cc:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
 
 
 GROUP = re.compile(r"[\w-]+ +(ci|idle|long) +\d+ +(-|\w+:[\w,]+(\+\w+:[\w,]+)*) +\S")
