@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "core/base/limits.h"
+#include "core/env/link_or_copy.h"
 #include "core/env/read_file.h"
 #include "core/env/remove_tree.h"
 #include "core/storage/sstable/sstable.h"
@@ -130,7 +131,7 @@ Status BackupWriter::make_table_folder(const TableId& table) {
 Status BackupWriter::link(const SnapshotFile& file, Timestamp at) {
   TRY_STATUS(make_table_folder(file.table));
   const std::string path = backup_file_path(kBackupsFolder, place_.number, file.table, file.id);
-  TRY_STATUS(disk_.link(sstable_path(file.table, file.id), path));
+  TRY_STATUS(link_or_copy(disk_, sstable_path(file.table, file.id), path));
   TRY_STATUS(disk_.sync_directory(path.substr(0, path.rfind('/'))));
   return append({at, file});
 }

@@ -8,6 +8,7 @@
 #include "core/base/checksum.h"
 #include "core/base/limits.h"
 #include "core/data/time_text.h"
+#include "core/env/link_or_copy.h"
 #include "core/env/read_file.h"
 #include "core/storage/sstable/sstable_format.h"
 
@@ -100,7 +101,7 @@ Status begin_snapshot(Disk& disk, const std::string& name) {
 Status link_into_snapshot(Disk& disk, const std::string& name, SnapshotFile& file) {
   const std::string path = snapshot_file_path(name, file.table, file.id);
   TRY_STATUS(disk.make_directory(path.substr(0, path.rfind('/'))));
-  TRY_STATUS(disk.link(sstable_path(file.table, file.id), path));
+  TRY_STATUS(link_or_copy(disk, sstable_path(file.table, file.id), path));
   TRY(file.footer_hash, read_footer_hash(disk, path, file.bytes));
   return {};
 }

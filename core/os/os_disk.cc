@@ -124,6 +124,9 @@ Status OsDisk::rename(const std::string& from, const std::string& to) {
 
 Status OsDisk::link(const std::string& from, const std::string& to) {
   if (linkat(root_fd_, from.c_str(), root_fd_, to.c_str(), 0) == 0) return {};
+  if (errno == EPERM || errno == EOPNOTSUPP || errno == ENOSYS || errno == EXDEV)  // exFAT and FAT answer EPERM
+    return fail(Errc::config, "cannot link " + full_path(from) + " to " + full_path(to) +
+                                  ": the file system does not allow this hard link (use one that does, such as ext4)");
   return system_failure(errno, "link", full_path(from) + " to " + full_path(to));
 }
 

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <set>
 
+#include "core/env/link_or_copy.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/sstable/sstable_folders.h"
 
@@ -71,7 +72,7 @@ Status look_at(Disk& disk, const std::string& folder, const TableId& table, cons
 
 Status quarantine_copy(Disk& disk, const std::string& path) {
   TRY(const std::string to, place_for(disk, path));
-  TRY_STATUS(disk.link(path, to));
+  TRY_STATUS(link_or_copy(disk, path, to));
   TRY_STATUS(disk.sync_directory("quarantine"));
   return disk.sync_directory("");
 }
