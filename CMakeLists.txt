@@ -57,7 +57,7 @@ ringlet_folder(net/transport LINKS core/base core/env net/loop thirdparty::mbedt
 target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt)
 ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/transport)
 ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client    LINKS core/base core/env core/data core/uplink net/cql net/loop net/transport)
+ringlet_folder(net/client    LINKS core/base core/env core/os core/data core/uplink net/cql net/loop net/transport)
 ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
                                core/membership core/node core/dataset core/rollup core/health net/loop net/transport net/http)

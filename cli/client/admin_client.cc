@@ -1,9 +1,9 @@
 // The request asks the node to close behind its answer: everything that comes until then is the answer.
 #include "cli/client/admin_client.h"
 
-#include "cli/client/node_address.h"
-#include "cli/client/socket.h"
 #include "core/base/json.h"
+#include "net/client/node_address.h"
+#include "net/client/socket.h"
 
 namespace ringlet::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/client/client_tls.h"
 #include "core/base/result.h"
+#include "net/client/client_tls.h"
 
 namespace ringlet::cli {
 

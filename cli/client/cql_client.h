@@ -1,9 +1,9 @@
 // A CQL connection that asks one thing at a time and waits. For many executes in flight: CqlPipeline.
 #pragma once
 
-#include "cli/client/node_address.h"
-#include "cli/client/socket.h"
 #include "net/client/cql_codec.h"
+#include "net/client/node_address.h"
+#include "net/client/socket.h"
 
 namespace ringlet::cli {
 

@@ -5,9 +5,9 @@
 
 #include <cstdio>
 
-#include "cli/client/interrupt.h"
 #include "cli/shell/cql_words.h"
 #include "core/data/identifier.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {

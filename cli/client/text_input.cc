@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "cli/client/interrupt.h"
 #include "core/base/must.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {

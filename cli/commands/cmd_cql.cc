@@ -8,8 +8,6 @@
 #include <chrono>
 #include <cstdio>
 
-#include "cli/client/interrupt.h"
-#include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
 #include "cli/shell/cql_completion.h"
@@ -21,6 +19,8 @@
 #include "cli/shell/terminal/line_editor.h"
 #include "cli/shell/terminal/terminal.h"
 #include "core/data/identifier.h"
+#include "net/client/interrupt.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

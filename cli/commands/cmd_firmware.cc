@@ -4,13 +4,13 @@
 #include <cstdio>
 
 #include "cli/client/text_table.h"
-#include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/gateway/firmware_client.h"
 #include "core/base/json.h"
 #include "net/admin/network_settings.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

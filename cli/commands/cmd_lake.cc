@@ -5,7 +5,6 @@
 
 #include "cli/client/descriptor_limit.h"
 #include "cli/client/progress.h"
-#include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/sizes.h"
 #include "core/base/json.h"
@@ -16,6 +15,7 @@
 #include "core/os/os_disk.h"
 #include "core/os/run_and_wait.h"
 #include "core/os/worker_executor.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

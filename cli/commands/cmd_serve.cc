@@ -11,8 +11,6 @@
 #include <cstdlib>
 
 #include "cli/client/descriptor_limit.h"
-#include "cli/client/node_address.h"
-#include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/serve/data_directory.h"
 #include "cli/serve/http_listeners.h"
@@ -41,6 +39,8 @@
 #include "net/admin/admin_api.h"
 #include "net/admin/gateway_slots.h"
 #include "net/admin/relay_message.h"
+#include "net/client/node_address.h"
+#include "net/client/whole_file.h"
 #include "net/cql/server.h"
 #include "net/transport/certificate_keeper.h"
 #include "net/transport/own_hosts.h"

@@ -1,9 +1,7 @@
 // ringlet uplink: tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet.
 #include <cstdio>
 
-#include "cli/client/node_address.h"
 #include "cli/client/text_table.h"
-#include "cli/client/whole_file.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/password_file.h"
@@ -13,6 +11,8 @@
 #include "cli/words/usage.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "net/client/node_address.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

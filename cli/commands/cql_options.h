@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "cli/client/node_address.h"
 #include "cli/commands/login_options.h"
 #include "cli/words/command_line.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 

@@ -1,8 +1,8 @@
 // What every verb that speaks to a node takes for TLS: --tls, --tls-ca, --tls-cert, --tls-key.
 #pragma once
 
-#include "cli/client/client_tls.h"
 #include "cli/words/command_line.h"
+#include "net/client/client_tls.h"
 
 namespace ringlet::cli {
 

@@ -6,9 +6,9 @@
 #include <charconv>
 #include <csignal>
 
-#include "cli/client/whole_file.h"
 #include "cli/gateway/device.h"
 #include "cli/gateway/stored_settings.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -7,12 +7,12 @@
 #include <csignal>
 #include <cstdio>
 
-#include "cli/client/whole_file.h"
 #include "cli/gateway/device.h"
 #include "cli/gateway/network_trial.h"
 #include "core/base/json.h"
 #include "net/admin/firmware_requests.h"
 #include "net/admin/gateway_slots.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <cstdio>
 
-#include "cli/client/whole_file.h"
 #include "cli/gateway/device.h"
 #include "core/access/sha256.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

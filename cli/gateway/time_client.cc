@@ -14,10 +14,10 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "cli/client/node_address.h"
 #include "cli/gateway/time_answer.h"
 #include "cli/version.h"
 #include "core/os/resolver.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 namespace {

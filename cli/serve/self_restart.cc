@@ -10,8 +10,8 @@
 #include <climits>
 
 #include "cli/client/child_process.h"
-#include "cli/client/whole_file.h"
 #include "cli/version.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

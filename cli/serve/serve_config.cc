@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <thread>
 
-#include "cli/client/node_address.h"
 #include "cli/commands/password_file.h"
 #include "cli/serve/serve_settings.h"
 #include "cli/sizes.h"
@@ -13,6 +12,7 @@
 #include "core/meta/admission.h"
 #include "core/node/memory_plan.h"
 #include "core/os/resolver.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 

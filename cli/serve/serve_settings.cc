@@ -17,9 +17,9 @@
 #pragma pop_macro("TOML_UNREACHABLE")
 #include <toml++/toml.h>
 
-#include "cli/client/whole_file.h"
 #include "cli/sizes.h"
 #include "cli/words/nearest.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

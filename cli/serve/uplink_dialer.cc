@@ -1,8 +1,8 @@
 // Gives each uplink the loop, the resolver and the TLS context that its connections need.
 #include "cli/serve/uplink_dialer.h"
 
-#include "cli/client/client_tls.h"
 #include "core/os/resolver.h"
+#include "net/client/client_tls.h"
 #include "net/client/cql_uplink.h"
 
 namespace ringlet::cli {

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "cli/client/interrupt.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 

@@ -3,9 +3,9 @@
 
 #include <cstdio>
 
-#include "cli/client/interrupt.h"
 #include "cli/client/text_table.h"
 #include "cli/shell/error_spot.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {

@@ -9,13 +9,13 @@
 #include <ranges>
 
 #include "cli/client/cell_text.h"
-#include "cli/client/interrupt.h"
 #include "cli/client/text_table.h"
-#include "cli/client/whole_file.h"
 #include "cli/shell/shell.h"
 #include "cli/transfer/copy_request.h"
 #include "cli/words/nearest.h"
 #include "cli/words/value_forms.h"
+#include "net/client/interrupt.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 

@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cli/client/whole_file.h"
 #include "cli/shell/script.h"
 #include "cli/shell/shell.h"
 #include "cli/transfer/copy_request.h"
@@ -15,6 +14,7 @@
 #include "cli/transfer/importer.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include "cli/client/cell_text.h"
 #include "cli/client/cql_client.h"
-#include "cli/client/interrupt.h"
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {

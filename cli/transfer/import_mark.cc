@@ -8,8 +8,8 @@
 #include <cstdio>
 #include <cstring>
 
-#include "cli/client/whole_file.h"
 #include "core/base/json.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include <algorithm>
 
 #include "cli/client/cell_text.h"
-#include "cli/client/interrupt.h"
 #include "cli/client/text_table.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
+#include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {

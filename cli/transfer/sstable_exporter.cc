@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "cli/client/progress.h"
-#include "cli/client/whole_file.h"
 #include "core/backup/snapshot_manifest.h"
 #include "core/base/limits.h"
 #include "core/env/read_file.h"
@@ -14,6 +13,7 @@
 #include "core/os/os_disk.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/stream/merge_stream.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

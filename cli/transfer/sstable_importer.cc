@@ -11,7 +11,6 @@
 #include "cli/client/descriptor_limit.h"
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
-#include "cli/client/whole_file.h"
 #include "cli/transfer/counter_writer.h"
 #include "core/cassandra/data_stream.h"
 #include "core/cassandra/statements.h"
@@ -23,6 +22,7 @@
 #include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
 #include "core/storage/stream/merge_stream.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/node_address.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 

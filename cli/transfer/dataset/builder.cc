@@ -5,7 +5,6 @@
 #include <charconv>
 
 #include "cli/client/progress.h"
-#include "cli/client/whole_file.h"
 #include "cli/transfer/dataset/row_maker.h"
 #include "cli/transfer/dataset/row_sorter.h"
 #include "core/access/sha256.h"
@@ -16,6 +15,7 @@
 #include "core/dataset/data_set_writer.h"
 #include "core/os/os_disk.h"
 #include "core/parquet/parquet_reader.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

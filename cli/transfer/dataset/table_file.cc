@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "cli/client/whole_file.h"
 #include "cli/shell/statement_splitter.h"
 #include "core/cql/syntax/parser.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_rng.h"
 #include "core/query/ddl/schema_statements.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "cli/client/node_address.h"
 #include "core/base/ascii.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "cli/client/socket.h"
+#include "net/client/socket.h"
 
 namespace ringlet::cli {
 

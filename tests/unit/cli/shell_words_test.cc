@@ -1,9 +1,9 @@
 // What the shell knows of a statement without running it.
 #include <doctest/doctest.h>
 
-#include "cli/client/node_address.h"
 #include "cli/shell/cql_completion.h"
 #include "cli/shell/error_spot.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 namespace {

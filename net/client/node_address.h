@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/client/client_tls.h"
 #include "core/base/result.h"
+#include "net/client/client_tls.h"
 
 namespace ringlet::cli {
 

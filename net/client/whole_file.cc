@@ -1,5 +1,5 @@
 // One byte more than allowed is asked for, so that a file that grows meanwhile is noticed, too.
-#include "cli/client/whole_file.h"
+#include "net/client/whole_file.h"
 
 #include <cerrno>
 #include <cstdio>

@@ -1,5 +1,5 @@
 // More than one colon without brackets is an IPv6 address that has no port.
-#include "cli/client/node_address.h"
+#include "net/client/node_address.h"
 
 #include <charconv>
 

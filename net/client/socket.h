@@ -5,9 +5,9 @@
 #include <span>
 #include <string>
 
-#include "cli/client/client_tls.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "net/client/client_tls.h"
 #include "net/transport/tls_transfer.h"
 
 namespace ringlet::cli {

@@ -1,5 +1,5 @@
 // A signal that arrives between a look at the flag and the wait would be forgotten: each is sent again by a timer until it is seen.
-#include "cli/client/interrupt.h"
+#include "net/client/interrupt.h"
 
 #include <signal.h>
 #include <sys/time.h>

@@ -1,6 +1,6 @@
 // Under TLS all goes through TlsTransfer, which Port gives the socket to; else the system's calls are used as they are. Ctrl-C ends a wait
 // for the node (interrupt.h), other signals do not.
-#include "cli/client/socket.h"
+#include "net/client/socket.h"
 
 #include <fcntl.h>
 #include <netdb.h>
@@ -15,9 +15,9 @@
 #include <memory>
 #include <utility>
 
-#include "cli/client/interrupt.h"
-#include "cli/client/node_address.h"
 #include "core/os/resolver.h"
+#include "net/client/interrupt.h"
+#include "net/client/node_address.h"
 
 namespace ringlet::cli {
 namespace {

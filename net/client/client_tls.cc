@@ -1,7 +1,7 @@
 // Reads the files that the flags name.
-#include "cli/client/client_tls.h"
+#include "net/client/client_tls.h"
 
-#include "cli/client/whole_file.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
