@@ -26,6 +26,7 @@ struct RestoreRequest {
   bool incomplete = false;            // though files are damaged, or some of those backups are missing
   bool undo_losses = false;           // with what TRUNCATE and DROP took away since
   bool replace = false;               // instead of what the tables hold, not beside it
+  bool to_all_replicas = false;       // the files come from another ring, so a node's fellow replicas lack their rows
   // A node's part of a restore in a ring:
   std::optional<Uuid> of_ring{};  // the restore's id
   std::string kept_as{};          // what the snapshot is called of what is replaced

@@ -30,6 +30,7 @@ struct SnapshotFile {
   // In memory only:
   uint64_t run = 0;      // of backups that it lies in (backup_plan.h); 0: in the snapshot
   bool damaged = false;  // known to be, when it was linked
+  uint16_t part = 0;     // of the snapshot, from 1 (snapshot_folder.h); 0: in the snapshot's own directory
 };
 
 struct BackupPlace {  // a run of incremental backups: backup_log.h
