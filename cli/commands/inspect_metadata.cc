@@ -3,8 +3,8 @@
 #include "cli/commands/inspect_metadata.h"
 
 #include "core/backup/backup_log.h"
-#include "core/cluster/hint_format.h"
-#include "core/cluster/hints.h"
+#include "core/cluster/repair/hint_format.h"
+#include "core/cluster/repair/hints.h"
 #include "core/env/read_file.h"
 #include "core/local/disk_reserve.h"
 #include "core/local/schema_log.h"

@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "cli/serve/service_manager.h"
-#include "core/cluster/peer_places.h"
+#include "core/cluster/rpc/peer_places.h"
 #include "core/env/run_on.h"
 #include "core/membership/ring_keeper.h"
 #include "net/peer/entrance.h"

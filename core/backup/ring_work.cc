@@ -5,7 +5,7 @@
 #include <iterator>
 
 #include "core/base/checksum.h"
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 namespace ringlet {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "core/base/planted.h"
 #include "core/cluster/counted.h"
-#include "core/cluster/paxos_turns.h"
+#include "core/cluster/paxos/paxos_turns.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_count.h"

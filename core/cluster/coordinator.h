@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/cluster/coordinated_read.h"
-#include "core/cluster/courier.h"
 #include "core/cluster/replica.h"
+#include "core/cluster/rpc/courier.h"
 #include "core/data/mutation.h"
 #include "core/data/read_range.h"
 #include "core/data/schema.h"

@@ -6,9 +6,9 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
-#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_digest.h"
 #include "core/cluster/page_merge.h"
+#include "core/cluster/repair/copy_writes.h"
 #include "core/data/data_set.h"
 #include "core/meta/data_set_note.h"
 

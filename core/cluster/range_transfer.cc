@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
+#include "core/cluster/repair/copy_writes.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
 #include "core/data/own_telemetry.h"

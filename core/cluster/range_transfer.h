@@ -10,8 +10,8 @@
 #include <map>
 #include <optional>
 
+#include "core/cluster/repair/transfer_marks.h"
 #include "core/cluster/replicas.h"
-#include "core/cluster/transfer_marks.h"
 #include "core/local/local_store.h"
 
 namespace ringlet {

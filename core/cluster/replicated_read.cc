@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
-#include "core/cluster/paxos_turns.h"
+#include "core/cluster/paxos/paxos_turns.h"
 #include "core/cluster/quorum_page.h"
 #include "core/data/keys.h"
 

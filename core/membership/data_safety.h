@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/repair_marks.h"
+#include "core/cluster/repair/repair_marks.h"
 #include "core/meta/ring.h"
 
 namespace ringlet {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/cluster/coordinator.h"
-#include "core/cluster/hint_sender.h"
+#include "core/cluster/repair/hint_sender.h"
 #include "core/cluster/ring_member.h"
 #include "core/membership/cleanups.h"
 #include "core/membership/repairs.h"

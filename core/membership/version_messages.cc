@@ -2,7 +2,7 @@
 #include "core/membership/version_messages.h"
 
 #include "core/base/checksum.h"
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 namespace ringlet {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/cluster/paxos_turns.h"
+#include "core/cluster/paxos/paxos_turns.h"
 #include "core/query/batch_size.h"
 #include "core/query/conditional_answer.h"
 #include "core/query/existing_partition.h"

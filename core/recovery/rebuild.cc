@@ -7,7 +7,7 @@
 #include <set>
 
 #include "core/base/error_payload.h"
-#include "core/cluster/paxos_acceptor.h"
+#include "core/cluster/paxos/paxos_acceptor.h"
 #include "core/data/value_index.h"
 #include "core/local/schema_log.h"
 #include "core/meta/applied_commands.h"

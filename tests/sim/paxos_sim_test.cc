@@ -3,7 +3,7 @@
 // centre.
 #include <doctest/doctest.h>
 
-#include "core/cluster/paxos_acceptor.h"
+#include "core/cluster/paxos/paxos_acceptor.h"
 #include "tests/sim/cluster_trouble.h"
 #include "tests/sim/conditional_history.h"
 #include "tests/sim/cql_client.h"

@@ -1,4 +1,4 @@
-#include "core/cluster/hints.h"
+#include "core/cluster/repair/hints.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 #include <doctest/doctest.h>
 
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 #include "core/data/keys.h"
 #include "tests/unit/data/random_rows.h"
 #include "tests/unit/storage/fragment_kit.h"

@@ -1,4 +1,4 @@
-#include "core/cluster/paxos.h"
+#include "core/cluster/paxos/paxos.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/cluster/repair_marks.h"
+#include "core/cluster/repair/repair_marks.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/cluster/transfer_marks.h"
+#include "core/cluster/repair/transfer_marks.h"
 
 #include <doctest/doctest.h>
 

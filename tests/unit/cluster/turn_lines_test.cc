@@ -1,4 +1,4 @@
-#include "core/cluster/turn_lines.h"
+#include "core/cluster/paxos/turn_lines.h"
 
 #include <doctest/doctest.h>
 

@@ -1,7 +1,7 @@
 // The bytes that releases exchange about their versions, and the decision to finalize.
 #include <doctest/doctest.h>
 
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 #include "core/membership/version_plan.h"
 #include "core/meta/admission.h"
 #include "core/meta/catalog_command.h"

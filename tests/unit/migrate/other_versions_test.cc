@@ -3,8 +3,8 @@
 
 #include "core/backup/backup_folder.h"
 #include "core/backup/snapshot_folder.h"
-#include "core/cluster/hint_format.h"
-#include "core/cluster/hints.h"
+#include "core/cluster/repair/hint_format.h"
+#include "core/cluster/repair/hints.h"
 #include "core/storage/sstable/stray_files.h"
 #include "tests/sim/data_model.h"
 #include "tests/sim/old_directory.h"

@@ -4,7 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/backup/ring_work.h"
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 using namespace ringlet;
 using namespace ringlet::http;

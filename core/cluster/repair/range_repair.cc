@@ -1,11 +1,11 @@
 // Digests first: where replicas agree, which is nearly everywhere, no row travels. Then page by page, from all of them.
-#include "core/cluster/range_repair.h"
+#include "core/cluster/repair/range_repair.h"
 
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
-#include "core/cluster/copy_writes.h"
 #include "core/cluster/page_merge.h"
+#include "core/cluster/repair/copy_writes.h"
 
 namespace ringlet {
 namespace {

@@ -1,5 +1,5 @@
 // A line is there as long as somebody stands in it.
-#include "core/cluster/turn_lines.h"
+#include "core/cluster/paxos/turn_lines.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // A table under another replication has other owners, and so another mark.
-#include "core/cluster/transfer_marks.h"
+#include "core/cluster/repair/transfer_marks.h"
 
 #include "core/base/checksum.h"
 

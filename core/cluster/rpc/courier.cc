@@ -1,11 +1,11 @@
 // A trip is filled at home, serve()d on the owner's thread, and tell()s its waiters at home again. Its storage is used again.
-#include "core/cluster/courier.h"
+#include "core/cluster/rpc/courier.h"
 
 #include <array>
 
 #include "core/base/limits.h"
 #include "core/cluster/replica.h"
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 
 namespace ringlet {
 namespace {

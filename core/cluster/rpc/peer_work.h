@@ -11,7 +11,7 @@
 #include <map>
 #include <set>
 
-#include "core/cluster/turn_lines.h"
+#include "core/cluster/paxos/turn_lines.h"
 #include "core/shard/shard.h"
 #include "core/storage/log/batch_record.h"
 

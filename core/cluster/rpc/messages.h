@@ -32,7 +32,7 @@
 
 #include <variant>
 
-#include "core/cluster/paxos.h"
+#include "core/cluster/paxos/paxos.h"
 #include "core/cluster/replica_page.h"
 #include "core/data/mutation.h"
 #include "core/meta/ring.h"

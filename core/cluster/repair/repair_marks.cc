@@ -1,5 +1,5 @@
 // Bytes of marks, and the arithmetic of tokens.
-#include "core/cluster/repair_marks.h"
+#include "core/cluster/repair/repair_marks.h"
 
 namespace ringlet {
 

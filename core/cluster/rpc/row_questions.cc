@@ -1,5 +1,5 @@
 // Reads nothing behind the row, and never suspends.
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 
 #include "core/base/limits.h"
 #include "core/data/keys.h"

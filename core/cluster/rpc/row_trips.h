@@ -13,8 +13,8 @@
 #include <map>
 #include <memory>
 
-#include "core/cluster/courier.h"
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/courier.h"
+#include "core/cluster/rpc/messages.h"
 #include "core/ring/placement.h"
 
 namespace ringlet {

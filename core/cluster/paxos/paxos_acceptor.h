@@ -10,7 +10,7 @@
 #pragma once
 
 #include "core/cluster/fragment_page.h"
-#include "core/cluster/paxos.h"
+#include "core/cluster/paxos/paxos.h"
 #include "core/shard/shard.h"
 #include "core/storage/compaction/purge_clock.h"
 

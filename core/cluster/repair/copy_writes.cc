@@ -1,5 +1,5 @@
 // Sends the mutations a bounded number at a time. The first failure ends the sending, and finish() returns that failure.
-#include "core/cluster/copy_writes.h"
+#include "core/cluster/repair/copy_writes.h"
 
 #include "core/base/ring_limits.h"
 

@@ -11,7 +11,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 namespace ringlet {
 

@@ -1,5 +1,5 @@
 // The decisions of acceptors and proposers, and the bytes of both.
-#include "core/cluster/paxos.h"
+#include "core/cluster/paxos/paxos.h"
 
 #include <algorithm>
 

@@ -11,7 +11,7 @@
 #include <map>
 #include <memory>
 
-#include "core/cluster/paxos.h"
+#include "core/cluster/paxos/paxos.h"
 #include "core/env/event.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"

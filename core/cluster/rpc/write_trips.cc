@@ -1,5 +1,5 @@
 // Trips leave in the order in which they were begun.
-#include "core/cluster/write_trips.h"
+#include "core/cluster/rpc/write_trips.h"
 
 #include <algorithm>
 #include <ranges>
@@ -7,7 +7,7 @@
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/replicas.h"
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 
 namespace ringlet {
 

@@ -1,5 +1,5 @@
 // Sends some at a time and waits for all of them, so that a node that has just come back is not flooded.
-#include "core/cluster/hint_sender.h"
+#include "core/cluster/repair/hint_sender.h"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 // A trip belongs to its two tasks: one asks the peer for as long as that takes, the other tells the waiters when its patience ends.
-#include "core/cluster/row_trips.h"
+#include "core/cluster/rpc/row_trips.h"
 
 #include <algorithm>
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/quorum_page.h"
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
 

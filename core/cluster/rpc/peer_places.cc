@@ -1,5 +1,5 @@
 // What a node has said is forgotten as soon as the ring has another address for it than when it was said.
-#include "core/cluster/peer_places.h"
+#include "core/cluster/rpc/peer_places.h"
 
 #include <algorithm>
 #include <charconv>

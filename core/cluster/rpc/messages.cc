@@ -1,12 +1,12 @@
 // The bytes of messages. Each begins as a header with room for the checksum, which is filled in last.
-#include "core/cluster/messages.h"
+#include "core/cluster/rpc/messages.h"
 
 #include <algorithm>
 #include <iterator>
 
 #include "core/base/checksum.h"
 #include "core/cluster/generations.h"
-#include "core/cluster/row_questions.h"
+#include "core/cluster/rpc/row_questions.h"
 #include "core/data/keys.h"
 
 namespace ringlet {

@@ -1,5 +1,5 @@
 // One row for each partition and table, with one cell: the encoded state. Its timestamps count up, and tell no time.
-#include "core/cluster/paxos_acceptor.h"
+#include "core/cluster/paxos/paxos_acceptor.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // A ring of ids, and batches by theirs.
-#include "core/cluster/peer_work.h"
+#include "core/cluster/rpc/peer_work.h"
 
 #include <utility>
 

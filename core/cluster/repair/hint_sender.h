@@ -4,7 +4,7 @@
 // a node missed that has left the ring goes to whoever holds it now.
 #pragma once
 
-#include "core/cluster/hints.h"
+#include "core/cluster/repair/hints.h"
 #include "core/cluster/replicas.h"
 
 namespace ringlet {

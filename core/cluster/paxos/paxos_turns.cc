@@ -1,6 +1,6 @@
 // Each round asks all replicas that count and goes on with the first majority. A round belongs to its tasks, since the slowest may outlive
 // the request.
-#include "core/cluster/paxos_turns.h"
+#include "core/cluster/paxos/paxos_turns.h"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 // Hints that come within a second are written together; a file ends where it is large enough, or is being given out.
-#include "core/cluster/hints.h"
+#include "core/cluster/repair/hints.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
-#include "core/cluster/hint_format.h"
+#include "core/cluster/repair/hint_format.h"
 #include "core/env/read_file.h"
 #include "core/env/run_on.h"
 
