@@ -60,7 +60,7 @@ Coordinator::~Coordinator() = default;
 
 void Coordinator::take_part(Env& env, RingMember& self, RingRef ring) {
   if (!replicas_) replicas_ = std::make_unique<Replicas>(env, shards_, home_, self);
-  replicas_->set_ring(std::move(ring));
+  replicas_->view().set_ring(std::move(ring));
 }
 
 PlacementRef Coordinator::placement_of(const TableId& table) {
@@ -75,7 +75,7 @@ uint32_t Coordinator::alive() const { return replicas_ ? UINT32_MAX : 1; }
 
 void Coordinator::count_hop(const Placement* placement, Token token) {
   StatementCounts& counts = home().requests.statements;
-  if (placement != nullptr && !replicas_->is_owner(*placement, token))
+  if (placement != nullptr && !replicas_->view().is_owner(*placement, token))
     ++counts.node_hops;
   else if (shards_.owner_of(token) != home_)
     ++counts.shard_hops;
@@ -103,7 +103,7 @@ Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, 
   count_hop(placement.get(), mutation.token);
   if (placement) {
     MUST(lock == nullptr || !lock->held());
-    CO_TRY_STATUS(replicas_->is_member(level));
+    CO_TRY_STATUS(replicas_->view().check_member(level));
     if (const TableRef table = replicas_->table(mutation.table); table->is_counter && has_increments(mutation)) {
       CountCommand command{replicas_->new_id(), level, std::move(mutation)};
       co_return co_await count_on_replicas(*replicas_, std::move(placement), std::move(command), context);
@@ -125,7 +125,8 @@ bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Co
     if (mutation.bytes() > kRequestBytesCharged ||
         replicas_->member().info.guardrails.bounds(Guardrail::data_disk_usage_percentage))
       return false;
-    PlacementRef placement = owner == home_ && replicas_->is_member(level) ? placement_of(mutation.table) : nullptr;
+    PlacementRef placement =
+        owner == home_ && replicas_->view().check_member(level) ? placement_of(mutation.table) : nullptr;
     if (!placement || replicas_->table(mutation.table)->is_counter) {
       replicas_->behind().spawn(write_and_tell(mutation, replication_factor, level, waiter));
       return true;
@@ -145,7 +146,7 @@ bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Co
 
 Task<void> Coordinator::write_and_tell(Mutation mutation, uint32_t replication_factor, Consistency level,
                                        WriteWaiter& waiter) {
-  const RequestContext context = replicas_->context_until(replicas_->now() + seconds(kPeerSecondsMax));
+  const RequestContext context = replicas_->context().request_until(replicas_->now() + seconds(kPeerSecondsMax));
   waiter.written(co_await write(std::move(mutation), replication_factor, level, context));
 }
 
@@ -164,7 +165,7 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
   CO_TRY_STATUS(check_write(level, replication_factor, alive()));
   for (const Mutation& mutation : mutations)
     if (const PlacementRef placement = placement_of(mutation.table)) {
-      CO_TRY_STATUS(replicas_->is_member(level));
+      CO_TRY_STATUS(replicas_->view().check_member(level));
       CO_TRY_STATUS(can_be_written(*replicas_, *placement, mutation.token, level));
     }
   std::optional<LoggedBatch> record;
@@ -201,7 +202,7 @@ Task<Result<ReadAnswer>> Coordinator::lock_and_read(const ReadCommand& command, 
   courier_.send_writes();
   PlacementRef placement = placement_of(command.table);
   if (!placement) co_return co_await replica_.lock_and_read(command, lock, context);
-  CO_TRY_STATUS(replicas_->is_member(level));
+  CO_TRY_STATUS(replicas_->view().check_member(level));
   if (level == Consistency::any) level = Consistency::one;  // of a write: no read knows it
   const auto rows = static_cast<uint32_t>(command.range.slices.size());
   const auto read =
@@ -233,7 +234,7 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
   PlacementRef placement = placement_of(table.id);
   if (range.one_partition) count_hop(placement.get(), token_of_prefix(range.first_prefix));
   if (placement) {
-    CO_TRY_STATUS(replicas_->is_member(level));
+    CO_TRY_STATUS(replicas_->view().check_member(level));
     co_return read_from_replicas(*replicas_, std::move(placement), table.id, range, level, rows_hint);
   }
   co_return co_await read_own_copy(shards_, home_, table.id, range, rows_hint, context);
@@ -244,9 +245,10 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
   if (!check_read(level, replication_factor, alive())) return {};
   if (replicas_) {
     PlacementRef placement = placement_of(table);
-    if (!placement || is_serial(level) || !replicas_->is_member(level)) return {};
+    if (!placement || is_serial(level) || !replicas_->view().check_member(level)) return {};
     const bool own_copy_does =
-        (level == Consistency::one || level == Consistency::local_one) && replicas_->is_owner(*placement, token) &&
+        (level == Consistency::one || level == Consistency::local_one) &&
+        replicas_->view().is_owner(*placement, token) &&
         !(is_data_set(table) && nodes_left_out(*replicas_->table(table), placement->ring()).any());
     if (!own_copy_does) {
       if (!replicas_->row_trips().fetch(placement, table, range, level, waiter)) return {};

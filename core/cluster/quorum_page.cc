@@ -36,7 +36,7 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
   const PageCommand& command = digest ? *for_digest : round->command;
   round->quorum.asked(from);
   Result<ReplicaAnswer> answer = PageDigest{};
-  if (replicas.is_current(*round->placement))
+  if (replicas.view().is_current(*round->placement))
     answer = co_await replicas.read(round->placement->ring().node(from), command, round->deadline);
   else
     answer = fail(Errc::stale_ring, "the ring has changed");
@@ -130,13 +130,13 @@ Task<void> repair_one(Replicas& replicas, std::shared_ptr<Repair> repair, NodeIn
                       std::vector<Mutation> lacking) {
   size_t bytes = 2048;                                                     // frames of coroutines
   for (const Mutation& mutation : lacking) bytes += 3 * mutation.bytes();  // as a write that lags costs
-  replicas.repair_bytes() += bytes;
+  replicas.load().add_repair(bytes);
   repair->open.set(node.raw);
   CopyWrites writes(replicas, repair->deadline, repair->traffic);
   co_await writes.send(repair->placement->ring().node(node), std::move(lacking));
   repair->failed[node.raw] = !co_await writes.finish();
   repair->open.reset(node.raw);
-  replicas.repair_bytes() -= bytes;
+  replicas.load().remove_repair(bytes);
   repair->told.notify_all();
 }
 
@@ -147,7 +147,7 @@ Task<std::shared_ptr<const Repair>> repair(Replicas& replicas, const Round& roun
   for (size_t i = 0; i < merged.lacking.size(); ++i)
     if (!merged.lacking[i].empty())
       replicas.behind().spawn(repair_one(replicas, repair, round.from[i], std::move(merged.lacking[i])));
-  if (replicas.repair_bytes() > kRepairBehindBytesMax) patience_ends = round.deadline;
+  if (replicas.load().repair_bytes() > kRepairBehindBytesMax) patience_ends = round.deadline;
   while (repair->open.any() && co_await repair->told.wait_until(std::min(patience_ends, round.deadline))) {
   }
   co_return repair;
@@ -248,7 +248,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   const TableRef table = replicas.table(command.table);
   if (!table) co_return fail(Errc::invalid, "the table was dropped or truncated");
   const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
-  const auto patience = replicas.speculation().patience(table->options.speculative_retry);
+  const auto patience = replicas.peers().speculation().patience(table->options.speculative_retry);
   const NodeSet left_out = nodes_left_out(*table, placement->ring());
   std::vector<NodeIndex> others;
   if (left_out.any()) {
@@ -277,7 +277,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
         }
     co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow), digests, patience);
     if (round->quorum.verdict() != Quorum::Verdict::done) co_return too_few(*round);
-    if (!round->digests.empty() && !all_agree(*round, *table, replicas.seconds_now())) {
+    if (!round->digests.empty() && !all_agree(*round, *table, replicas.context().wall_seconds())) {
       digests = false;
       continue;
     }

@@ -15,7 +15,7 @@
 namespace ringlet {
 
 // `nodes` hold all of the command's range. Deletions are applied to the page's rows. Errc::stale_ring: the ring is a newer one than `placement` has
-// (Replicas::placement_after()). `slow`: replicas that are asked last.
+// (ShardView::placement_after()). `slow`: replicas that are asked last.
 Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes,
                                            Consistency level, const PageCommand& command, const RequestContext& context,
                                            NodeSet slow = {});

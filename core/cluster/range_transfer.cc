@@ -169,7 +169,8 @@ Task<Status> RangeTransfer::teach_from(Replicas& replicas, const Placement& plac
     const Instant deadline = replicas.now() + kPatience;
     CO_TRY(const ReplicaAnswer answer, co_await replicas.read(placement.ring().node(from), command, deadline));
     const auto& page = std::get<ReplicaPage>(answer);
-    CO_TRY(std::vector<paxos::Request> lessons, lessons_of(page.fragments, replicas.paxos_now()));
+    CO_TRY(std::vector<paxos::Request> lessons,
+           lessons_of(page.fragments, replicas.member().paxos.now(replicas.context().env.clock)));
     std::vector<ReplicatedRequest> prepared;
     for (paxos::Request& lesson : lessons)
       if (concerns(lesson)) prepared.push_back(replicas.prepare(std::move(lesson), placement.ring()));
@@ -190,7 +191,7 @@ Task<void> RangeTransfer::keep_rate(Replicas& replicas, const Placement& placeme
   const uint64_t bytes_per_second = replicas.member().info.transfer_bytes_per_second;
   if (bytes_per_second == 0) co_return;
   const Instant end = began + micros(static_cast<int64_t>(bytes * 1'000'000 / bytes_per_second));
-  while (!stopping_ && replicas.is_current(placement) && replicas.now() < end)
+  while (!stopping_ && replicas.view().is_current(placement) && replicas.now() < end)
     co_await Executor::current()->sleep_until(std::min(end, replicas.now() + kBetweenLooks));
 }
 
@@ -200,10 +201,10 @@ Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, 
     if (mark != nullptr && (stopping_ || replicas.now() >= store_at_)) co_await store_marks(replicas);
     if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
     const Instant began = replicas.now();
-    const RequestContext context = replicas.context_until(began + kPatience);
+    const RequestContext context = replicas.context().request_until(began + kPatience);
     CO_TRY(const ReplicaPage page,
            co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context));
-    if (!replicas.is_current(*range.placement)) co_return fail(Errc::stale_ring, "the ring has changed");
+    if (!replicas.view().is_current(*range.placement)) co_return fail(Errc::stale_ring, "the ring has changed");
     CopyWrites writes(replicas, replicas.now() + kPatience, Traffic::bulk);
     for (const NodeIndex node : range.nodes.joining)
       co_await writes.send(range.placement->ring().node(node), writes_of(page.fragments, command.table));

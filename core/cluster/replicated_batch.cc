@@ -24,7 +24,7 @@ std::vector<NodeIndex> choose_holders(const Replicas& replicas, const Ring& ring
   std::vector<NodeIndex> chosen;
   for (const bool same_rack : {false, true})
     for (const NodeIndex index : replicas.in_order(ring, others))
-      if ((ring.node(index).rack == replicas.rack()) == same_rack && chosen.size() < kBatchHolders)
+      if ((ring.node(index).rack == replicas.member().info.rack) == same_rack && chosen.size() < kBatchHolders)
         chosen.push_back(index);
   return chosen;
 }
@@ -40,7 +40,9 @@ struct Round {
 };
 
 Task<void> tell(Replicas& replicas, std::shared_ptr<Round> round, NodeIndex node) {
-  const Status told = co_await replicas.tell_of_batch(round->ring->node(node), round->record, round->deadline);
+  Bytes request = encode_batch_message(replicas.view().known(), round->record);
+  const Status told =
+      co_await replicas.peers().call<Done>(round->ring->node(node), std::move(request), round->deadline);
   ++round->answered;
   if (told) ++round->confirmed;
   if (!told) round->problem = told.error().detail;

@@ -16,7 +16,7 @@ static Task<Status> count_once(Replicas& replicas, PlacementRef placement, const
   for (const NodeIndex index : replicas.in_order(placement->ring(), nodes.owners)) {
     const RingNode& node = placement->ring().node(index);
     if (replicas.is_self(node)) co_return co_await count_here(replicas, placement, command, context);
-    counted = co_await replicas.count(node, command, deadline);
+    counted = co_await replicas.peers().call<Done>(node, encode_count(replicas.view().known(), command), deadline);
     if (!counted && counted.error().code == Errc::timeout) blame(counted.error(), node.address);
     if (counted || counted.error().code != Errc::unavailable) break;
   }
@@ -27,11 +27,12 @@ static Task<Status> count_once(Replicas& replicas, PlacementRef placement, const
 Task<Status> count_on_replicas(Replicas& replicas, PlacementRef placement, CountCommand command,
                                const RequestContext& context) {
   while (placement) {
-    if (replicas.is_current(*placement)) {
+    if (replicas.view().is_current(*placement)) {
       Status counted = co_await count_once(replicas, placement, command, context);
       if (counted || counted.error().code != Errc::stale_ring) co_return counted;
     }
-    placement = co_await replicas.placement_after(std::move(placement), command.increments.table, context.deadline);
+    placement =
+        co_await replicas.view().placement_after(std::move(placement), command.increments.table, context.deadline);
   }
   co_return fail(Errc::unavailable,
                  "the nodes disagree on the replicas of this counter, or the table was dropped or truncated");
@@ -41,7 +42,7 @@ Task<Status> count_here(Replicas& replicas, PlacementRef placement, CountCommand
                         const RequestContext& context) {
   const Consistency level = command.level;
   CO_TRY_STATUS(can_be_written(replicas, *placement, command.increments.token, level));
-  CO_TRY(Mutation all, co_await replicas.count_own(std::move(command), context));
+  CO_TRY(Mutation all, co_await replicas.service().increment(std::move(command), context));
   co_return begun_before(co_await write_to_replicas(replicas, std::move(placement), std::move(all), level, context,
                                                     {.own_copy_has_it = true}));
 }

@@ -73,7 +73,7 @@ class ReplicatedStream final : public FragmentStream {
       co_return Status{};
     }
     drop_page();
-    const size_t of_late = replicas_.page_bytes(table_, range_.one_partition);
+    const size_t of_late = replicas_.load().expected_page_bytes(table_, range_.one_partition);
     if (const size_t expected = of_late == 0 ? 2 * kPeerPageBytes : of_late; LargeTurns::is_large(expected, context))
       CO_TRY_STATUS(co_await turn_.begin(expected, context));
     while (true) {
@@ -91,12 +91,12 @@ class ReplicatedStream final : public FragmentStream {
       PlacementRef newer;
       if (page.error().code == Errc::stale_ring) {
         page.error().code = Errc::timeout;
-        newer = co_await replicas_.placement_after(placement_, table_, context.deadline);
+        newer = co_await replicas_.view().placement_after(placement_, table_, context.deadline);
       }
       if (!newer) co_return fail(std::move(page).error());
       placement_ = std::move(newer);
     }
-    replicas_.note_page_bytes(table_, range_.one_partition, page_.fragments.bytes());
+    replicas_.load().record_page(table_, range_.one_partition, page_.fragments.bytes());
     reader_.open(page_.fragments);
     rows_wanted_ = std::min(rows_wanted_ * 2, kRowsAtOnceMax);
     co_return Status{};
@@ -127,7 +127,7 @@ class ReplicatedStream final : public FragmentStream {
   ReadRange range_;  // what is still to be fetched
   const Consistency level_;
   uint32_t rows_wanted_;
-  LargeTurns::Turn turn_{replicas_.large_pages()};  // for page_
+  LargeTurns::Turn turn_ = replicas_.load().large_page_turn();  // for page_
   ReplicaPage page_;
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in

@@ -50,7 +50,7 @@ Task<void> finish_for(WriteWaiter& client, RoundRef round);
 NodeSet lagging(Replicas& replicas, const WriteRound& round) {
   const Ring& ring = round.placement->ring();
   NodeSet slow, hopeless;
-  for (const auto& [node, bytes] : replicas.lag_bytes())
+  for (const auto& [node, bytes] : replicas.load().lag_bytes())
     if (const auto index = bytes > kPeerLagBytesMax ? ring.find(node) : std::nullopt) {
       slow.set(index->raw);
       hopeless[index->raw] = bytes > 2 * kPeerLagBytesMax + 3 * replicas.member().info.mutation_bytes_max() &&
@@ -64,7 +64,7 @@ void leave_behind(WriteRound& round) {
   round.lag_bytes = 3 * round.what.mutation.bytes() + 2048;  // mutation, message, a socket's buffer; the round
   const auto nodes = round.placement->ring().nodes();
   for (size_t node = 0; node < nodes.size(); ++node)
-    if (round.open[node]) round.replicas.lag_bytes()[nodes[node].id] += round.lag_bytes;
+    if (round.open[node]) round.replicas.load().add_lag(nodes[node].id, round.lag_bytes);
 }
 
 // REQUIRES: the level is met.
@@ -87,7 +87,8 @@ void tell(WriteRound& round) {
 
 Task<void> keep_hint(RoundRef round, NodeIndex to, Errc why) {
   const Hints::Until until = round->hints_count() ? Hints::Until::on_medium : Hints::Until::taken;
-  const Status kept = co_await round->replicas.keep_for(round->placement->ring().node(to), round->what.mutation, until);
+  const Status kept =
+      co_await round->replicas.store_hint(round->placement->ring().node(to), round->what.mutation, until);
   if (!round->hints_count()) co_return;
   kept ? round->quorum.hinted(to) : round->quorum.failed(to, why);
   tell(*round);
@@ -96,7 +97,7 @@ Task<void> keep_hint(RoundRef round, NodeIndex to, Errc why) {
 void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   const RingNode& node = placement->ring().node(replica);
   if (own == replica) own.reset();
-  if (open[replica.raw] && lag_bytes > 0) replicas.lag_bytes()[node.id] -= lag_bytes;
+  if (open[replica.raw] && lag_bytes > 0) replicas.load().remove_lag(node.id, lag_bytes);
   open.reset(replica.raw);
   if (outcome) {
     above = std::max(above, *outcome);
@@ -114,7 +115,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
 
 void WriteRound::written(const Status& status) {
   const RoundRef held = std::move(held_for_engine);
-  const Status outcome = status ? replicas.check_still(what.under, Errc::stale_ring) : status;
+  const Status outcome = status ? replicas.view().check_ring_unchanged(what.under, Errc::stale_ring) : status;
   copied(*own, outcome ? Result<Timestamp>(kNoTimestamp) : fail(outcome.error()));
   replicas.behind().leave();
 }
@@ -187,7 +188,7 @@ Task<void> wait_for_answers(Replicas& replicas, WriteRound& round) {
     const Instant look = replicas.now() + kBetweenLooks;
     if (co_await round.told.wait_until(round.range_moves ? std::min(round.deadline, look) : round.deadline)) continue;
     if (replicas.now() >= round.deadline) co_return;
-    if (replicas.is_current(*round.placement)) continue;
+    if (replicas.view().is_current(*round.placement)) continue;
     round.outdated = true;
     co_return;
   }
@@ -217,7 +218,7 @@ Task<Result<Mutation>> write_by_newest_ring(Replicas& replicas, PlacementRef pla
   std::optional<Error> last;
   bool has_begun = false;
   while (placement) {
-    if (!round && replicas.is_current(*placement)) {
+    if (!round && replicas.view().is_current(*placement)) {
       const ReplicaNodes nodes = placement->replicas_of(mutation.token);
       Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
       Status alive = quorum.check_alive(replicas.health().alive(placement->ring()));
@@ -237,7 +238,7 @@ Task<Result<Mutation>> write_by_newest_ring(Replicas& replicas, PlacementRef pla
       has_begun = true;
       mutation = std::exchange(round, nullptr)->what.mutation;
     }
-    placement = co_await replicas.placement_after(std::move(placement), mutation.table, context.deadline);
+    placement = co_await replicas.view().placement_after(std::move(placement), mutation.table, context.deadline);
   }
   if (last) co_return fail(*std::move(last));
   co_return timed_out(0, 1,
@@ -256,14 +257,14 @@ Task<Status> write_above_all(Replicas& replicas, PlacementRef placement, Mutatio
 }
 
 Task<void> finish_for(WriteWaiter& client, RoundRef round) {
-  const RequestContext context = round->replicas.context_until(round->deadline);
+  const RequestContext context = round->replicas.context().request_until(round->deadline);
   client.written(
       co_await write_above_all(round->replicas, round->placement, {}, round->level, context, round->manner, round));
 }
 
 Task<void> write_above_all_and_tell(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                     WriteManner manner, WriteWaiter& client) {
-  const RequestContext context = replicas.context_until(replicas.now() + seconds(kPeerSecondsMax));
+  const RequestContext context = replicas.context().request_until(replicas.now() + seconds(kPeerSecondsMax));
   client.written(co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner));
 }
 
@@ -295,10 +296,9 @@ Status begun_before(Status written) {
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                const RequestContext& context, WriteManner manner) {
   CO_TRY_STATUS(check_write(level, 0, UINT32_MAX));
-  LargeTurns::Turn turn(replicas.large_writes());
+  LargeTurns::Turn turn = replicas.load().large_write_turn();
   if (const size_t bytes = mutation.bytes(); LargeTurns::is_large(bytes, context)) {
-    size_t& page_bytes = replicas.page_bytes(mutation.table, true);
-    page_bytes = std::max(page_bytes, bytes);
+    replicas.load().record_large_write(mutation.table, bytes);
     CO_TRY_STATUS(co_await turn.begin(manner.decided ? 2 * bytes : bytes, context));
   }
   context.note("Sending the write to its replicas");
@@ -307,7 +307,7 @@ Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutat
 
 void write_to_replicas(Replicas& replicas, PlacementRef placement, const Mutation& mutation, Consistency level,
                        WriteManner manner, WriteWaiter& client) {
-  MUST(replicas.is_current(*placement));
+  MUST(replicas.view().is_current(*placement));
   const ReplicaNodes nodes = placement->replicas_of(mutation.token);
   Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
   if (!quorum.check_alive(replicas.health().alive(placement->ring())))

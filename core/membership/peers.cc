@@ -93,7 +93,7 @@ Task<Bytes> Peers::answer(PeerRequest request) {
   if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
-  return coordinators_[here]->replicas()->answer(std::move(request));
+  return coordinators_[here]->replicas()->service().respond(std::move(request));
 }
 
 }  // namespace ringlet

@@ -18,7 +18,7 @@ constexpr int64_t kClockStepSeconds = 3600;   // backwards; less than what hints
 static_assert(kClockStepSeconds < kHintSecondsMax);
 
 bool is_shared_here(const Placement& placement, Token token, const Replicas& replicas) {
-  return placement.replicas_of(token).owners.size() > 1 && replicas.is_owner(placement, token);
+  return placement.replicas_of(token).owners.size() > 1 && replicas.view().is_owner(placement, token);
 }
 
 }  // namespace
@@ -87,7 +87,7 @@ Task<std::string> Repairs::find_old_writes() {
     if (node.is_moving()) co_return node.address;
     if (replicas_.is_self(node) || node.tokens.empty()) continue;
     if (stopping_ || replicas_.health().is_silent(node.id)) co_return node.address;
-    const auto known = co_await replicas_.greet(node.id);
+    const auto known = co_await replicas_.detector().heartbeat(node.id);
     if (!known || known->ring != ring->version() || replicas_.health().may_hold_old_writes(node.id))
       co_return node.address;
   }

@@ -290,13 +290,14 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
 // --- who answers -----------------------------------------------------------------------------------------------------
 
 Task<void> RingKeeper::greet(NodeId node) {
-  (void)co_await replicas_->greet(node);
+  (void)co_await replicas_->detector().heartbeat(node);
   const PeerHealth& health = replicas_->health();
   const bool answers = !health.is_down(node);
   if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
       serves.has_value() && has_place(ring_, node))
     tell_of_service(ring_->node(*ring_->find(node)), *serves);
-  if (const auto at = ring_->find(node); at && health.is_stranger(node) && !replicas_->places().has_moved(node)) {
+  if (const auto at = ring_->find(node);
+      at && health.is_stranger(node) && !replicas_->member().places.has_moved(node)) {
     const RingNode missed = ring_->node(*at);
     if (!answers) note_lost(missed);
     co_await tell_stranger(missed);
@@ -377,7 +378,7 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
 // True as well for who does not answer.
 Task<bool> RingKeeper::has_heard(NodeId node, const Ring& ring) {
   if (node == info_.host_id) co_return true;
-  const auto known = co_await replicas_->greet(node);
+  const auto known = co_await replicas_->detector().heartbeat(node);
   co_return !known || known->ring >= ring.version();
 }
 

@@ -73,7 +73,7 @@ class RingKeeper {
   RingState state_of(RingRef ring, Replications unrepaired) const;  // as this node sees it now
   const Hints* hints() const { return replicas_ == nullptr ? nullptr : &replicas_->member().hints; }  // null: alone
   bool is_alone() const { return replicas_ == nullptr; }
-  bool was_let_go() const { return replicas_ != nullptr && replicas_->was_let_go(); }
+  bool was_let_go() const { return replicas_ != nullptr && replicas_->member().was_let_go; }
 
  private:
   Task<void> keep();

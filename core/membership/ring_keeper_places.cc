@@ -8,7 +8,7 @@ namespace ringlet {
 
 // A node that a majority misses may be at the address of `--join`, where the ring has no node there: about one look in six goes to that address.
 void RingKeeper::look_where_told(const Ring& ring, const NodeId& missed) {
-  PeerPlaces& places = replicas_->places();
+  PeerPlaces& places = replicas_->member().places;
   const auto is_there = [&](const RingNode& node) { return peer_address(node.address, node.peer_port) == through_; };
   if (places.has_moved(missed))
     places.guess(missed, "");
@@ -26,7 +26,7 @@ void RingKeeper::look_elsewhere(const Ring& ring) {
     alone_since_.reset();
   else if (!alone_since_)
     alone_since_ = now;
-  PeerPlaces& places = replicas_->places();
+  PeerPlaces& places = replicas_->member().places;
   if (!alone_since_ || now < *alone_since_ + kPatience) {
     for (const RingNode& node : ring.nodes())
       if (is_away(node) && !places.word_of(node.id)) look_where_told(ring, node.id);
@@ -65,9 +65,9 @@ std::optional<RingNode> RingKeeper::find_moved(const Ring& ring) const {
       !node.is_at(info_.address, info_.peer_port) || node.cql_port != info_.cql_port)
     return at(node, info_.address, info_.peer_port, info_.cql_port);
   for (const RingNode& node : ring.nodes())
-    if (const auto word = replicas_->places().word_of(node.id); word && env_.clock.now() >= word->since + kPatience &&
-                                                                !node.is_at(word->host, word->port) &&
-                                                                !replicas_->health().is_silent(node.id))
+    if (const auto word = replicas_->member().places.word_of(node.id);
+        word && env_.clock.now() >= word->since + kPatience && !node.is_at(word->host, word->port) &&
+        !replicas_->health().is_silent(node.id))
       return at(node, word->host, word->port, node.cql_port);
   return std::nullopt;
 }
@@ -78,7 +78,7 @@ Result<CatalogCommand> RingKeeper::put_in_place(const Ring& ring, const RingNode
   const RingNode& before = ring.node(*ring.find(moved.id));
   for (const RingNode& other : ring.nodes()) {
     if (other.id == moved.id || !other.is_at(moved.address, moved.peer_port)) continue;
-    if (!replicas_->health().is_silent(other.id) && !replicas_->places().has_moved(other.id))
+    if (!replicas_->health().is_silent(other.id) && !replicas_->member().places.has_moved(other.id))
       return fail(Errc::invalid, "another node of the ring is running at " + moved.address +
                                      ": each node needs its own address; set it with --listen or --advertise");
     RingNode gone = other;

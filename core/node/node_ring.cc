@@ -72,7 +72,7 @@ Task<Status> Node::wait_for_schema(Instant deadline) {
     const bool has_schema = ring && ring->find(info_.host_id) && in_force;
     bool was_let_go = has_schema && ring->has_left(info_.host_id);
     if (replicas != nullptr && (has_schema || env_.clock.now() >= asks_again)) {
-      was_let_go |= co_await replicas->ask_whether_let_go();
+      was_let_go |= co_await replicas->detector().check_removed();
       asks_again = env_.clock.now() + kBetweenQuestions;
     }
     if (replicas != nullptr && replicas->member().is_too_old) co_return fail(Errc::config, too_old_copy(info_.address));
@@ -81,7 +81,7 @@ Task<Status> Node::wait_for_schema(Instant deadline) {
                      "this node was removed from its ring: to join again, start it with an empty --data and a new "
                      "token from `ringlet invite`");
     const bool is_current =
-        replicas == nullptr || (replicas->has_caught_up() && !replicas->member().generations.has_to_fetch());
+        replicas == nullptr || (replicas->view().has_caught_up() && !replicas->member().generations.has_to_fetch());
     if (has_schema && (is_current || env_.clock.now() >= serves_at)) co_return Status{};
     if (env_.clock.now() >= deadline)
       co_return fail(
@@ -96,7 +96,7 @@ Repairs* Node::repairs() { return peers_ ? peers_->repairs() : nullptr; }
 
 Task<void> Node::spread_news() {
   if (Replicas* replicas = coordinators_.front()->replicas())
-    co_await replicas->spread_news(env_.clock.now() + kNewsWithin);
+    co_await replicas->detector().await_propagation(env_.clock.now() + kNewsWithin);
 }
 
 }  // namespace ringlet

@@ -58,7 +58,7 @@ Task<Status> PaxosTurns::wait_in_line() {
   };
   const auto keeper = std::ranges::find_if(nodes.owners, keeps_line);
   if (keeper == nodes.owners.end()) co_return Status{};
-  const paxos::Ballot who = replicas_.new_ballot({});
+  const paxos::Ballot who = replicas_.ballots().next_above({});
   place_ = {placement_, *keeper, {{who, who}, partition_}};
   const ReplicatedRequest what = replicas_.prepare({paxos::Request::Kind::wait, place_->who, {}}, ring);
   while (replicas_.now() < deadline_) {
@@ -113,8 +113,8 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request::Kind kind, pa
     const Instant soon = std::min(deadline_, replicas_.now() + millis(paxos::kPauseMillisMax));
     const bool may_change = round->refused > 0 || !nodes.joining.empty();
     if (co_await round->told.wait_until(may_change ? soon : deadline_)) continue;
-    if (round->refused == 0 && replicas_.now() < deadline_ && replicas_.is_current(*placement_)) continue;
-    if (!replicas_.is_current(*placement_)) ++round->refused;
+    if (round->refused == 0 && replicas_.now() < deadline_ && replicas_.view().is_current(*placement_)) continue;
+    if (!replicas_.view().is_current(*placement_)) ++round->refused;
     break;
   }
   highest_ = std::max(highest_, round->highest);
@@ -150,7 +150,7 @@ std::unexpected<Error> PaxosTurns::failed(Error error) const {
 Task<Status> PaxosTurns::pause() {
   ++overtaken_;
   const Duration most = std::min(millis(int64_t{2} << std::min(overtaken_, 10)), millis(paxos::kPauseMillisMax));
-  const Instant until = replicas_.now() + replicas_.pause(most);
+  const Instant until = replicas_.now() + replicas_.ballots().back_off(most);
   if (until >= deadline_)
     co_return give_up(0, "concurrent conditional writes to this partition preempted this request " +
                              std::to_string(overtaken_) + " times");
@@ -163,7 +163,7 @@ Task<Result<bool>> PaxosTurns::begin() {
     placement_ = replicas_.placement_of(partition_.table);  // the ring may be a newer one
     if (!placement_) co_return fail(Errc::invalid, "the table was dropped or truncated");
     if (!place_) CO_TRY_STATUS(co_await wait_in_line());
-    ballot_ = replicas_.new_ballot(highest_);
+    ballot_ = replicas_.ballots().next_above(highest_);
     highest_ = ballot_;
     CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::prepare, {{ballot_, ballot_}, partition_}));
     if (round->quorum.verdict() != Quorum::Verdict::done) {
@@ -187,7 +187,7 @@ Task<Result<bool>> PaxosTurns::begin() {
 // False: that took this turn's ballot.
 Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
   paxos::Proposal proposal = *left.proposal;
-  CO_TRY_STATUS(co_await replicas_.wait_for_told_schema(deadline_));
+  CO_TRY_STATUS(co_await replicas_.view().wait_for_peer_schema(deadline_));
   if (!left.is_decided) {
     proposal.id.ballot = ballot_;
     CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::propose, proposal));
@@ -215,8 +215,8 @@ Result<bool> PaxosTurns::look_for_own() {
 
 Task<Result<bool>> PaxosTurns::propose(Mutation update) {
   if (PLANTED(nothing_proposed_by_readers) && update.empty()) co_return true;
-  if (!update.empty()) CO_TRY_STATUS(co_await replicas_.place(update));
-  LargeTurns::Turn turn(replicas_.large_writes());
+  if (!update.empty()) CO_TRY_STATUS(co_await replicas_.service().replica().place(update));
+  LargeTurns::Turn turn = replicas_.load().large_write_turn();
   constexpr size_t kCopies = 4;  // of what a plain write has: each acceptor stores a proposal and answers with it
   if (LargeTurns::is_large(update.bytes(), context_))
     CO_TRY_STATUS(co_await turn.begin(kCopies * update.bytes(), context_));

@@ -1,6 +1,8 @@
 // Sends the mutations a bounded number at a time. The first failure ends the sending, and finish() returns that failure.
 #include "core/cluster/repair/copy_writes.h"
 
+#include "core/cluster/stamp_gossip.h"
+
 #include "core/base/ring_limits.h"
 
 namespace ringlet {
@@ -16,12 +18,12 @@ struct CopyWrites::Told final : CopyWaiter {
 
 Task<void> CopyWrites::send(const RingNode& to, std::vector<Mutation> mutations) {
   if (mutations.empty()) co_return;
-  if (Status known = co_await replicas_.wait_for_told_schema(deadline_); !known) problem_ = std::move(known);
+  if (Status known = co_await replicas_.view().wait_for_peer_schema(deadline_); !known) problem_ = std::move(known);
   const auto told = std::make_shared<Told>(*this);
   for (Mutation& mutation : mutations) {
     if (under_way_.running() >= kCopyWritesAtOnce) co_await under_way_.join();
     if (!problem_) co_return;
-    replicas_.mark_stamps(mutation);
+    mark_clock_stamps(replicas_.context(), mutation);
     const auto peer = replicas_.is_self(to) ? std::nullopt : replicas_.ring()->find(to.id);
     if (peer && WriteTrips::takes(mutation)) {
       under_way_.enter();

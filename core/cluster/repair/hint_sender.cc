@@ -46,7 +46,8 @@ Task<void> HintSender::tell_owing(NodeId node) {
   const auto index = ring->find(node);
   if (index && replicas_.health().is_silent(node)) co_return;
   if (!index || PLANTED(lost_hints_not_told) ||
-      co_await replicas_.tell_owing(ring->node(*index), replicas_.now() + kPatience))
+      co_await replicas_.peers().call<Done>(ring->node(*index), encode_owing(replicas_.view().known()),
+                                            replicas_.now() + kPatience))
     co_await hints_.was_told(node);
 }
 
@@ -70,7 +71,8 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
   PlacementRef placement = replicas_.placement_of(mutation.table);
   if (!placement) co_return;  // the table is gone
   if (PLANTED(hint_sent_as_new))
-    move_timestamps(mutation, newest_timestamp(mutation), Timestamp{replicas_.seconds_now().raw * 1'000'000});
+    move_timestamps(mutation, newest_timestamp(mutation),
+                    Timestamp{replicas_.context().wall_seconds().raw * 1'000'000});
   const Instant deadline = replicas_.now() + kPatience;
   const auto index = placement->ring().find(node);
   const ReplicaNodes nodes = placement->replicas_of(mutation.token);
@@ -84,10 +86,10 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
     for (const NodeIndex taker : taken&& is_among(nodes.owners) ? nodes.joining : std::span<const NodeIndex>()) {
       const RingNode& other = placement->ring().node(taker);
       if (co_await replicas_.write(other, what, deadline, Traffic::bulk)) continue;
-      if (!co_await replicas_.keep_for(other, what.mutation, Hints::Until::taken)) all = false;
+      if (!co_await replicas_.store_hint(other, what.mutation, Hints::Until::taken)) all = false;
     }
   } else {
-    const RequestContext context = replicas_.context_until(deadline);
+    const RequestContext context = replicas_.context().request_until(deadline);
     sent = co_await write_to_replicas(replicas_, std::move(placement), std::move(mutation), Consistency::one, context);
   }
   if (!sent && sent.error().code != Errc::invalid) all = false;
@@ -95,7 +97,7 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
 
 bool HintSender::is_too_old(const Hint& hint) {
   const TableRef table = replicas_.table(hint.mutation.table);
-  const int64_t age = replicas_.seconds_now().raw - to_seconds(hint.kept).raw;
+  const int64_t age = replicas_.context().wall_seconds().raw - to_seconds(hint.kept).raw;
   return age > kHintSecondsMax || (table && age > table->options.gc_grace_seconds);
 }
 

@@ -66,7 +66,8 @@ struct RowTrips::Trip {
 
 bool RowTrips::fetch(PlacementRef placement, const TableId& table, const ReadRange& one_row, Consistency level,
                      RowWaiter& waiter) {
-  if (const size_t of_late = replicas_.page_bytes(table, true); of_late == 0 || of_late > kRequestBytesCharged)
+  if (const size_t of_late = replicas_.load().expected_page_bytes(table, true);
+      of_late == 0 || of_late > kRequestBytesCharged)
     return false;
   Read read{&waiter, std::move(placement), level};
   if (!board(read, table, one_row))
@@ -90,7 +91,8 @@ bool RowTrips::board(Read read, const TableId& table, const ReadRange& one_row) 
   if (route.with_own_copy && !read_row_at_once(shards_[home_].engine, table, one_row, trip->own)) return false;
   read.own_end = trip->own.bytes();
   if (route.has_spare)
-    if (const auto patience = replicas_.speculation().patience(replicas_.table(table)->options.speculative_retry))
+    if (const auto patience =
+            replicas_.peers().speculation().patience(replicas_.table(table)->options.speculative_retry))
       trip->patience = std::min(trip->patience, std::max(*patience, millis(1)));
   add_row_question(table, one_row, trip->asked.questions);
   trip->reads.push_back(std::move(read));
@@ -108,11 +110,15 @@ Task<void> RowTrips::travel(std::shared_ptr<Trip> trip) {
 }
 
 Task<void> RowTrips::ask(std::shared_ptr<Trip> trip) {
-  if (trip->ring != replicas_.ring())
+  if (trip->ring != replicas_.ring()) {
     trip->told = fail(Errc::stale_ring, "the ring has changed");
-  else
-    trip->told =
-        co_await replicas_.read_rows(trip->ring->node(trip->peer), trip->asked, trip->began + seconds(kPeerSecondsMax));
+  } else {
+    const Instant sent = replicas_.now();
+    trip->told = co_await replicas_.peers().call<RowsTold>(trip->ring->node(trip->peer),
+                                                           encode_rows_asked(replicas_.view().known(), trip->asked),
+                                                           trip->began + seconds(kPeerSecondsMax));
+    if (trip->told->has_value()) replicas_.peers().record_read_latency(replicas_.now() - sent);
+  }
   trip->answered.notify_all();
 }
 
@@ -140,10 +146,10 @@ void RowTrips::tell(Trip& trip, bool was_slow) {
 }
 
 Task<void> RowTrips::read_from_quorum(Read read, PageCommand command, Instant deadline, NodeSet slow) {
-  const RequestContext context = replicas_.context_until(deadline);
+  const RequestContext context = replicas_.context().request_until(deadline);
   const ReplicaNodes nodes = read.placement->replicas_of(token_of_prefix(command.range.first_prefix));
   auto page = co_await read_quorum_page(replicas_, read.placement, nodes, read.level, command, context, slow);
-  if (page) replicas_.note_page_bytes(command.table, true, page->fragments.bytes());
+  if (page) replicas_.load().record_page(command.table, true, page->fragments.bytes());
   co_await Executor::current()->yield();
   if (page && !page->end && page->fragments.bytes() <= kRequestBytesCharged)
     read.waiter->fetched(page->fragments.packed());
@@ -151,30 +157,6 @@ Task<void> RowTrips::read_from_quorum(Read read, PageCommand command, Instant de
     read.waiter->timed_out(std::move(page).error());
   else
     read.waiter->fetched(std::nullopt);
-}
-
-// Visits each shard that owns one of the rows once.
-Task<Result<RowsTold>> RowTrips::answer(const RowsAsked& asked) {
-  RowsTold told;
-  std::vector<ShardId> others;
-  auto look = [&](Shard& shard) -> Task<Status> {
-    ByteWriter out(told.rows);
-    RowQuestion question;
-    FragmentPage fragments;
-    uint8_t number = 0;
-    for (ByteReader in(asked.questions); !in.done() && question.read(in); ++number) {
-      const ShardId owner = shards_.owner_of(token_of_prefix(question.range.first_prefix));
-      if (owner != home_ && std::ranges::find(others, owner) == others.end()) others.push_back(owner);
-      fragments.clear();
-      if (owner != shard.id || !read_row_at_once(shard.engine, question.table, question.range, fragments)) continue;
-      out.u8(number);
-      out.sized_bytes(fragments.packed());
-    }
-    co_return Status{};
-  };
-  (void)co_await look(shards_[home_]);
-  for (const ShardId other : others) CO_TRY_STATUS(co_await shards_.run_on(other, look));
-  co_return told;
 }
 
 }  // namespace ringlet

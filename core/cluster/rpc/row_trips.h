@@ -28,7 +28,6 @@ class RowTrips {
   // False: the table's rows may be large, and have to take turns (large_turns.h); `waiter` is not told.
   bool fetch(PlacementRef placement, const TableId& table, const ReadRange& one_row, Consistency level,
              RowWaiter& waiter);
-  Task<Result<RowsTold>> answer(const RowsAsked& asked);  // of a peer
 
  private:
   struct Read;

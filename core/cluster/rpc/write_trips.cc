@@ -70,7 +70,9 @@ Task<void> WriteTrips::travel(std::shared_ptr<Trip> trip) {
   if (const Status current = check_ring(*trip); !current)
     taken = fail(current.error());
   else
-    taken = co_await replicas_.write_all(trip->ring->node(trip->peer), trip->mutations, trip->latest, trip->traffic);
+    taken = co_await replicas_.peers().call<WritesTaken>(trip->ring->node(trip->peer),
+                                                         encode_writes(replicas_.view().known(), trip->mutations),
+                                                         trip->latest, trip->traffic);
   if (!taken) {
     co_await Executor::current()->yield();  // the call may have failed at once, within send()
     const Result<Timestamp> failed = fail(std::move(taken).error());

@@ -10,18 +10,38 @@ TEST_SUITE("peer_health") {
     const RingRef ring = ring_of({ring_node(1, "dc1", "r1", {10}), ring_node(2, "dc1", "r1", {20})});
     const NodeId node = ring->nodes()[1].id;
     PeerHealth health;
-    health.left_unanswered(node);
+    health.record_timeout(node);
     CHECK(health.is_silent(node));
     CHECK(health.alive(*ring).all());
-    health.left_greeting_unanswered(node);
+    health.record_missed_heartbeat(node);
     CHECK_FALSE(health.is_down(node));
-    health.left_greeting_unanswered(node);
+    health.record_missed_heartbeat(node);
     CHECK(health.is_down(node));
     CHECK_FALSE(health.alive(*ring).test(1));
     CHECK(health.alive(*ring).test(0));
-    health.answered(node);
+    health.record_reply(node);
     CHECK_FALSE(health.is_silent(node));
     CHECK(health.alive(*ring).all());
+  }
+
+  TEST_CASE("a missed heartbeat withdraws a peer's assurances but keeps its other figures") {
+    const NodeId node = ring_node(2, "dc1", "r1", {20}).id;
+    PeerHealth health;
+    CHECK(health.may_hold_old_writes(node));
+    health.record_heartbeat(
+        node, PeerReport{.clock_ahead_s = 7, .is_full = true, .serves_clients = true, .holds_old_writes = false});
+    CHECK((health.serves_clients(node) == true));
+    CHECK_FALSE(health.may_hold_old_writes(node));
+    health.record_missed_heartbeat(node, true);
+    CHECK(health.is_stranger(node));
+    health.record_reply(node);
+    CHECK_FALSE(health.is_stranger(node));
+    CHECK_FALSE(health.serves_clients(node).has_value());
+    CHECK(health.may_hold_old_writes(node));
+    CHECK(health.is_full(node));
+    CHECK_EQ(health.clock_ahead_s(node), 7);
+    health.record_heartbeat(node, PeerReport{});
+    CHECK_FALSE(health.is_full(node));
   }
 }
 

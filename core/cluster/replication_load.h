@@ -1,0 +1,58 @@
+// ReplicationLoad: accounts for the memory that one shard's replication holds beyond what its client requests were charged for.
+//
+// Every byte that is added is removed once, by the code that added it. Used only on the shard's executor.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "core/cluster/large_turns.h"
+
+namespace ringlet {
+
+class ReplicationLoad {
+ public:
+  // Writes that a peer has not yet acknowledged although their clients have a response. kPeerLagBytesMax applies to each peer.
+  const std::map<NodeId, size_t>& lag_bytes() const { return lag_bytes_; }
+  void add_lag(const NodeId& peer, size_t bytes) { lag_bytes_[peer] += bytes; }
+  void remove_lag(const NodeId& peer, size_t bytes) { subtract(lag_bytes_[peer], bytes); }
+
+  // Read repairs in flight. kRepairBehindBytesMax applies to their sum.
+  size_t repair_bytes() const { return repair_bytes_; }
+  void add_repair(size_t bytes) { repair_bytes_ += bytes; }
+  void remove_repair(size_t bytes) { subtract(repair_bytes_, bytes); }
+
+  // A decaying maximum of the table's recent page sizes, or 0 before its first read. Tables may share an estimate.
+  size_t expected_page_bytes(const TableId& table, bool one_partition) const {
+    return page_bytes_[slot_of(table, one_partition)];
+  }
+  void record_page(const TableId& table, bool one_partition, size_t bytes) {
+    size_t& expected = page_bytes_[slot_of(table, one_partition)];
+    expected = std::max(bytes + 1, expected - expected / 8);
+  }
+  // A read of the partition may return as much as was written.
+  void record_large_write(const TableId& table, size_t bytes) {
+    size_t& expected = page_bytes_[slot_of(table, true)];
+    expected = std::max(expected, bytes);
+  }
+
+  LargeTurns::Turn large_write_turn() { return LargeTurns::Turn(large_writes_); }
+  LargeTurns::Turn large_page_turn() { return LargeTurns::Turn(large_pages_); }
+
+ private:
+  static size_t slot_of(const TableId& table, bool one_partition) {
+    return 2 * static_cast<size_t>(table.raw[3] ^ table.raw[15]) + (one_partition ? 1 : 0);
+  }
+  static void subtract(size_t& total, size_t bytes) {
+    MUST(bytes <= total);
+    total -= bytes;
+  }
+
+  std::map<NodeId, size_t> lag_bytes_;
+  size_t repair_bytes_ = 0;
+  std::array<size_t, 512> page_bytes_{};
+  LargeTurns large_writes_, large_pages_;
+};
+
+}  // namespace ringlet

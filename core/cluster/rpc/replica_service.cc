@@ -1,0 +1,219 @@
+// respond() makes the checks that all requests share, and handle() does the work of one kind.
+#include "core/cluster/rpc/replica_service.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/base/ring_limits.h"
+#include "core/cluster/page_digest.h"
+#include "core/cluster/remote_read.h"
+#include "core/cluster/replicated_count.h"
+#include "core/cluster/rpc/heartbeat.h"
+#include "core/cluster/rpc/row_questions.h"
+#include "core/cluster/stamp_gossip.h"
+#include "core/data/keys.h"
+
+namespace ringlet {
+namespace {
+
+std::unexpected<Error> table_is_gone() { return fail(Errc::invalid, "the table was dropped or truncated"); }
+
+Task<Result<Bytes>> reject_reply_as_request() { co_return fail(Errc::corrupt, "a peer's message is not a request"); }
+
+// The holder of a logged batch need not own any of its partitions, so any version of the ring will do.
+bool needs_same_ring(const PeerMessage& message) {
+  return !std::holds_alternative<BatchBegun>(message.body) && !std::holds_alternative<BatchDone>(message.body);
+}
+
+// The error for a request during which the ring changed, or nullopt if its reply stays valid. A write can be repeated under the new ring.
+// A Paxos step before the commit may have taken effect, which Errc::cancelled tells the proposer.
+std::optional<Errc> error_on_ring_change(const PeerMessage& message) {
+  if (const auto* step = std::get_if<paxos::Request>(&message.body))
+    return step->kind < paxos::Request::Kind::commit ? Errc::cancelled : Errc::stale_ring;
+  if (std::holds_alternative<Mutation>(message.body) || std::holds_alternative<Writes>(message.body))
+    return Errc::stale_ring;
+  return std::nullopt;
+}
+
+ShardId holder_of_batch(const Shards& shards, const Uuid& batch) {
+  return ShardId{static_cast<uint16_t>(batch.raw[3] % shards.count())};
+}
+
+}  // namespace
+
+Task<Bytes> ReplicaService::respond(PeerRequest request) {
+  MUST(context_.shard().executor.is_current());
+  auto message = decode_message(request.bytes);
+  Bytes().swap(request.bytes);  // a write may wait for a long time
+  if (!message) co_return refuse(message.error());
+  if (!view_.ring()->find(request.from))
+    co_return refuse({Errc::unauthorized, "the requesting node is not in the ring", {}});
+  if (context_.member.is_too_old)
+    co_return refuse({Errc::unavailable, "this node's data directory is an outdated copy", {}});
+  KnownVersions sender = message->known;
+  if (auto* greeting = std::get_if<Greeting>(&message->body))
+    co_return co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring);
+
+  if (PLANTED(older_schema_is_good_enough)) sender.schema = std::min(sender.schema, view_.known().schema);
+  if (view_.is_behind(sender)) co_await view_.catch_up(sender, request.deadline);
+  if (!needs_same_ring(*message)) sender.ring = view_.known().ring;
+  if (const Status same = view_.check_versions(sender); !same) co_return refuse(same.error());
+
+  const std::optional<Errc> on_ring_change = error_on_ring_change(*message);
+  const RequestContext until_deadline = context_.request_until(request.deadline);
+  auto reply = co_await dispatch(*message, until_deadline);
+  if (!reply) co_return refuse(reply.error());
+  if (const Status same = on_ring_change ? view_.check_ring_unchanged(sender.ring, *on_ring_change) : Status{}; !same)
+    co_return encode_refusal({RingVersion{context_.member.newest_ring.load()}, view_.known().schema}, same.error());
+  co_return *std::move(reply);
+}
+
+Task<Result<Bytes>> ReplicaService::dispatch(PeerMessage& message, const RequestContext& request) {
+  const auto choose = [this, &request](auto& body) {
+    if constexpr (requires { this->handle(body, request); })
+      return this->handle(body, request);
+    else
+      return reject_reply_as_request();
+  };
+  return std::visit(choose, message.body);
+}
+
+// --- writes ----------------------------------------------------------------------------------------------------------
+
+Task<Result<Bytes>> ReplicaService::handle(Mutation& mutation, const RequestContext& request) {
+  CO_TRY(const Timestamp above, co_await replica_.write_copy(std::move(mutation), request));
+  co_return above == kNoTimestamp ? encode_done(view_.known()) : encode_late(view_.known(), {above});
+}
+
+Task<Result<Bytes>> ReplicaService::handle(Writes& writes, const RequestContext& request) {
+  CO_TRY_STATUS(request.check());
+  const WritesTaken taken{co_await replica_.write_copies(std::move(writes.mutations))};
+  co_return encode_writes_taken(view_.known(), taken);
+}
+
+// --- reads -----------------------------------------------------------------------------------------------------------
+
+// Visits each shard that owns one of the rows once. The visit to this shard also finds the others.
+Task<Result<Bytes>> ReplicaService::handle(RowsAsked& asked, const RequestContext& /*request*/) {
+  RowsTold told;
+  std::vector<ShardId> others;
+  auto read_rows = [&](Shard& shard) -> Task<Status> {
+    ByteWriter out(told.rows);
+    RowQuestion question;
+    FragmentPage fragments;
+    uint8_t number = 0;
+    for (ByteReader in(asked.questions); !in.done() && question.read(in); ++number) {
+      const ShardId owner = context_.shards.owner_of(token_of_prefix(question.range.first_prefix));
+      if (owner != context_.home && std::ranges::find(others, owner) == others.end()) others.push_back(owner);
+      fragments.clear();
+      if (owner != shard.id || !read_row_at_once(shard.engine, question.table, question.range, fragments)) continue;
+      out.u8(number);
+      out.sized_bytes(fragments.packed());
+    }
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await read_rows(context_.shard()));
+  for (const ShardId other : others) CO_TRY_STATUS(co_await context_.shards.run_on(other, read_rows));
+  co_return encode_rows_told(view_.known(), told);
+}
+
+Task<Result<Bytes>> ReplicaService::handle(PageCommand& command, const RequestContext& request) {
+  CO_TRY(ReplicaAnswer answer, co_await read(command, request.deadline));
+  if (const auto* digest = std::get_if<PageDigest>(&answer)) co_return encode_digest(view_.known(), *digest);
+  auto& page = std::get<ReplicaPage>(answer);
+  page.newest_stamp = newest_local_stamp(context_);
+  co_return encode_page(view_.known(), page, command.range.reversed);
+}
+
+Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, Instant deadline) {
+  const RequestContext request = context_.request_until(deadline);
+  if (command.digest && command.rows_max == 0) co_return co_await digest_range(command, request);
+  CO_TRY(ReplicaPage page, co_await replica_.read_page(context_.home, command, request));
+  if (!command.digest) co_return std::move(page);
+  const TableRef table = view_.table(command.table);
+  if (!table) co_return table_is_gone();
+  co_return PageDigest{digest_of(page, *table, context_.wall_seconds(), command.range.reversed)};
+}
+
+Task<Result<ReplicaAnswer>> ReplicaService::digest_range(const PageCommand& command, const RequestContext& request) {
+  constexpr uint32_t kRowsAhead = 1024;
+  const TableRef table = view_.table(command.table);
+  if (!table) co_return table_is_gone();
+  CO_TRY(const auto rows,
+         co_await read_own_copy(context_.shards, context_.home, command.table, command.range, kRowsAhead, request));
+  const auto hash = co_await digest_of_all(rows->stream(), *table, context_.wall_seconds(), request);
+  co_await rows->close();
+  if (!hash) co_return fail(hash.error());
+  co_return PageDigest{*hash};
+}
+
+// --- Paxos and counters ----------------------------------------------------------------------------------------------
+
+Task<Result<Bytes>> ReplicaService::handle(paxos::Request& step, const RequestContext& request) {
+  const bool commits = step.kind == paxos::Request::Kind::commit;
+  CO_TRY(const paxos::Answer answer, co_await run_paxos(std::move(step), request));
+  co_return commits ? encode_done(view_.known()) : encode_agreed(view_.known(), answer);
+}
+
+Task<Result<paxos::Answer>> ReplicaService::run_paxos(paxos::Request step, const RequestContext& request) {
+  const ShardId owner = context_.shards.owner_of(step.proposal.update.token);
+  RingMember& member = context_.member;
+  auto run = [&](Shard& shard) {
+    return step.is_of_acceptors() ? take_on_medium(shard, context_.env.clock, member.paxos, std::move(step), request)
+                                  : member.work[owner.raw].turns.answer(step, request);
+  };
+  co_return co_await context_.shards.run_on(owner, run);
+}
+
+Task<Result<Bytes>> ReplicaService::handle(CountCommand& command, const RequestContext& request) {
+  PlacementRef placement = view_.placement_of(command.increments.table);
+  if (!placement) co_return table_is_gone();
+  CO_TRY_STATUS(co_await count_here(replicas_, std::move(placement), std::move(command), request));
+  co_return encode_done(view_.known());
+}
+
+Task<Result<Mutation>> ReplicaService::increment(CountCommand command, const RequestContext& request) {
+  const ShardId owner = context_.shards.owner_of(command.increments.token);
+  RingMember& member = context_.member;
+  auto reject_duplicate = [&](Shard&) -> Task<Status> {
+    if (member.work[owner.raw].is_new_increment(command.id)) co_return Status{};
+    co_return fail(Errc::timeout, "this counter update was already received");
+  };
+  CO_TRY_STATUS(co_await context_.shards.run_on(owner, reject_duplicate));
+  co_return co_await replica_.count(std::move(command.increments), member.generations.counter_epoch(), request);
+}
+
+// --- logged batches and repair ---------------------------------------------------------------------------------------
+
+Task<Result<Bytes>> ReplicaService::handle(BatchBegun& batch, const RequestContext& request) {
+  const ShardId holder = holder_of_batch(context_.shards, batch.id);
+  auto hold = [&](Shard& shard) {
+    const Instant until = context_.now() + seconds(kBatchHeldSeconds);
+    return context_.member.work[holder.raw].hold(shard, std::move(batch), until, request);
+  };
+  CO_TRY_STATUS(co_await context_.shards.run_on(holder, hold));
+  co_return encode_done(view_.known());
+}
+
+Task<Result<Bytes>> ReplicaService::handle(BatchDone& batch, const RequestContext& /*request*/) {
+  const ShardId holder = holder_of_batch(context_.shards, batch.id);
+  auto release = [&](Shard& shard) -> Task<Status> {
+    context_.member.work[holder.raw].end(shard, batch.id);
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await context_.shards.run_on(holder, release));
+  co_return encode_done(view_.known());
+}
+
+// The peer forgets that this node needs a repair as soon as it has the reply, so the reply waits until the need is stored.
+Task<Result<Bytes>> ReplicaService::handle(Owing& /*owing*/, const RequestContext& request) {
+  constexpr Duration kPollInterval = millis(100);
+  std::atomic<bool>& not_yet_stored = context_.member.owes_repair;
+  not_yet_stored = true;
+  while (not_yet_stored && !context_.stopping && context_.now() < request.deadline)
+    (void)co_await context_.stopped.wait_until(context_.now() + kPollInterval);
+  if (not_yet_stored) co_return fail(Errc::timeout, "this node has not yet recorded that it needs a repair");
+  co_return encode_done(view_.known());
+}
+
+}  // namespace ringlet
