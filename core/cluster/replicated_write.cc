@@ -61,6 +61,7 @@ NodeSet lagging(Replicas& replicas, const WriteRound& round) {
 
 void leave_behind(WriteRound& round) {
   if (round.open.none()) return;
+  MUST(round.lag_bytes == 0);                                // a round is charged once
   round.lag_bytes = 3 * round.what.mutation.bytes() + 2048;  // mutation, message, a socket's buffer; the round
   const auto nodes = round.placement->ring().nodes();
   for (size_t node = 0; node < nodes.size(); ++node)
@@ -139,6 +140,7 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   Replicas& replicas = round->replicas;
   const RingNode& node = round->placement->ring().node(peer);
   if (lags) return round->copied(peer, fail(Errc::overloaded, node.address + " is lagging too far behind"));
+  MUST(!round->open[peer.raw]);
   round->open.set(peer.raw);
   if (round->what.message.empty())
     return replicas.write_trips().send(peer, round->what.mutation, round->deadline, Traffic::data, round);
@@ -199,6 +201,7 @@ Task<Result<Mutation>> outcome_of(WriteRound& round) {
   co_await wait_for_answers(round.replicas, round);
   leave_behind(round);
   if (round.quorum.verdict() == Quorum::Verdict::done) co_return moved_above(round);
+  MUST(round.quorum.received() < round.quorum.required());
   // Clients go by the number of copies that an error names: the own one is soon there.
   while (round.own && co_await round.told.wait_until(round.deadline)) {
   }

@@ -1,6 +1,7 @@
 // One step: an input is taken, and what follows from it is put together.
 #include "core/raft/raft.h"
 
+#include "core/base/must.h"
 #include "core/base/ring_limits.h"
 
 namespace ringlet::raft {
@@ -23,6 +24,10 @@ Output Raft::step(const Input& input) {
 }
 
 void Raft::finish() {
+  MUST(ballot_.term >= stored_ballot_.term);
+  MUST(ballot_.term > stored_ballot_.term || !stored_ballot_.vote ||
+       ballot_.vote == stored_ballot_.vote);  // one vote a term
+  MUST(applied_ <= committed_ && committed_ <= log_.last().index);
   if (ballot_ != stored_ballot_) output_.ballot = stored_ballot_ = ballot_;
   if (committed_ > applied_) {
     if (!output_.install) output_.apply = log_.between(applied_, committed_);

@@ -1,10 +1,12 @@
 // Who leads. An election begins with a trial: only who would win it raises the term, so that a node which was cut off, or cannot
 // hear its leader, disturbs nobody. Members that hear from a leader do not even answer.
+#include "core/base/must.h"
 #include "core/raft/raft.h"
 
 namespace ringlet::raft {
 
 void Raft::follow(Term term, std::optional<NodeId> leader) {
+  MUST(term >= ballot_.term);
   if (term > ballot_.term) ballot_ = {term, std::nullopt};
   role_ = Following{leader};
   ticks_ = 0;

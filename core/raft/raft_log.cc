@@ -45,6 +45,7 @@ void Log::drop_after(LogIndex index) {
 }
 
 void Log::forget_applied(LogIndex applied, size_t entries_kept) {
+  MUST(start() <= applied && applied <= last().index);
   size_t bytes = 0;
   LogIndex through = applied;
   for (size_t kept = 0; through > start() && kept < entries_kept; ++kept) {
@@ -58,6 +59,7 @@ void Log::forget_applied(LogIndex applied, size_t entries_kept) {
 }
 
 std::vector<Entry> Log::some_after(LogIndex index) const {
+  MUST(index >= start());
   std::vector<Entry> found;
   size_t bytes = 0;
   for (LogIndex i = next(index); i <= last().index && found.size() < kRaftEntriesAtOnceMax; i = next(i)) {
@@ -69,12 +71,14 @@ std::vector<Entry> Log::some_after(LogIndex index) const {
 }
 
 std::vector<Entry> Log::between(LogIndex after, LogIndex through) const {
+  MUST(start() <= after && after <= through && through <= last().index);
   std::vector<Entry> found;
   for (LogIndex i = next(after); i <= through; i = next(i)) found.push_back(at(i));
   return found;
 }
 
 size_t Log::command_bytes_after(LogIndex index) const {
+  MUST(index >= start());
   size_t bytes = 0;
   for (LogIndex i = next(index); i <= last().index; i = next(i)) bytes += bytes_of(at(i));
   return bytes;

@@ -16,6 +16,7 @@ constexpr int kMoreForSnapshots = 8;  // times as long for these
 // --- leader ------------------------------------------------------------------------------------------------------------
 
 void Raft::lead() {
+  MUST(ballot_.vote == self_);
   role_ = Leading{};
   ticks_ = 0;
   append(Nothing{});
@@ -51,6 +52,7 @@ void Raft::append(std::variant<Nothing, Bytes, Members> content) {
 }
 
 void Raft::send_entries(const NodeId& to, Peer& peer) {
+  MUST(peer.match < peer.next && peer.next <= next(log_.last().index));
   const LogIndex before{peer.next.raw - 1};
   const auto term = log_.term_at(before);
   peer.waiting = true;
@@ -63,6 +65,7 @@ void Raft::send_entries(const NodeId& to, Peer& peer) {
 
 // Starts from where the logs are known to agree, so that the answer tells nothing but that the member is there.
 void Raft::send_heartbeat(const NodeId& to, const Peer& peer) {
+  MUST(peer.match <= log_.last().index);
   const auto term = log_.term_at(peer.match);
   const Position agreed = term ? Position{peer.match, *term} : Position{};
   send(to, {ballot_.term, Append{agreed, committed_, {}}});
@@ -74,6 +77,7 @@ void Raft::commit_what_a_majority_has() {
   std::vector<LogIndex> matches;
   for (const NodeId& voter : members().voters)
     matches.push_back(voter == self_ ? log_.last().index : leading.peers.at(voter).match);
+  MUST(!matches.empty());
   std::ranges::sort(matches, std::greater());
   const LogIndex reached = matches[matches.size() / 2];
   if (reached <= committed_ || log_.term_at(reached) != ballot_.term) return;
@@ -124,6 +128,7 @@ void Raft::take(const NodeId& from, const Append& append) {
   }
   for (const Entry& entry : append.entries) {
     if (log_.term_at(entry.index) == entry.term) continue;
+    MUST(entry.index > committed_);  // a committed entry is never replaced
     if (entry.index <= log_.last().index) log_.drop_after(LogIndex{entry.index.raw - 1});
     log_.append(entry);
     output_.append.push_back(entry);

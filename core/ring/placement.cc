@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/must.h"
+
 namespace ringlet {
 namespace {
 
@@ -131,6 +133,8 @@ Placement::Placement(RingRef ring, std::map<std::string, std::string> replicatio
     if (keeps_place && std::erase(owners, mover) > 0) later.push_back(mover);
     if (changes && !keeps_place) then.replicas_from(last, later);
     std::erase_if(later, [&owners](NodeIndex node) { return std::ranges::find(owners, node) != owners.end(); });
+    MUST(changes || later.empty());
+    MUST(owners.size() + later.size() <= ring_->nodes().size());
     ranges_.push_back({last, static_cast<uint32_t>(members_.size()), static_cast<uint16_t>(owners.size()),
                        static_cast<uint16_t>(later.size())});
     members_.insert(members_.end(), owners.begin(), owners.end());

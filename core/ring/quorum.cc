@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/error_payload.h"
+#include "core/base/must.h"
 #include "core/base/planted.h"
 
 namespace ringlet {
@@ -36,6 +37,8 @@ Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes
     : level_(level), ring_(&placement.ring()) {
   const ReplicationFactors& factors = placement.factors();
   const NodeSet all = set_of(replicas.owners) | set_of(replicas.joining);
+  MUST(
+      (set_of(replicas.owners) & set_of(replicas.joining)).none());  // a node would raise the count that it has to meet
   if (level == Consistency::each_quorum && factors.by_data_center) {
     for (const auto& [center, factor] : factors.of_center)
       parts_.push_back({all & placement.ring().in_data_center(center), replicas_needed(level, factor), center});

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/must.h"
 #include "core/ring/token_allocator.h"
 
 namespace ringlet {
@@ -60,6 +61,7 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
     const auto found = std::ranges::find_if(ring.nodes(), is_meant);
     if (found == ring.nodes().end()) return false;
     next.voters.erase(found->id);
+    MUST(!next.voters.empty());
     next.learners.insert(found->id);
     return true;
   };
@@ -88,7 +90,9 @@ std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answeri
   const auto waiting = std::ranges::find_if(nodes, waits);
   if (waiting == nodes.end()) return std::nullopt;
   RingNode next = *waiting;
+  MUST(next.tokens.empty());  // one node moves at a time, and none is moving
   next.tokens = allocate_tokens(ring, next, kUsualCopies, kTokensPerNode, seed);
+  MUST(next.is_moving());
   return PutNode{next};
 }
 

@@ -77,6 +77,7 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
   ++round->unanswered;
   round->quorum.asked(from);
   auto answer = co_await replicas.ask(round->placement->ring().node(from), round->what, round->deadline);
+  MUST(round->unanswered > 0);
   if (answer || was_not_heard(answer.error().code)) --round->unanswered;
   if (answer && answer->agrees) {
     round->stamp = std::max({round->stamp, answer->stamp, Timestamp{answer->acceptor.written.raw + 1}});
@@ -117,6 +118,7 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request::Kind kind, pa
     if (!replicas_.view().is_current(*placement_)) ++round->refused;
     break;
   }
+  MUST(round->agreed.size() >= round->quorum.received());
   highest_ = std::max(highest_, round->highest);
   // Neither enough who agree nor anybody who refuses: asking again at once would change nothing.
   if (round->quorum.verdict() != Quorum::Verdict::done && round->refused == 0) co_return too_few(*round);

@@ -94,6 +94,7 @@ Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
   batch->bytes += bytes;
   if (mutation.empty() || bytes_ + batch->bytes > kHintBytesMax) {
     batch->bytes -= bytes;
+    MUST(unwritten_bytes_ >= bytes);
     unwritten_bytes_ -= bytes;
     ++forgotten_;
     lose_here(node);
@@ -110,6 +111,7 @@ Task<void> Hints::write_soon() {
   (void)co_await due_.wait_until(env_.clock.now() + millis(kHintSyncMillis));
   const auto batch = std::exchange(batch_, nullptr);
   batch->result = write(*batch);
+  MUST(unwritten_bytes_ >= batch->bytes);
   unwritten_bytes_ -= batch->bytes;
   if (!*batch->result) {
     forgotten_ += batch->hints.size();
@@ -209,6 +211,7 @@ std::vector<Hint> Hints::read_oldest(const NodeId& node) {
     if (const Status readable = bytes ? check_hint_version(*bytes, path) : Status{}; !readable) {
       env_.log.warning("node", readable.error().detail + ". The file is kept, and its node is told to repair");
       lose_here(node);
+      MUST(bytes_ >= of.files.front().second);
       bytes_ -= of.files.front().second;
       of.files.pop_front();
       continue;
@@ -236,6 +239,7 @@ void Hints::drop_oldest(const NodeId& node) {
   OfNode& of = nodes_[node];
   const auto [number, bytes] = of.files.front();
   (void)env_.disk.remove(path_of(node, number));
+  MUST(bytes_ >= bytes);
   bytes_ -= bytes;
   of.files.pop_front();
 }

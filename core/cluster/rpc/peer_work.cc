@@ -26,8 +26,10 @@ Task<Status> PeerWork::hold(Shard& shard, BatchBegun batch, Instant until, const
 
 LoggedBatch PeerWork::take(std::multimap<Uuid, Held>::iterator held) {
   LoggedBatch batch = std::move(held->second.batch);
+  MUST(held_bytes_ >= batch.record.size());
   held_bytes_ -= batch.record.size();
   held_.erase(held);
+  MUST(!held_.empty() || held_bytes_ == 0);
   return batch;
 }
 
