@@ -63,6 +63,10 @@ void Coordinator::take_part(Env& env, RingMember& self, RingRef ring) {
   replicas_->view().set_ring(std::move(ring));
 }
 
+void Coordinator::schema_changed() {
+  if (replicas_) replicas_->view().notify_changed();
+}
+
 PlacementRef Coordinator::placement_of(const TableId& table) {
   PlacementRef usual = replicas_ ? replicas_->placement_of(table) : nullptr;
   if (!usual || usual->factors().total != 1) return usual;

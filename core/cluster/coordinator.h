@@ -32,6 +32,7 @@ class Coordinator {
 
   // From now on this node is in a ring of several, or in a newer version of it. On the shard's executor, as all of this.
   void take_part(Env& env, RingMember& self, std::shared_ptr<const Ring> ring);
+  void schema_changed();  // call once the shard has the new schema: peers' requests may be waiting for it
   Replicas* replicas() { return replicas_.get(); }  // null: this node is alone
 
   Status can_write(uint32_t replication_factor, Consistency level) const;  // are enough replicas alive?

@@ -12,6 +12,7 @@ namespace ringlet {
 Task<void> Replicas::stop() {
   context_.stopping = true;
   context_.stopped.notify_all();
+  view_.notify_changed();
   co_await context_.background.join();
 }
 

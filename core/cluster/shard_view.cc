@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/base/ring_limits.h"
 #include "core/data/change_log.h"
 
 namespace ringlet {
@@ -71,7 +70,7 @@ void ShardView::record_peer_versions(const KnownVersions& peer) {
 
 Task<void> ShardView::catch_up(KnownVersions target, Instant deadline) {
   while (!context_.stopping && context_.now() < deadline && is_behind(target))
-    (void)co_await context_.stopped.wait_until(std::min(deadline, context_.now() + millis(kPeerNewsMillis)));
+    (void)co_await changed_.wait_until(deadline);
 }
 
 Task<Status> ShardView::wait_for_peer_schema(Instant deadline) {

@@ -18,6 +18,7 @@ class ShardView {
   explicit ShardView(ShardContext& context) : context_(context) {}
 
   void set_ring(RingRef ring);
+  void notify_changed() { changed_.notify_all(); }  // call when the shard has a new schema, and when it stops
   const RingRef& ring() const { return ring_.ring(); }
   TableRef table(const TableId& id) const { return context_.shard().schema->table(id); }
   KnownVersions known() const { return {ring()->version(), context_.shard().schema->version}; }

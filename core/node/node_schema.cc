@@ -105,6 +105,7 @@ Task<void> Node::carry_out(SchemaRef before, SchemaRef after) {
   auto show = [&](Shard& shard)
       -> Task<void> {  // only now: what one shard plans by the new schema goes to the engines of others
     shard.schema = after;
+    coordinators_[shard.id.raw]->schema_changed();
     co_return;
   };
   co_await shards_->visit_all(show);
