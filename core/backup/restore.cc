@@ -474,13 +474,13 @@ Task<Status> Restore::hold_tables() {
     for (size_t t = 0; t < targets_.size() && status; ++t) {
       const TableId table = targets_[t].to->id;
       if (replaced_by(targets_[t]) && !request_.of_ring) {
-        auto emptying = co_await shard.engine.begin_emptying(table);
+        auto emptying = co_await shard.engine.prepare_truncation(table);
         if (emptying) shares_[s][t].emptying = *std::move(emptying);
         if (!emptying) status = fail(emptying.error());
         continue;
       }
-      auto held = co_await shard.engine.begin_adding(table);
-      if (held) shares_[s][t].hold = *std::move(held);
+      auto held = co_await shard.engine.lock_table(table);
+      if (held) shares_[s][t].lock = *std::move(held);
       if (!held) status = fail(held.error());
     }
     co_await home.hop();
@@ -494,7 +494,7 @@ ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
   for (const auto& shares : shares_)
     for (const Share& share : shares) {
       if (!share.emptying) continue;
-      const ManifestEdit& goes = share.emptying->edit;
+      const ManifestEdit& goes = share.emptying->edit();
       edit.removed.insert(edit.removed.end(), goes.removed.begin(), goes.removed.end());
       edit.flushed.insert(edit.flushed.end(), goes.flushed.begin(), goes.flushed.end());
       edit.outlives = true;
@@ -508,11 +508,11 @@ Task<void> Restore::show_files() {
   for (uint16_t s = 0; s < shares_.size(); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
-    for (const Share& share : shares_[s]) {
+    for (Share& share : shares_[s]) {
       if (share.emptying)
-        shard.engine.show_emptied(*share.emptying, share.files);
+        share.emptying->publish(share.files);
       else
-        shard.engine.add_files(share.hold, share.files);
+        shard.engine.add_files(share.lock, share.files);
     }
   }
   co_await home.hop();
@@ -525,7 +525,7 @@ Task<void> Restore::clear_replaced() {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
     for (const Share& share : shares_[s])
-      if (share.emptying) (void)co_await shard.engine.clear_emptied(*share.emptying);
+      if (share.emptying) (void)co_await share.emptying->unlink_files();
   }
   co_await home.hop();
 }
@@ -535,11 +535,7 @@ Task<void> Restore::let_go() {
   for (uint16_t s = 0; s < shares_.size(); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
-    for (Share& share : shares_[s]) {
-      if (share.hold) shard.engine.end_adding(share.hold);
-      if (share.emptying) shard.engine.end_emptying(*share.emptying);
-    }
-    shares_[s].clear();  // destroyed on its shard's thread
+    shares_[s].clear();  // releases the locks on their shard's thread
   }
   co_await home.hop();
 }

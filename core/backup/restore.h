@@ -7,6 +7,7 @@
 
 #include "core/backup/restore_plan.h"
 #include "core/backup/snapshots.h"
+#include "core/storage/truncation.h"
 
 namespace ringlet {
 
@@ -28,9 +29,9 @@ class Restore {
     std::string damage;  // what is wrong with the file; "": nothing
     bool made = false;
   };
-  struct Share {                               // of one shard in one table
-    Engine::SplitHold hold;                    // beside what it holds
-    std::optional<Engine::Emptying> emptying;  // instead of it
+  struct Share {                         // of one shard in one table
+    TableLock lock;                      // beside what it holds
+    std::optional<Truncation> emptying;  // instead of it
     Readers files;
   };
 

@@ -11,6 +11,7 @@
 #include "core/node/node.h"
 #include "core/storage/sstable/sstable_adopt.h"
 #include "core/storage/sstable/stray_files.h"
+#include "core/storage/table_lock.h"
 
 namespace ringlet {
 namespace {
@@ -24,11 +25,11 @@ constexpr int kPlansMax = 256;  // other changes of the catalog that may come fi
 std::string full_name(const Table& table) { return table.keyspace + "." + std::string(name_in_use(table.name)); }
 
 // To replace a file, no other work on the set's files may run.
-Task<Result<Engine::SplitHold>> hold_files(Shard& shard, const Clock& clock, TableId set,
-                                           std::optional<FileId> replaced, const std::atomic<bool>& stopping) {
-  if (!replaced) co_return co_await shard.engine.begin_adding(set);
+Task<Result<TableLock>> hold_files(Shard& shard, const Clock& clock, TableId set, std::optional<FileId> replaced,
+                                   const std::atomic<bool>& stopping) {
+  if (!replaced) co_return co_await shard.engine.lock_table(set);
   while (true) {
-    auto held = shard.engine.begin_split(set, *replaced);
+    auto held = shard.engine.try_lock_to_replace(set, *replaced);
     if (held || held.error().code != Errc::busy || stopping) co_return held;
     co_await shard.executor.sleep_until(clock.now() + kLookUpAfter);
   }
@@ -403,7 +404,7 @@ Task<Status> DataSets::read_back(const std::string& path, uint64_t bytes, uint32
 
 Task<Status> DataSets::commit(const TableId& set, FileId id, std::optional<FileId> replaced) {
   Executor& home = *Executor::current();
-  std::vector<Engine::SplitHold> holds(node_.shards().count());
+  std::vector<TableLock> holds(node_.shards().count());
   std::vector<std::shared_ptr<SstableReader>> readers(node_.shards().count());
   Status status;
   auto hold = [&](Shard& shard) -> Task<void> {
@@ -427,16 +428,14 @@ Task<Status> DataSets::commit(const TableId& set, FileId id, std::optional<FileI
     status = co_await node_.local().edit_manifest(std::move(edit));  // after an error a start finds out
   }
   auto show = [&](Shard& shard) -> Task<void> {
-    Engine::SplitHold held = std::move(holds[shard.id.raw]);
+    const TableLock held = std::move(holds[shard.id.raw]);
     std::vector<std::shared_ptr<SstableReader>> added = {std::move(readers[shard.id.raw])};
     if (!held) co_return;  // both are destroyed on their shard's thread
     if (replaced) {
-      if (status) shard.engine.take_part(held, *replaced, added.front());
+      if (status) shard.engine.replace_file(held, *replaced, added.front());
       if (status && shard.id.raw + 1 == node_.shards().count()) shard.engine.forget_files(set, {*replaced});
-      shard.engine.end_split(held);
     } else {
       if (status) shard.engine.add_files(held, added);
-      shard.engine.end_adding(held);
     }
   };
   co_await node_.shards().visit_all(show);

@@ -43,7 +43,7 @@ Task<Status> ForeignFiles::hold(TableId table, FileId file) {
   Status status;
   for (uint16_t s = 0; s < shards_.count() && status; ++s) {
     Shard& shard = shards_[ShardId{s}];
-    const auto begin = [&] { return shard.engine.begin_split(table, file); };
+    const auto begin = [&] { return shard.engine.try_lock_to_replace(table, file); };
     auto held = co_await run_on(shard.executor, begin);
     if (held)
       held_.push_back(*std::move(held));
@@ -58,8 +58,7 @@ Task<void> ForeignFiles::release() {
   for (uint16_t s = 0; s < held_.size(); ++s) {
     Shard& shard = shards_[ShardId{s}];
     co_await shard.executor.hop();
-    shard.engine.end_split(held_[s]);
-    held_[s].reset();  // destroyed on its shard's thread
+    held_[s].release();
   }
   co_await home.hop();
   held_.clear();
@@ -81,7 +80,7 @@ Task<Status> ForeignFiles::split_held(ManifestFile foreign) {
   for (uint16_t s = 0; s < shards_.count(); ++s) {
     Shard& shard = shards_[ShardId{s}];
     co_await shard.executor.hop();
-    shard.engine.take_part(held_[s], foreign.id, std::move(parts[s]));
+    shard.engine.replace_file(held_[s], foreign.id, std::move(parts[s]));
   }
   co_await home.hop();
   // Readers that still have it open keep it until they end; a start unlinks what is left.

@@ -9,6 +9,7 @@
 
 #include "core/local/local_store.h"
 #include "core/shard/shard.h"
+#include "core/storage/table_lock.h"
 
 namespace ringlet {
 
@@ -33,8 +34,8 @@ class ForeignFiles {
   LocalStore& local_;
   Shards& shards_;
   const Uuid manifest_;
-  std::vector<Engine::SplitHold> held_;  // by shard: their compactions of the table wait for us
-  std::atomic<bool> stopping_{false};    // read by the background executor
+  std::vector<TableLock> held_;        // by shard: their compactions of the table wait for us
+  std::atomic<bool> stopping_{false};  // read by the background executor
   uint64_t written_bytes_ = 0;
   Event stopped_;
   Semaphore one_at_a_time_{1};

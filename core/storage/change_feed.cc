@@ -1,14 +1,13 @@
 // How a feed gets to its table, and how flushed files get their second names.
 #include "core/storage/change_feed.h"
 
-#include "core/storage/engine_state.h"
+#include "core/storage/table_store.h"
 
 namespace ringlet {
 
 Task<Status> set_change_feed(Engine& engine, TableId table, ChangeFeed* feed) {
-  CO_TRY(const Engine::SplitHold store, co_await engine.begin_adding(table));
-  store->feed = feed;
-  engine.end_adding(store);
+  CO_TRY(const TableLock lock, co_await engine.lock_table(table));
+  lock.store()->feed = feed;
   co_return Status{};
 }
 

@@ -1,7 +1,7 @@
 // Each field of the counts, added.
-#include <algorithm>
+#include "core/storage/engine_counts.h"
 
-#include "core/storage/engine.h"
+#include <algorithm>
 
 namespace ringlet {
 

@@ -5,21 +5,13 @@
 
 #include "core/data/keys.h"
 #include "core/storage/engine.h"
-#include "core/storage/engine_state.h"
 #include "core/storage/row_growth.h"
+#include "core/storage/shard_store.h"
 
 namespace ringlet {
 namespace {
 
 constexpr size_t kMeasurementsPerBound = 16, kFullPartitionsKept = 64;
-
-// No row of the table is larger, but for its pieces below kLargeBlockBytes: those count once a merge has joined them.
-size_t row_bytes_at_most(const TableStore& store) {
-  size_t bytes = store.active->largest_row_bytes();
-  for (const auto& memtable : store.frozen) bytes += memtable->largest_row_bytes();
-  for (const auto& file : *store.files) bytes += file->statistics().largest_block_bytes;
-  return bytes;
-}
 
 ReadRange rows_that_may_grow(const Mutation& mutation, const Table& table) {
   ReadRange range;
@@ -57,34 +49,21 @@ Task<Status> check_all_stored(FragmentStream& stream, const Mutation& mutation, 
 
 }  // namespace
 
-// Call it when a memtable of the table has got a larger row, and after each change of the table's files. A write has three
-// quarters of the bound at most.
-void Engine::note_large_rows(const TableStore& store) {
-  if (row_bytes_at_most(store) > options_.row_bytes_max / 4)
-    with_large_rows_.insert(store.table->id);
-  else
-    with_large_rows_.erase(store.table->id);
-  std::erase_if(with_large_rows_, [this](const TableId& table) { return !tables_.contains(table); });
-  uint64_t bits = 0;
-  for (const TableId& table : with_large_rows_) bits |= large_rows_bit(table);
-  large_rows_bits_.store(bits, std::memory_order_relaxed);
-}
-
 Task<Status> Engine::check_growth(const Mutation& mutation, const RequestContext& context) {
-  must_be_home();
-  const StoreRef store = find(mutation.table);
-  if (!store || row_bytes_at_most(*store) + mutation.bytes() <= options_.row_bytes_max) co_return Status{};
+  shard_->must_be_home();
+  const StoreRef store = shard_->find(mutation.table);
+  if (!store || store->row_bytes_at_most() + mutation.bytes() <= shard_->options.row_bytes_max) co_return Status{};
   const TableRef table = store->table;
   const ReadRange range = rows_that_may_grow(mutation, *table);
   if (!range.static_row && range.slices.empty()) co_return Status{};
   const auto was_full = [&] { return std::ranges::count(store->full_partitions, mutation.token) != 0; };
   if (!was_full()) {
     store->unmeasured_bytes += mutation.bytes();
-    if (store->unmeasured_bytes < options_.row_bytes_max / kMeasurementsPerBound) co_return Status{};
+    if (store->unmeasured_bytes < shard_->options.row_bytes_max / kMeasurementsPerBound) co_return Status{};
     store->unmeasured_bytes = 0;
   }
   CO_TRY(const auto read, co_await read_in_turn(table->id, range, context));
-  Status fine = co_await check_all_stored(read->stream(), mutation, *table, options_.row_bytes_max, context);
+  Status fine = co_await check_all_stored(read->stream(), mutation, *table, shard_->options.row_bytes_max, context);
   // A file that cannot be read keeps no write out.
   if (!fine && (fine.error().code == Errc::corrupt || fine.error().code == Errc::io)) co_return Status{};
   if (!fine && fine.error().code == Errc::invalid && !was_full()) {

@@ -4,13 +4,12 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/logged_mutation.h"
+#include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
-#include "core/storage/engine_state.h"
+#include "core/storage/flusher.h"
 
 namespace ringlet {
 namespace {
-
-constexpr Duration kLookForSpaceEvery = seconds(1);
 
 class AwaitedWrite final : public WriteWaiter {
  public:
@@ -32,22 +31,22 @@ class AwaitedWrite final : public WriteWaiter {
 }  // namespace
 
 bool Engine::admits_at_once(const Mutation& mutation) const {
-  return has_room() && !local_.reserve().full() && !held_back(mutation.table);
+  return shard_->has_memtable_room() && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
 }
 
 // Waits for whatever keeps the mutation out; an error says that it stays out.
 Task<Status> Engine::wait_for_admission(const Mutation& mutation, const RequestContext& context, bool promised) {
-  if (!promised && local_.reserve().full()) {
-    co_await look_for_space(local_, env_, space_look_at_);
+  if (!promised && shard_->is_disk_full()) {
+    co_await shard_->look_for_space();
     CO_TRY_STATUS(refuse_when_full(mutation));
   }
-  if (held_back(mutation.table)) CO_TRY_STATUS(co_await keep_pace(mutation, context, promised));
-  if (!has_room()) CO_TRY_STATUS(co_await wait_for_room(context));
+  if (throttle_->is_throttled(mutation.table)) CO_TRY_STATUS(co_await throttle_->delay(mutation, context, promised));
+  if (!shard_->has_memtable_room()) CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
   co_return Status{};
 }
 
 Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, bool promised) {
-  must_be_home();
+  shard_->must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
     CO_TRY_STATUS(co_await wait_for_admission(mutation, context, promised));
   CO_TRY_STATUS(context.check());
@@ -57,22 +56,22 @@ Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, boo
   Status written = co_await write;
   context.note(written ? "Written to the commit log and the memtable" : "The write failed");
   // Large requests take turns in the node. The turn lasts until the flush, or each shard could keep such a mutation beyond its bound.
-  if (written && !has_room() && mutation.bytes() > options_.memtable_bytes / 2) [[unlikely]]
-    (void)co_await wait_for_room(context);
+  if (written && !shard_->has_memtable_room() && mutation.bytes() > shard_->options.memtable_bytes / 2) [[unlikely]]
+    (void)co_await flusher_->wait_for_room(context);
   co_return written;
 }
 
 Status Engine::enter(const Mutation& mutation, WriteWaiter& waiter) {
-  must_be_home();
+  shard_->must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
     return fail(Errc::would_block, "the write would have to wait");
   return join_group(mutation, waiter);
 }
 
 Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
-  const StoreRef store = find(mutation.table);
+  const StoreRef store = shard_->find(mutation.table);
   if (!store) return fail(Errc::invalid, "the table was dropped or truncated before the write");
-  if (stopping_) return fail(Errc::cancelled, "the node is shutting down");
+  if (shard_->stopping) return fail(Errc::cancelled, "the node is shutting down");
   if (!store->table->durable_writes && !store->change_log) {  // changes have their positions from the log
     Bytes encoded;
     ByteWriter out(encoded);
@@ -80,7 +79,7 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
     make_visible(*store, encoded, mutation.token);
     if (store->feed != nullptr) [[unlikely]]
       store->feed->written(store->table, encoded, {});
-    relieve_memory();
+    flusher_->relieve_memory();
     waiter.written({});
     return {};
   }
@@ -89,36 +88,30 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   return {};
 }
 
-Task<void> look_for_space(LocalStore& local, Env& env, Instant& look_at) {
-  if (!local.reserve().full() || look_at > env.clock.now()) co_return;
-  look_at = env.clock.now() + kLookForSpaceEvery;
-  co_await local.look_for_space(env);
-}
-
 Status Engine::refuse_when_full(const Mutation& mutation) {
-  if (!local_.reserve().full()) [[likely]]
+  if (!shard_->is_disk_full()) [[likely]]
     return {};
   if (mutation.only_deletes()) return {};
-  flush_wanted_.notify_all();  // flush_loop() then looks whether the disk is still full
-  return fail(local_.reserve().refusal());
+  shard_->flush_wanted.notify_all();  // the Flusher then looks whether the disk is still full
+  return fail(shard_->local.reserve().refusal());
 }
 
 // What arrives while a group is at the log makes the next one.
 Task<void> Engine::write_loop() {
   for (;;) {
     while (filling_.empty()) {
-      if (stopping_) co_return;
+      if (shard_->stopping) co_return;
       co_await write_wanted_.wait();
     }
     std::swap(filling_, at_log_);
-    const Status status = co_await log_->append(at_log_.records(), shard_);
+    const Status status = co_await shard_->log->append(at_log_.records(), shard_->id);
     finish(at_log_, status);
     at_log_.clear();
   }
 }
 
 void Engine::finish(WriteGroup& group, const Status& status) {
-  must_be_home();  // the log has answered from its own thread
+  shard_->must_be_home();  // the log has answered from its own thread
   constexpr size_t kAhead = 4;
   const auto expect = [&group](size_t i, bool near) {
     if (i < group.writes().size()) (*group.writes()[i].store)->active->expect(group.writes()[i].token, near);
@@ -134,7 +127,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     const LogAppend& logged = group.answers()[i];
     TableStore& store = **write.store;
     if (store.dropped) {
-      log_->release(logged.table, shard_, {{logged.end.segment, logged.record.size()}});
+      shard_->log->release(logged.table, shard_->id, {{logged.end.segment, logged.record.size()}});
       write.waiter->written(fail(Errc::invalid, "the table was dropped or truncated during the write"));
       continue;
     }
@@ -143,10 +136,11 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     if (store.feed != nullptr) [[unlikely]]
       store.feed->written(store.table, logged.record, logged.end);
     if (store.change_log) [[unlikely]]
-      active_bytes_ += log_change(store, logged.record, logged.end, env_.clock.wall(), last_, newest_pin());
+      shard_->active_bytes +=
+          log_change(store, logged.record, logged.end, shard_->env.clock.wall(), last_, newest_pin());
     write.waiter->written({});
   }
-  relieve_memory();
+  flusher_->relieve_memory();
 }
 
 void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
@@ -157,13 +151,13 @@ void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   const size_t before = memtable.bytes(), largest_before = memtable.largest_row_bytes();
   last_ = Sequence{last_.raw + 1};
   memtable.apply(mutation, prefix_, last_, newest_pin());
-  active_bytes_ += memtable.bytes() - before;
+  shard_->active_bytes += memtable.bytes() - before;
   if (memtable.largest_row_bytes() != largest_before) [[unlikely]]
-    note_large_rows(store);
+    shard_->note_large_rows(store);
   const bool is_missed = PLANTED(deletion_missed_by_row_cache) && !mutation.partition_deletion.none();
   if (store.rows->on() && !is_missed) store.rows->written(prefix_);
-  ++counts_.writes;
-  counts_.user_bytes += encoded.size();
+  ++shard_->counts.writes;
+  shard_->counts.user_bytes += encoded.size();
 }
 
 size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp now, Sequence at, Sequence newest_pin) {
@@ -177,46 +171,6 @@ size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp n
   log.active->apply(rows, prefix, at, newest_pin);
   log.active->use_log(end, 0);
   return log.active->bytes() - before;
-}
-
-void Engine::relieve_memory() {
-  while (active_bytes_ >= options_.memtable_bytes / 2) {
-    TableStore* largest = nullptr;
-    for (const auto& [id, store] : tables_)
-      if (!store->active->empty() && (largest == nullptr || store->active->bytes() > largest->active->bytes()))
-        largest = store.get();
-    if (largest == nullptr) return;  // the memory is that of a table being dropped
-    freeze(*largest);
-    want_flush(*largest);
-  }
-}
-
-Task<Status> Engine::wait_for_room(const RequestContext& context) {
-  while (active_bytes_ + frozen_bytes_ >= options_.memtable_bytes) {
-    for (const auto& [id, store] : tables_)
-      if (store->flush_error)
-        co_return fail(store->flush_error->code,
-                       "memtables are full and cannot be flushed: " + store->flush_error->detail);
-    CO_TRY_STATUS(context.check());
-    relieve_memory();
-    if (!co_await flush_done_.wait_until(context.deadline))
-      co_return fail(
-          Errc::overloaded,
-          "memtables are full because flushing cannot keep up with writes: reduce the write rate, or try again later");
-  }
-  co_return Status{};
-}
-
-void Engine::freeze(TableStore& store) {
-  if (store.active->empty()) return;
-  store.read_credits.take_back(store.active->bytes());
-  MUST(active_bytes_ >= store.active->bytes());
-  active_bytes_ -= store.active->bytes();
-  frozen_bytes_ += store.active->bytes();
-  store.frozen.push_back(std::exchange(store.active, std::make_shared<Memtable>(store.table)));
-  if (!store.change_log) return;
-  freeze(*store.change_log);
-  want_flush(*store.change_log);
 }
 
 }  // namespace ringlet

@@ -4,7 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/data/logged_mutation.h"
-#include "core/storage/engine_state.h"
+#include "core/storage/table_store.h"
 
 namespace ringlet {
 

@@ -9,9 +9,9 @@ namespace ringlet {
 // Keys may be 64 KiB long: without a floor a block of one entry would make a tree without end. 16^8 blocks pass any disk.
 static constexpr size_t kFanoutMin = 16;
 
-Status IndexBuilder::add(BytesView separator, const IndexEntry& entry) { return add_to(0, separator, entry); }
+Status BlockIndexBuilder::add(BytesView separator, const IndexEntry& entry) { return add_to(0, separator, entry); }
 
-Status IndexBuilder::add_to(size_t level, BytesView separator, const IndexEntry& entry) {
+Status BlockIndexBuilder::add_to(size_t level, BytesView separator, const IndexEntry& entry) {
   MUST(level < kIndexHeightMax);
   if (levels_.size() == level) levels_.emplace_back();
   if (levels_[level].block.bytes() >= kIndexBlockBytes && levels_[level].in_block >= kFanoutMin)
@@ -28,7 +28,7 @@ Status IndexBuilder::add_to(size_t level, BytesView separator, const IndexEntry&
   return {};
 }
 
-Status IndexBuilder::flush(size_t level) {
+Status BlockIndexBuilder::flush(size_t level) {
   TRY(const BlockPlace place, sink_.write(BlockKind::index, levels_[level].block.finish()));
   const Bytes first_key = std::move(levels_[level].first_key);
   levels_[level].block.clear();
@@ -36,7 +36,7 @@ Status IndexBuilder::flush(size_t level) {
   return add_to(level + 1, first_key, IndexEntry{.place = place});
 }
 
-Result<TreeRoot> IndexBuilder::finish() {
+Result<TreeRoot> BlockIndexBuilder::finish() {
   if (levels_.empty()) return TreeRoot{};
   for (size_t level = 0;; ++level) {
     if (levels_[level].entries == 1) return TreeRoot{levels_[level].last_child, static_cast<uint32_t>(level)};

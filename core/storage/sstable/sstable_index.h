@@ -20,9 +20,9 @@ class BlockSink {
   virtual Result<BlockPlace> write(BlockKind kind, BytesView block) = 0;
 };
 
-class IndexBuilder {
+class BlockIndexBuilder {
  public:
-  explicit IndexBuilder(BlockSink& sink) : sink_(sink) {}
+  explicit BlockIndexBuilder(BlockSink& sink) : sink_(sink) {}
   Status add(BytesView separator, const IndexEntry& entry);  // separators rise
   Result<TreeRoot> finish();                                 // bytes 0 where nothing was added
 

@@ -239,7 +239,7 @@ class Writer final : public SstableWriter, BlockSink {
   Bytes key_, value_, last_key_;  // last_key_: of the block before
   Bytes separator_;               // of the block being filled
   IndexEntry block_entry_;
-  IndexBuilder index_{*this};
+  BlockIndexBuilder index_{*this};
 
   Bytes prefix_;  // of the current partition
   uint64_t partition_bytes_ = 0, tombstones_before_ = 0;
@@ -249,7 +249,7 @@ class Writer final : public SstableWriter, BlockSink {
 
   std::optional<BloomBuilder> bloom_;
   Bytes filter_separator_, last_filtered_;
-  IndexBuilder filter_index_{*this};
+  BlockIndexBuilder filter_index_{*this};
   StatisticsBuilder counts_;
 };
 

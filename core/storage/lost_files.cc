@@ -1,15 +1,14 @@
-// Sstables that somebody deletes, moves or replaces while the node runs: the node still has them open, and puts them back.
+// Restores sstables that another process deletes, moves or replaces while the node runs. The node still has them open and copies them
+// back from its file handles.
 //
 // Always holds
-//   - a file that is known to be damaged is left alone: whoever puts another one in its place knows why
-//   - what lay in the place of a file that is put back is kept in quarantine/
+//   - a file that is known to be damaged is left alone, because an operator may be replacing it on purpose
+//   - a file that is found in the place of a restored one is kept in quarantine/
 #include <algorithm>
 
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
-#include "core/storage/engine.h"
-#include "core/storage/engine_jobs.h"
-#include "core/storage/engine_state.h"
+#include "core/storage/file_maintenance.h"
 #include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
@@ -17,8 +16,8 @@ namespace {
 
 constexpr uint64_t kCopyBytes = 256u << 10;
 
-// A merge or TRUNCATE may have taken it away since somebody last looked: a dead file must not come back.
-bool still_counts(const TableStore& store, const std::shared_ptr<SstableReader>& file) {
+// A compaction or TRUNCATE may have removed the file since the last check, and a dead file must not come back.
+bool is_live(const TableStore& store, const std::shared_ptr<SstableReader>& file) {
   return !store.dropped && std::ranges::find(*store.files, file) != store.files->end();
 }
 
@@ -53,7 +52,7 @@ Task<Status> copy_to(CopyBack& work, const std::string& name) {
   co_return to->sync_now();
 }
 
-// Under an unfinished name first: what a crash leaves of it, the next start removes.
+// Copies under a temporary name, which the next start removes after a crash.
 Task<Status> copy_back(CopyBack work) {
   const std::string path = sstable_path(work.table, work.id), name = path + std::string(kUnfinishedSuffix);
   CO_TRY_STATUS(make_folders(work.disk, work.table));
@@ -66,66 +65,65 @@ Task<Status> copy_back(CopyBack work) {
   co_return copied;
 }
 
+void report_lost(Log& log, TableStore& store, std::set<FileId> lost) {
+  if (lost.size() > store.lost.size())
+    log.error("storage", "an external process deleted " + counted(lost.size(), "file") + " of " + store.name() +
+                             " while the node was running: the node is rewriting the data from its open file handles");
+  store.lost = std::move(lost);
+}
+
 }  // namespace
 
-Task<void> Engine::look_after_files(const std::atomic<bool>& stopping) {
-  must_be_home();
+Task<void> FileMaintenance::restore_lost_files(const std::atomic<bool>& stopping) {
+  shard_.must_be_home();
   std::vector<std::pair<StoreRef, std::shared_ptr<SstableReader>>> all, lost;
-  for (const auto& [id, store] : tables_)
+  for (const auto& [id, store] : shard_.tables)
     for (const auto& file : *store->files)
       if (file->file() != nullptr) all.emplace_back(store, file);
   std::vector<bool> in_place(all.size(), true);
   const auto look = [&] {
     for (size_t i = 0; i < all.size(); ++i) in_place[i] = all[i].second->file()->in_place_now().value_or(true);
   };
-  co_await run_on(env_.background, look);
+  co_await run_on(shard_.env.background, look);
   std::map<TableId, std::set<FileId>> by_table;
   for (size_t i = 0; i < all.size(); ++i) {
     const auto& [store, file] = all[i];
-    if (in_place[i] || !still_counts(*store, file) || store->damaged_files().contains(file->id())) continue;
+    if (in_place[i] || !is_live(*store, file) || store->damaged_files().contains(file->id())) continue;
     by_table[store->table->id].insert(file->id());
     lost.push_back(all[i]);
   }
-  for (const auto& [id, store] : tables_) tell_of_lost(*store, std::move(by_table[id]));
+  for (const auto& [id, store] : shard_.tables) report_lost(shard_.env.log, *store, std::move(by_table[id]));
   for (const auto& [store, file] : lost) {
     if (stopping) co_return;
-    if (co_await put_back(store, file, stopping)) store->lost.erase(file->id());
+    if (co_await restore(store, file, stopping)) store->lost.erase(file->id());
   }
 }
 
-void Engine::tell_of_lost(TableStore& store, std::set<FileId> lost) {
-  if (lost.size() > store.lost.size())
-    env_.log.error("storage",
-                   "an external process deleted " + counted(lost.size(), "file") + " of " + store.table->keyspace +
-                       "." + store.table->name +
-                       " while the node was running: the node is rewriting the data from its open file handles");
-  store.lost = std::move(lost);
-}
-
-// False: not now, or it went wrong, and is tried again at the next look.
-Task<bool> Engine::put_back(StoreRef store, std::shared_ptr<SstableReader> file, const std::atomic<bool>& stopping) {
+// Returns false if the table is busy or the copy failed. The next check tries again.
+Task<bool> FileMaintenance::restore(StoreRef store, std::shared_ptr<SstableReader> file,
+                                    const std::atomic<bool>& stopping) {
   const FileId id = file->id();
   const TableId table = store->table->id;
-  if (!still_counts(*store, file)) co_return true;
-  if (!store->may_compact() || store->busy.contains(id)) co_return false;
-  JobHold hold(*store, {id}, jobs_, job_ended_);
-  show(hold.entry, "rewrite of a deleted file");
-  hold.entry.progress.bytes_total = file->statistics().file_bytes;
+  if (!is_live(*store, file)) co_return true;
+  if (!store->admits_jobs() || store->lock.is_claimed(id)) co_return false;
+  RunningJob job(jobs_, store, {id});
+  job.show("rewrite of a deleted file");
+  job.progress.bytes_total = file->statistics().file_bytes;
   Executor& home = *Executor::current();
-  co_await env_.asked.hop();
-  const auto there = SstableReader::open(env_.disk, table, id, SstableAccess::background, nullptr);
+  co_await shard_.env.asked.hop();
+  const auto there = SstableReader::open(shard_.env.disk, table, id, SstableAccess::background, nullptr);
   const bool is_copy = there && (*there)->manifest() == file->manifest() &&
                        (*there)->statistics().file_bytes == file->statistics().file_bytes;
-  CopyBack copy{env_.disk,
+  CopyBack copy{shard_.env.disk,
                 *file->file(),
                 table,
                 id,
                 file->statistics().file_bytes,
-                [&] { return stopping || store->cancel_jobs; },
-                hold.entry.progress};
+                [&] { return stopping || store->lock.cancelled(); },
+                job.progress};
   Status done = is_copy ? Status{} : co_await copy_back(std::move(copy));
   co_await home.hop();
-  if (done) done = co_await open_again(store, {id});
+  if (done) done = co_await reopen(store, {id});
   co_return done.has_value();
 }
 

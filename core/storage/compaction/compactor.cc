@@ -1,0 +1,218 @@
+// The Compactor's scheduling: which table and which job come next. compactor_job.cc runs a job.
+#include "core/storage/compaction/compactor.h"
+
+#include <algorithm>
+
+#include "core/env/run_on.h"
+#include "core/storage/change_log_plan.h"
+#include "core/storage/compaction/plan_inputs.h"
+
+namespace ringlet {
+namespace {
+
+using Lane = Compactor::Lane;
+
+constexpr Duration kPlanInterval = seconds(60);  // time alone creates work: windows close and data expires
+constexpr uint64_t kLooksBetweenPlans = 4096;    // keeps planning cheap compared with the reads that ask for it
+
+MergeCost cost_of(const CompactionJob& job) { return {job.bytes, job.deepest}; }
+
+bool& wanted_flag(TableStore& store, Lane lane) {
+  return lane == Lane::small ? store.compaction.small_wanted : store.compaction.wanted;
+}
+
+bool is_due(const TableStore& store) { return store.compaction.wanted && store.admits_jobs(); }
+bool is_small_due(const TableStore& store) { return store.compaction.small_wanted && store.admits_small_compactions(); }
+
+// `files` has one entry for each of the log's files, in the same order.
+std::vector<CompactionJob> plan_for_change_log(const TableStore& log, const std::vector<PlanFile>& files,
+                                               uint16_t shard_count, Seconds now) {
+  MUST(files.size() == log.files->size());
+  std::multimap<BytesView, size_t> by_position;
+  for (size_t i = 0; i < files.size(); ++i) by_position.emplace((*log.files)[i]->statistics().last_position, i);
+  std::vector<PlanFile> ordered;
+  for (const auto& [position, i] : by_position) ordered.push_back(files[i]);
+  ChangeLogBounds bounds = change_log_bounds(log.table->options);
+  bounds.max_bytes /= shard_count;
+  std::vector<CompactionJob> jobs;
+  if (auto job = plan_change_log(ordered, bounds, now)) jobs.push_back(*std::move(job));
+  return jobs;
+}
+
+}  // namespace
+
+// The semaphores belong to the background executor, which all shards share.
+Task<void> Compactor::take_turn(Lane lane) {
+  Executor& home = *Executor::current();
+  co_await shard_.env.background.hop();
+  co_await shard_.budget->turn(lane == Lane::small).acquire();
+  co_await home.hop();
+}
+
+Task<void> Compactor::end_turn(Lane lane) {
+  const auto release = [&] { shard_.budget->turn(lane == Lane::small).release(); };
+  co_await run_on(shard_.env.background, release);
+}
+
+// --- background compactions -----------------------------------------------------------------------------------------
+
+Task<void> Compactor::loop(Lane lane) {
+  const Clock& clock = shard_.env.clock;
+  TableId last_table{};
+  for (Instant plan_at = clock.now(); !shard_.stopping;) {  // plans at once, because a start may find many files
+    if (clock.now() >= plan_at) {
+      plan_at = clock.now() + kPlanInterval;
+      for (const auto& [id, store] : shard_.tables)
+        if (!store->files->empty()) wanted_flag(*store, lane) = true;
+    }
+    if (const StoreRef store = shard_.next_due(lane == Lane::small ? is_small_due : is_due, last_table))
+      co_await serve(store, lane);
+    else
+      co_await shard_.compaction_wanted.wait_until(plan_at);
+  }
+}
+
+// Runs at most one job of the table. A failed job is retried at the next planning interval, or at once without the file if it
+// found one damaged.
+Task<void> Compactor::serve(StoreRef store, Lane lane) {
+  bool& wanted = wanted_flag(*store, lane);
+  wanted = false;  // before planning, so that a request made meanwhile is not lost
+  ++store->compaction.loops;
+  const size_t damaged_before = store->damaged.size();
+  co_await take_turn(lane);
+  Result<bool> compacted = false;
+  if (!shard_.stopping && (lane == Lane::small ? store->admits_small_compactions() : store->admits_jobs()))
+    compacted = co_await compact_once(store, lane);
+  co_await end_turn(lane);
+  MUST(store->compaction.loops > 0);
+  --store->compaction.loops;
+  if (compacted && *compacted) {
+    store->compaction.error.reset();
+    wanted = true;
+  } else if (!compacted && store->damaged.size() > damaged_before) {
+    wanted = true;
+  } else if (!compacted) {
+    store->compaction.error = compacted.error();
+  }
+  shard_.job_ended.notify_all();
+}
+
+Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
+  CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
+  const PlanContext context = plan_context(shard_, *store);
+  const std::optional<CompactionJob> job = plan_next(*store, options, context, lane);
+  if (!job) {
+    if (lane == Lane::small || is_change_log(store->table->id)) co_return false;
+    co_return co_await compact_for_reads(store, options, context);
+  }
+  JobOptions how;
+  if (job->kind == CompactionJob::Kind::purge) how.kind = "tombstone compaction";
+  CO_TRY_STATUS(co_await run(store, *job, context, std::move(how)));
+  co_return true;
+}
+
+// The most urgent job that the lane, the daily flash budget and the disk allow now.
+std::optional<CompactionJob> Compactor::plan_next(TableStore& store, const CompactionOptions& options,
+                                                  PlanContext context, Lane lane) {
+  if (lane == Lane::small) context.merge_bytes_max = small_bytes_max();
+  std::vector<PlanFile> files = plan_files(shard_, store);
+  for (PlanFile& file : files) file.busy |= store.lock.is_in_major_compaction(file.id);
+  std::vector<CompactionJob> jobs = is_change_log(store.table->id)
+                                        ? plan_for_change_log(store, files, shard_.shard_count, context.now)
+                                        : plan_compaction(files, options, context);
+  const auto writes = [](const CompactionJob& job) { return job.kind != CompactionJob::Kind::drop; };
+  const FlashAllowance allowance = shard_.budget->allowance();
+  const auto is_over_budget = [&](const CompactionJob& job) {
+    return writes(job) && !may_begin(cost_of(job), allowance);
+  };
+  store.compaction.over_budget = std::erase_if(jobs, is_over_budget) > 0;
+  if (shard_.is_disk_full()) std::erase_if(jobs, writes);
+  if (lane == Lane::small) std::erase_if(jobs, [this](const auto& job) { return job.bytes > small_bytes_max(); });
+  if (jobs.empty()) return std::nullopt;
+  if (allowance.bounded && is_piled_up(cost_of(jobs.front()))) ++shard_.counts.compactions_pressed;
+  return std::move(jobs.front());
+}
+
+// A compaction that reads have paid for (compaction_reads.h). It yields to all other jobs, to the flash budget and to a full disk,
+// and is planned again when reads have earned more credits.
+Task<Result<bool>> Compactor::compact_for_reads(StoreRef store, const CompactionOptions& options,
+                                                const PlanContext& context) {
+  ReadCredits& credits = store->compaction.read_credits;
+  const uint64_t cancelled_by_writes = store->active->bytes() / kWrittenBytesPerLook;
+  const uint64_t looks = credits.looks - std::min(credits.looks, cancelled_by_writes);
+  const ReadPlan plan = plan_for_reads(plan_files(shard_, *store), options, context, looks);
+  const uint64_t missing = plan.looks_needed - std::min(looks, plan.looks_needed);
+  credits.plan_at = credits.looks + std::clamp(missing, kLooksBetweenPlans, UINT64_MAX - credits.looks);
+  if (!plan.job || store->compaction.over_budget || store->lock.has_jobs() || shard_.is_disk_full()) co_return false;
+  if (!may_spare(cost_of(*plan.job), shard_.budget->allowance())) co_return false;
+  credits.spend(plan.job->bytes);
+  const uint64_t left = credits.looks;
+  JobOptions how;
+  how.kind = "compaction for reads";
+  how.bytes_written = &shard_.counts.merged_for_reads_bytes;
+  const Status merged = co_await run(store, *plan.job, context, std::move(how));
+  // Reads during the job still saw the files that it has now replaced, so they must not pay for another one.
+  credits.looks = std::min(credits.looks, left);
+  CO_TRY_STATUS(merged);
+  co_return true;
+}
+
+// --- work that an operator asks for ---------------------------------------------------------------------------------
+
+Task<Status> Compactor::run_exclusively(TableId table, ExclusiveWork work) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) co_return fail(Errc::not_found, "there is no such table");
+  TableLock lock(shard_, store, TableLock::Mode::exclusive);
+  shard_.budget->add_waiting(1);  // a compaction that someone waits for leaves the idle thread
+  // The lock is taken only together with the turn. Otherwise TRUNCATE and DROP would wait for another table's compaction.
+  for (;;) {
+    while (!lock.is_available() && !shard_.stopping) co_await shard_.job_ended.wait();
+    co_await take_turn(Lane::any);
+    if (lock.is_available() || shard_.stopping) break;
+    co_await end_turn(Lane::any);
+  }
+  shard_.budget->add_waiting(-1);
+  Status done;
+  if (shard_.stopping) {
+    done = fail(Errc::cancelled, "the node is shutting down");
+  } else if (!store->lock.is_closed() && !store->dropped) {
+    lock.take();
+    done = co_await work(lock);
+  }
+  co_await end_turn(Lane::any);
+  co_return done;
+}
+
+Task<Status> Compactor::compact_major(TableId table) {
+  co_return co_await run_exclusively(table, [this](TableLock& lock) { return compact_all(lock); });
+}
+
+// Merges the files that exist now and its own outputs, but no file that is flushed meanwhile. So it ends at any write rate.
+Task<Status> Compactor::compact_all(TableLock& lock) {
+  const StoreRef store = lock.store();
+  CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
+  std::set<FileId>& owned = lock.admit_small_compactions();
+  for (bool more = true; more;) {
+    more = false;
+    const PlanContext context = plan_context(shard_, *store);
+    std::vector<PlanFile> files = plan_files(shard_, *store);
+    std::erase_if(files, [&owned](const PlanFile& file) { return !owned.contains(file.id); });
+    for (const CompactionJob& job : plan_major_compaction(files, options, context)) {
+      const size_t damaged_before = store->damaged.size();
+      JobOptions how;
+      how.waited_for = true;
+      how.outputs = &owned;
+      const Status ran = co_await run(store, job, context, std::move(how));
+      if (!ran && store->damaged.size() == damaged_before) co_return ran;
+      more |= job.more || !ran;
+      if (!ran) break;  // plans again without the damaged file
+    }
+  }
+  if (store->damaged.empty()) co_return Status{};
+  co_return fail(Errc::corrupt, std::to_string(store->damaged.size()) + " corrupt files of " + store->name() +
+                                    " were skipped and the others were compacted: "
+                                    "`ringlet scrub` recovers their readable rows");
+}
+
+}  // namespace ringlet

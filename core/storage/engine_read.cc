@@ -1,0 +1,186 @@
+// The engine's reads: each pins a sequence number, the memtables and the file list, and merges their streams.
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/base/limits.h"
+#include "core/base/murmur3.h"
+#include "core/data/keys.h"
+#include "core/data/shard_of.h"
+#include "core/storage/engine.h"
+#include "core/storage/index/index_lookup.h"
+#include "core/storage/shard_store.h"
+#include "core/storage/stream/merge_stream.h"
+
+namespace ringlet {
+namespace {
+
+// Passes over the partitions of other shards, which a file written under another number of shards holds, too.
+class OnlyMine final : public FragmentStream {
+ public:
+  OnlyMine(std::unique_ptr<FragmentStream> inner, ShardId shard, uint16_t count)
+      : inner_(std::move(inner)), shard_(shard), count_(count) {}
+  Result<Step> next(Fragment& out) override {
+    for (;;) {
+      TRY(const Step step, inner_->next(out));
+      if (step != Step::fragment || out.kind != Fragment::Kind::partition) return step;
+      if (shard_of(token_of_prefix(out.prefix), count_) == shard_) return step;
+      inner_->skip_partition();
+    }
+  }
+  Task<Status> load(const RequestContext& context) override { return inner_->load(context); }
+  void skip_partition() override { inner_->skip_partition(); }
+  Timestamp newest_timestamp() const override { return inner_->newest_timestamp(); }
+
+ private:
+  std::unique_ptr<FragmentStream> inner_;
+  const ShardId shard_;
+  const uint16_t count_;
+};
+
+// Can the file hold anything of the range?
+bool overlaps(const SstableStatistics& file, const ReadRange& range) {
+  if (file.partitions == 0 || file.last_prefix < range.first_prefix) return false;
+  if (range.one_partition) return file.first_prefix <= range.first_prefix;
+  return range.last_prefix.empty() || file.first_prefix < range.last_prefix;
+}
+
+// Only wakes the Compactor, so that a read never pays for planning.
+void request_plan_for_reads(ShardStore& shard, TableStore& store) {
+  store.compaction.read_credits.plan_at = UINT64_MAX;  // until the Compactor has planned
+  store.compaction.wanted = true;
+  shard.compaction_wanted.notify_all();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange& range) {
+  shard_->must_be_home();
+  const StoreRef store = shard_->find(table);
+  if (!store) return fail(Errc::invalid, "the table was dropped or truncated during the read");
+  ++shard_->counts.reads;
+  std::unique_ptr<EngineRead> read(new EngineRead(*this, last_));
+  pins_.push_back(last_);
+  if (!range.values.empty() && !range.reversed) {
+    read->stream_ = find_by_index(*this, *store, range, last_);
+    if (read->stream_) return read;
+  }
+  const bool keeps_rows = range.one_partition && store->rows->on();
+  // The row cache keeps what is hidden too: a column may be added again.
+  const auto hide = [&] {
+    if (store->hidden) [[unlikely]]
+      read->stream_ = without_hidden(std::move(read->stream_), store->hidden);
+  };
+  if (keeps_rows) read->stream_ = store->rows->find(range);
+  if (read->stream_) {
+    hide();
+    return read;
+  }
+  sources_.clear();
+  if (auto stream = store->active->stream(range, last_)) {
+    read->active_ = store->active;
+    sources_.push_back(std::move(stream));
+  }
+  for (const auto& memtable : store->frozen) {
+    auto stream = memtable->stream(range, last_);
+    if (!stream) continue;
+    read->frozen_.push_back(memtable);
+    sources_.push_back(std::move(stream));
+  }
+  const size_t memtables = sources_.size();
+  read->files_ = store->files;
+  const uint32_t in_range = range.one_partition ? find_in_files(store->by_token.near(range.first_prefix), range)
+                                                : scan_files(*store->files, range);
+  if (range.counts != nullptr) [[unlikely]] {
+    range.counts->memtables += static_cast<uint32_t>(memtables);
+    range.counts->sstables += in_range;
+    range.counts->out_of_range += static_cast<uint32_t>(store->files->size()) - in_range;
+  }
+  if (in_range > 1 && store->compaction.read_credits.add(in_range, sources_.size() - memtables))
+    request_plan_for_reads(*shard_, *store);
+  read->stream_ = merge_all(sources_, range.reversed);
+  if (keeps_rows) read->stream_ = store->rows->keep_from(std::move(read->stream_), range);
+  hide();
+  return read;
+}
+
+// Adds a stream to sources_ for each file that may hold the partition. Returns how many files their statistics do not
+// rule out.
+uint32_t Engine::find_in_files(const Files& files, const ReadRange& range) {
+  const uint64_t hash = hash64(range.first_prefix);
+  const size_t ahead_bytes = ahead_bytes_of(files.size());
+  uint32_t in_range = 0;
+  looks_.clear();
+  for (const auto& file : files) {
+    looks_.push_back(file->look(range, hash));
+    in_range += looks_.back().answer == FilterLook::Answer::no ? 0 : 1;
+  }
+  for (size_t i = 0; i < files.size(); ++i)
+    if (auto stream = files[i]->find(range, looks_[i], ahead_bytes)) sources_.push_back(std::move(stream));
+  return in_range;
+}
+
+uint32_t Engine::scan_files(const Files& files, const ReadRange& range) {
+  uint32_t in_range = 0;
+  const size_t ahead_bytes = ahead_bytes_of(files.size());
+  for (const auto& file : files) {
+    if (!overlaps(file->statistics(), range)) continue;
+    ++in_range;
+    auto stream = file->stream(range, ahead_bytes);
+    const bool mine = file->shard_count() == shard_->shard_count;
+    sources_.push_back(mine ? std::move(stream)
+                            : std::make_unique<OnlyMine>(std::move(stream), shard_->id, shard_->shard_count));
+  }
+  return in_range;
+}
+
+// Reserves memory by the number of files that the read may touch. A scan holds, of each file, what was read ahead, a
+// data block and a block of each index level. A read of one partition holds little more than a stream of each: filters
+// rule most files out.
+Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, const ReadRange& range,
+                                                               const RequestContext& context) {
+  shard_->must_be_home();
+  constexpr size_t kScanFileBytes = 16u << 10, kPartitionFileBytes = 2u << 10, kPartitionBytes = 64u << 10;
+  const StoreRef store = shard_->find(table);
+  size_t files = 0;
+  if (store) files = range.one_partition ? store->by_token.near(range.first_prefix).size() : store->files->size();
+  const size_t row_bytes = store ? store->row_bytes : 0;
+  size_t bytes = range.one_partition ? kPartitionBytes + files * kPartitionFileBytes
+                                     : files * (kScanFileBytes + ahead_bytes_of(files));
+  // A large row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that
+  // is alone always goes.
+  // A scan counts with the largest block of each file; a read of one partition waits only if it meets one (large_blocks.h).
+  size_t rows_bytes = range.one_partition ? 3 * row_bytes : 0;
+  for (size_t i = 0; i < files && !range.one_partition; ++i)
+    rows_bytes += 2 * std::max(row_bytes, static_cast<size_t>((*store->files)[i]->statistics().largest_block_bytes));
+  bytes = std::max(bytes, std::min(bytes + rows_bytes, shard_->options.read_bytes / 2));
+  ReadTurns& turns = range.one_partition ? partition_turns_ : scan_turns_;
+  if (!turns.try_begin(bytes)) CO_TRY_STATUS(co_await turns.begin(bytes, files, context));
+  auto begun = read(table, range);
+  if (!begun) {
+    turns.end(bytes);
+    co_return fail(std::move(begun.error()));
+  }
+  (*begun)->turns_ = &turns;
+  (*begun)->turn_bytes_ = bytes;
+  co_return *std::move(begun);
+}
+
+EngineRead::~EngineRead() {
+  stream_.reset();
+  if (turns_ != nullptr) turns_->end(turn_bytes_);
+  engine_.unpin(at_);
+}
+
+void Engine::unpin(Sequence at) {
+  shard_->must_be_home();
+  const auto it = std::find(pins_.begin(), pins_.end(), at);
+  MUST(it != pins_.end());
+  *it = pins_.back();
+  pins_.pop_back();
+}
+
+Sequence Engine::newest_pin() const {
+  return pins_.empty() ? Sequence{0} : *std::max_element(pins_.begin(), pins_.end());
+}
+
+}  // namespace ringlet

@@ -1,0 +1,279 @@
+// Decides when memtables are frozen, and writes and commits them.
+#include "core/storage/flusher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/planted.h"
+#include "core/storage/change_feed.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kFlushRetryAfter = seconds(1);
+
+// Frees a memtable in small steps, so that requests run in between.
+Task<void> free_gradually(std::shared_ptr<Memtable> memtable) {
+  Executor& home = *Executor::current();
+  while (memtable.use_count() == 1 && memtable->free_some()) co_await home.yield();
+}
+
+bool is_flush_due(const TableStore& store) {
+  return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty();
+}
+
+}  // namespace
+
+void Flusher::freeze(TableStore& store) {
+  if (store.active->empty()) return;
+  const size_t bytes = store.active->bytes();
+  store.compaction.read_credits.take_back(bytes);
+  MUST(shard_.active_bytes >= bytes);
+  shard_.active_bytes -= bytes;
+  shard_.frozen_bytes += bytes;
+  store.frozen.push_back(std::exchange(store.active, std::make_shared<Memtable>(store.table)));
+  if (!store.change_log) return;
+  freeze(*store.change_log);
+  request(*store.change_log);
+}
+
+void Flusher::request(TableStore& store) {
+  store.flush.wanted = true;
+  shard_.flush_wanted.notify_all();
+}
+
+void Flusher::flush_largest() {
+  while (is_under_pressure()) {
+    TableStore* largest = nullptr;
+    for (const auto& [id, store] : shard_.tables)
+      if (!store->active->empty() && (largest == nullptr || store->active->bytes() > largest->active->bytes()))
+        largest = store.get();
+    if (largest == nullptr) return;  // the memory belongs to a table that is being dropped
+    freeze(*largest);
+    request(*largest);
+  }
+}
+
+Instant Flusher::freeze_periodic() {
+  const Instant now = shard_.env.clock.now();
+  Instant next = kNever;
+  for (const auto& [id, store] : shard_.tables) {
+    Instant& due_at = store->flush.due_at;
+    const Duration period = millis(store->table->options.memtable_flush_period_in_ms);
+    if (period <= Duration{}) {
+      due_at = kNever;
+      continue;
+    }
+    if (due_at == kNever || due_at > now + period) due_at = now + period;
+    if (due_at <= now) {
+      freeze(*store);
+      store->flush.wanted |= !store->frozen.empty();
+      due_at = now + period;
+    }
+    next = std::min(next, due_at);
+  }
+  return next;
+}
+
+// --- waiting for flushes --------------------------------------------------------------------------------------------
+
+Task<Status> Flusher::flush(TableId table) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) co_return fail(Errc::not_found, "no such table to flush");
+  freeze(*store);
+  co_return co_await wait_until_flushed(store);
+}
+
+Task<Status> Flusher::wait_until_flushed(StoreRef store) {
+  const uint64_t failures = store->flush.failures;
+  const auto last = store->frozen.empty() ? nullptr : store->frozen.back();
+  const auto is_pending = [&] {
+    return last && !store->dropped && std::ranges::find(store->frozen, last) != store->frozen.end();
+  };
+  if (is_pending()) request(*store);
+  while (is_pending()) {
+    if (shard_.stopping) co_return fail(Errc::cancelled, "the node is shutting down");
+    if (store->flush.failures != failures && store->flush.error) co_return fail(*store->flush.error);
+    co_await shard_.flush_done.wait();
+  }
+  co_return Status{};
+}
+
+Task<Status> Flusher::wait_for_room(const RequestContext& context) {
+  while (!shard_.has_memtable_room()) {
+    for (const auto& [id, store] : shard_.tables)
+      if (const std::optional<Error>& error = store->flush.error)
+        co_return fail(error->code, "memtables are full and cannot be flushed: " + error->detail);
+    CO_TRY_STATUS(context.check());
+    relieve_memory();
+    if (!co_await shard_.flush_done.wait_until(context.deadline))
+      co_return fail(
+          Errc::overloaded,
+          "memtables are full because flushing cannot keep up with writes: reduce the write rate, or try again later");
+  }
+  co_return Status{};
+}
+
+Task<void> Flusher::drain(Instant deadline) {
+  for (const auto& [id, store] : shard_.tables) {
+    freeze(*store);
+    if (!store->frozen.empty()) request(*store);
+  }
+  const uint64_t failures = failures_;
+  while (shard_.frozen_bytes != 0 && failures_ == failures)
+    if (!co_await shard_.flush_done.wait_until(deadline)) break;  // the commit log has the rest
+}
+
+// --- flushing -------------------------------------------------------------------------------------------------------
+
+Task<Status> Flusher::flush_replayed() {
+  relieve_memory();
+  Status flushed;
+  for (const auto& [id, store] : shard_.tables)
+    while (flushed && !store->frozen.empty()) flushed = co_await flush_oldest(store);
+  co_await shard_.background.join();  // a start that fails from here on never calls Engine::stop()
+  const EngineOptions& options = shard_.options;
+  if (flushed) {
+    replay_limit_ = options.memtable_bytes / 2;
+  } else if (shard_.memtable_bytes() < options.memtable_bytes + options.cache_bytes) {
+    replay_limit_ = shard_.memtable_bytes() + options.memtable_bytes / 4;
+  } else {
+    co_return fail(flushed.error().code,
+                   "replaying the commit log needs more memory than --memory allows, and flushing failed: " +
+                       flushed.error().detail);
+  }
+  co_return Status{};
+}
+
+Task<void> Flusher::run() {
+  while (!shard_.stopping) {
+    Instant wake_at = freeze_periodic();
+    if (shard_.is_disk_full()) {
+      co_await shard_.look_for_space();
+      wake_at = std::min(wake_at, shard_.next_space_check);
+    }
+    const StoreRef store = shard_.next_due(is_flush_due, last_table_);
+    if (!store) {
+      co_await shard_.flush_wanted.wait_until(wake_at);
+      continue;
+    }
+    const Status flushed = co_await flush_oldest(store);
+    record_outcome(*store, flushed);
+    if (flushed || shard_.stopping) continue;
+    if (flushed.error().code == Errc::no_space && shard_.local.reserve().release()) continue;
+    co_await shard_.flush_wanted.wait_until(shard_.env.clock.now() + kFlushRetryAfter);
+  }
+}
+
+void Flusher::record_outcome(TableStore& store, const Status& flushed) {
+  if (flushed) {
+    store.flush.error.reset();
+    if (store.frozen.empty()) store.flush.wanted = false;
+  } else {
+    if (!store.flush.error && flushed.error().code != Errc::no_space)  // the DiskReserve reports a full disk
+      shard_.env.log.error("storage",
+                           "cannot flush " + store.name() + ": " + flushed.error().detail +
+                               ". The flush is retried every second; the rows stay in memory until it succeeds");
+    ++store.flush.failures;
+    ++failures_;
+    store.flush.error = flushed.error();
+  }
+  shard_.flush_done.notify_all();
+}
+
+Task<Status> Flusher::flush_oldest(StoreRef store) {
+  const TableLock lock(shard_, store, TableLock::Mode::flush);
+  MUST(!store->frozen.empty());
+  const Memtable& memtable = *store->frozen.front();
+  // change_rows.h requires this order: the commit log, then the change log, then its base table.
+  while (const StoreRef log = store->change_log) {
+    if (log->frozen.empty() || log->flushed_through >= memtable.log_through() || PLANTED(flushed_before_its_changes))
+      break;
+    CO_TRY_STATUS(co_await flush_oldest(log));
+  }
+  // A failed sync does not stop the flush: when the commit log fails, only flushes save the writes.
+  if (is_change_log(store->table->id) && shard_.home != nullptr) (void)co_await shard_.log->sync();
+  if (!store->flush.written.file) {
+    CO_TRY(store->flush.written, co_await write(store, memtable));
+  }
+  MUST(store->frozen.front().get() == &memtable);
+  co_return co_await commit(store);
+}
+
+Task<Result<WrittenFlush>> Flusher::write(StoreRef store, const Memtable& memtable) {
+  Executor& home = *Executor::current();
+  const TableRef table = store->table;
+  CO_TRY(const FileId id, co_await files_.next_id());
+  const Memtable* entries = store->index ? memtable.values() : nullptr;  // the last index may have been dropped
+  FileId entries_id;
+  if (entries != nullptr) {
+    CO_TRY(entries_id, co_await files_.next_id());
+  }
+  const auto link_into = store->feed != nullptr ? store->feed->begin_flush(table) : std::vector<std::string>{};
+  co_await shard_.env.background.hop();
+  WrittenFlush written;
+  auto file = files_.write(memtable, table, id);
+  if (file) {
+    written.file = *file;
+    if (entries != nullptr)
+      written.index_file = files_.write(*entries, entries->table(), entries_id, {id}).value_or(nullptr);
+    if (FlushedFileKeeper* keeper = shard_.options.keeper)
+      written.settings = keeper->keep(manifest_file(table->id, *written.file));
+    if (!link_into.empty()) (void)link_flushed_file(shard_.env.disk, link_into, table->id, id);
+  }
+  co_await home.hop();
+  if (!file) co_return fail(std::move(file.error()));
+  co_return written;
+}
+
+Task<Status> Flusher::commit(StoreRef store) {
+  const Memtable& memtable = *store->frozen.front();
+  const TableId table = store->table->id;
+  const WrittenFlush written = store->flush.written;
+  ManifestEdit edit;
+  edit.added.push_back(manifest_file(table, *written.file));
+  if (written.index_file) edit.added.push_back(manifest_file(memtable.values()->table()->id, *written.index_file));
+  edit.settings = written.settings;
+  if (shard_.options.with_flush) edit.settings.push_back(shard_.options.with_flush());
+  const LogPosition through = memtable.log_through();
+  if (through != LogPosition{})
+    edit.flushed.push_back({table, shard_.id.raw, shard_.shard_count, through.segment.raw, through.offset});
+  CO_TRY_STATUS(co_await shard_.local.edit_manifest(std::move(edit)));
+
+  // Nothing suspends from here on, so reads switch from the memtable to the file in one step.
+  MUST(store->frozen.front().get() == &memtable);
+  store->flush.written = {};
+  if (store->feed != nullptr) store->feed->flushed(store->table, *written.file);
+  store->flushed_through = std::max(store->flushed_through, through);
+  store->replace_files({}, {written.file});
+  if (written.index_file) {
+    store->index_files.assign(written.file->id(), memtable.values()->table(), {written.index_file});
+    shard_.counts.flush_bytes += written.index_file->statistics().file_bytes;
+  }
+  shard_.background.spawn(free_gradually(release_oldest(*store)));
+  ++store->counts.flushes;
+  ++shard_.counts.flushes;
+  store->counts.bytes_flushed += written.file->statistics().file_bytes;
+  shard_.counts.flush_bytes += written.file->statistics().file_bytes;
+  throttle_.files_changed(*store, FileChange::flushed);
+  shard_.request_compaction(*store);
+  co_return Status{};
+}
+
+std::shared_ptr<Memtable> Flusher::release_oldest(TableStore& store) {
+  MUST(!store.frozen.empty());
+  std::shared_ptr<Memtable> memtable = std::move(store.frozen.front());
+  store.frozen.pop_front();
+  MUST(shard_.frozen_bytes >= memtable->bytes());
+  shard_.frozen_bytes -= memtable->bytes();
+  shard_.log->release(store.table->id, shard_.id, memtable->log_uses());
+  return memtable;
+}
+
+void Flusher::discard(TableStore& store, size_t memtables) {
+  MUST(store.lock.is_closed());
+  for (; memtables > 0; --memtables) release_oldest(store);
+}
+
+}  // namespace ringlet

@@ -1,0 +1,66 @@
+// The small operations on a shard's shared state that several parts of the engine need.
+#include "core/storage/shard_store.h"
+
+#include "core/base/error_payload.h"
+#include "core/storage/engine.h"
+
+namespace ringlet {
+
+constexpr Duration kSpaceCheckInterval = seconds(1);
+
+ShardStore::ShardStore(Env& environment, ShardId shard, uint16_t shards, LocalStore& local_store,
+                       EngineOptions engine_options)
+    : env(environment),
+      id(shard),
+      shard_count(shards),
+      local(local_store),
+      options(std::move(engine_options)),
+      budget(options.budget ? options.budget : std::make_shared<CompactionBudget>()),
+      cache(options.cache_bytes, options.large_blocks) {}
+
+StoreRef ShardStore::next_due(bool (*is_due)(const TableStore&), TableId& last) const {
+  StoreRef first, later;
+  for (const auto& [table, store] : tables) {
+    if (!is_due(*store)) continue;
+    if (!first) first = store;
+    if (!later && table > last) later = store;
+  }
+  StoreRef next = later ? later : first;
+  if (next) last = next->table->id;
+  return next;
+}
+
+Task<void> ShardStore::look_for_space() {
+  if (!is_disk_full() || next_space_check > env.clock.now()) co_return;
+  next_space_check = env.clock.now() + kSpaceCheckInterval;
+  co_await local.look_for_space(env);
+}
+
+void ShardStore::request_compaction(TableStore& store) {
+  store.compaction.wanted = store.compaction.small_wanted = true;
+  compaction_wanted.notify_all();
+}
+
+void ShardStore::mark_damaged(TableStore& store, FileId file, const Error& error) {
+  if (!store.damaged.insert(file).second) return;
+  const char* advice = error.payload.get<Advice>() != nullptr ? "" : ": `ringlet scrub` recovers its readable rows";
+  env.log.error("storage", error.detail + "; compactions of " + store.name() + " skip the file" + advice);
+}
+
+// One write takes at most three quarters of the row size limit, so smaller rows than a quarter need no check.
+void ShardStore::note_large_rows(const TableStore& store) {
+  if (store.row_bytes_at_most() > options.row_bytes_max / 4)
+    with_large_rows.insert(store.table->id);
+  else
+    with_large_rows.erase(store.table->id);
+  std::erase_if(with_large_rows, [this](const TableId& table) { return !tables.contains(table); });
+  uint64_t bits = 0;
+  for (const TableId& table : with_large_rows) bits |= large_rows_bit(table);
+  large_rows_bits.store(bits, std::memory_order_relaxed);
+}
+
+Task<void> ShardStore::wait_until_open(StoreRef store) {
+  while (store->lock.is_closed() && !store->dropped && !stopping) co_await flush_done.wait();
+}
+
+}  // namespace ringlet

@@ -1,0 +1,72 @@
+// ShardStore: what the engine and its parts share in one shard: the environment, the tables, the memtable accounting and the events
+// that wake the background loops. Private to core/storage.
+//
+// Always holds
+//   - it is used on the shard's executor only; before Engine::run(), by the one thread that starts the node
+//   - active_bytes and frozen_bytes are the sums over all memtables, those of a table that is being dropped included
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <set>
+
+#include "core/base/must.h"
+#include "core/env/env.h"
+#include "core/env/event.h"
+#include "core/env/task_group.h"
+#include "core/storage/engine_options.h"
+#include "core/storage/log/commit_log.h"
+#include "core/storage/table_store.h"
+
+namespace ringlet {
+
+struct ShardStore {
+  ShardStore(Env& environment, ShardId shard, uint16_t shards, LocalStore& local_store, EngineOptions engine_options);
+
+  void must_be_home() const { MUST(home == nullptr || home->is_current()); }
+  StoreRef find(const TableId& table) const {
+    const auto found = tables.find(table);
+    return found == tables.end() ? nullptr : found->second;
+  }
+  // Round robin: the first table after `last` that is due, which becomes `last`. Null if none is due.
+  StoreRef next_due(bool (*is_due)(const TableStore&), TableId& last) const;
+  bool is_foreign(const SstableReader& file) const { return file.shard_count() != shard_count; }
+
+  size_t memtable_bytes() const { return active_bytes + frozen_bytes; }
+  bool has_memtable_room() const { return memtable_bytes() < options.memtable_bytes; }
+  bool is_disk_full() const { return local.reserve().full(); }
+  Task<void> look_for_space();  // while the disk is full, checks at most once a second whether it still is
+
+  void request_compaction(TableStore& store);
+  // Excludes an unreadable file from compactions, and logs that once.
+  void mark_damaged(TableStore& store, FileId file, const Error& error);
+  // Call it when a memtable of the table has got a larger row, and after each change of the table's files.
+  void note_large_rows(const TableStore& store);
+  // Waits until no TRUNCATE has the table closed, the table is dropped, or the engine stops.
+  Task<void> wait_until_open(StoreRef store);
+
+  Env& env;
+  const ShardId id;
+  const uint16_t shard_count;
+  LocalStore& local;
+  const EngineOptions options;
+  const std::shared_ptr<CompactionBudget> budget;
+  CommitLog* log = nullptr;
+  Executor* home = nullptr;  // set by Engine::run()
+  Uuid manifest{};
+  BlockCache cache;
+  std::map<TableId, StoreRef> tables;
+  size_t active_bytes = 0, frozen_bytes = 0;
+  bool stopping = false;
+  EngineCounts counts;
+  std::shared_ptr<const std::map<TableId, Seconds>> repaired;  // see Engine::set_repaired(); null: the node is alone
+  std::set<TableId> with_large_rows;
+  std::atomic<uint64_t> large_rows_bits{0};  // with_large_rows for other threads
+  Instant next_space_check{};
+
+  Event flush_wanted, flush_done, compaction_wanted;
+  Event job_ended;  // a table lock was released, or a table's definition changed
+  TaskGroup background;
+};
+
+}  // namespace ringlet

@@ -1,0 +1,69 @@
+// The steps that empty a table in one shard.
+#include "core/storage/truncation.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/storage/flusher.h"
+#include "core/storage/log/flushed_positions.h"
+
+namespace ringlet {
+
+Task<Status> Truncation::prepare(TableId table) {
+  shard_->must_be_home();
+  MUST(!lock_);
+  const StoreRef store = shard_->find(table);
+  if (store) co_await shard_->wait_until_open(store);
+  if (store && !store->dropped && !shard_->stopping) {
+    lock_ = TableLock(*shard_, store, TableLock::Mode::closing);
+    co_await lock_.wait_and_take();
+  }
+  if (!store || store->dropped) co_return fail(Errc::not_found, "the table to truncate no longer exists");
+  if (shard_->stopping) co_return fail(Errc::cancelled, "the node is shutting down");
+
+  // What is visible now goes. A write that is still on its way to the commit log lands after the truncation.
+  flusher_->freeze(*store);
+  memtables_ = store->frozen.size();
+  flushed_through_ = std::max(store->flushed_through, store->flushed_before);
+  // All memtables count, because the last one may hold only writes that are not logged.
+  for (const auto& memtable : store->frozen) flushed_through_ = std::max(flushed_through_, memtable->log_through());
+  log_end_ = shard_->log->end();
+  edit_.removed = store->file_ids();
+  edit_.outlives = true;
+  if (flushed_through_ != LogPosition{})
+    edit_.flushed.push_back(
+        {table, shard_->id.raw, shard_->shard_count, flushed_through_.segment.raw, flushed_through_.offset});
+  edit_.flushed.push_back(truncation_note(table, shard_->id, log_end_));
+  // Replay skips the truncated writes, so it could not recreate their rows in the change log.
+  if (store->change_log) CO_TRY_STATUS(co_await flusher_->wait_until_flushed(store->change_log));
+  co_return Status{};
+}
+
+void Truncation::publish(const std::vector<std::shared_ptr<SstableReader>>& replacements) {
+  shard_->must_be_home();
+  MUST(static_cast<bool>(lock_));
+  TableStore& store = *lock_.store();
+  store.truncated_through = log_end_;
+  store.flushed_through = store.kept_through = flushed_through_;
+  flusher_->discard(store, memtables_);
+  if (const auto index_file = std::exchange(store.flush.written, {}).index_file)
+    store.index_files.unused.push_back(index_file->id());
+  store.replace_files(edit_.removed, replacements);
+  store.rows->clear();
+  throttle_->files_changed(store, replacements.empty() ? FileChange::compacted : FileChange::imported);
+  if (!replacements.empty()) shard_->request_compaction(store);
+}
+
+// TRUNCATE waits for the unlinks, because a rebuild after the loss of metadata.db would take remaining files for live data. If an
+// unlink fails, metadata.db and schema.log still list the file as dead.
+Task<Status> Truncation::unlink_files() const {
+  shard_->must_be_home();
+  const TableId table = lock_.store()->table->id;
+  co_await files_->unlink(table, edit_.removed);
+  if (shard_->options.keeper == nullptr) co_return Status{};
+  FlushedThrough note = truncation_note(table, shard_->id, log_end_);
+  note.shard_count = shard_->shard_count;
+  co_return co_await shard_->options.keeper->truncated(note);
+}
+
+}  // namespace ringlet
