@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # sbom.sh PRESET: writes build/PRESET/ringlet.cdx.json, the CycloneDX list of everything that is in build/PRESET/ringlet but is not ours:
-# archives that the linker took something of, libraries of headers that a file of it includes, fonts of the console. Versions and hashes
+# archives that the linker took something of, libraries of headers that a file of it includes, embedded data, fonts of the console. Versions and hashes
 # are those of the packages in sysroot.lock, licences those of packages/components.txt. No times, no chance: the same binary, the
 # same bytes. Fails where the linker used an archive that components.txt does not know.
 set -euo pipefail
@@ -32,13 +32,15 @@ component() {
 
 archives=$(linked_archives)
 headers=$(included_headers)
+inputs=$(ninja -C "$out" -t inputs ringlet)
 components=() known=
-while IFS='|' read -r package name licence of_archives of_headers; do
+while IFS='|' read -r package name licence of_archives of_headers of_generated; do
   read -r package <<<"$package"; read -r name <<<"$name"; read -r licence <<<"$licence"
   used=
   for archive in $of_archives; do grep -qxF "$archive" <<<"$archives" && used+="${used:+ }$archive"; done
   known+=" $of_archives"
-  [ -n "$used" ] || { [ -n "${of_headers// /}" ] && grep -qF "${of_headers// /}" <<<"$headers"; } || continue
+  [ -n "$used" ] || { [ -n "${of_headers// /}" ] && grep -qF "${of_headers// /}" <<<"$headers"; } ||
+    { [ -n "${of_generated// /}" ] && grep -qF "${of_generated// /}" <<<"$inputs"; } || continue
   read -r file sha256 < <(awk -v a="$arch" -v p="$package" '$1 == a && $2 == p {print $3, $4}' "$root/toolchains/sysroot.lock")
   version=${file#"${package}"_} version=${version%_*}
   components+=("$(component "$name" "${version//%3a/:}" "$licence" "$sha256" "pkg:deb/debian/$package@${version//+/%2B}?arch=$arch" "$used")")

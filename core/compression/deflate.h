@@ -1,8 +1,4 @@
-// Deflate (RFC 1951), read, in its two envelopes.
-//
-//   zlib    u8 method 8, u8 flags | blocks | big-endian u32 Adler-32                                              (RFC 1950)
-//   gzip    1f 8b 08, u8 flags, 6 bytes, what the flags announce | blocks | u32 CRC-32, u32 bytes; and perhaps again    (RFC 1952)
-//   block   1 bit: the last one; 2 bits: stored, with the fixed codes, or with codes of its own; then literals and copies, Huffman coded
+// Decodes Deflate (RFC 1951) in a zlib stream (RFC 1950), or in one or more gzip members (RFC 1952).
 #pragma once
 
 #include "core/base/bytes.h"

@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "core/data/time_zone.h"
+
 namespace ringlet {
 namespace {
 
@@ -71,17 +73,17 @@ std::optional<int64_t> take_days(Scanner& in) {
   return days_from_civil(year, static_cast<unsigned>(month), static_cast<unsigned>(day));
 }
 
-std::optional<int64_t> take_zone_minutes(Scanner& in, int64_t local_ms) {
+std::optional<int64_t> take_zone_seconds(Scanner& in, int64_t local_ms) {
   if (in.done() || in.rest == "Z" || in.rest == "z") return in.rest = {}, 0;
   if (in.take(' ') && !in.done() && in.rest[0] != '+' && in.rest[0] != '-')
-    return zone_minutes(std::exchange(in.rest, {}), local_ms);
+    return zone_offset_seconds(std::exchange(in.rest, {}), local_ms / 1000 - (local_ms % 1000 < 0 ? 1 : 0));
   const int sign = in.take('-') ? -1 : in.take('+') ? 1 : 0;
   int64_t hours = 0, minutes = 0;
   if (sign == 0 || !in.digits(2, 2, hours)) return std::nullopt;
   in.take(':');
   if (!in.done() && !in.digits(2, 2, minutes)) return std::nullopt;
   if (hours > 18 || minutes > 59) return std::nullopt;
-  return sign * (hours * 60 + minutes);
+  return sign * (hours * 60 + minutes) * 60;
 }
 
 const char* sign_of_year(int64_t year) { return year < 0 ? "-" : year > 9999 ? "+" : ""; }
@@ -127,9 +129,9 @@ std::optional<int64_t> parse_timestamp_ms(std::string_view text) {
     ms = ((hours * 60 + minutes) * 60 + seconds) * 1000 + fraction;
   }
   const int64_t local_ms = *days * kDayMs + ms;
-  const auto zone = take_zone_minutes(in, local_ms);
+  const auto zone = take_zone_seconds(in, local_ms);
   if (!zone || !in.done()) return std::nullopt;
-  return local_ms - *zone * 60000;
+  return local_ms - *zone * 1000;
 }
 
 std::optional<uint32_t> parse_date(std::string_view text) {

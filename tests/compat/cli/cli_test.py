@@ -21,6 +21,7 @@ import session_test  # noqa: E402, F401
 import snapshots_test  # noqa: E402, F401
 import uplink_test  # noqa: E402, F401
 import words_test  # noqa: E402, F401
+import zones_test  # noqa: E402, F401
 from suite import BINARY, HOST, HTTP_PORT, PORT, Folder, Node, done, flipped, free_port, refused, ringlet, run_all, test  # noqa: E402
 
 CQL = ["--host", HOST, "--port", PORT]

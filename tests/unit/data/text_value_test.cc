@@ -49,9 +49,15 @@ TEST_SUITE("text_value") {
     CHECK_EQ(timestamp("2024-10-27 02:30 CET"), "2024-10-27 00:30:00.000Z");
     CHECK_EQ(timestamp("2024-10-27 03:00 CET"), "2024-10-27 02:00:00.000Z");
     CHECK_EQ(timestamp("2024-11-03 01:30 US/Eastern"), "2024-11-03 05:30:00.000Z");
-    // Unknown names, and years in which the zone had other rules.
     CHECK_EQ(timestamp("2024-01-02 03:04 Nope/Zone"), "refused");
-    CHECK_EQ(timestamp("1975-07-02 03:04 Europe/Rome"), "refused");
+  }
+  TEST_CASE("a zone has the rules of its time, in the past and in the future") {
+    CHECK_EQ(timestamp("1975-07-02 03:04 Europe/Rome"), "1975-07-02 01:04:00.000Z");
+    CHECK_EQ(timestamp("1975-05-02 03:04 Europe/Rome"), "1975-05-02 02:04:00.000Z");
+    CHECK_EQ(timestamp("1971-01-01 00:00 Africa/Monrovia"), "1971-01-01 00:44:30.000Z");
+    CHECK_EQ(timestamp("2400-01-02 12:00 Australia/Sydney"), "2400-01-02 01:00:00.000Z");
+    CHECK_EQ(timestamp("2024-07-02 12:00 Pacific/Auckland"), "2024-07-02 00:00:00.000Z");
+    CHECK_EQ(timestamp("2024-07-02 12:00 EST"), "2024-07-02 16:00:00.000Z");
   }
   TEST_CASE("every day of eight centuries survives text") {
     for (int64_t day = -150000; day < 150000; ++day) {
