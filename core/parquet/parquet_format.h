@@ -33,7 +33,16 @@ enum class ParquetType : uint8_t {
 enum class ParquetMeaning : uint8_t { none, text, date, timestamp_ms, int8, int16 };
 // Written are none and lz4_raw.
 enum class ParquetCodec : uint8_t { none = 0, snappy = 1, gzip = 2, zstd = 6, lz4_raw = 7 };
-enum class ParquetEncoding : uint8_t { plain = 0, old_dictionary = 2, levels = 3, dictionary = 8 };
+enum class ParquetEncoding : uint8_t {
+  plain = 0,
+  old_dictionary = 2,
+  levels = 3,
+  delta_binary_packed = 5,  // the DELTA encodings and byte_stream_split are read only
+  delta_length_byte_array = 6,
+  delta_byte_array = 7,
+  dictionary = 8,
+  byte_stream_split = 9
+};
 
 struct ParquetValue {
   ParquetType type = ParquetType::byte_array;

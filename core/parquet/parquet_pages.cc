@@ -108,22 +108,37 @@ Status ParquetPages::advance() {
   if (repetitions_.bad() || definitions_.bad()) return wrong("a page's levels are truncated");
   value_ = {};
   if (definition_ != leaf_.definition_max) return {};
-  if (values_ == Values::plain) {
-    TRY(value_, next_plain(plain_));
-    return {};
-  }
-  const uint32_t index = indexes_.next();
-  if (indexes_.bad() || index >= words_.size()) return wrong("a page's values are truncated");
-  value_ = words_[index];
+  TRY(value_, next_value());
   return {};
 }
 
+Result<BytesView> ParquetPages::next_value() {
+  if (values_ == Values::plain) return next_plain(plain_);
+  if (values_ == Values::deltas) {
+    const std::optional<uint64_t> number = deltas_.next();
+    if (!number) return wrong("a page's delta-encoded numbers are malformed");
+    decoded_.clear();
+    ByteWriter(decoded_).little(*number);
+    return BytesView(decoded_).substr(0, fixed_value_bytes());
+  }
+  if (values_ == Values::strings) {
+    const std::optional<BytesView> value = strings_.next();
+    if (!value || (leaf_.type == ParquetType::fixed_bytes && value->size() != leaf_.value_bytes))
+      return wrong("a page's delta-encoded strings are malformed");
+    return *value;
+  }
+  const uint32_t index = indexes_.next();
+  if (indexes_.bad() || index >= words_.size()) return wrong("a page's values are truncated");
+  return words_[index];
+}
+
+size_t ParquetPages::fixed_value_bytes() const {
+  constexpr size_t kBytes[] = {0, 4, 8, 12, 4, 8, 0};  // by type
+  return leaf_.type == ParquetType::fixed_bytes ? leaf_.value_bytes : kBytes[static_cast<size_t>(leaf_.type)];
+}
+
 Result<BytesView> ParquetPages::next_plain(ByteReader& in) const {
-  constexpr size_t kBytes[] = {0, 4, 8, 12, 4, 8};  // by type
-  const auto type = static_cast<size_t>(leaf_.type);
-  const size_t bytes = type < std::size(kBytes)                 ? kBytes[type]
-                       : leaf_.type == ParquetType::fixed_bytes ? leaf_.value_bytes
-                                                                : in.little<uint32_t>();
+  const size_t bytes = leaf_.type == ParquetType::byte_array ? in.little<uint32_t>() : fixed_value_bytes();
   const BytesView value = in.bytes(bytes);
   if (in.bad()) return wrong("a value is truncated");
   return value;
@@ -255,8 +270,23 @@ Status ParquetPages::unpack(Bytes& stored, size_t bytes, Bytes& out) const {
   return whole && out.size() == bytes ? Status{} : wrong("a page cannot be decompressed");
 }
 
+// BYTE_STREAM_SPLIT has the first byte of every value, then the second byte of every value, and so on.
+Status ParquetPages::join_byte_streams(BytesView streams) {
+  const size_t width = fixed_value_bytes(), count = streams.size() / width;
+  if (streams.size() % width != 0) return wrong("a page's byte streams differ in length");
+  resize_for_overwrite(decoded_, streams.size());
+  for (size_t value = 0; value < count; ++value)
+    for (size_t byte = 0; byte < width; ++byte) decoded_[value * width + byte] = streams[byte * count + value];
+  values_ = Values::plain;
+  plain_ = ByteReader(decoded_);
+  return {};
+}
+
 Status ParquetPages::begin_values(BytesView values, ParquetEncoding encoding) {
   const bool is_flag = leaf_.type == ParquetType::boolean;
+  const bool is_integer = leaf_.type == ParquetType::int32 || leaf_.type == ParquetType::int64;
+  const bool is_string = leaf_.type == ParquetType::byte_array || leaf_.type == ParquetType::fixed_bytes;
+  const bool has_prefixes = encoding == ParquetEncoding::delta_byte_array;
   ByteReader in(values);
   values_ = Values::words;
   if (is_flag) words_ = {kFlags.substr(0, 1), kFlags.substr(1)};
@@ -276,6 +306,14 @@ Status ParquetPages::begin_values(BytesView values, ParquetEncoding encoding) {
     const uint32_t bits = values.empty() ? 0 : in.u8();  // empty: all are null
     if (bits > kIndexBitsMax) return wrong("dictionary indexes are too wide");
     indexes_.begin(in.rest(), bits);
+  } else if (encoding == ParquetEncoding::delta_binary_packed && is_integer) {
+    values_ = Values::deltas;
+    deltas_ = ParquetDeltas(values);
+  } else if ((encoding == ParquetEncoding::delta_length_byte_array || has_prefixes) && is_string) {
+    values_ = Values::strings;
+    strings_ = ParquetDeltaStrings(values, has_prefixes);
+  } else if (encoding == ParquetEncoding::byte_stream_split && fixed_value_bytes() > 0) {
+    return join_byte_streams(values);
   } else {
     return foreign("values in encoding " + std::to_string(static_cast<int>(encoding)));
   }

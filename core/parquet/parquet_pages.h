@@ -1,8 +1,9 @@
 // ParquetPages: one column of a row group, entry by entry: an entry is a value, or says that there is none. Holds a page and the column's
 // dictionary.
 //
-// It reads what most programs write: pages of both versions; values as they are or by a dictionary; bare, or packed with Snappy, gzip,
-// Zstandard or LZ4. What else there is, is refused with the way to convert it. parquet_format.h has the bytes; of version 2 levels lie in front, never packed.
+// It reads what most programs write: pages of both versions; values as they are, by a dictionary, as deltas (parquet_encodings.h) or split
+// into byte streams; bare, or packed with Snappy, gzip, Zstandard or LZ4. What else there is, is refused with the way to convert it.
+// parquet_format.h has the bytes; of version 2 levels lie in front, never packed.
 #pragma once
 
 #include <memory>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "core/env/disk.h"
+#include "core/parquet/parquet_encodings.h"
 #include "core/parquet/parquet_format.h"
 
 namespace ringlet {
@@ -62,6 +64,9 @@ class ParquetPages {
   Status load_page();
   Status unpack(Bytes& stored, size_t bytes, Bytes& out) const;  // takes `stored`
   Status begin_values(BytesView values, ParquetEncoding encoding);
+  Status join_byte_streams(BytesView streams);
+  size_t fixed_value_bytes() const;  // 0 for a type without a fixed width
+  Result<BytesView> next_value();
   Result<BytesView> next_plain(ByteReader& in) const;
   std::unexpected<Error> wrong(const std::string& what) const;
   std::unexpected<Error> foreign(const std::string& what) const;
@@ -75,7 +80,10 @@ class ParquetPages {
   std::vector<BytesView> words_;  // of the dictionary; of a boolean false and true
   ParquetRuns repetitions_, definitions_, indexes_;
   ByteReader plain_{{}};
-  enum class Values : uint8_t { plain, words } values_ = Values::plain;
+  ParquetDeltas deltas_;
+  ParquetDeltaStrings strings_;
+  Bytes decoded_;  // the current delta value, or a page of byte streams as PLAIN has it
+  enum class Values : uint8_t { plain, words, deltas, strings } values_ = Values::plain;
   uint32_t repetition_ = 0, definition_ = 0;
   BytesView value_;
   bool ended_ = true;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <limits>
 
 #include "core/data/json_value.h"
 #include "core/data/text_value.h"
@@ -29,7 +30,8 @@ enum Meaning : int64_t {  // of the union LogicalType
   timestamp = 8,
   integer = 10,
   json = 12,
-  uuid = 14
+  uuid = 14,
+  float16 = 15
 };
 
 struct Element {  // of the schema, which is a tree in preorder
@@ -128,6 +130,14 @@ ParquetChunk read_chunk(ThriftReader& in) {
   return chunk;
 }
 
+// IEEE 754 binary16: a sign, 5 bits of exponent and 10 of fraction.
+double from_half(uint16_t bits) {
+  const int exponent = bits >> 10 & 0x1F, fraction = bits & 0x3FF;
+  double magnitude = exponent == 0 ? std::ldexp(fraction, -24) : std::ldexp(0x400 + fraction, exponent - 25);
+  if (exponent == 0x1F) magnitude = fraction == 0 ? HUGE_VAL : std::numeric_limits<double>::quiet_NaN();
+  return (bits & 0x8000) != 0 ? -magnitude : magnitude;
+}
+
 bool is_text(const Type& type) { return type.kind == TypeKind::text || type.kind == TypeKind::ascii; }
 
 }  // namespace
@@ -219,6 +229,8 @@ class ParquetReader::Schema {
       leaf.kind = TypeKind::timestamp;
     } else if (element.meaning == uuid) {
       leaf.kind = TypeKind::uuid;
+    } else if (element.meaning == float16 && leaf.stored.type == ParquetType::fixed_bytes && element.value_bytes == 2) {
+      leaf.kind = TypeKind::double_;
     } else if (leaf.kind == TypeKind::int_ && leaf.is_unsigned) {
       leaf.kind = TypeKind::bigint;
     }
@@ -372,6 +384,11 @@ Result<std::optional<Bytes>> ParquetReader::value(size_t number, const Type& typ
   return normalize(type, join_elements(type, std::vector<std::optional<BytesView>>(parts.begin(), parts.end())));
 }
 
+bool ParquetReader::holds_text(size_t wanted) const {
+  const Field& field = fields_[wanted_[wanted].field];
+  return field.shape == ParquetField::Shape::one && leaves_[field.first_leaf].kind == TypeKind::text;
+}
+
 // As CQL has a value of the leaf's own kind.
 Result<Bytes> ParquetReader::convert(const Leaf& leaf, BytesView value) {
   const ParquetType stored = leaf.stored.type;
@@ -396,7 +413,9 @@ Result<Bytes> ParquetReader::convert(const Leaf& leaf, BytesView value) {
       out.big(load_little<uint32_t>(value.data()));
       return bytes;
     case TypeKind::double_:
-      out.big(load_little<uint64_t>(value.data()));
+      out.big(stored == ParquetType::fixed_bytes
+                  ? std::bit_cast<uint64_t>(from_half(load_little<uint16_t>(value.data())))
+                  : load_little<uint64_t>(value.data()));
       return bytes;
     case TypeKind::date:
       out.big(static_cast<uint32_t>(number) + (uint32_t{1} << 31));
@@ -432,10 +451,14 @@ static std::string text_for(TypeKind wanted, TypeKind stored, BytesView value) {
     return shown.substr(0, shown.find_first_of(" T"));
   const bool wants_integer =
       wanted == tinyint || wanted == smallint || wanted == int_ || wanted == bigint || wanted == varint;
-  if (stored != double_ || !wants_integer) return shown;
-  const auto number = std::bit_cast<double>(load_big<uint64_t>(value.data()));
-  return std::abs(number) < 0x1p53 && number == std::trunc(number) ? std::to_string(static_cast<int64_t>(number))
-                                                                   : shown;
+  if (!wants_integer) return shown;
+  if (stored == decimal && shown.contains('.') && shown.find_first_not_of('0', shown.find('.') + 1) == shown.npos)
+    return shown.substr(0, shown.find('.'));
+  if (stored != double_ && stored != float_) return shown;
+  const double number = stored == float_ ? std::bit_cast<float>(load_big<uint32_t>(value.data()))
+                                         : std::bit_cast<double>(load_big<uint64_t>(value.data()));
+  const bool is_exact = std::abs(number) < (stored == float_ ? 0x1p24 : 0x1p53) && number == std::trunc(number);
+  return is_exact ? std::to_string(static_cast<int64_t>(number)) : shown;
 }
 
 Result<std::optional<Bytes>> ParquetReader::as_type(const Leaf& leaf, Bytes value, const Type& type) {

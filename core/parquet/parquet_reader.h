@@ -28,6 +28,7 @@ class ParquetReader {
   Result<bool> next();  // to the next row; false: there is none
   // Of the n-th wanted field, as a value of that type; nullopt: null. Errc::invalid: it is none.
   Result<std::optional<Bytes>> value(size_t wanted, const Type& type) const;
+  bool holds_text(size_t wanted) const;  // the field is a single text, not a number or a list
 
  private:
   struct Leaf {

@@ -1,8 +1,11 @@
 """Snapshots as Parquet and JSON lines, read by the programs that they are for. One node of the test's own writes them."""
 
 import datetime
+import decimal
 import json
 import pathlib
+import random
+import struct
 import sys
 
 import duckdb
@@ -203,6 +206,66 @@ def frames_as_data_sets():
         done(ringlet("dataset", "load", "k.frame", folder / "exact", "--switch", "--http-port", node.http_port))
         found = done(ringlet("cql", "127.0.0.1", node.port, "--json", "-e", "SELECT n, day FROM k.frame WHERE id IN (1, 2)")).rows()
         assert found == [{"n": -3 * 10 ** 12, "day": "1969-12-31"}, {"n": None, "day": None}], found
+
+
+def checksum_of_data_set(folder, name):
+    """Equal rows give equal checksums."""
+    return json.loads(done(ringlet("dataset", "build", "k.t", "--schema", folder / "t.cql", "--from", folder / name, "--out", folder / f"{name}.set",
+                                   "--json")).out)["sha256"]
+
+
+def encodings_in(path):
+    group = parquet.read_metadata(path).row_group(0)
+    return {encoding for column in range(group.num_columns) for encoding in group.column(column).encodings}
+
+
+@test
+def delta_and_split_encodings():
+    """Files of pyarrow and DuckDB in the DELTA and BYTE_STREAM_SPLIT encodings give the same rows as PLAIN ones."""
+    dice, count = random.Random(7), 700
+
+    def column(kind, make):
+        return pyarrow.array([None if dice.random() < 0.1 else make() for _ in range(count)], kind)
+
+    table = pyarrow.table({
+        "id": pyarrow.array(range(count), pyarrow.int32()),
+        "small": column(pyarrow.int32(), lambda: dice.choice([-2 ** 31, 2 ** 31 - 1, dice.randrange(-2 ** 31, 2 ** 31)])),
+        "big": column(pyarrow.int64(), lambda: dice.choice([-2 ** 63, 2 ** 63 - 1, dice.getrandbits(dice.randrange(1, 63))])),
+        "none": column(pyarrow.int64(), lambda: None),
+        "many": column(pyarrow.list_(pyarrow.int64()), lambda: [dice.getrandbits(20) for _ in range(dice.randrange(4))]),
+        "word": column(pyarrow.string(), lambda: dice.choice(["", "sensor/", "sensor/größe"]) + str(dice.random())[2:dice.randrange(2, 20)]),
+        "price": column(pyarrow.decimal128(20, 2), lambda: decimal.Decimal(dice.randrange(-10 ** 19, 10 ** 19)) / 100),
+        "f": column(pyarrow.float32(), dice.random), "d": column(pyarrow.float64(), dice.random)})
+    integers = ("id", "small", "big", "none", "many.list.element")
+    choices = {"delta": dict.fromkeys(integers, "DELTA_BINARY_PACKED") | dict.fromkeys(("word", "price"), "DELTA_BYTE_ARRAY"),
+               "split": dict.fromkeys((*integers, "price", "f", "d"), "BYTE_STREAM_SPLIT") | {"word": "DELTA_LENGTH_BYTE_ARRAY"}}
+    with Folder() as folder:
+        (folder / "t.cql").write_text("CREATE TABLE k.t (id int PRIMARY KEY, small int, big bigint, none bigint, many list<bigint>, word text, "
+                                      "price decimal, f float, d double)")
+        parquet.write_table(table, folder / "plain", use_dictionary=False, compression="none")
+        plain = checksum_of_data_set(folder, "plain")
+        for name, encodings in choices.items():
+            for version, codec, page_rows in (("1.0", "gzip", 1), ("2.0", "zstd", 300), ("2.0", "snappy", count)):
+                file = f"{name}-{codec}"
+                parquet.write_table(table, folder / file, use_dictionary=False, column_encoding=encodings, data_page_version=version,
+                                    compression=codec, data_page_size=1, write_batch_size=page_rows)
+                assert encodings_in(folder / file) >= set(encodings.values()), file
+                assert checksum_of_data_set(folder, file) == plain, file
+        duckdb.sql(f"COPY (FROM read_parquet('{folder}/plain')) TO '{folder}/duck' (FORMAT parquet, PARQUET_VERSION v2)")
+        assert encodings_in(folder / "duck") >= {"DELTA_BINARY_PACKED", "DELTA_LENGTH_BYTE_ARRAY", "BYTE_STREAM_SPLIT"}, encodings_in(folder / "duck")
+        assert checksum_of_data_set(folder, "duck") == plain
+
+
+@test
+def half_floats():
+    """Numbers of 16 bits are read exactly, including subnormal and infinite ones."""
+    numbers = [-2.0, 0.0999755859375, 2.0 ** -24, 65504.0, float("inf")]
+    halves = pyarrow.Array.from_buffers(pyarrow.float16(), len(numbers), [None, pyarrow.py_buffer(struct.pack(f"<{len(numbers)}e", *numbers))])
+    with Folder() as folder:
+        (folder / "t.cql").write_text("CREATE TABLE k.t (id int PRIMARY KEY, d double)")
+        for name, values in (("half", halves), ("double", numbers)):
+            parquet.write_table(pyarrow.table({"id": range(len(numbers)), "d": values}), folder / name)
+        assert checksum_of_data_set(folder, "half") == checksum_of_data_set(folder, "double")
 
 
 run_all()
