@@ -123,6 +123,8 @@ class SstableImport {
     Table like;
     like.keyspace = name->keyspace;
     like.name = name->table;
+    TRY(const TableFacts facts, facts_of(client_, *name));
+    like.is_compact = facts.is_dense;
     for (const TargetColumn& column : columns) {
       if (column.kind == "partition_key") like.partition_key.push_back({.name = column.name});
       if (column.kind == "clustering") like.clustering.push_back({.name = column.name});

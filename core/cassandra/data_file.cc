@@ -55,10 +55,11 @@ Result<std::unique_ptr<DataFile>> DataFile::open(Disk& disk, const FileName& nam
   }
   data->left_bytes_ = data->file_bytes_;
   TRY(data->checksums_, read_if_there(disk, name.stem + "CRC.db"));
-  const size_t pieces = (data->file_bytes_ + kPlainPieceBytes - 1) / kPlainPieceBytes;
+  data->chunk_bytes_ = kPlainPieceBytes;
   if (data->checksums_.empty()) return data;
-  if (data->checksums_.size() < kCrcBytes * (pieces + 1) ||
-      load_big<uint32_t>(data->checksums_.data()) != kPlainPieceBytes)
+  data->chunk_bytes_ = ByteReader(data->checksums_).big<uint32_t>();
+  if (data->chunk_bytes_ == 0 || data->chunk_bytes_ > kChunkBytesMax ||
+      data->checksums_.size() / kCrcBytes - 1 < (data->file_bytes_ + data->chunk_bytes_ - 1) / data->chunk_bytes_)
     return data->damaged("CRC.db does not match it");
   data->checksums_.erase(0, kCrcBytes);
   return data;
@@ -113,10 +114,11 @@ Status DataFile::read_at(uint64_t offset, size_t bytes) {
 }
 
 Result<bool> DataFile::next_plain(Bytes& out) {
-  const size_t bytes = std::min<uint64_t>(kPlainPieceBytes, left_bytes_);
-  TRY_STATUS(read_at(piece_ * kPlainPieceBytes, bytes));
+  const size_t bytes = std::min<uint64_t>(chunk_bytes_, left_bytes_);
+  const uint64_t begin = uint64_t{piece_} * chunk_bytes_;
+  TRY_STATUS(read_at(begin, bytes));
   if (!checksums_.empty() && load_big<uint32_t>(checksums_.data() + piece_ * kCrcBytes) != crc32_of(stored_))
-    return damaged("the 64 KiB at byte " + std::to_string(piece_ * kPlainPieceBytes) + " fail their checksum");
+    return damaged("the chunk at byte " + std::to_string(begin) + " fails its checksum");
   out += stored_;
   ++piece_;
   left_bytes_ -= bytes;

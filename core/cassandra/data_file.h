@@ -7,7 +7,7 @@
 // Data.db is then chunks, each followed by a u32 CRC of what is stored. LZ4: i32 little-endian bytes before compression, one block.
 // Snappy: a block. Deflate: a stream of zlib. Zstd: a frame. ScyllaDB's LZ4WithDicts and ZstdWithDicts are LZ4 and Zstd with a dictionary,
 // which lies in the options .dictionary.00000000, .dictionary.00000001 and so on, once ScyllaDB has made one.
-// CRC.db, without compression: i32 65536, then a u32 CRC of each 64 KiB.
+// CRC.db, without compression: i32 chunk bytes (64 KiB, but ScyllaDB also has other sizes), then a u32 CRC of each chunk.
 #pragma once
 
 #include <memory>

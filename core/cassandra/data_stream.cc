@@ -10,6 +10,7 @@
 #include "core/cql/expr/multi_cell.h"
 #include "core/data/counter.h"
 #include "core/data/keys.h"
+#include "core/data/row_position.h"
 #include "core/data/value.h"
 #include "core/env/read_file.h"
 
@@ -23,12 +24,13 @@ constexpr size_t kShardBytes = 32;  // of a counter
 struct FileColumn {
   ColumnId id;
   TypeRef type;
+  bool is_placeholder = false;  // is_row_placeholder()
 };
 
 struct Head {  // of a row or marker
   uint8_t flags = 0, extended = 0;
   BoundKind kind = BoundKind::row;
-  std::vector<Bytes> clustering;
+  std::vector<Bytes> clustering;  // without the nulls at its end
   uint64_t size = 0;
   bool makes_sense = true;
 };
@@ -61,6 +63,10 @@ class DataStream final : public FragmentStream {
   Status find_columns(const std::vector<HeaderColumn>& columns, const std::vector<Column>& known,
                       std::vector<FileColumn>& found) const {
     for (const HeaderColumn& column : columns) {
+      if (is_row_placeholder(column, *table_)) {
+        found.push_back({ColumnId{}, column.type, true});
+        continue;
+      }
       const auto at = std::ranges::find(known, column.name, &Column::name);
       if (at == known.end() || (!found.empty() && at->id <= found.back().id) || at->type->kind != column.type->kind ||
           at->type->is_multi_cell() != column.type->is_multi_cell())
@@ -229,9 +235,12 @@ class DataStream final : public FragmentStream {
       if (i % 32 == 0) kinds = in.unsigned_vint();
       const auto kind = (kinds >> (2 * (i % 32))) & 3;
       const Type& type = *header_.clustering[i].type;
+      if ((kind & 2) != 0) {  // a row of a table with COMPACT STORAGE may lack its last clustering values
+        head.makes_sense &= in.bad() || (i > 0 && (head.flags & row_flag::marker) == 0);
+        continue;
+      }
       head.clustering.emplace_back(kind != 0 ? BytesView() : read_value(type, false, in));
-      // Nulls are in compact tables alone; such rows are not read.
-      head.makes_sense &= in.bad() || ((kind & 2) == 0 && validate(type, head.clustering.back()));
+      head.makes_sense &= in.bad() || (head.clustering.size() == i + 1 && validate(type, head.clustering.back()));
     }
     head.size = in.unsigned_vint();
     return head;
@@ -249,6 +258,15 @@ class DataStream final : public FragmentStream {
     if (place <= last_place_) return damaged("rows are not in order");
     last_place_ = std::move(place);
     return {};
+  }
+
+  Status stand_at_row(const std::vector<BytesView>& clustering) {
+    if (clustering.size() < table_->clustering.size() && !table_->is_compact)
+      return fail(Errc::invalid, data_.path() + " has a row without all of its clustering columns: create the table " +
+                                     "WITH COMPACT STORAGE, as it is in the source cluster");
+    Bytes position = make_position(*table_, clustering);
+    end_row_position(*table_, clustering.size(), position);
+    return stand_at(std::move(position), '\1');
   }
 
   Bytes position_of_marker(const Head& head) const {
@@ -286,15 +304,15 @@ class DataStream final : public FragmentStream {
   Result<bool> read_row(const Head& head, bool is_static, ByteReader& in, Fragment& out) {
     const std::vector<FileColumn>& columns = is_static ? statics_ : regulars_;
     const std::vector<BytesView> clustering(head.clustering.begin(), head.clustering.end());
-    if (!is_static) TRY_STATUS(stand_at(make_position(*table_, clustering), '\1'));
+    if (!is_static) TRY_STATUS(stand_at_row(clustering));
     liveness_ = {};
-    Deletion row_deletion;
+    row_deletion_ = {};
     if (head.flags & row_flag::timestamp) liveness_.at = timestamp(in);
     if (head.flags & row_flag::ttl) {
       liveness_.ttl = ttl(in);
       liveness_.expires = local(in);
     }
-    if (head.flags & row_flag::deletion) row_deletion = deletion(in);
+    if (head.flags & row_flag::deletion) row_deletion_ = deletion(in);
     const std::vector<bool> present = read_subset(head.flags, columns.size(), in);
     cells_.clear();
     paths_.clear();
@@ -306,7 +324,7 @@ class DataStream final : public FragmentStream {
     row_.clear();
     RowBuilder row(row_);
     row.liveness(liveness_);
-    row.deletion(row_deletion);
+    row.deletion(row_deletion_);
     row.clustering_as_written(is_static ? Bytes{} : clustering_as_written(*table_, clustering));
     for (const ComplexDeletion& each : complex_) row.complex_deletion(each.column, each.deletion);
     for (const CellView& cell : cells_) row.cell(cell);
@@ -360,8 +378,23 @@ class DataStream final : public FragmentStream {
     if ((flags & cell_flag::empty) == 0) cell.value = read_value(*column.type, has_path, in);
     if (in.bad() || cell.at == kNoTimestamp || (cell.kind == CellKind::tombstone && !cell.value.empty())) return false;
     if (column.type->kind == TypeKind::counter && cell.kind == CellKind::live && !read_counter(cell)) return false;
-    cells_.push_back(cell);
+    if (column.is_placeholder)
+      take_as_row_marker(cell);
+    else
+      cells_.push_back(cell);
     return true;
+  }
+
+  void take_as_row_marker(const CellView& cell) {
+    if (cell.kind == CellKind::tombstone) {
+      if (row_deletion_.none() || row_deletion_.at < cell.at) row_deletion_ = {cell.at, cell.local};
+      return;
+    }
+    liveness_ = {};
+    liveness_.at = cell.at;
+    if (cell.kind != CellKind::expiring) return;
+    liveness_.ttl = cell.ttl;
+    liveness_.expires = cell.local;
   }
 
   // Paths rise within a column.
@@ -406,6 +439,7 @@ class DataStream final : public FragmentStream {
   std::optional<Head> head_ahead_;  // read behind a marker; its body is next
   // Of the row that is read:
   Liveness liveness_;
+  Deletion row_deletion_;
   std::vector<CellView> cells_;
   std::vector<ComplexDeletion> complex_;
   std::deque<cql::CellPath> paths_;  // stay where they are

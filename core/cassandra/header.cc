@@ -18,8 +18,8 @@ std::unexpected<Error> damaged(const std::string& path, const std::string& what)
   return fail(Errc::corrupt, path + " is corrupt: " + what);
 }
 
-// The component of kind 3, without its checksum.
-Result<BytesView> header_component(BytesView file, Era era, const std::string& path) {
+// A component without its checksum; empty if the file has none of this kind.
+Result<BytesView> component_of(int32_t kind, BytesView file, Era era, const std::string& path) {
   const bool has_checksums = era != Era::three;
   ByteReader in(file);
   const auto count = in.big<int32_t>();
@@ -32,17 +32,31 @@ Result<BytesView> header_component(BytesView file, Era era, const std::string& p
   if (in.bad()) return damaged(path, "it is truncated");
   size_t begin = 0, end = file.size();
   for (size_t at = 0; at < list.size(); at += 8)
-    if (load_big<int32_t>(list.data() + at) == kHeaderKind) begin = load_big<uint32_t>(list.data() + at + 4);
+    if (load_big<int32_t>(list.data() + at) == kind) begin = load_big<uint32_t>(list.data() + at + 4);
   for (size_t at = 0; at < list.size(); at += 8)
     if (const auto offset = load_big<uint32_t>(list.data() + at + 4); offset > begin)
       end = std::min<size_t>(end, offset);
-  if (begin == 0 || begin > end || (has_checksums && end - begin < 4)) return damaged(path, "it has no header");
+  if (begin == 0) return BytesView();
+  if (begin > end || (has_checksums && end - begin < 4)) return damaged(path, "it is truncated");
   const BytesView component = file.substr(begin, end - begin);
   if (!has_checksums) return component;
   const BytesView content = component.substr(0, component.size() - 4);
   if (load_big<uint32_t>(component.data() + content.size()) != crc32_of(content))
-    return damaged(path, "its header fails the checksum");
+    return damaged(path, kind == kHeaderKind ? "its header fails the checksum" : "its partitioner fails the checksum");
   return content;
+}
+
+// Files are merged in the order of Murmur3 tokens, so those in another order are rejected before any row is read.
+Status check_partitioner(BytesView validation, const std::string& path) {
+  if (validation.empty()) return {};
+  ByteReader in(validation);
+  const BytesView java_class = in.bytes(in.big<uint16_t>());
+  if (in.bad() || !java_class.ends_with("Partitioner")) return damaged(path, "its partitioner is malformed");
+  const std::string name(java_class.substr(java_class.rfind('.') + 1));
+  if (name == "Murmur3Partitioner") return {};
+  return fail(Errc::invalid, path + " was written with " + name +
+                                 ", but only Murmur3Partitioner is supported. Export the table with cqlsh's COPY TO "
+                                 "and load that file with ringlet import --cqlsh");
 }
 
 class HeaderReader {
@@ -112,8 +126,10 @@ class HeaderReader {
 
 auto file_order(const std::string& name, const TypeRef& type) { return std::tuple(type->is_multi_cell(), name); }
 
-void add_columns(const std::vector<HeaderColumn>& found, ColumnKind kind, std::vector<Column>& columns) {
+void add_columns(const std::vector<HeaderColumn>& found, ColumnKind kind, Table& table) {
+  std::vector<Column>& columns = kind == ColumnKind::static_ ? table.statics : table.regulars;
   for (const HeaderColumn& column : found) {
+    if (is_row_placeholder(column, table)) continue;
     const auto known = std::ranges::find(columns, column.name, &Column::name);
     if (known == columns.end())
       columns.push_back({.name = column.name, .type = column.type, .kind = kind});
@@ -137,6 +153,10 @@ void encode_columns(const std::vector<Column>& columns, ByteWriter& out) {
 
 }  // namespace
 
+bool is_row_placeholder(const HeaderColumn& column, const Table& table) {
+  return table.is_dense() && column.type->is_custom() && column.type->name.ends_with(".EmptyType");
+}
+
 std::vector<const Column*> in_file_order(const std::vector<Column>& columns) {
   std::vector<const Column*> ordered;
   for (const Column& column : columns) ordered.push_back(&column);
@@ -145,7 +165,10 @@ std::vector<const Column*> in_file_order(const std::vector<Column>& columns) {
 }
 
 Result<Header> decode_header(BytesView file, Era era, const std::string& path) {
-  TRY(const BytesView component, header_component(file, era, path));
+  TRY(const BytesView validation, component_of(kValidationKind, file, era, path));
+  TRY_STATUS(check_partitioner(validation, path));
+  TRY(const BytesView component, component_of(kHeaderKind, file, era, path));
+  if (component.empty()) return damaged(path, "it has no header");
   return HeaderReader(component, path).read();
 }
 
@@ -171,6 +194,7 @@ Result<TableRef> table_of(const std::vector<const Header*>& headers, const Table
   table->name = like.name;
   table->partition_key = like.partition_key;
   table->clustering = like.clustering;
+  table->is_compact = like.is_compact;
   for (const Header* header : headers) {
     if (header->partition_key.size() != like.partition_key.size() ||
         header->clustering.size() != like.clustering.size())
@@ -183,8 +207,8 @@ Result<TableRef> table_of(const std::vector<const Header*>& headers, const Table
       table->clustering[i].type = header->clustering[i].type;
       table->clustering[i].descending = header->clustering[i].descending;
     }
-    add_columns(header->statics, ColumnKind::static_, table->statics);
-    add_columns(header->regulars, ColumnKind::regular, table->regulars);
+    add_columns(header->statics, ColumnKind::static_, *table);
+    add_columns(header->regulars, ColumnKind::regular, *table);
   }
   number(table->statics, table->next_column_id);
   number(table->regulars, table->next_column_id);

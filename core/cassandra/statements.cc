@@ -73,12 +73,11 @@ Statements::Statements(TableRef table)
       statics_(by_id(table_->statics)),
       regulars_(by_id(table_->regulars)) {
   for (const Column& column : table_->partition_key) {
-    append(key_names_, quote_if_needed(column.name));
+    append(partition_names_, quote_if_needed(column.name));
     append(where_partition_, quote_if_needed(column.name) + " = ?", " AND ");
   }
   where_row_ = where_partition_;
   for (const Column& column : table_->clustering) {
-    append(key_names_, quote_if_needed(column.name));
     append(where_row_, quote_if_needed(column.name) + " = ?", " AND ");
   }
 }
@@ -170,6 +169,13 @@ Seconds Statements::end_of(uint32_t ttl, Seconds expires, uint32_t boot, Seconds
   return keep_expired_ ? std::max(expires, Seconds{now.raw + 1}) : expires;
 }
 
+std::string Statements::clustering_names(const char* before, const char* after) const {
+  std::string names;
+  for (size_t i = 0; partition_.size() + i < keys_.size(); ++i)
+    names.append(before).append(quote_if_needed(table_->clustering[i].name)).append(after);
+  return names;
+}
+
 Status Statements::add_row(const Fragment& fragment, Seconds now, std::vector<Statement>& out) {
   const bool is_static = fragment.kind == Fragment::Kind::static_row;
   RowReader row(fragment.row);
@@ -179,7 +185,13 @@ Status Statements::add_row(const Fragment& fragment, Seconds now, std::vector<St
     TRY(std::vector<Bytes> clustering, split_position(*table_, fragment.position, row.clustering_as_written()));
     for (Bytes& value : clustering) keys_.emplace_back(std::move(value));
   }
-  if (!row.deletion().none()) delete_where("", where_, row.deletion().at, keys_, out);
+  const bool is_short = !is_static && keys_.size() < partition_.size() + table_->clustering.size();
+  if (is_short) where_ = where_partition_ + clustering_names(" AND ", " = ?");
+  // A DELETE by a short key would also delete the rows whose keys begin with it. Such a row is its one value, if it has any.
+  if (!row.deletion().none() && !is_short) delete_where("", where_, row.deletion().at, keys_, out);
+  if (!row.deletion().none() && is_short && !regulars_.empty())
+    alone_.push_back(
+        {row.deletion().at, kNoExpiry, {{quote_if_needed(regulars_.front()->name) + " = ?", {std::nullopt}}}});
   insert_.reset();
   const Liveness& live = row.liveness();
   if (const Seconds end = end_of(live.ttl, live.expires, live.boot, now); !live.none() && end > now)
@@ -300,7 +312,7 @@ void Statements::finish_row(Seconds now, std::vector<Statement>& out) {
   emptied_.clear();
   if (insert_) {
     Statement statement{{}, keys_};
-    std::string names = key_names_;
+    std::string names = partition_names_ + clustering_names(", ", "");
     for (Assignment& each : insert_->assignments) {
       append(names, each.column);
       statement.values.push_back(std::move(each.values[0]));

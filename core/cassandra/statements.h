@@ -65,6 +65,7 @@ class Statements {
   void delete_range(BytesView from, BytesView to, Timestamp at, std::vector<Statement>& out);
   void delete_all_rows(Timestamp at, std::vector<Statement>& out);
   Status add_row(const Fragment& fragment, Seconds now, std::vector<Statement>& out);
+  std::string clustering_names(const char* before, const char* after) const;  // of the values in keys_
   Seconds end_of(uint32_t ttl, Seconds expires, uint32_t boot, Seconds now) const;
   void add_column(const Column& column, const std::vector<CellView>& cells, const Deletion& deletion, Seconds now);
   void add_elements(const Column& column, const std::vector<CellView>& cells, Seconds now);
@@ -78,7 +79,7 @@ class Statements {
   const TableRef table_;
   const std::string name_;                               // ks.t
   const std::vector<const Column*> statics_, regulars_;  // by id, as cells are
-  std::string where_partition_, where_row_, key_names_;
+  std::string where_partition_, where_row_, partition_names_;
   bool separate_ = false, keep_expired_ = false;
   Values partition_;
   Bytes open_from_;  // of a range deletion

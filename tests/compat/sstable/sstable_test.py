@@ -9,6 +9,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import scylla_files as scylla  # noqa: E402
+import scylla_sets_test  # noqa: E402, F401  its test runs with these
 from suite import HOST, PORT, ROOT, Folder, Node, done, flipped, refused, ringlet, run_all, test  # noqa: E402
 
 CQL = ["--host", HOST, "--port", PORT]
@@ -202,6 +203,48 @@ def scylla_tablets():
         finally:
             resource.setrlimit(resource.RLIMIT_NOFILE, limits)
     assert [row["v"] for row in rows("SELECT v FROM sst_scylla.t")] == list(range(200))
+
+
+@test
+def scylla_checksums_of_small_chunks():
+    """CRC.db may have any chunk size, and a chunk that fails its checksum is still found."""
+    make("sst_scylla", "t (p int, c int, v int, PRIMARY KEY (p, c))")
+    with Folder() as folder:
+        data = scylla.write_sstable(folder, {"v": scylla.INT}, *(scylla.row(c, scylla.int_cell(c)) for c in range(1000)), chunk_bytes=4096)
+        assert imported("sst_scylla.t", folder)["rows"] == 1000
+        flipped(data, 5000, data)
+        refused(ringlet("sstable", "import", folder, "--table", "sst_scylla.t", *CQL), "corrupt", "byte 4096")
+
+
+@test
+def scylla_compact_tables():
+    """Rows of compact tables may lack their last clustering columns or have no value; deleting a short row deletes no longer one."""
+    make("sst_scylla", "short (p int, c int, d int, v int, PRIMARY KEY (p, c, d)) WITH COMPACT STORAGE",
+         "keys (p int, c int, PRIMARY KEY (p, c)) WITH COMPACT STORAGE", "plain (p int, c int, d int, v int, PRIMARY KEY (p, c, d))")
+    cql("USE sst_scylla; INSERT INTO keys (p, c) VALUES (1, 2) USING TIMESTAMP 1; "
+        "INSERT INTO short (p, c, v) VALUES (1, 2, 0) USING TIMESTAMP 1; INSERT INTO short (p, c, d, v) VALUES (1, 2, 3, 4) USING TIMESTAMP 1")
+    with Folder() as folder:
+        scylla.write_sstable(folder, {"v": scylla.INT}, scylla.compact_row([1, None], scylla.timed_cell(scylla.int32(7))),
+                             scylla.compact_row([1, 0], scylla.timed_cell(scylla.int32(8))), scylla.deleted_row([2, None]), clusterings=2)
+        imported("sst_scylla.short", folder)
+        assert [list(row.values()) for row in rows("SELECT c, d, v FROM sst_scylla.short")] == [[1, None, 7], [1, 0, 8], [2, 3, 4]]
+        refused(ringlet("sstable", "import", folder, "--table", "sst_scylla.plain", *CQL), "WITH COMPACT STORAGE")
+        scylla.write_sstable(folder, {"value": scylla.java("Empty")}, scylla.compact_row([1], scylla.timed_cell(b"")),
+                             scylla.compact_row([2], scylla.deleted_cell()))
+        imported("sst_scylla.keys", folder)
+        assert rows("SELECT c FROM sst_scylla.keys") == [{"c": 1}]
+
+
+@test
+def another_partitioner():
+    """A set with a file of another partitioner is rejected before any row is imported, and is not called corrupt."""
+    make("sst_scylla", "t (p int, c int, v int, PRIMARY KEY (p, c))")
+    with Folder() as folder:
+        for generation, partitioner in enumerate(("Murmur3Partitioner", "RandomPartitioner")):
+            scylla.write_sstable(folder, {"v": scylla.INT}, scylla.row(1, scylla.int_cell(1)), generation=generation, partitioner=partitioner)
+        outcome = ringlet("sstable", "import", folder, "--table", "sst_scylla.t", *CQL)
+    refused(outcome, "written with RandomPartitioner", "COPY TO")
+    assert "corrupt" not in outcome.err and rows("SELECT * FROM sst_scylla.t") == [], outcome
 
 
 @test
