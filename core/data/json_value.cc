@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "core/base/must.h"
+#include "core/data/custom_type.h"
 #include "core/data/text_value.h"
 #include "core/data/value.h"
 
@@ -40,7 +41,7 @@ std::string native_json(const Type& type, BytesView bytes) {
     case TypeKind::text:
       return json_quoted(bytes);
     default:
-      return json_quoted(show_text(type.kind, bytes));
+      return json_quoted(show_text(is_lexical_uuid(type) && bytes.size() == 16 ? TypeKind::uuid : type.kind, bytes));
   }
 }
 
@@ -262,6 +263,8 @@ Result<Bytes> bytes_from_json(const Type& type, const JsonValue& value) {
     case TypeKind::user:
       return user_from_json(type, value);
     default:
+      if (value.kind == Kind::string && has_text_form(type) && !value.text.starts_with("0x"))
+        return parse_custom(type, value.text);
       return native_from_json(type.kind, value);
   }
 }

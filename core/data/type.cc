@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/data/custom_type.h"
 #include "core/data/identifier.h"
 
 namespace ringlet {
@@ -196,11 +197,12 @@ std::optional<TypeKind> native_kind(std::string_view cql_name) {
 // --- bytes -------------------------------------------------------------------------------------------------------------
 // Type, version 1: u8 kind; collections: u8 frozen, the parameters; user: u8 frozen, keyspace, name, vint fields x (name,
 // type); tuple: vint fields x type; vector: vint dimension, type; custom: u8 0 instead of its kind, name. Names are sized bytes.
-static constexpr uint8_t kCustom = 0;
+// From format version 2 on, a class-ordered custom type (custom_type.h): u8 64, name.
+static constexpr uint8_t kCustom = 0, kClassOrdered = 64;
 
 void encode_type(const Type& type, ByteWriter& out) {
   if (type.is_custom()) {
-    out.u8(kCustom);
+    out.u8(is_class_ordered(type) ? kClassOrdered : kCustom);
     return out.sized_bytes(type.name);
   }
   out.u8(static_cast<uint8_t>(type.kind));
@@ -220,10 +222,13 @@ void encode_type(const Type& type, ByteWriter& out) {
 static Result<TypeRef> decode_type_at(ByteReader& in, int depth) {
   if (depth > kParserDepthMax) return fail(Errc::corrupt, "type: nested too deeply");
   const uint8_t kind = in.u8();
-  if (kind == kCustom && !in.bad()) {
+  if ((kind == kCustom || kind == kClassOrdered) && !in.bad()) {
     std::string name(in.sized_bytes());
     if (in.bad() || name.empty()) return fail(Errc::corrupt, "type: a custom type without a name");
-    return custom_type(std::move(name));
+    TypeRef custom = custom_type(std::move(name));
+    if (kind == kClassOrdered) custom = class_ordered(*custom);
+    if (!custom) return fail(Errc::corrupt, "type: a custom type whose order is not known");
+    return custom;
   }
   Type type{.kind = static_cast<TypeKind>(kind)};
   if (!in.bad() && find_native(type.kind)) return native_type(type.kind);

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "core/base/big_integer.h"
+#include "core/data/custom_type.h"
 #include "core/data/decimal_order.h"
 #include "core/data/value.h"
 #include "core/data/value_order.h"
@@ -74,9 +75,12 @@ Order compare_values(const Type& type, BytesView a, BytesView b) {
       return compare_varints(a, b);
     case TypeKind::decimal:
       return compare(Decimal::from_bytes(a), Decimal::from_bytes(b));
+    case TypeKind::blob:
+      if (is_class_ordered(type)) [[unlikely]]
+        if (const Order order = class_order_key(type, a) <=> class_order_key(type, b); order != 0) return order;
+      return a <=> b;
     case TypeKind::ascii:
     case TypeKind::text:
-    case TypeKind::blob:
     case TypeKind::inet:
     case TypeKind::date:
     case TypeKind::time:

@@ -10,6 +10,7 @@
 //   uuid               version byte, 8 bytes (time first where version 1), 8 bytes
 //   timeuuid           8 bytes time first, 8 bytes each with its sign flipped
 //   text, ascii, blob, inet, duration     0x00 escaped as 0x00 0xFF, end 0x00 0x01
+//   class-ordered custom type             class_order_key(), then the value, each as a blob
 //   varint             0x80, vint length of the magnitude, magnitude; negative: the complement of its magnitude's form
 //   decimal            0x80 zero | 0xC0, exponent + 2^39 in 5 bytes, digits in pairs (each 1 .. 100), 0x00; negative: complement
 //   list, set, map     elements' forms, end 0x00
@@ -20,6 +21,7 @@
 #include "core/base/big_integer.h"
 #include "core/base/limits.h"
 #include "core/base/must.h"
+#include "core/data/custom_type.h"
 #include "core/data/decimal_order.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
@@ -129,9 +131,14 @@ void append_ascending(const Type& type, BytesView bytes, Bytes& out) {
       writer.big(time);
       return writer.big(low);
     }
+    case TypeKind::blob:
+      if (is_class_ordered(type)) [[unlikely]] {
+        append_escaped(class_order_key(type, bytes), out);
+        out += kEscapedEnd;
+      }
+      [[fallthrough]];
     case TypeKind::text:
     case TypeKind::ascii:
-    case TypeKind::blob:
     case TypeKind::inet:
     case TypeKind::duration:
       append_escaped(bytes, out);
@@ -331,9 +338,11 @@ Result<Bytes> read_value(const Type& type, OrderedReader& in) {
       ByteWriter{bytes}.big(in.big<uint64_t>() ^ kSignedBytes);
       return bytes;
     }
+    case TypeKind::blob:
+      if (is_class_ordered(type)) TRY_STATUS(read_escaped(type, in));
+      [[fallthrough]];
     case TypeKind::text:
     case TypeKind::ascii:
-    case TypeKind::blob:
     case TypeKind::inet:
     case TypeKind::duration:
       return read_escaped(type, in);

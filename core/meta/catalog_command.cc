@@ -6,6 +6,7 @@
 
 #include "core/base/checksum.h"
 #include "core/data/change_log.h"
+#include "core/data/custom_type.h"
 #include "core/data/data_set.h"
 
 namespace ringlet {
@@ -189,6 +190,15 @@ Result<CatalogEntriesRef> apply_to_entries(CatalogEntriesRef entries, const Cata
     TRY(entries, with_entry(*entries, *set));
   }
   return entries;
+}
+
+Status check_clustering_types(const CatalogCommand& command, FormatVersion format) {
+  for (const CatalogChange& change : command.changes)
+    if (const auto* put = std::get_if<PutTable>(&change))
+      for (const Column& column : put->table->clustering)
+        if (is_class_ordered(*column.type))
+          TRY_STATUS(require_format(format, FormatVersion{2}, "a clustering column of a custom type"));
+  return {};
 }
 
 Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
@@ -426,6 +436,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.schema, apply(*state.schema, command));
   TRY(next.ring, apply_to_ring(state.ring, command));
   TRY(next.format, apply_to_format(state.format, command));
+  TRY_STATUS(check_clustering_types(command, next.format));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

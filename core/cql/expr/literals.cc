@@ -1,6 +1,7 @@
 // Which types a literal may stand for, and its bytes as one of them.
 #include "core/cql/expr/literals.h"
 
+#include "core/data/custom_type.h"
 #include "core/data/text_value.h"
 #include "core/data/value.h"
 
@@ -55,6 +56,11 @@ bool may_stand_for(Literal::Kind literal, TypeKind to) {
       return to != TypeKind::counter;
   }
   return false;
+}
+
+// Cassandra gives the text of any literal to the class of a custom type.
+bool is_custom_text(const Literal& literal, const Type& to) {
+  return literal.kind != Literal::Kind::blob && literal.kind != Literal::Kind::null && has_text_form(to);
 }
 
 const char* shown(Literal::Kind kind) {
@@ -137,6 +143,7 @@ TypeRef literal_type(const Literal& literal) {
 }
 
 Assignable literal_assignable(const Literal& literal, const Type& to) {
+  if (is_custom_text(literal, to)) return Assignable::weakly;
   if (!may_stand_for(literal.kind, to.kind)) return Assignable::no;
   if (literal.kind == Literal::Kind::string)
     return to.kind == TypeKind::text ? Assignable::exactly : Assignable::weakly;
@@ -146,6 +153,7 @@ Assignable literal_assignable(const Literal& literal, const Type& to) {
 
 Result<Bytes> literal_value(const Literal& literal, const Receiver& receiver) {
   const std::string text = text_of(literal);
+  if (is_custom_text(literal, *receiver.type)) return parse_custom(*receiver.type, text);
   if (!may_stand_for(literal.kind, receiver.type->kind))
     return fail(Errc::invalid, std::string("Invalid ") + shown(literal.kind) + " constant (" + text + ") for \"" +
                                    receiver.name + "\" of type " + to_cql(*receiver.type));

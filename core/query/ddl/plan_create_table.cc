@@ -5,6 +5,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/limits.h"
 #include "core/cql/expr/type_resolver.h"
+#include "core/data/custom_type.h"
 #include "core/data/data_set.h"
 #include "core/query/ddl/compact_storage.h"
 #include "core/query/ddl/schema_plan.h"
@@ -83,9 +84,9 @@ class TableMaker {
     if (!keys_.insert(name).second)
       return invalid("Duplicate column '" + name + "' in PRIMARY KEY clause for table '" + table_.name + "'");
     TRY_STATUS(check_key_type(name, *type->second));
-    if (kind == ColumnKind::clustering && contains(*type->second, is_custom))  // its order is known to the class alone
-      return invalid("custom type " + to_cql(*type->second) + " is not supported for the clustering column '" + name +
-                     "'");
+    if (kind == ColumnKind::clustering && contains(*type->second, is_custom)) {
+      TRY(type->second, ordered_custom_type(name, *type->second));
+    }
     if (statics_.contains(name)) return invalid("Static column '" + name + "' cannot be part of the PRIMARY KEY");
     Column column;
     column.name = name;
@@ -94,6 +95,15 @@ class TableMaker {
     column.position = static_cast<uint16_t>(columns.size());
     columns.push_back(std::move(column));
     return {};
+  }
+
+  // A resolved type does not keep ReversedType, so a composite that has it inside would sort wrongly.
+  Result<TypeRef> ordered_custom_type(const std::string& name, const Type& type) const {
+    const std::string& written = std::ranges::find(create_.columns, name, &cql::ColumnDefinition::name)->type.name;
+    TypeRef ordered = written.contains("ReversedType") ? nullptr : class_ordered(type);
+    if (ordered) return ordered;
+    return invalid("custom type " + to_cql(type) + " is not supported for the clustering column '" + name +
+                   "': only LexicalUUIDType and composites of native types without ReversedType have a known order");
   }
 
   Status add_others() {
