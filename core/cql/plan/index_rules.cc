@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/cql/plan/address_order.h"
 #include "core/data/folded_index.h"
 #include "core/data/letter_forms.h"
 #include "core/data/value.h"
@@ -168,8 +169,13 @@ std::vector<ValueCondition> indexed_conditions(const Table& table, std::span<con
       add_bound(test, slices);
   }
   std::ranges::partition(conditions, &ValueCondition::is_one_value);
-  for (const auto& [column, bounds] : slices)
-    conditions.push_back({{values_between(column->id, IndexedPart::value, bounds)}, is_of_partition(*column)});
+  for (const auto& [column, bounds] : slices) {
+    const auto is_ipv6 = [column](const ColumnTest& test) { return test.column == column && test.as_ipv6; };
+    conditions.push_back({std::ranges::any_of(tests, is_ipv6)
+                              ? address_ranges(*column, tests)
+                              : std::vector{values_between(column->id, IndexedPart::value, bounds)},
+                          is_of_partition(*column)});
+  }
   std::erase_if(conditions, [](const ValueCondition& condition) { return condition.ranges.empty(); });
   conditions.resize(std::min(conditions.size(), kConditionsMax));
   return conditions;
@@ -193,6 +199,19 @@ bool indexes_answer(const Table& table, std::span<const Restriction* const> cond
       return true;
   }
   return !together.empty() && answers_all(together);
+}
+
+// Cassandra prefers a legacy index that serves any of the conditions, and then filters by the order of the type.
+bool compares_as_ipv6(const Table& table, const Restriction& restriction,
+                      std::span<const Restriction* const> conditions) {
+  const auto is_served = [&table](const Restriction& r, IndexKind kind) {
+    return std::ranges::any_of(
+        table.indexes, [&](const TableIndex& index) { return index.kind == kind && answers(index, *r.columns[0], r); });
+  };
+  return restriction.kind == Kind::slice && restriction.columns.size() == 1 &&
+         restriction.columns[0]->type->kind == TypeKind::inet && std::ranges::count(conditions, &restriction) != 0 &&
+         is_served(restriction, IndexKind::sai) &&
+         std::ranges::none_of(conditions, [&](const Restriction* r) { return is_served(*r, IndexKind::legacy); });
 }
 
 bool wants_all_bits(const Table& table, const Restriction& restriction) {

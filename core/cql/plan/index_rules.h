@@ -26,4 +26,8 @@ std::optional<TextRules> text_rules(const Table& table, const Restriction& restr
 // The same for CONTAINS and CONTAINS KEY, each of which has an index of its own.
 std::optional<TextRules> element_rules(const Table& table, const Column& column, const RestrictionTest& test);
 
+// Is it one of `conditions`, a range of addresses, and served by an SAI index? See address_order.h.
+bool compares_as_ipv6(const Table& table, const Restriction& restriction,
+                      std::span<const Restriction* const> conditions);
+
 }  // namespace ringlet::cql

@@ -31,6 +31,7 @@ struct Restriction {
   std::vector<RestrictionTest> tests;
   std::optional<TextRules> text;  // an index's, which the filter follows
   bool all_bits = false;          // ColumnTest::all_bits
+  bool as_ipv6 = false;           // ColumnTest::as_ipv6
   std::string name;               // for errors: c, or (c1, c2)
 
   size_t first() const { return columns[0]->position; }

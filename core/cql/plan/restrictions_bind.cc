@@ -300,6 +300,7 @@ class RestrictionsBinder {
       TRY(const TupleValues values, evaluate_tuple(bound->value, r.columns, evaluation_));
       ColumnTest test = empty;
       test.op = operator_of(lower, bound->inclusive);
+      test.as_ipv6 = r.as_ipv6;
       test.values.emplace_back(values[0].bytes());
       out_.filter.tests.push_back(std::move(test));
     }

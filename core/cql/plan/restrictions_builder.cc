@@ -152,6 +152,9 @@ class RestrictionsBuilder {
         std::ranges::any_of(partition_, [](const Owned& r) { return r && r->kind == Kind::in; }))
       return invalid("Select on indexed columns and with IN clause for the PRIMARY KEY are not supported");
     if (!filtering_ && !answered) return needs_filtering();
+    for (const std::vector<Owned>* restrictions : {&partition_, &clustering_, &others_})
+      for (const Owned& r : *restrictions)
+        if (r) r->as_ipv6 = compares_as_ipv6(table_, *r, conditions);
     filtering_ = out_.uses_index_ = true;
     return {};
   }
@@ -217,7 +220,7 @@ class RestrictionsBuilder {
                        "\" is not restricted");
       if (r->kind == Kind::test && !filtering_)
         return invalid("Clustering columns can only be restricted with CONTAINS with a secondary index or filtering");
-      if (gap || after_slice || r->kind == Kind::test) break;
+      if (gap || after_slice || r->kind == Kind::test || r->as_ipv6) break;
       ++out_.sliceable_;
       expected += r->columns.size();
     }

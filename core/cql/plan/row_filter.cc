@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/cql/expr/multi_cell.h"
+#include "core/cql/plan/address_order.h"
 #include "core/cql/plan/restrictions.h"
 #include "core/data/value.h"
 
@@ -88,6 +89,7 @@ bool matches_value(const ColumnTest& test, BytesView value) {
   if (test.text)
     return std::ranges::any_of(
         test.values, [&](const Bytes& wanted) { return has_term(*test.text, value, wanted, test.op == Op::like); });
+  if (test.as_ipv6) return holds(test.op, as_ipv6(value) <=> as_ipv6(test.values[0]));
   if (test.op == Op::like) return like(value, test.values[0]);
   return std::ranges::any_of(test.values,
                              [&](const Bytes& wanted) { return holds(test.op, compare_values(type, value, wanted)); });
