@@ -74,6 +74,31 @@ TEST_SUITE("deletions") {
     });
   }
 
+  TEST_CASE("size_estimates counts each live partition once, before any compaction") {
+    for (const int partitions : {200, 3000}) {  // all are read, and a sample
+      SceneOptions options;
+      options.shards = 2;
+      options.setup = {"CREATE TABLE e (k int, c int, PRIMARY KEY (k, c))"};
+      with_node(options, [partitions](NodeScene& scene) -> Task<void> {
+        std::string all = "0", half = "0";
+        for (int k = 1; k < partitions; ++k) {
+          all += "," + std::to_string(k);
+          if (k == partitions / 2 - 1) half = all;
+        }
+        (void)co_await scene.rows("DELETE FROM e WHERE k IN (" + all + ")");
+        for (int k = 0; k < partitions; ++k)
+          (void)co_await scene.rows("INSERT INTO e (k, c) VALUES (" + std::to_string(k) + ", 1)");
+        co_await flush(scene, "e");
+        CHECK_LT(std::abs(co_await partitions_estimated(scene, "e") - partitions), partitions / 10);
+        (void)co_await scene.rows("DELETE FROM e WHERE k IN (" + half + ")");
+        co_await flush(scene, "e");
+        CHECK_LT(std::abs(co_await partitions_estimated(scene, "e") - partitions / 2), partitions / 10);
+        (void)co_await scene.rows("DELETE FROM e WHERE k IN (" + all + ")");
+        CHECK_EQ(co_await partitions_estimated(scene, "e"), 0);
+      });
+    }
+  }
+
   TEST_CASE("deleted partitions leave size_estimates with the merge that forgets their deletion") {
     SceneOptions options;
     options.setup = {"CREATE TABLE e (k int PRIMARY KEY) WITH tombstone_gc = {'mode': 'immediate'}"};

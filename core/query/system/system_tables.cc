@@ -7,6 +7,7 @@
 
 #include "core/data/value_index.h"
 #include "core/meta/ring.h"
+#include "core/query/system/size_estimates.h"
 #include "core/query/system/system_auth_rows.h"
 #include "core/query/system/system_rows.h"
 #include "core/query/system/system_schema_rows.h"
@@ -157,9 +158,11 @@ class SystemSource final : public ReadSource {
       : table_(table), schema_(std::move(schema)), state_(state) {}
 
   Task<Result<std::unique_ptr<CoordinatedRead>>> read(const ReadRange& range, uint32_t,
-                                                      const RequestContext&) override {
+                                                      const RequestContext& context) override {
     SystemRows rows(table_, range);
-    if (!add_schema_rows(rows, *schema_) && !add_access_rows(rows, *schema_))
+    if (is("system", "size_estimates") || is("system", "table_estimates"))
+      CO_TRY_STATUS(co_await add_size_estimates(rows, *schema_, state_, context));
+    else if (!add_schema_rows(rows, *schema_) && !add_access_rows(rows, *schema_))
       CO_TRY_STATUS(co_await add_node_rows(rows));
     co_return rows.take();
   }

@@ -137,56 +137,6 @@ void add_mebibytes(SystemRows& rows, const Table& table, uint64_t bytes) {
             {"mebibytes", count_bytes((bytes + (1u << 20) - 1) >> 20)}});
 }
 
-uint32_t copies_of(const Schema& schema, const Table& table) {
-  const KeyspaceRef keyspace = schema.keyspace(table.keyspace);
-  return keyspace ? replication_factor(keyspace->replication) : 1;
-}
-
-struct TokenSpanShare {
-  Token after, last;
-  double share;  // of the ring
-};
-
-// Ranges that this node is the first owner of. The one that goes round the ring is cut in two.
-std::vector<TokenSpanShare> primary_ranges(const NodeInfo& node, const Ring* ring) {
-  std::vector<std::pair<Token, bool>> bounds;  // and whether the range that ends there is this node's
-  for (const Token token : ring != nullptr ? std::vector<Token>() : node.tokens) bounds.emplace_back(token, true);
-  if (ring != nullptr)
-    for (const Ring::Position& position : ring->positions())
-      bounds.emplace_back(position.token, ring->node(position.node).id == node.host_id);
-  std::ranges::sort(bounds);
-  std::vector<TokenSpanShare> found;
-  Token after{INT64_MIN};
-  const auto add = [&](Token last, bool is_own) {
-    const uint64_t length = static_cast<uint64_t>(last.raw) - static_cast<uint64_t>(after.raw);
-    if (is_own && length != 0) found.push_back({after, last, std::ldexp(static_cast<double>(length), -64)});
-    after = last;
-  };
-  for (const auto& [last, is_own] : bounds) add(last, is_own);
-  if (!bounds.empty()) add(Token{INT64_MIN}, bounds.front().second);
-  return found;
-}
-
-// Partitions are taken to be spread evenly over the ranges that this node has copies of. `type`: of table_estimates.
-void add_estimates(SystemRows& rows, const Table& table, uint32_t copies, const TableCounts& counts,
-                   const std::vector<TokenSpanShare>& ranges, const char* type) {
-  const uint64_t partitions = counts.sstable_partitions + counts.memtable_partitions;
-  const uint64_t bytes = counts.sstable_bytes + counts.memtable_bytes;
-  double held = 0;
-  for (const TokenSpanShare& range : ranges) held += range.share * copies;
-  for (const TokenSpanShare& range : ranges) {
-    const double here = static_cast<double>(partitions) * range.share / std::min(1.0, held);
-    SystemRows::Values values = {{"keyspace_name", table.keyspace},
-                                 {"table_name", table.name},
-                                 {"range_start", std::to_string(range.after.raw)},
-                                 {"range_end", std::to_string(range.last.raw)},
-                                 {"mean_partition_size", count_bytes(partitions == 0 ? 0 : bytes / partitions)},
-                                 {"partitions_count", count_bytes(static_cast<uint64_t>(here + 0.5))}};
-    if (type != nullptr) values.emplace_back("range_type", type);
-    rows.add(std::move(values));
-  }
-}
-
 }  // namespace
 
 Task<Status> gather_counts(const SystemState& state, NodeCounts& out) {
@@ -203,12 +153,10 @@ Task<Status> gather_counts(const SystemState& state, NodeCounts& out) {
     }
     co_return Status{};
   };
-  out.ring = co_await state.catalog.ring();
   co_return co_await state.shards.run_on_all(ask);
 }
 
 bool is_counted(const Table& view) {
-  if (view.keyspace == "system") return view.name == "size_estimates" || view.name == "table_estimates";
   constexpr std::string_view kViews[] = {"thread_pools", "cql_metrics",      "caches",        "ringlet_tables",
                                          "disk_usage",   "max_sstable_size", "rows_per_read", "tombstones_per_read"};
   return view.keyspace == "system_views" &&
@@ -223,7 +171,6 @@ void add_counted_rows(SystemRows& rows, const Schema& schema, const SystemState&
   const auto timed = timed_kind(view.name);
   const double up = seconds_up(state);
   static const TableTimes kNoTimes;
-  const std::vector<TokenSpanShare> ranges = primary_ranges(state.node, counts.ring.get());
   for (const auto& [id, table_counts] : counts.tables) {
     const TableRef table = schema.table(id);
     if (!table) continue;
@@ -241,11 +188,6 @@ void add_counted_rows(SystemRows& rows, const Schema& schema, const SystemState&
       add_mebibytes(rows, *table, table_counts.sstable_bytes);
     else if (view.name == "max_sstable_size")
       add_mebibytes(rows, *table, table_counts.largest_sstable_bytes);
-    else if (view.name == "size_estimates")
-      add_estimates(rows, *table, copies_of(schema, *table), table_counts, ranges, nullptr);
-    else
-      for (const char* type : {"primary", "local_primary"})
-        add_estimates(rows, *table, copies_of(schema, *table), table_counts, ranges, type);
   }
 }
 

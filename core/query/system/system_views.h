@@ -16,7 +16,6 @@ struct NodeCounts {
   std::map<TableId, TableCounts> tables;
   EngineCounts engine;
   uint64_t prepared_texts = 0, evicted_texts = 0;
-  std::shared_ptr<const Ring> ring;  // null: this node is alone
 };
 Task<Status> gather_counts(const SystemState& state, NodeCounts& out);
 
