@@ -27,12 +27,12 @@ bool names_its_keyspace(const cql::Statement& statement) {
   return false;
 }
 
-// Refuses writes to data sets, change logs and system keyspaces, before any other check of the statement. Virtual keyspaces pass: the planner
-// refuses them, with another message.
+// Refuses writes to data sets, change logs and computed system tables, before any other check of the statement. Virtual keyspaces pass: the
+// planner refuses them, with another message.
 Status check_writable(const cql::TableName& name, const cql::PlanContext& context) {
   TRY(const TableRef table, cql::find_table(context, name));
   const KeyspaceRef keyspace = context.schema.keyspace(table->keyspace);
-  if (is_system_keyspace(table->keyspace) && !keyspace->is_virtual)
+  if (table->is_virtual && !keyspace->is_virtual)
     return fail(Errc::unauthorized, "system keyspace is not user-modifiable.");
   return refuse_read_only(*table);
 }

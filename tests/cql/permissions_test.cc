@@ -160,6 +160,34 @@ TEST_SUITE("permissions") {
     });
   }
 
+  TEST_CASE("a permission on a change log is accepted with a warning that names the base table") {
+    with_node(with_roles(), [](NodeScene& scene) -> Task<void> {
+      co_await make_others(scene);
+      (void)co_await scene.rows("CREATE TABLE logged (k int PRIMARY KEY) WITH cdc = true");
+      for (const char* statement : {"GRANT SELECT ON logged_cdc_log TO ann", "REVOKE ALL ON logged_cdc_log FROM bob"}) {
+        const auto answer = co_await scene.statements.run(statement, {}, std::nullopt);
+        CHECK_EQ(
+            answer.value().warnings.back(),
+            "Permissions on the change log test.logged_cdc_log have no effect: a role can read it if it has SELECT "
+            "on test.logged");
+      }
+      scene.statements.become("ann");
+      CHECK_EQ((co_await scene.error("SELECT * FROM logged_cdc_log")).code, Errc::unauthorized);
+    });
+  }
+
+  TEST_CASE("a role that can read traces cannot change them") {
+    with_node(with_roles(), [](NodeScene& scene) -> Task<void> {
+      co_await make_others(scene);
+      (void)co_await scene.rows("GRANT MODIFY ON ALL KEYSPACES TO ann");
+      const std::string statement =
+          "DELETE FROM system_traces.sessions WHERE session_id = 11111111-2222-3333-4444-555555555555";
+      (void)co_await scene.rows(statement);
+      scene.statements.become("ann");
+      CHECK_EQ((co_await scene.error(statement)).code, Errc::unauthorized);
+    });
+  }
+
   TEST_CASE("whoever has not logged in reads no traces, which hold what others asked") {
     with_node(with_roles(), [](NodeScene& scene) -> Task<void> {
       CHECK_EQ((co_await scene.error("SELECT * FROM system_traces.sessions")).code, Errc::unauthorized);

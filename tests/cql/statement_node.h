@@ -14,6 +14,7 @@ namespace ringlet::cqltest {
 struct Answer {
   Row names;
   std::vector<Row> rows;  // cells as CQL literals, or null
+  std::vector<std::string> warnings;
 };
 
 class StatementNode {

@@ -82,6 +82,7 @@ Task<Result<Answer>> StatementNode::run(std::string cql, std::vector<std::string
   Bytes state;
   for (;;) {
     CO_TRY(const QueryResult result, co_await once(cql, prepared ? &*prepared : nullptr, options));
+    answer.warnings = result.warnings;
     const auto* rows = std::get_if<RowsResult>(&result.body);
     if (rows == nullptr) co_return answer;
     if (page_rows && rows->row_count > *page_rows)

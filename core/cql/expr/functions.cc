@@ -143,7 +143,10 @@ Result<FunctionRef> find_function(const FunctionLookup& lookup) {
     if (mask) return best_of({mask}, lookup);
     if (is_collection_function_name(name))
       return invalid("Invalid call to function " + name + ", none of its type signatures match its arguments");
-    if (const auto found = registry().find(name); found != registry().end()) return best_of(found->second, lookup);
+    if (const auto found = registry().find(name); found != registry().end()) {
+      TRY(FunctionRef best, best_of(found->second, lookup));
+      return lookup.in_selection ? for_selection(std::move(best)) : best;
+    }
   }
   const std::string full = lookup.name.keyspace ? *lookup.name.keyspace + "." + name : name;
   return invalid(lookup.in_selection ? "Unknown function '" + full + "'" : "Unknown function " + full + " called");

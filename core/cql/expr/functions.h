@@ -43,7 +43,7 @@ struct FunctionLookup {
   std::vector<ArgumentProbe> arguments;
   TypeRef result;                // wanted; null: any
   const Table* table = nullptr;  // for token()
-  bool in_selection = false;     // only changes the words of one error
+  bool in_selection = false;     // the result is shown to the client
 };
 Result<FunctionRef> find_function(const FunctionLookup& lookup);
 bool is_aggregate_name(const std::string& name);
@@ -67,6 +67,7 @@ std::string signature(const Function& function);  // system.floor : (timestamp, 
 // --- the groups: each appends its functions' signatures for one call -------------------------------------------------
 // Fixed signatures.
 void add_time_functions(std::vector<FunctionRef>& out);
+FunctionRef for_selection(FunctionRef function);  // min_timeuuid and max_timeuuid fail instead of showing another time
 void add_blob_functions(std::vector<FunctionRef>& out);
 void add_math_functions(std::vector<FunctionRef>& out);
 void add_floor_functions(std::vector<FunctionRef>& out);

@@ -1,4 +1,7 @@
 // now(), uuid() and their family, and what turns one kind of time into another.
+#include <algorithm>
+
+#include "core/base/error_payload.h"
 #include "core/cql/expr/functions.h"
 #include "core/data/time_text.h"
 
@@ -48,15 +51,39 @@ void add_conversion(std::vector<FunctionRef>& out, const char* name, TypeKind fr
   });
 }
 
-// The smallest or largest timeuuid of a millisecond: the lower half compares as signed bytes.
+// A timeuuid counts 60 bits of 100 ns from 1582, which end in 5236.
+constexpr int64_t kUuidTicksMax = (int64_t{1} << 60) - 1, kTicksPerMs = 10000;
+constexpr int64_t kUuidFirstMs = -kUuidEpochOffsetTicks / kTicksPerMs;
+constexpr int64_t kUuidLastMs = kUuidFirstMs + kUuidTicksMax / kTicksPerMs;
+
+// The smallest or largest timeuuid of a millisecond: the lower half compares as signed bytes. A time outside the range gives the first
+// or last of all timeuuids, so that it still works as a bound.
 Bytes bound_uuid(int64_t ms, bool largest) {
-  const uint64_t ticks = static_cast<uint64_t>(ms * 10000 + kUuidEpochOffsetTicks) + (largest ? 9999 : 0);
+  if (ms < kUuidFirstMs || ms > kUuidLastMs) largest = ms > 0;
+  const int64_t first_tick = (std::clamp(ms, kUuidFirstMs, kUuidLastMs) - kUuidFirstMs) * kTicksPerMs;
+  const auto ticks = static_cast<uint64_t>(std::min(kUuidTicksMax, first_tick + (largest ? kTicksPerMs - 1 : 0)));
   Bytes bytes(time_uuid(ticks, 0).bytes());
   for (size_t i = 8; i < 16; ++i) bytes[i] = largest ? '\x7f' : '\x80';
   return bytes;
 }
 
 }  // namespace
+
+FunctionRef for_selection(FunctionRef function) {
+  if (function->result->kind != TypeKind::timeuuid || function->arguments.size() != 1 ||
+      function->arguments[0]->kind != TypeKind::timestamp || !function->name.ends_with("timeuuid"))
+    return function;
+  auto checked = std::make_shared<Function>(*function);
+  checked->body = [function](FunctionArguments a, EvaluationContext& context) -> Result<FunctionValue> {
+    const int64_t ms = a[0]->empty() ? 0 : ms_of(TypeKind::timestamp, *a[0]);
+    if (ms >= kUuidFirstMs && ms <= kUuidLastMs) return function->body(a, context);
+    return fail(Errc::function_failed,
+                "execution of 'system." + function->name + "[timestamp]' failed: the time " + std::to_string(ms) +
+                    " is outside the range of a timeuuid, from 1582-10-15 to 5236-03-31",
+                FunctionFailure{"system", function->name, {"timestamp"}});
+  };
+  return checked;
+}
 
 void add_time_functions(std::vector<FunctionRef>& out) {
   using enum TypeKind;

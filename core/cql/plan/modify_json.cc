@@ -19,9 +19,9 @@ Status take_value(const Column& column, const JsonValue& node, BoundValue& value
   return {};
 }
 
-std::unexpected<Error> not_a_document(const Error& problem, BytesView text) {
+std::unexpected<Error> not_a_document(const std::string& problem, BytesView text) {
   constexpr size_t kShownBytes = 200;
-  return invalid("Could not decode JSON string as a map: " + problem.detail +
+  return invalid("Could not decode JSON string as a map: " + problem +
                  ". (String was: " + std::string(text.substr(0, kShownBytes)) + ")");
 }
 
@@ -43,9 +43,10 @@ Result<std::shared_ptr<const JsonValues>> JsonInsert::evaluate(const Evaluation&
   if (!text.has_bytes()) return invalid("Got null for INSERT JSON values");
   TRY_STATUS(evaluation.context.room(json_memory(text.bytes())));
   const Result<JsonValue> parsed = parse_json(text.bytes());
-  if (!parsed) return not_a_document(parsed.error(), text.bytes());
+  if (!parsed) return not_a_document(parsed.error().detail, text.bytes());
   const JsonValue& document = *parsed;
-  if (document.kind != JsonValue::Kind::object) return invalid("Got null for INSERT JSON values");
+  if (document.kind == JsonValue::Kind::null) return invalid("Got null for INSERT JSON values");
+  if (document.kind != JsonValue::Kind::object) return not_a_document("it is not a JSON object", text.bytes());
   std::map<std::string, const JsonValue*> members;
   for (size_t i = 0; i < document.items.size(); ++i) members[name_of_json_key(document.names[i])] = &document.items[i];
 

@@ -129,12 +129,15 @@ Cursor::Cursor(std::string_view text) : text_(text), lexer_(text) {
 }
 
 Token Cursor::lex() {
-  if (++tokens_ > kStatementTokensMax) {
+  if (++tokens_ - free_tokens_ > kStatementTokensMax) {
     fail({Errc::invalid, "A statement of more than " + std::to_string(kStatementTokensMax) +
                              " words and symbols is too long: use bind markers or several statements"});
     return token_;
   }
-  return lexer_.next();
+  const Token next = lexer_.next();
+  const bool is_number = next.kind == TokenKind::integer || next.kind == TokenKind::floating;
+  if (next.kind == TokenKind::colon || (is_number && token_.kind == TokenKind::minus)) ++free_tokens_;
+  return next;
 }
 
 Token Cursor::peek() {

@@ -4,7 +4,7 @@
 //   - the first failure wins and sticks: from then on the current token is `end`, every accept() is false and every loop
 //     that asks for a comma stops. So a parsing function goes on without checking, and its result is thrown away at the
 //     end (finish() gives the error). What a failed function returns is valid, only meaningless.
-//   - no tree grows deeper than kParserDepthMax, nor takes more than kStatementTokensMax tokens
+//   - no tree grows deeper than kParserDepthMax, nor takes more than kStatementTokensMax tokens, without colons and numbers' signs
 // Internal to the parser (parse_*.h).
 #pragma once
 
@@ -75,9 +75,9 @@ class Cursor {
   Token token_;
   std::optional<Error> error_;
   std::vector<BindMarker> markers_;
-  size_t tokens_ = 0;
-  int depth_ = 0;    // of what is being parsed
-  int deepest_ = 0;  // of all that hangs below the innermost Chain
+  size_t tokens_ = 0, free_tokens_ = 0;  // free: add nothing to the tree
+  int depth_ = 0;                        // of what is being parsed
+  int deepest_ = 0;                      // of all that hangs below the innermost Chain
 };
 
 // One level of nesting, for as long as it lives.

@@ -69,8 +69,7 @@ class SelectorText {
   std::string identifier(const std::string& name) const { return as_name_ ? name : quote_identifier_if_needed(name); }
   std::string function(const FunctionName& name) const {
     if (!as_name_) return function_text(name);
-    // Every other function keeps the name that it was called by.
-    return name.keyspace.value_or("system") + "." + (name.name == "tojson" ? "to_json" : name.name);
+    return name.keyspace.value_or("system") + "." + name.name;  // the spelling that it was called by
   }
   std::string text(const ColumnSelector& s) const { return identifier(s.column); }
   std::string text(const TermSelector& s) const { return to_cql(s.term); }

@@ -3,6 +3,7 @@
 
 #include "core/base/limits.h"
 #include "core/cql/syntax/render.h"
+#include "core/data/change_log.h"
 #include "core/query/authorization.h"
 #include "core/query/ddl/role_plans.h"
 
@@ -75,6 +76,18 @@ RolePlan plan_with(const Change& change, Permissions after, Permissions idle, co
   return plan;
 }
 
+// Only SELECT on its base table opens a change log, and no statement writes, alters or drops one.
+RolePlan with_change_log_warning(RolePlan plan, const cql::Resource& on, const RolePlanning& p) {
+  const TableRef table = on.kind == cql::Resource::Kind::table
+                             ? p.schema.table(on.name.keyspace.value_or(p.keyspace), on.name.name)
+                             : nullptr;
+  if (table && is_change_log(table->id))
+    plan.warnings.push_back("Permissions on the change log " + table->keyspace + "." + table->name +
+                            " have no effect: a role can read it if it has SELECT on " + table->keyspace + "." +
+                            base_name_of(*table));
+  return plan;
+}
+
 }  // namespace
 
 Result<RolePlan> plan_role_statement(const cql::GrantPermissions& grant, const RolePlanning& p) {
@@ -84,13 +97,15 @@ Result<RolePlan> plan_role_statement(const cql::GrantPermissions& grant, const R
     return fail(Errc::invalid, "permissions are already granted on " + std::to_string(kGrantsMax) +
                                    " resources, which is the limit: revoke some first");
   const Permissions idle = change.all ? Permissions() : change.before & change.permissions;
-  return plan_with(change, change.before | change.permissions, idle, "already granted");
+  return with_change_log_warning(plan_with(change, change.before | change.permissions, idle, "already granted"),
+                                 grant.resource, p);
 }
 
 Result<RolePlan> plan_role_statement(const cql::RevokePermissions& revoke, const RolePlanning& p) {
   TRY(const Change change, plan_change(revoke.permissions, revoke.resource, revoke.from, p));
-  return plan_with(change, change.before.without(change.permissions), change.permissions.without(change.before),
-                   "not granted");
+  const Permissions idle = change.permissions.without(change.before);
+  return with_change_log_warning(plan_with(change, change.before.without(change.permissions), idle, "not granted"),
+                                 revoke.resource, p);
 }
 
 // --- resources --------------------------------------------------------------------------------------------------------
