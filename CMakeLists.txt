@@ -45,10 +45,11 @@ ringlet_folder(core/membership LINKS core/base core/env core/data core/local cor
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/cluster core/query core/uplink core/recovery core/backup core/membership)
-ringlet_folder(core/dataset LINKS core/base core/env core/data core/local core/storage core/meta core/access core/ring core/node)
-ringlet_folder(core/rollup LINKS core/base core/env core/data core/node)
-ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/uplink core/membership
-                                 core/node)
+ringlet_folder(core/dataset LINKS core/base core/env core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
+ringlet_folder(core/rollup LINKS core/base core/env core/data core/query core/node)
+ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/query core/uplink
+                                 core/recovery core/backup core/membership core/node)
+ringlet_folder(core/services LINKS core/base core/env core/uplink core/node core/dataset core/rollup core/health)
 ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
 ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
                                thirdparty::lz4)
@@ -62,7 +63,7 @@ ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/a
 ringlet_folder(net/client    LINKS core/base core/env core/os core/data core/uplink net/cql net/loop net/transport)
 ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
-                               core/membership core/node core/dataset core/rollup core/health net/loop net/transport net/http)
+                               core/storage core/recovery core/membership core/node core/dataset core/rollup core/health net/loop net/transport net/http)
 
 embed_web(ringlet_net_admin)
 
@@ -71,7 +72,7 @@ embed_web(ringlet_net_admin)
 file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli/transfer/*.cc cli/words/*.cc)
 list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
                       ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc)
-ringlet_targets_of(cli_links core/node core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
+ringlet_targets_of(cli_links core/node core/services core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})
 target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
 ringlet_without_exceptions(ringlet_cli_parts)
@@ -85,7 +86,7 @@ endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).
-ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/migrate core/dataset core/rollup core/health)
+ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/migrate core/dataset core/rollup core/health core/services)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)

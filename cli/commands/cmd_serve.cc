@@ -1,4 +1,4 @@
-// ringlet serve: builds the world, starts the node and its ports, and waits to be told to stop.
+// ringlet serve: checks the settings, starts the server (cli/serve/server.h), and waits to be told to stop.
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
@@ -6,52 +6,37 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <climits>
 #include <cstdio>
 #include <cstdlib>
 
 #include "cli/client/descriptor_limit.h"
 #include "cli/command.h"
 #include "cli/serve/data_directory.h"
-#include "cli/serve/http_listeners.h"
 #include "cli/serve/machine.h"
 #include "cli/serve/migrate_at_start.h"
-#include "cli/serve/ring_time.h"
 #include "cli/serve/self_restart.h"
 #include "cli/serve/serve_log.h"
-#include "cli/serve/serve_ring.h"
 #include "cli/serve/serve_settings.h"
+#include "cli/serve/server.h"
 #include "cli/serve/service_manager.h"
-#include "cli/serve/uplink_dialer.h"
 #include "cli/serve/watchdog.h"
-#include "cli/transfer/dataset/places.h"
 #include "cli/version.h"
 #include "core/base/numbers.h"
-#include "core/health/telemetry.h"
 #include "core/membership/missed_node.h"
-#include "core/membership/ring_keeper.h"
 #include "core/migrate/migration_mark.h"
-#include "core/node/drain.h"
 #include "core/os/os_host_probe.h"
 #include "core/os/run_and_wait.h"
 #include "core/recovery/data_format.h"
-#include "core/uplink/uplinks.h"
-#include "net/admin/admin_api.h"
 #include "net/admin/gateway_slots.h"
-#include "net/admin/relay_message.h"
 #include "net/client/node_address.h"
 #include "net/client/whole_file.h"
-#include "net/cql/server.h"
-#include "net/transport/certificate_keeper.h"
-#include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
 namespace {
 
 // The contract allows ten seconds from SIGTERM to the end.
-constexpr Duration kAnswersWithin = seconds(2), kStopWithin = seconds(7);
 constexpr unsigned kEndAfterSeconds = 9;
-static_assert(kDrainWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
+static_assert(kStopWithin < seconds(kEndAfterSeconds));
 constexpr unsigned kRestartResponseMicros = 200'000;  // for the response to the request to leave
 
 // Signals are waited for, not handled: blocked here before any thread exists, so that every thread inherits it.
@@ -90,164 +75,6 @@ void tune_allocator() {
   mallopt(M_ARENA_MAX, 4);
 }
 
-struct Serving {
-  http::ProcessControl process;
-  OsHostProbe probe;
-  std::unique_ptr<TlsServer> tls;
-  std::unique_ptr<CertificateKeeper> certificates;
-  std::unique_ptr<Node> node;
-  std::unique_ptr<HealthMonitor> health;
-  std::unique_ptr<DataSets> data_sets;
-  std::unique_ptr<Rollups> rollups;
-  std::unique_ptr<CqlServer> cql;
-  std::unique_ptr<http::AdminApi> admin;
-  std::unique_ptr<HttpListeners> http;
-  bool is_migrated = false;  // the data directory was created by release 49c4b78
-  std::unique_ptr<Telemetry> telemetry;
-  std::unique_ptr<RingTime> ring_time;
-  TaskGroup closing;  // the port for CQL, before the node stops
-};
-
-Task<http::CqlCounts> count_clients(CqlServer& cql) {
-  http::CqlCounts counts;
-  counts.connections = cql.connections();
-  counts.requests = co_await cql.requests();
-  co_return counts;
-}
-
-std::vector<std::string> stopped_rollups(const Rollups& rollups) {
-  std::vector<std::string> stopped;
-  for (const RollupStatus& rollup : rollups.status())
-    if (!rollup.trouble.empty()) stopped.push_back(rollup.keyspace + "." + rollup.target + ": " + rollup.trouble);
-  return stopped;
-}
-
-std::unique_ptr<HealthMonitor> make_health(Serving& serving) {
-  const auto certificate = [&serving] {
-    const CertificateState& shown = serving.certificates->state();
-    return std::optional(HealthMonitor::Certificate{shown.node.valid_until, shown.brought});
-  };
-  return std::make_unique<HealthMonitor>(*serving.node, serving.probe, certificate);
-}
-
-// Connections wait from now on until their port runs. The port for CQL comes last: scripts wait for that one, and then use the other.
-Status open_ports(Machine& machine, const ServeConfig& config, Serving& serving) {
-  serving.admin = std::make_unique<http::AdminApi>(
-      *serving.node, serving.probe, *serving.health, [&serving] { return count_clients(*serving.cql); },
-      *serving.certificates, *serving.data_sets, *serving.rollups, serving.process);
-  std::vector<std::string> names = own_names();
-  for (std::string& name : host_names(config)) names.push_back(std::move(name));
-  serving.admin->know_hosts(std::move(names));
-  const auto remote = serving.is_migrated ? http::Exposure::maintenance : http::Exposure::monitoring;
-  TRY(serving.http,
-      HttpListeners::open(*machine.loops().front(), config, *serving.admin, remote, *serving.tls, machine.env().log));
-  TRY(serving.cql, CqlServer::open(*serving.node, machine.loops(), config.listen, config.cql_port, serving.tls.get()));
-  return {};
-}
-
-std::string absolute(const std::string& path) {
-  char here[PATH_MAX];
-  return path.empty() || path.front() == '/' || getcwd(here, sizeof here) == nullptr ? path : here + ("/" + path);
-}
-
-CertificateOptions certificate_options(const ServeConfig& config) {
-  CertificateOptions options;
-  options.certificate_file = absolute(config.tls_cert);
-  options.key_file = absolute(config.tls_key);
-  options.client_authority_file = absolute(config.tls_client_ca);
-  options.every_address = config.listen == "0.0.0.0" || config.listen == "::";
-  if (!options.every_address) options.hosts.push_back(config.listen);
-  for (std::string& name : host_names(config)) options.hosts.push_back(std::move(name));
-  options.built = Seconds{build_info().commit_time};
-  return options;
-}
-
-// Drivers see the node as down: a ring misses one of its nodes here, and this is another one (core/membership/missed_node.h).
-Task<void> close_cql(Serving& serving) { co_await serving.cql->stop(serving.node->env().clock.now()); }
-
-void run_cql(Serving& serving) {
-  serving.cql->run();
-  serving.node->ring_keeper().set_serves_clients(true);
-  MissedNode& missed = serving.node->missed_node();
-  const auto close = [&serving] { serving.closing.spawn(close_cql(serving)); };
-  missed.on_close(close);
-  if (missed.is_closed()) close();
-}
-
-Task<Status> start(Machine& machine, const ServeConfig& config, NodeOptions options, Serving& serving) {
-  machine.env().clock.vouch(config.clock_trusted);
-  CO_TRY(serving.node, co_await Node::start(machine.env(), std::move(options)));
-  machine.log().keep_in(config.data + "/system.log");  // the node has locked the directory, and nobody can ask yet
-  Status opened = co_await meet_ring(machine, config, *serving.node);
-  serving.tls =
-      std::make_unique<TlsServer>(machine.env().clock, machine.env().log, machine.handshakes(), machine.env().shards);
-  if (is_guarded(config)) serving.tls->need();
-  CertificateOptions certificates = certificate_options(config);
-  certificates.on_renewal = [&machine, &serving] { return renew_peer_certificate(machine, *serving.node); };
-  serving.certificates = std::make_unique<CertificateKeeper>(machine.env(), *serving.tls, std::move(certificates));
-  if (opened) opened = co_await serving.certificates->start();
-  serving.health = make_health(serving);
-  serving.data_sets = std::make_unique<DataSets>(*serving.node, open_data_set_source);
-  serving.rollups = std::make_unique<Rollups>(*serving.node);
-  if (opened) opened = open_ports(machine, config, serving);
-  if (!opened) {
-    co_await serving.certificates->stop();
-    co_await machine.peers().stop();
-    (void)co_await serving.node->stop(machine.env().clock.now() + kStopWithin);
-    serving.http.reset();
-    serving.admin.reset();
-    serving.data_sets.reset();
-    serving.rollups.reset();
-    serving.node.reset();
-    co_return opened;
-  }
-  co_await open_to_others(machine, config, *serving.node);  // before any request, which may be for an invitation
-  if (config.telemetry) serving.telemetry = std::make_unique<Telemetry>(*serving.node, serving.probe);
-  const bool is_alone = serving.node->is_alone();
-  if (serving.telemetry && is_alone) co_await serving.telemetry->start();  // the first query finds something there
-  serving.health->watch_rollups([&serving] { return stopped_rollups(*serving.rollups); });
-  serving.health->start();
-  machine.peers().divert(http::is_relay_message, serving.admin->relay());
-  run_cql(serving);
-  serving.http->run();
-  serving.data_sets->start();
-  serving.rollups->start();
-  serving.ring_time = std::make_unique<RingTime>(machine, *serving.node);
-  if (serving.telemetry && !is_alone) co_await serving.telemetry->start();
-  co_await serving.node->uplinks().begin(uplink_dialer(machine, serving.node->info().host_id));
-  co_return Status{};
-}
-
-// The admin port's long work ends with the node's, so its handlers are waited for after that.
-Task<Status> stop(Machine& machine, Serving& serving) {
-  const Instant deadline = machine.env().clock.now() + kStopWithin;
-  if (!serving.node->is_alone()) co_await serving.cql->announce_shutdown();
-  co_await drain(*serving.node, serving.cql->connections() > 0);
-  serving.admin->stop();
-  serving.http->stop();
-  co_await serving.data_sets->stop();
-  co_await serving.rollups->stop();
-  if (serving.telemetry) co_await serving.telemetry->stop();
-  co_await serving.health->stop();
-  co_await serving.closing.join();
-  co_await serving.cql->stop(machine.env().clock.now() + kAnswersWithin);
-  co_await serving.certificates->stop();
-  co_await machine.peers().stop();
-  co_await serving.ring_time->stop();
-  const Status stopped = co_await serving.node->stop(deadline);
-  co_await serving.http->join();
-  co_await serving.admin->join();
-  serving.http.reset();
-  serving.admin.reset();
-  serving.cql.reset();
-  serving.telemetry.reset();
-  serving.health.reset();
-  serving.data_sets.reset();
-  serving.rollups.reset();
-  serving.node.reset();
-  co_return stopped;
-}
-
 bool is_same_file(int one, int other) {
   struct stat a{}, b{};
   return fstat(one, &a) == 0 && fstat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
@@ -255,30 +82,30 @@ bool is_same_file(int one, int other) {
 
 // Scripts wait for this line: for "is ready: CQL on" in the log (c8fff28), or for "serves CQL on" on standard output (49c4b78).
 // Each stream gets its own form. Where both are one file, a script may wait for either, so one line has both.
-void print_ready_line(const Serving& serving, const ServeConfig& config) {
-  const NodeInfo& info = serving.node->info();
-  const std::string cql = join_host_port(config.listen, serving.cql->port());
-  const std::string url = "http://" + join_host_port(serving.http->host(), serving.http->port()) + "/";
+void print_ready_line(const Server& server, const ServeConfig& config) {
+  const NodeInfo& info = server.node().info();
+  const std::string cql = join_host_port(config.listen, server.cql().port());
+  const std::string url = "http://" + join_host_port(server.http().host(), server.http().port()) + "/";
   const std::string ready = "ringlet " + info.version + " is ready: CQL on " + cql + ", console on " + url + ", with " +
                             counted(info.shards, "shard") + " and " + config.memory + " of memory";
   const std::string serves = "serves CQL on " + cql + " and its page on " + url;
   const bool is_one_stream = is_same_file(STDOUT_FILENO, STDERR_FILENO);
-  serving.node->env().log.info("node", is_one_stream ? ready + "; it " + serves : ready);
+  server.node().env().log.info("node", is_one_stream ? ready + "; it " + serves : ready);
   if (is_one_stream) return;
   std::printf("ringlet %s %s\n", info.version.c_str(), serves.c_str());
   std::fflush(stdout);
 }
 
-void tell_ready(const Serving& serving, const ServeConfig& config) {
-  const std::string& code = serving.node->logins().claim_code();
-  if (!code.empty() && serving.node->catalog().schema()->access == nullptr)
+void tell_ready(const Server& server, const ServeConfig& config) {
+  const std::string& code = server.node().logins().claim_code();
+  if (!code.empty() && server.node().catalog().schema()->access == nullptr)
     std::printf(
         "this node has no administrator yet and rejects all logins: claim it with the code %s in the web console or "
         "with `ringlet role claim`\n",
         code.c_str());
   std::fflush(stdout);
-  if (serving.node->missed_node().is_closed()) return serving.node->missed_node().tell();
-  print_ready_line(serving, config);
+  if (server.node().missed_node().is_closed()) return server.node().missed_node().tell();
+  print_ready_line(server, config);
 }
 
 const char* why_stop(int signal_number) {
@@ -359,7 +186,7 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   tune_allocator();
   raise_descriptor_limit();
   const OsLog::Options log = log_options(config);
-  config.data = absolute(config.data);  // a log is read from anywhere
+  config.data = absolute_path(config.data);  // a log is read from anywhere
   const auto mended = look_at_data_directory(config.data, config.must_exist);
   if (!mended) return fail_to_serve(mended.error(), log.format);
   if (const Status ready = check_before_new(config); !ready) return fail_to_serve(ready.error(), log.format);
@@ -376,16 +203,17 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   if (lacks_peer_port)
     (*machine)->env().log.warning(
         "ring", "the default peer port is used for CQL or HTTP; set --peer-port so that other nodes can connect");
-  Serving serving;
-  serving.process = {running_program(), [&] { return restart.check(config.data); }, [&restart] { restart.request(); }};
-  serving.is_migrated = was_migrated_from_49c4b78((*machine)->disk());
-  if (serving.is_migrated) lift_limits_for_migrated_data(config, *options);
+  const bool is_migrated = was_migrated_from_49c4b78((*machine)->disk());
+  if (is_migrated) lift_limits_for_migrated_data(config, *options);
+  http::ProcessControl process{running_program(), [&] { return restart.check(config.data); },
+                               [&restart] { restart.request(); }};
+  Server server(**machine, config, std::move(process), is_migrated);
   LoopExecutor& first = *(*machine)->loops().front();
-  const Status started = run_and_wait(first, start(**machine, config, *std::move(options), serving));
+  const Status started = run_and_wait(first, server.start(*std::move(options)));
   if (!started) return fail_to_serve(started.error(), log.format);
-  tell_ready(serving, config);
+  tell_ready(server, config);
   run_until_told((*machine)->env(), signals, restart);
-  const Status stopped = run_and_wait(first, stop(**machine, serving));
+  const Status stopped = run_and_wait(first, server.stop());
   if (!stopped) return fail_to_serve(stopped.error(), log.format);
   (*machine)->env().log.info("node", "stopped cleanly");
   signal(SIGALRM, [](int) {

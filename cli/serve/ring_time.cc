@@ -7,7 +7,7 @@
 #include "core/cluster/rpc/peer_places.h"
 #include "core/env/run_on.h"
 #include "core/membership/ring_keeper.h"
-#include "net/peer/entrance.h"
+#include "core/meta/admission_client.h"
 #include "net/transport/certificate_files.h"
 
 namespace ringlet::cli {
@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kAskEvery = seconds(20), kAnswerWithin = seconds(4), kSetWithin = seconds(2),
                    kLookEvery = millis(20);
 
-bool wants_time(const Clock& clock) { return std::getenv("RINGLET_MANAGER_SETS_CLOCK") != nullptr && !clock.trusted(); }
+bool wants_time(const Clock& clock) { return RingTime::is_possible() && !clock.trusted(); }
 
 Task<void> take_time(Machine& machine, std::string address, std::string authority) {
   const Clock& clock = machine.env().clock;
@@ -30,40 +30,31 @@ Task<void> take_time(Machine& machine, std::string address, std::string authorit
 
 }  // namespace
 
-Task<void> take_time_of_host(Machine& machine, const Node& node) {
-  const RingEntry entry = node.ring_entry();
-  const auto token = parse_join_token(entry.token);
-  if (!token || !wants_time(machine.env().clock)) co_return;
+Task<void> take_time_of_host(Machine& machine, std::string address, JoinToken token) {
+  if (!wants_time(machine.env().clock)) co_return;
   const Instant deadline = machine.env().clock.now() + kAnswerWithin;
-  auto authority = co_await ask_for_authority(machine.peers(), entry.through, *token, deadline);
-  if (authority) co_await take_time(machine, entry.through, *std::move(authority));
+  auto authority = co_await ask_for_authority(machine.peers(), address, std::move(token), deadline);
+  if (authority) co_await take_time(machine, std::move(address), *std::move(authority));
 }
 
-RingTime::RingTime(Machine& machine, Node& node) : machine_(machine), node_(node) {
-  if (std::getenv("RINGLET_MANAGER_SETS_CLOCK") != nullptr) running_.spawn(follow());
-}
+bool RingTime::is_possible() { return std::getenv("RINGLET_MANAGER_SETS_CLOCK") != nullptr; }
 
-Task<void> RingTime::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
-  co_await running_.join();
-}
+RingTime::RingTime(Machine& machine, Node& node)
+    : PeriodicService(machine.env().clock, kAskEvery, PeriodicTask::FirstRun::now), machine_(machine), node_(node) {}
 
-Task<void> RingTime::follow() {
+Task<void> RingTime::run() {
   const Clock& clock = machine_.env().clock;
   const auto read_authority = [this] { return CertificateFiles(machine_.disk(), machine_.env().log).read_authority(); };
-  for (size_t turn = 0; !stopping_; ++turn) {
-    const RingRef ring = co_await node_.catalog().ring();
-    std::vector<std::string> peers;
-    if (ring && wants_time(clock))
-      for (const RingNode& node : ring->nodes())
-        if (node.id != node_.info().host_id && node_.ring_keeper().sight_of(node.id).answers)
-          peers.push_back(peer_address(node.address, node.peer_port));
-    if (!peers.empty())
-      if (auto authority = co_await run_on(machine_.handshakes(), read_authority))
-        co_await take_time(machine_, peers[turn % peers.size()], std::move(authority->certificate));
-    if (!stopping_) (void)co_await stopped_.wait_until(clock.now() + kAskEvery);
-  }
+  const size_t turn = turn_++;
+  const RingRef ring = co_await node_.catalog().ring();
+  std::vector<std::string> peers;
+  if (ring && wants_time(clock))
+    for (const RingNode& node : ring->nodes())
+      if (node.id != node_.info().host_id && node_.ring_keeper().sight_of(node.id).answers)
+        peers.push_back(peer_address(node.address, node.peer_port));
+  if (!peers.empty())
+    if (auto authority = co_await run_on(machine_.handshakes(), read_authority))
+      co_await take_time(machine_, peers[turn % peers.size()], std::move(authority->certificate));
 }
 
 }  // namespace ringlet::cli

@@ -6,26 +6,26 @@
 #pragma once
 
 #include "cli/serve/machine.h"
+#include "core/env/periodic_task.h"
+#include "core/meta/admission.h"
 #include "core/node/node.h"
 
 namespace ringlet::cli {
 
 // Before a node joins, which a wrong clock would hinder. Returns when the clock is set, or will not be.
-Task<void> take_time_of_host(Machine& machine, const Node& node);
+Task<void> take_time_of_host(Machine& machine, std::string address, JoinToken token);
 
-class RingTime {
+class RingTime final : public PeriodicService {
  public:
-  RingTime(Machine& machine, Node& node);  // both outlive stop()
-  Task<void> stop();
+  static bool is_possible();               // the service manager sets the clock on request
+  RingTime(Machine& machine, Node& node);  // both outlive join()
 
  private:
-  Task<void> follow();
+  Task<void> run() override;
 
   Machine& machine_;
   Node& node_;
-  bool stopping_ = false;
-  Event stopped_;
-  TaskGroup running_;
+  size_t turn_ = 0;
 };
 
 }  // namespace ringlet::cli

@@ -1,7 +1,10 @@
 // Texts become numbers, addresses and options; whatever contradicts itself is refused before anything is opened, by the name of its flag.
 #include "cli/serve/serve_config.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <climits>
 #include <thread>
 
 #include "cli/commands/password_file.h"
@@ -158,6 +161,11 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   info.version = build_info().version;
   info.built = Timestamp{build_info().commit_time * 1000000};
   return options;
+}
+
+std::string absolute_path(const std::string& path) {
+  char here[PATH_MAX];
+  return path.empty() || path.front() == '/' || getcwd(here, sizeof here) == nullptr ? path : here + ("/" + path);
 }
 
 }  // namespace ringlet::cli

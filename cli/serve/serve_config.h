@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "core/node/node.h"
+#include "core/node/node_options.h"
 
 namespace ringlet::cli {
 
@@ -65,5 +65,7 @@ bool is_loopback(const std::string& host);
 bool is_guarded(const ServeConfig& config);  // others can reach a port: then they need TLS and a password
 std::string http_address(const ServeConfig& config);
 std::vector<std::string> host_names(const ServeConfig& config);  // of --host-names, and --advertise
+
+std::string absolute_path(const std::string& path);  // "" stays ""
 
 }  // namespace ringlet::cli

@@ -110,10 +110,19 @@ Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef
   co_await remove_outlived();
 }
 
-Task<Status> AutoSnapshots::begin() {
+AutoSnapshots::AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now),
+      env_(env),
+      local_(local),
+      shards_(shards),
+      snapshots_(snapshots),
+      hours_(hours),
+      looked_(env.clock.now()) {}
+
+Task<Status> AutoSnapshots::start() {
   CO_TRY(const auto stored, co_await local_.setting(kAges));
   if (stored) ages_ = decode_ages(*stored);
-  co_return Status{};
+  co_return co_await PeriodicService::start();
 }
 
 std::vector<AutoSnapshot> AutoSnapshots::aged(const std::vector<std::string>& names) {
@@ -138,7 +147,7 @@ Task<void> AutoSnapshots::remove_outlived() {
   if (!ages_.empty())
     co_await local_.remember(kAges, encode_ages(ages_));  // a crash loses the last minutes: snapshots then stay longer
   const size_t old = outlived(all, hours_);
-  for (size_t i = 0; i < all.size() && !stopping_; ++i) {
+  for (size_t i = 0; i < all.size() && !task().is_stopping(); ++i) {
     if (i >= old) {
       const auto now = co_await space();
       if (!now || !is_short_of_space(*now)) co_return;
@@ -147,21 +156,9 @@ Task<void> AutoSnapshots::remove_outlived() {
   }
 }
 
-Task<void> AutoSnapshots::keep() {
-  while (!stopping_) {
-    co_await remove_outlived();
-    if (!stopping_) co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
-  }
-}
-
 void AutoSnapshots::set_hours(uint32_t hours) {
   hours_ = hours;
-  stopped_.notify_all();
-}
-
-void AutoSnapshots::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
+  task().wake();
 }
 
 }  // namespace ringlet

@@ -11,7 +11,7 @@
 #include <map>
 
 #include "core/backup/snapshots.h"
-#include "core/env/event.h"
+#include "core/env/periodic_task.h"
 
 namespace ringlet {
 
@@ -29,12 +29,11 @@ SnapshotAges decode_ages(BytesView bytes);  // malformed entries are dropped: ag
 bool is_short_of_space(const DiskSpace& space);
 inline constexpr const char* kShortOfSpace = "less than an eighth of the disk is free";
 
-class AutoSnapshots {
+class AutoSnapshots final : public PeriodicService {
  public:
   // `hours` 0: none is taken.
-  AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours)
-      : env_(env), local_(local), shards_(shards), snapshots_(snapshots), hours_(hours), looked_(env.clock.now()) {}
-  Task<Status> begin();
+  AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours);
+  Task<Status> start() override;
   // What is told of each snapshot that a statement here has led to; set before the node serves.
   using Keeper = std::function<Task<void>(std::string name, TableScope scope)>;
   void on_kept(Keeper keeper) { keeper_ = std::move(keeper); }
@@ -45,13 +44,12 @@ class AutoSnapshots {
   Task<Result<std::string>> before_truncate(TableScope scope) { return before("truncated", std::move(scope)); }
   // Another node's statement has taken the table out of the schema: `before` had it. What fails is in the log.
   Task<void> after_loss(const char* what, TableRef table, SchemaRef before);
-  Task<void> keep();  // removes what has outlived its time, until stop(); spawned by the node
-  void stop();
   uint32_t hours() const { return hours_; }
   void set_hours(uint32_t hours);  // also for the snapshots that there are
 
  private:
   Task<Result<std::string>> before(const char* what, TableScope scope);
+  Task<void> run() override { return remove_outlived(); }
   Task<void> remove_outlived();
   std::vector<AutoSnapshot> aged(const std::vector<std::string>& names);
   Task<Result<DiskSpace>> space();
@@ -64,8 +62,6 @@ class AutoSnapshots {
   Keeper keeper_;
   SnapshotAges ages_;  // as of `looked_`
   Instant looked_;
-  bool stopping_ = false;
-  Event stopped_;  // or there is another reason to look
 };
 
 }  // namespace ringlet

@@ -42,6 +42,9 @@ LogPosition position_of(const FlushedThrough& note) { return {SegmentId{note.seg
 
 // --- start --------------------------------------------------------------------------------------------------------------
 
+Backups::Backups(Env& env, LocalStore& local)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local) {}
+
 Task<Status> Backups::open(ManifestState manifest, SchemaRef schema, uint16_t shards, std::optional<bool> wanted) {
   manifest_ = manifest.id;
   shards_ = shards;
@@ -248,16 +251,13 @@ Task<Status> Backups::make_known() {
   co_return Status{};
 }
 
-Task<void> Backups::keep_on() {
+Task<void> Backups::run() {
   const auto look = [&]() -> Task<void> {
     co_await one_at_a_time_.acquire();
     co_await begin_after_gap();
     one_at_a_time_.release();
   };
-  while (!stopping_) {
-    co_await run_on(env_.background, look);
-    if (!stopping_) co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
-  }
+  co_await run_on(env_.background, look);
 }
 
 // A new run begins, with the gap that this is.
@@ -271,11 +271,6 @@ Task<void> Backups::look_after_files() {
     one_at_a_time_.release();
   };
   co_await run_on(env_.background, look);
-}
-
-void Backups::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
 }
 
 Task<Status> Backups::switch_to(bool on) {

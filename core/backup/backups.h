@@ -18,6 +18,7 @@
 
 #include "core/backup/backup_folder.h"
 #include "core/env/event.h"
+#include "core/env/periodic_task.h"
 #include "core/storage/engine.h"
 
 namespace ringlet {
@@ -46,15 +47,13 @@ struct BackupReport {
   uint64_t held_files = 0, held_bytes = 0;
 };
 
-class Backups final : public FlushedFileKeeper {
+class Backups final : public FlushedFileKeeper, public PeriodicService {
  public:
-  Backups(Env& env, LocalStore& local) : env_(env), local_(local) {}
+  Backups(Env& env, LocalStore& local);
 
   // Call it before the log is replayed. `wanted`: backups on or off; nullopt: as they were switched last.
   Task<Status> open(ManifestState manifest, SchemaRef schema, uint16_t shards, std::optional<bool> wanted);
-  // Begins a new run after each gap, until stop(). On shard 0's executor, as all below except keep() and truncated().
-  Task<void> keep_on();
-  void stop();
+  // On shard 0's executor, as all below except keep() and truncated().
   Task<void> look_after_files();  // somebody may have deleted the run that is written
   Task<Status> switch_to(bool on);
   // Spawned before any shard learns of the change, and not waited for: flushes that know it come to the background
@@ -78,6 +77,7 @@ class Backups final : public FlushedFileKeeper {
 
  private:
   using TruncationKey = std::pair<TableId, uint16_t>;
+  Task<void> run() override;  // begins a new run of backups after a gap
   // All of these on the background executor.
   Task<Status> open_here(const ManifestState& manifest, std::optional<bool> wanted);
   Task<Status> go_on_from_last(const ManifestState& manifest);
@@ -121,8 +121,6 @@ class Backups final : public FlushedFileKeeper {
   SchemaVersion written_schema_{0};
   std::map<TruncationKey, FlushedThrough> truncated_;
   Semaphore one_at_a_time_{1};  // runs begin, and backups are switched
-  bool stopping_ = false;       // on shard 0's executor, as the event
-  Event stopped_;
 };
 
 }  // namespace ringlet

@@ -12,6 +12,7 @@
 //   - a service is destroyed before the services that were added before it
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -36,6 +37,13 @@ class Service {
   virtual Task<Status> join();
 };
 
+// The steps of a part that is not a Service itself. Each may be empty.
+struct ServiceSteps {
+  std::function<Task<Status>()> start = {};
+  std::function<Task<void>()> stop = {};
+  std::function<Task<Status>()> join = {};
+};
+
 class ServiceList {
  public:
   ServiceList() = default;
@@ -47,8 +55,19 @@ class ServiceList {
   template <class T>
   T& add(std::unique_ptr<T> service) {
     T* const added = service.get();
-    append({std::move(service), &type_key<T>, added});
+    append({std::move(service), added, &type_key<T>, added});
     return *added;
+  }
+  // Appends a service that belongs to the caller and outlives stop().
+  template <class T>
+  T& add_unowned(T& service) {
+    append({nullptr, &service, &type_key<T>, &service});
+    return service;
+  }
+  void add_steps(ServiceSteps steps) { append(std::move(steps), nullptr, nullptr); }
+  template <class T>
+  void add_steps(T& part, ServiceSteps steps) {  // find<T>() returns `part`
+    append(std::move(steps), &type_key<T>, &part);
   }
 
   // The newest service that was added as a T, or null. T may be an incomplete type.
@@ -61,22 +80,26 @@ class ServiceList {
   Task<Status> start();
   // Runs both passes of the shutdown to the end, and returns the first error. The services live until the list is destroyed.
   Task<Status> stop();
+  bool has_failed() const { return !first_error_; }  // an earlier join() of this shutdown returned an error
 
  private:
   template <class T>
   static inline char type_key = 0;  // only its address is used
 
   struct Entry {
-    std::unique_ptr<Service> service;
+    std::unique_ptr<Service> owned;
+    Service* service;
     const char* type;
     void* as_type;
   };
   void append(Entry entry);
+  void append(ServiceSteps steps, const char* type, void* as_type);
   void* lookup(const char* type) const;
 
   std::vector<Entry> entries_;
   size_t started_ = 0;
   bool is_stopped_ = false;
+  Status first_error_;
 };
 
 }  // namespace ringlet

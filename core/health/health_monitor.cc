@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/backup/backups.h"
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
@@ -13,6 +14,10 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
+#include "core/node/flash_meter.h"
+#include "core/query/trouble_log.h"
+#include "core/recovery/clock_mark.h"
+#include "core/recovery/known_damage.h"
 #include "core/uplink/uplinks.h"
 
 namespace ringlet {
@@ -65,17 +70,17 @@ void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, Timestamp now, Hea
 
 }  // namespace
 
-void HealthMonitor::start() {
-  counted_at_ = node_.env().clock.now();
-  requests_.resize(node_.shards().count());
-  running_.spawn(keep());
-}
+HealthMonitor::HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate)
+    : PeriodicService(node.env().clock, kSecond, PeriodicTask::FirstRun::now),
+      node_(node),
+      probe_(probe),
+      certificate_(std::move(certificate)),
+      requests_(node.shards().count()) {}
 
-Task<void> HealthMonitor::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
-  co_await running_.join();
-  co_await store_history();
+Task<Status> HealthMonitor::join() {
+  co_await task().join();
+  if (has_loaded_history_) co_await store_history();  // an empty history must not replace the stored one
+  co_return Status{};
 }
 
 // What an earlier run stored and nobody can read is no trouble: the charts begin anew.
@@ -97,16 +102,19 @@ Task<void> HealthMonitor::store_history() {
   (void)co_await node_.local().set_setting(kHistory, history_.encode(node_.env().clock.wall()));
 }
 
-Task<void> HealthMonitor::keep() {
-  co_await load_history();
-  (void)co_await look();
-  while (!stopping_) {
-    const bool stopped = co_await stopped_.wait_until(counted_at_ + kSecond);
-    if (stopped || stopping_) co_return;
+Task<void> HealthMonitor::run() {
+  const Clock& clock = node_.env().clock;
+  if (!has_loaded_history_) {
+    counted_at_ = clock.now();
+    co_await load_history();
+    has_loaded_history_ = true;
+    (void)co_await look();
+  } else {
     co_await take_second();
     if (counted_at_ - stored_at_ >= kStoreEvery) co_await store_history();
-    if (!stopping_ && node_.env().clock.now() - looked_at_ >= kLookEvery) (void)co_await look();
+    if (!task().is_stopping() && clock.now() - looked_at_ >= kLookEvery) (void)co_await look();
   }
+  task().run_by(counted_at_ + kSecond);
 }
 
 Task<void> HealthMonitor::take_second() {

@@ -9,30 +9,27 @@
 #include <functional>
 #include <map>
 
-#include "core/env/event.h"
 #include "core/env/host_probe.h"
-#include "core/env/task_group.h"
+#include "core/env/periodic_task.h"
 #include "core/health/history.h"
 #include "core/health/verdict.h"
 #include "core/node/node.h"
 
 namespace ringlet {
 
-class HealthMonitor {
+class HealthMonitor final : public PeriodicService {
  public:
   struct Certificate {
     Seconds ends{};
     bool brought = false;
   };
-  using CertificateTeller = std::function<std::optional<Certificate>()>;      // of the one that clients are shown
-  HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate)  // all outlive it
-      : node_(node), probe_(probe), certificate_(std::move(certificate)) {}
+  using CertificateTeller = std::function<std::optional<Certificate>()>;       // of the one that clients are shown
+  HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate);  // all outlive it
 
   // Lists the roll-ups that have stopped, each with its error. Set it before start().
   void watch_rollups(std::function<std::vector<std::string>()> stopped) { stopped_rollups_ = std::move(stopped); }
 
-  void start();
-  Task<void> stop();  // before the node stops
+  Task<Status> join() override;  // stores the history
 
   Task<Result<Verdict>> look();                      // as of now
   const Verdict& latest() const { return latest_; }  // as of a few seconds ago: costs nothing
@@ -41,7 +38,7 @@ class HealthMonitor {
   Instant history_ends() const { return counted_at_; }
 
  private:
-  Task<void> keep();
+  Task<void> run() override;
   Task<void> load_history();
   Task<void> store_history();
   Task<void> take_second();
@@ -71,9 +68,7 @@ class HealthMonitor {
   uint64_t failed_syncs_ = 0;
   Instant sync_failed_at_{};
   Instant counted_at_{}, looked_at_{}, stored_at_{};
-  bool stopping_ = false;
-  Event stopped_;
-  TaskGroup running_;
+  bool has_loaded_history_ = false;
 };
 
 }  // namespace ringlet

@@ -1,6 +1,7 @@
 // Turns two readings of the host into values, and stores them as any client would. A value that cannot be stored is
 // dropped.
 #include "core/health/telemetry.h"
+#include "core/query/processor.h"
 
 #include <bit>
 
@@ -101,27 +102,27 @@ std::vector<TelemetryValue> telemetry_values(const HostReading& now, const HostR
   return collect.take();
 }
 
-Task<void> Telemetry::start() {
+Telemetry::Telemetry(Node& node, HostProbe& probe)
+    : PeriodicService(node.env().clock, kPause, PeriodicTask::FirstRun::now), node_(node), probe_(probe) {}
+
+Task<Status> Telemetry::start() {
   host_ = probe_.host_name();
-  co_await record();
-  running_.spawn(keep_recording());
+  CO_TRY_STATUS(co_await PeriodicService::start());
+  if (node_.is_alone()) co_await wait_for_first_reading();
+  co_return Status{};
 }
 
-Task<void> Telemetry::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
-  co_await running_.join();
+Task<void> Telemetry::wait_for_first_reading() {
+  while (!has_run_) co_await first_run_ended_.wait();
 }
 
-Task<void> Telemetry::keep_recording() {
+Task<void> Telemetry::run() {
   const Clock& clock = node_.env().clock;
-  Instant next = clock.now() + kFirstPause;
-  while (!stopping_) {
-    const bool stopped = co_await stopped_.wait_until(next);
-    if (stopped || stopping_) co_return;
-    next = clock.now() + kPause;
-    co_await record();
-  }
+  if (has_run_) task().run_by(clock.now() + kPause);
+  co_await record();
+  if (std::exchange(has_run_, true)) co_return;
+  task().run_by(clock.now() + kFirstPause);
+  first_run_ended_.notify_all();
 }
 
 Task<void> Telemetry::record() {
@@ -154,7 +155,7 @@ Task<Status> Telemetry::store(const std::vector<TelemetryValue>& values) {
   const int64_t days = ms >= 0 ? ms / 86400000 : -((-ms + 86399999) / 86400000);
   const Bytes at = big_bytes(ms), day = big_bytes(static_cast<uint32_t>(days + (int64_t{1} << 31)));
   for (const TelemetryValue& v : values) {
-    if (stopping_) co_return Status{};
+    if (task().is_stopping()) co_return Status{};
     const Bytes value = big_bytes(std::bit_cast<uint64_t>(v.value));
     const std::vector<Bytes> reading = {host_, v.metric, day, at, value};
     CO_TRY_STATUS(co_await run_statement(kInsertReading, reading));

@@ -13,7 +13,7 @@
 
 #include "core/env/event.h"
 #include "core/env/host_probe.h"
-#include "core/env/task_group.h"
+#include "core/env/periodic_task.h"
 #include "core/node/node.h"
 
 namespace ringlet {
@@ -28,15 +28,16 @@ struct TelemetryValue {
 std::vector<TelemetryValue> telemetry_values(const HostReading& now, const HostReading* before, Duration between,
                                              const Result<DiskSpace>& disk);
 
-class Telemetry {
+class Telemetry final : public PeriodicService {
  public:
   // On shard 0's executor, as is all below. Both outlive it.
-  Telemetry(Node& node, HostProbe& probe) : node_(node), probe_(probe) {}
-  Task<void> start();  // returns once the first values are there to be queried
-  Task<void> stop();   // before the node stops
+  Telemetry(Node& node, HostProbe& probe);
+  // On a lone node this waits for the first reading, so that the first query finds data. In a ring, creating the tables can take seconds.
+  Task<Status> start() override;
+  Task<void> wait_for_first_reading();  // until it is stored, or has failed. REQUIRES: start()
 
  private:
-  Task<void> keep_recording();
+  Task<void> run() override;
   Task<void> record();
   Task<Status> make_tables();
   Task<Status> store(const std::vector<TelemetryValue>& values);
@@ -45,11 +46,10 @@ class Telemetry {
   Node& node_;
   HostProbe& probe_;
   std::string host_;
-  bool have_tables_ = false, stopping_ = false;
+  bool have_tables_ = false, has_run_ = false;
   std::optional<HostReading> before_;
   Instant read_at_{};
-  Event stopped_;
-  TaskGroup running_;
+  Event first_run_ended_;
 };
 
 }  // namespace ringlet

@@ -80,28 +80,28 @@ void Cleanups::ring_changed(RingRef ring) {
   }
   if (ring_->has_left(parts_.self)) owed_.clear();
   is_stored_ = false;
-  news_.notify_all();
+  due_ = kNever;
+  task_.wake();
 }
 
-Task<void> Cleanups::keep() {
-  Duration pause = kCleanupAfter;
-  while (!stopping_) {
-    const RingRef ring = ring_;
-    if (!is_stored_) co_await store();
-    if (stopping_ || ring != ring_) continue;
-    if (owed_.empty()) member_.cleaned_up_ring = ring->version().raw;
-    if (owed_.empty() && is_stored_) {
-      co_await news_.wait();
-      continue;
-    }
-    if (co_await news_.wait_until(env_.clock.now() + pause)) continue;
-    const Status done = co_await clean_up_owed();
-    const bool failed = !done && !is_conflict(done.error().code) && done.error().code != Errc::not_found && !stopping_;
-    pause = failed ? std::min(Duration{2 * pause.nanos}, kPauseMax) : kCleanupAfter;
-    if (failed)
-      env_.log.warning("ring", "the cleanup of rows that now belong to other nodes failed and will be retried: " +
-                                   done.error().detail);
-  }
+Task<void> Cleanups::run() {
+  const RingRef ring = ring_;
+  if (!is_stored_) co_await store();
+  if (task_.is_stopping() || ring != ring_) co_return;  // ring_changed() has scheduled the next run
+  if (owed_.empty()) member_.cleaned_up_ring = ring->version().raw;
+  if (owed_.empty() && is_stored_) co_return;
+  if (due_ == kNever) due_ = env_.clock.now() + delay_;
+  if (env_.clock.now() < due_) co_return task_.run_by(due_);
+
+  due_ = kNever;
+  const Status done = co_await clean_up_owed();
+  const bool failed =
+      !done && !is_conflict(done.error().code) && done.error().code != Errc::not_found && !task_.is_stopping();
+  delay_ = failed ? std::min(Duration{2 * delay_.nanos}, kPauseMax) : kCleanupAfter;
+  if (failed)
+    env_.log.warning("ring", "the cleanup of rows that now belong to other nodes failed and will be retried: " +
+                                 done.error().detail);
+  task_.wake();
 }
 
 Task<Status> Cleanups::clean_up_owed() {
@@ -116,11 +116,6 @@ Task<Status> Cleanups::clean_up_owed() {
       env_.log.info("ring", "cleanup finished: this node dropped the rows that now belong to other nodes");
   }
   co_return Status{};
-}
-
-void Cleanups::stop() {
-  stopping_ = true;
-  news_.notify_all();
 }
 
 // What the node holds is worked out anew for each shard: the one before may have taken hours.

@@ -12,7 +12,7 @@
 #include <set>
 
 #include "core/cluster/ring_member.h"
-#include "core/env/task_group.h"
+#include "core/env/periodic_task.h"
 #include "core/local/local_store.h"
 #include "core/meta/catalog.h"
 #include "core/shard/shard.h"
@@ -29,7 +29,7 @@ struct CleanupParts {
   Shards& shards;
   const RingSnapshots& snapshots;
   NodeId self;
-  const bool& stopping;
+  const std::atomic<bool>& stopping;
   const Repairs* repairs = nullptr;  // null: the node is alone
 };
 // Errc::busy: rows have yet to be handed to their owners.
@@ -39,31 +39,36 @@ class Cleanups {
  public:
   Cleanups(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const RingSnapshots& snapshots,
            RingMember& member)
-      : env_(env), local_(local), member_(member), parts_{catalog, shards, snapshots, member.info.host_id, stopping_} {}
+      : env_(env),
+        local_(local),
+        member_(member),
+        task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }),
+        parts_{catalog, shards, snapshots, member.info.host_id, task_.stop_flag()} {}
 
   Task<Status> open();
   void ring_changed(RingRef ring);
   void begin(const Repairs& repairs) {
     parts_.repairs = &repairs;
-    running_.spawn(keep());
+    task_.start(PeriodicTask::FirstRun::now);
   }
-  void stop();
-  Task<void> join() { return running_.join(); }  // once the engines have stopped, which ends their part of a cleanup
+  void stop() { task_.stop(); }
+  Task<void> join() { return task_.join(); }  // once the engines have stopped, which ends their part of a cleanup
 
  private:
-  Task<void> keep();
+  Task<void> run();
   Task<Status> clean_up_owed();
   Task<void> store();
 
   Env& env_;
   LocalStore& local_;
   RingMember& member_;
-  bool stopping_ = false, is_stored_ = true;
+  PeriodicTask task_;
+  bool is_stored_ = true;
   CleanupParts parts_;
   RingRef ring_;  // by which owed_ was worked out; null: this node has not been in one
   std::set<TableId> owed_;
-  Event news_;
-  TaskGroup running_;
+  Duration delay_ = kCleanupAfter;  // doubles after each failure
+  Instant due_ = kNever;            // of the next attempt; kNever: the delay has not begun
 };
 
 }  // namespace ringlet

@@ -48,21 +48,26 @@ Task<Status> Peers::take_part(RingRef ring) {
   repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
   CO_TRY_STATUS(co_await repairs_->open());
   env_.net.serve(member_.info.host_id, *this);
-  behind_.spawn(repairs_->keep());
+  repairs_->start();
   cleanups_.begin(*repairs_);
   behind_.spawn(sender_->keep());
-  behind_.spawn(watch());
+  watch_.start(PeriodicTask::FirstRun::after_pause);
   co_return Status{};
 }
 
 Task<void> Peers::stop() {
+  cleanups_.stop();
+  watch_.stop();
   if (!sender_) co_return;
   sender_->stop();
   repairs_->stop();
-  cleanups_.stop();
-  stopping_ = true;
-  stopped_.notify_all();
   co_await env_.net.stop();
+}
+
+Task<void> Peers::join() {
+  if (!sender_) co_return;
+  co_await repairs_->join();
+  co_await watch_.join();
   co_await behind_.join();
   if (ask_for_repairs_at_ != kNever) co_await ask_for_repairs();
   auto settle = [this](Shard& shard) { return coordinators_[shard.id.raw]->replicas()->stop(); };
@@ -77,20 +82,18 @@ Task<void> Peers::watch() {
     member_.work[shard.id.raw].turns.forget_overdue(env_.clock.now());
     co_return;
   };
-  while (!stopping_)
-    if (!co_await stopped_.wait_until(env_.clock.now() + seconds(1))) {
-      co_await shards_.visit_all(look);
-      if (member_.space.full()) co_await local_.look_for_space(env_);
-      if (env_.clock.now() >= ask_for_repairs_at_) co_await ask_for_repairs();
-      if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
-      co_await member_.generations.keep_up(local_);
-    }
+  co_await shards_.visit_all(look);
+  if (member_.space.full()) co_await local_.look_for_space(env_);
+  if (env_.clock.now() >= ask_for_repairs_at_) co_await ask_for_repairs();
+  if (member_.owes_repair && co_await repairs_->want_all()) member_.owes_repair = false;
+  co_await member_.generations.keep_up(local_);
 }
 
 Task<Bytes> Peers::answer(PeerRequest request) {
   if (request.traffic == Traffic::control) return catalog_.hear(std::move(request));
   if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
   if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
+  if (services_.accepts(request)) return services_.answer(std::move(request));
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
   return coordinators_[here]->replicas()->service().respond(std::move(request));

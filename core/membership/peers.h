@@ -2,7 +2,8 @@
 // one of them has left half done.
 //
 // Made when the node first takes part, on shard 0's executor, as all calls of this. A request of a peer is answered by the coordinator of the
-// shard that it arrives on; what is Traffic::control goes to the catalog, and questions about snapshots to ring_snapshots.h.
+// shard that it arrives on; what is Traffic::control goes to the catalog, questions about snapshots to ring_snapshots.h, and
+// messages with a service's tag to that service.
 #pragma once
 
 #include <memory>
@@ -11,9 +12,11 @@
 #include "core/cluster/coordinator.h"
 #include "core/cluster/repair/hint_sender.h"
 #include "core/cluster/ring_member.h"
+#include "core/env/periodic_task.h"
 #include "core/membership/cleanups.h"
 #include "core/membership/repairs.h"
 #include "core/meta/catalog.h"
+#include "core/meta/node_services.h"
 
 namespace ringlet {
 
@@ -21,7 +24,7 @@ class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
   Peers(Env& env, Shards& shards, const Coordinators& coordinators, Catalog& catalog, LocalStore& local,
-        RingSnapshots& snapshots, PeerService& versions, const NodeInfo& own, PaxosMedium paxos)
+        RingSnapshots& snapshots, PeerService& versions, NodeServices& services, const NodeInfo& own, PaxosMedium paxos)
       : env_(env),
         shards_(shards),
         coordinators_(coordinators),
@@ -29,13 +32,16 @@ class Peers final : public PeerService {
         local_(local),
         snapshots_(snapshots),
         versions_(versions),
+        services_(services),
         member_(env, own, paxos, local.reserve()),
-        cleanups_(env, local, catalog, shards, snapshots, member_) {}
+        cleanups_(env, local, catalog, shards, snapshots, member_),
+        watch_(env.clock, seconds(1), [this] { return watch(); }) {}
 
   Task<Status> take_part(RingRef ring);  // or in a newer version of it. REQUIRES: this node is in it
   // The last run did not end in order: hints that were not on the medium yet are lost, and writes that the node's own copy had not taken.
   void suspect_missed_writes();
-  Task<void> stop();  // no request of a client is under way any more
+  Task<void> stop();  // stops the network. REQUIRES: no request of a client is under way any more
+  Task<void> join();
   const Hints& hints() const { return member_.hints; }
   Repairs* repairs() { return repairs_.get(); }  // null: not yet taking part
   Cleanups& cleanups() { return cleanups_; }
@@ -53,14 +59,14 @@ class Peers final : public PeerService {
   LocalStore& local_;
   RingSnapshots& snapshots_;
   PeerService& versions_;  // version_gate.h
+  NodeServices& services_;
   RingMember member_;
   Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<HintSender> sender_;  // null: not yet taking part
   RingRef ring_;
   Instant ask_for_repairs_at_ = kNever;
-  bool stopping_ = false;
-  Event stopped_;
+  PeriodicTask watch_;
   TaskGroup behind_;
 };
 

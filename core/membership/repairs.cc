@@ -23,6 +23,14 @@ bool is_shared_here(const Placement& placement, Token token, const Replicas& rep
 
 }  // namespace
 
+Repairs::Repairs(Env& env, LocalStore& local, Shards& shards, Replicas& replicas, RingMember& member)
+    : env_(env),
+      local_(local),
+      shards_(shards),
+      replicas_(replicas),
+      member_(member),
+      schedule_(env.clock, kLookEvery, [this] { return look(); }) {}
+
 Task<Status> Repairs::open() {
   CO_TRY(const auto stored, co_await local_.setting("repair-marks"));
   if (stored) marks_ = decode_repair_marks(*stored);
@@ -37,22 +45,19 @@ Task<Status> Repairs::open() {
 }
 
 void Repairs::stop() {
-  stopping_ = true;
+  schedule_.stop();
   transfer_.stop();
-  stopped_.notify_all();
+  interrupted_.notify_all();
 }
 
 void Repairs::cancel() {
   cancelled_ = task_.has_value();
   for (const TableId& table : std::exchange(expected_, {}))
     if (const auto mark = marks_.find(table); mark != marks_.end()) mark->second.began = {};
-  stopped_.notify_all();
+  interrupted_.notify_all();
 }
 
-void Repairs::look_soon() {
-  next_look_ = std::min(next_look_, env_.clock.now() + kLookSoon);
-  stopped_.notify_all();
-}
+void Repairs::look_soon() { schedule_.run_by(env_.clock.now() + kLookSoon); }
 
 void Repairs::want(const TableId& table) {
   marks_[table] = {};
@@ -86,7 +91,7 @@ Task<std::string> Repairs::find_old_writes() {
   for (const RingNode& node : ring->nodes()) {
     if (node.is_moving()) co_return node.address;
     if (replicas_.is_self(node) || node.tokens.empty()) continue;
-    if (stopping_ || replicas_.health().is_silent(node.id)) co_return node.address;
+    if (schedule_.is_stopping() || replicas_.health().is_silent(node.id)) co_return node.address;
     const auto known = co_await replicas_.detector().heartbeat(node.id);
     if (!known || known->ring != ring->version() || replicas_.health().may_hold_old_writes(node.id))
       co_return node.address;
@@ -115,15 +120,6 @@ Task<Status> Repairs::store() {
   co_return co_await local_.set_setting("repair-replications", encode_replications(replications_));
 }
 
-Task<void> Repairs::keep() {
-  while (!stopping_) {
-    next_look_ = std::min(next_look_, env_.clock.now() + kLookEvery);
-    if (co_await stopped_.wait_until(next_look_)) continue;
-    next_look_ = kNever;
-    co_await look();
-  }
-}
-
 // Ends at the first error, since a replica that is away fails all tables alike.
 Task<void> Repairs::look() {
   co_await ask_for_old_writes();
@@ -133,7 +129,7 @@ Task<void> Repairs::look() {
   for (const auto& [keyspace, all] : Replications(replications_)) (void)co_await hand_over(keyspace);
   turn_.release();
   for (const TableId& id : due_tables()) {
-    if (stopping_) break;
+    if (schedule_.is_stopping()) break;
     const TableRef table = replicas_.table(id);
     failed_.erase(id);
     if (!table || co_await repair(table)) continue;
@@ -297,7 +293,7 @@ Task<Status> Repairs::run(TableRef table, RepairReport& report) {
 
 Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
   const std::function<Status()> may_go_on = [this]() -> Status {
-    if (!stopping_ && !cancelled_) return {};
+    if (!schedule_.is_stopping() && !cancelled_) return {};
     return fail(Errc::cancelled, "the repair was stopped: the next repair resumes where it left off");
   };
   for (bool done = false; !done;) {
@@ -319,7 +315,7 @@ Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, Re
       store_at_ = ended + kStoreEvery;
       (void)co_await store_marks();
     }
-    if (may_go_on()) (void)co_await stopped_.wait_until(ended + (ended - began));
+    if (may_go_on()) (void)co_await interrupted_.wait_until(ended + (ended - began));
   }
   co_return Status{};
 }

@@ -20,6 +20,7 @@
 #include "core/cluster/range_transfer.h"
 #include "core/cluster/repair/range_repair.h"
 #include "core/cluster/repair/repair_marks.h"
+#include "core/env/periodic_task.h"
 #include "core/local/local_store.h"
 
 namespace ringlet {
@@ -32,12 +33,12 @@ struct RepairReport {
 
 class Repairs {
  public:
-  Repairs(Env& env, LocalStore& local, Shards& shards, Replicas& replicas, RingMember& member)
-      : env_(env), local_(local), shards_(shards), replicas_(replicas), member_(member) {}
+  Repairs(Env& env, LocalStore& local, Shards& shards, Replicas& replicas, RingMember& member);
 
   Task<Status> open();
-  Task<void> keep();  // until stop(); spawned by who made this
+  void start() { schedule_.start(PeriodicTask::FirstRun::after_pause); }
   void stop();
+  Task<void> join() { return schedule_.join(); }
 
   // Waits for its turn. Errc::unavailable, timeout: a replica is away, and the next repair goes on from there.
   Task<Result<RepairReport>> repair(TableRef table);
@@ -83,14 +84,14 @@ class Repairs {
   RangeTransfer transfer_;
   Seconds no_old_writes_at_{0};  // on any node of the ring
   Instant warn_of_old_writes_at_ = kNever;
-  std::set<TableId> expected_;  // and not begun yet
-  Instant next_look_ = kNever;
+  std::set<TableId> expected_;       // and not begun yet
   Instant store_at_;                 // how far task_ is
   std::optional<StorageTask> task_;  // what runs
   uint64_t width_ = 0;               // of its parts, in tokens
-  bool stopping_ = false, cancelled_ = false;
+  bool cancelled_ = false;
   bool wanted_again_ = false;  // the table of task_, whose marks count for nothing then
-  Event stopped_;              // or cancelled, or next_look_ is earlier
+  Event interrupted_;          // ends the pause between two parts of a repair
+  PeriodicTask schedule_;
   Semaphore turn_{1};
 };
 

@@ -1,6 +1,8 @@
 // The setting: through, token, cluster name and ring, each vint length and bytes.
 #include "core/membership/ring_entry.h"
 
+#include "core/local/local_store.h"
+
 namespace ringlet {
 
 constexpr const char* kSetting = "ring-entry";

@@ -6,9 +6,13 @@
 
 #include <string>
 
-#include "core/local/local_store.h"
+#include "core/base/bytes.h"
+#include "core/base/result.h"
+#include "core/env/task.h"
 
 namespace ringlet {
+
+class LocalStore;
 
 struct RingEntry {
   std::string

@@ -218,33 +218,34 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
   if (replicas_ == nullptr) {
     replicas_ = &replicas;
     replicas.member().serves_clients = serves_clients_;
-    running_.spawn(keep());
+    task_.start(PeriodicTask::FirstRun::after_pause);
   }
   show_disks();
-  news_.notify_all();
+  task_.wake();
 }
 
 void RingKeeper::stop() {
-  stopping_ = true;
+  task_.stop();
   transfer_.stop();
-  news_.notify_all();
 }
 
-Task<void> RingKeeper::keep() {
-  co_await Executor::current()->yield();  // whoever told of the ring goes on first
-  while (!stopping_) {
-    const RingRef ring = ring_;
-    replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
-    co_await greet_all(*ring);
-    const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
-    if (!bringing_ && !stopping_ && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
-      running_.spawn(bring(ring));
-    if (auto moved = find_moved(*ring); moved && !placing_ && !stopping_ && !was_let_go())
-      running_.spawn(tell_place(ring, *std::move(moved)));
-    if (!placing_ && !stopping_ && !was_let_go() && replicas_->member().generations.has_to_fetch())
-      running_.spawn(replace_self(ring));
-    if (pause > Duration{} && !stopping_) (void)co_await news_.wait_until(env_.clock.now() + pause);
-  }
+Task<void> RingKeeper::join() {
+  co_await task_.join();
+  co_await running_.join();
+}
+
+Task<void> RingKeeper::run() {
+  const RingRef ring = ring_;
+  replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
+  co_await greet_all(*ring);
+  const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
+  if (!bringing_ && !task_.is_stopping() && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
+    running_.spawn(bring(ring));
+  if (auto moved = find_moved(*ring); moved && !placing_ && !task_.is_stopping() && !was_let_go())
+    running_.spawn(tell_place(ring, *std::move(moved)));
+  if (!placing_ && !task_.is_stopping() && !was_let_go() && replicas_->member().generations.has_to_fetch())
+    running_.spawn(replace_self(ring));
+  task_.run_by(env_.clock.now() + pause);
 }
 
 Task<void> RingKeeper::greet_all(const Ring& ring) {
@@ -283,6 +284,7 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
                      "from the other nodes");
     replicas_->member().generations.is_fetching();
     replicas_->member().owes_repair = true;
+    if (on_fetching_) on_fetching_();
   }
   placing_ = false;
 }
@@ -417,7 +419,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
                     " are lost");
   if (brought && moving.state == State::normal)
     env_.log.info("ring", "this node has finished streaming the data of the node that it replaces");
-  if (!brought && !is_conflict(brought.error().code) && !stopping_) {
+  if (!brought && !is_conflict(brought.error().code) && !task_.is_stopping()) {
     const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
     env_.log.warning("ring",
                      "streaming data to its new replicas failed and will be retried: " + brought.error().detail +
@@ -428,7 +430,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
   bringing_ = false;
   if (const auto own = ring_->find(info_.host_id); own && ring_->node(*own).state == State::normal && brought)
     transfer_.forget_progress();
-  if (brought) news_.notify_all();
+  if (brought) task_.wake();
 }
 
 // Another node that joins waits: it may need what only this one had, and begins again once that is settled. A leave cannot end while a node
@@ -486,9 +488,9 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
                          " has not finished streaming its data. Wait until it has; if it does not come back, " +
                          how_to_replace(found->address));
     if (found->state == State::joined) {  // it gets its vote now, and its place then
-      if (stopping_ || env_.clock.now() >= patience)
+      if (task_.is_stopping() || env_.clock.now() >= patience)
         co_return fail(Errc::busy, "node " + found->address + " is being assigned its tokens: try again in a moment");
-      (void)co_await news_.wait_until(env_.clock.now() + kLookSoon);
+      (void)co_await task_.sleep_until(env_.clock.now() + kLookSoon);
       continue;
     }
     const bool died_moving = cannot_fetch || (!is_self && found->state == State::leaving);

@@ -15,6 +15,7 @@
 #pragma once
 
 #include "core/cluster/range_transfer.h"
+#include "core/env/periodic_task.h"
 #include "core/membership/data_safety.h"
 #include "core/membership/ring_event.h"
 #include "core/meta/catalog.h"
@@ -34,7 +35,8 @@ class RingKeeper {
         info_(info),
         through_(std::move(through)),
         listener_(std::move(listener)),
-        dice_(env.rng.stream("ring")) {}
+        dice_(env.rng.stream("ring")),
+        task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
 
   // A node that was invited: in the ring from now on, though without tokens yet, or in the place of `replaced`, which has lost its data. The
   // ring as it is then.
@@ -48,6 +50,9 @@ class RingKeeper {
   using AskStranger = std::function<Task<Result<Bytes>>(std::string address, Bytes question, Instant deadline)>;
   void reach_strangers(AskStranger ask) { ask_stranger_ = std::move(ask); }
 
+  // Called when this node, started from an old copy of its directory, has told the ring that it is fetching the missing rows.
+  void on_fetching(std::function<void()> listener) { on_fetching_ = std::move(listener); }
+
   void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
 
   // This node begins to leave; or another one, by its address or id, which does not answer any more. Dead nodes go together:
@@ -58,7 +63,7 @@ class RingKeeper {
   // This node takes part in the catalog's ring, or in a newer version of it.
   void ring_changed(RingRef ring, Replicas& replicas);
   void stop();
-  Task<void> join() { return running_.join(); }  // once the catalog has stopped, which ends what waits for it
+  Task<void> join();  // once the catalog has stopped, which ends what waits for it
 
   const RangeTransfer& transfer() const { return transfer_; }
   struct Sight {
@@ -76,7 +81,7 @@ class RingKeeper {
   bool was_let_go() const { return replicas_ != nullptr && replicas_->member().was_let_go; }
 
  private:
-  Task<void> keep();
+  Task<void> run();
   Task<void> greet_all(const Ring& ring);
   void show_disks();
   NodeSet who_answers(const Ring& ring) const;
@@ -119,10 +124,11 @@ class RingKeeper {
   DiskUsage disk_usage_;
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places
-  bool bringing_ = false, stopping_ = false;
+  bool bringing_ = false;
   bool placing_ = false, told_of_conflict_ = false;  // of an entry
   std::optional<Instant> alone_since_;               // no majority answers
-  Event news_;
+  std::function<void()> on_fetching_;
+  PeriodicTask task_;
   TaskGroup running_;
 };
 

@@ -39,7 +39,8 @@ std::unexpected<Error> blocked(const FinalizePlan& plan) {
 
 VersionGate::VersionGate(Env& env, LocalStore& local, Catalog& catalog, const NodeInfo& info, VersionOptions options,
                          bool joins)
-    : env_(env),
+    : PeriodicService(env.clock, PeriodicTask::kOnDemand, PeriodicTask::FirstRun::after_pause),
+      env_(env),
       local_(local),
       catalog_(catalog),
       info_(info),
@@ -80,7 +81,7 @@ Task<Status> VersionGate::open() {
   co_return Status{};
 }
 
-Task<void> VersionGate::start() {
+Task<Status> VersionGate::start() {
   co_await finalize_if_due();
   if (catalog_.format() < options_.supported && (ring_ || !joins_)) {
     const std::optional<Duration> left = finalizes_in();
@@ -93,7 +94,8 @@ Task<void> VersionGate::start() {
             to_string(options_.supported) +
             (left ? ", which this node does by itself after " + std::to_string(hours) + " h of running time" : ""));
   }
-  running_.spawn(run());
+  task().wake();
+  co_return co_await PeriodicService::start();
 }
 
 void VersionGate::ring_changed(RingRef ring) {
@@ -105,27 +107,22 @@ void VersionGate::ring_changed(RingRef ring) {
     earlier_running_time_ = Duration{};
     lone_since_ = env_.clock.now();
   }
-  wake_.notify_all();
+  task().wake();
 }
 
-void VersionGate::stop() {
-  stopping_ = true;
-  wake_.notify_all();
+Task<Status> VersionGate::join() {
+  co_await task().join();
+  co_await store_running_time();
+  co_return Status{};
 }
 
 Task<void> VersionGate::run() {
-  co_await Executor::current()->yield();
-  while (!stopping_) {
-    const bool is_idle = is_lone() && copy_.empty() && catalog_.format() == options_.supported;
-    if (!is_idle) {
-      co_await drop_copy_if_space_is_short();
-      (void)co_await poll();
-      co_await finalize_if_due();
-      if (env_.clock.now() >= running_time_stored_at_ + kStoreRunningTimeEvery) co_await store_running_time();
-    }
-    if (!stopping_) (void)co_await wake_.wait_until(is_idle ? kNever : env_.clock.now() + kPollEvery);
-  }
-  co_await store_running_time();
+  if (is_lone() && copy_.empty() && catalog_.format() == options_.supported) co_return;  // until the ring changes
+  co_await drop_copy_if_space_is_short();
+  (void)co_await poll();
+  co_await finalize_if_due();
+  if (env_.clock.now() >= running_time_stored_at_ + kStoreRunningTimeEvery) co_await store_running_time();
+  task().run_by(env_.clock.now() + kPollEvery);
 }
 
 Task<void> VersionGate::drop_copy_if_space_is_short() {
@@ -225,9 +222,9 @@ Task<Status> VersionGate::disable_other_slot() {
   if (state == FirmwareSlots::State::can_roll_back) CO_TRY_STATUS(co_await run_on(env_.asked, request));
   const Instant deadline = env_.clock.now() + kSlotTimeout;
   while (state != FirmwareSlots::State::no_way_back) {
-    if (stopping_ || env_.clock.now() >= deadline)
+    if (task().is_stopping() || env_.clock.now() >= deadline)
       co_return fail(Errc::timeout, "the gateway did not disable its previous firmware slot: see `ringlet firmware`");
-    (void)co_await wake_.wait_until(env_.clock.now() + kCheckSlotEvery);
+    (void)co_await task().sleep_until(env_.clock.now() + kCheckSlotEvery);
     CO_TRY(state, co_await slot_state());
   }
   co_return Status{};
@@ -311,12 +308,12 @@ std::optional<Duration> VersionGate::finalizes_in() const {
 }
 
 Task<void> VersionGate::finalize_if_due() {
-  if (stopping_ || finalizes_in() != Duration{} || own_.is_on_trial) co_return;
+  if (task().is_stopping() || finalizes_in() != Duration{} || own_.is_on_trial) co_return;
   const auto active = co_await finalize();
   if (active)
     env_.log.info(kComponent,
                   "this node has finalized its upgrade: format version " + to_string(*active) + " is active");
-  if (!active && !stopping_ && !std::exchange(has_logged_failure_, true))
+  if (!active && !task().is_stopping() && !std::exchange(has_logged_failure_, true))
     env_.log.warning(kComponent,
                      "this node could not finalize its upgrade, and keeps trying: " + active.error().detail);
 }

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 
+#include "core/env/periodic_task.h"
 #include "core/membership/firmware_slots.h"
 #include "core/membership/version_options.h"
 #include "core/membership/version_plan.h"
@@ -23,7 +24,7 @@
 
 namespace ringlet {
 
-class VersionGate final : public PeerService {
+class VersionGate final : public PeerService, public PeriodicService {
  public:
   // `joins`: the node was started to join a ring, so it is not lone even before it knows that ring.
   VersionGate(Env& env, LocalStore& local, Catalog& catalog, const NodeInfo& info, VersionOptions options, bool joins);
@@ -31,24 +32,24 @@ class VersionGate final : public PeerService {
   // Checks the data directory's version and keeps the copy from before an upgrade, before anything in it is opened. Blocks.
   static Status open_directory(Env& env, const NodeInfo& info, FormatVersion supported, bool joins);
 
-  Task<Status> open();  // before the catalog takes a step
-  Task<void> start();   // once it can
+  Task<Status> open();            // before the catalog takes a step
+  Task<Status> start() override;  // once it can
   void ring_changed(RingRef ring);
-  void stop();
-  Task<void> join() { return running_.join(); }  // after the catalog and the network have stopped
+  Task<Status> join() override;
 
   RingVersions versions() const;           // as of the last poll, a few seconds ago
   Task<RingVersions> poll();               // asks every node now
   Task<Result<FormatVersion>> finalize();  // returns the active version. Errc::invalid names the nodes that block it
   std::optional<Duration> finalizes_in() const;  // running time until a lone node finalizes by itself
 
+  FormatVersion supported() const { return options_.supported; }  // the newest that this node can run
   // A joining node must support this version: the active one, or the one that this node has been prepared for.
   FormatVersion required_to_join() const { return std::max(catalog_.format(), own_.stored); }
 
   Task<Bytes> answer(PeerRequest request) override;  // from any executor
 
  private:
-  Task<void> run();
+  Task<void> run() override;
   Task<void> poll_peer(NodeId node);
   Task<Result<VersionMessage>> ask(NodeId node, VersionMessage question, Duration timeout);
   Task<VersionMessage> answer_here(NodeId from, VersionMessage question);
@@ -80,10 +81,8 @@ class VersionGate final : public PeerService {
   Duration earlier_running_time_{};   // of this build, as a lone node that is not finalized
   Instant lone_since_{}, running_time_stored_at_{};
   std::string copy_;  // of the directory from before the upgrade; "" if there is none
-  bool has_logged_failure_ = false, stopping_ = false;
+  bool has_logged_failure_ = false;
   Semaphore directory_{1};
-  Event wake_;
-  TaskGroup running_;
 };
 
 }  // namespace ringlet

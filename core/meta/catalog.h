@@ -36,10 +36,9 @@ class Catalog {
                                                      FirstStart first = FirstStart::own_ring);
 
   SchemaRef schema() const { return state_.schema; }
-  CatalogEntriesRef entries() const {
-    return state_.entries;
-  }                      // as of schema()->version, which a change of one is planned against
-  Task<RingRef> ring();  // from any executor
+  // As of schema()->version, which a change of an entry is planned against.
+  CatalogEntriesRef entries() const { return state_.entries; }
+  Task<RingRef> ring();                                                             // from any executor
   FormatVersion format() const { return format_.load(std::memory_order_acquire); }  // the active one; from any thread
   // An empty catalog that founds a ring starts at this version, and stores it with its first command.
   void found_at(FormatVersion version);
@@ -63,6 +62,8 @@ class Catalog {
   Task<Status> change_members(raft::Members members);  // as raft.h says; Errc::unavailable: another node leads
   bool leads() const { return raft_ && raft_->leads(); }
   std::optional<NodeId> leader() const { return leader_; }
+  // Waits until the leader changes or a command is committed, at most until the deadline.
+  Task<void> wait_for_news(Instant deadline);
   Task<Status> hand_over(NodeId to) { return take(raft::HandOver{to}); }  // starts a leadership transfer
   const raft::Members& members() const { return members_; }
   bool proposes() const { return !proposals_.empty(); }  // somebody here waits for a change

@@ -71,6 +71,8 @@ Task<Bytes> Catalog::hear(PeerRequest request) {
   co_return Bytes(kReceipt);
 }
 
+Task<void> Catalog::wait_for_news(Instant deadline) { (void)co_await news_.wait_until(deadline); }
+
 Task<Status> Catalog::change_members(raft::Members members) {
   co_return co_await take(raft::ChangeMembers{std::move(members)});
 }

@@ -4,13 +4,14 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
+#include "core/cluster/coordinator.h"
 #include "core/cluster/replicas.h"
 #include "core/membership/ring_keeper.h"
 
 namespace ringlet {
 namespace {
 
-constexpr Duration kPollEvery = millis(10), kTransferWithin = millis(600);
+constexpr Duration kTransferWithin = millis(600);
 constexpr Duration kPeersHearWithin = millis(kPeerGreetingMillis + 200);
 
 // The responsive voters. Those that serve no clients come last, because they may be stopping too.
@@ -30,13 +31,14 @@ Task<void> transfer_leadership(Node& node, std::vector<RingNode> candidates, Ins
   const Clock& clock = node.env().clock;
   if (!catalog.leads() || candidates.empty()) co_return;
   // This node's vote may be needed until the new leader is known.
+  const auto has_new_leader = [&catalog] { return !catalog.leads() && catalog.leader().has_value(); };
   Instant try_next = clock.now();
-  for (size_t tries = 0; (catalog.leads() || !catalog.leader()) && clock.now() < deadline;) {
+  for (size_t tries = 0; !has_new_leader() && clock.now() < deadline;) {
     if (catalog.leads() && clock.now() >= try_next) {
       (void)co_await catalog.hand_over(candidates[tries++ % candidates.size()].id);
       try_next = clock.now() + kTransferWithin;
     }
-    co_await Executor::current()->sleep_until(clock.now() + kPollEvery);
+    if (!has_new_leader()) co_await catalog.wait_for_news(catalog.leads() ? std::min(try_next, deadline) : deadline);
   }
   for (const RingNode& voter : candidates)
     if (catalog.leader() == voter.id)

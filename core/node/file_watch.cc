@@ -5,26 +5,20 @@ namespace ringlet {
 
 constexpr Duration kLookEvery = seconds(5);
 
-Task<void> FileWatch::keep() {
-  while (!stopping_) {
-    co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
-    if (!stopping_) co_await look();
-  }
-}
+FileWatch::FileWatch(Env& env, CommitLog& log, Shards& shards, Backups& backups)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::after_pause),
+      log_(log),
+      shards_(shards),
+      backups_(backups) {}
 
-Task<void> FileWatch::look() {
+Task<void> FileWatch::run() {
   (void)co_await log_.look_after_files();
   co_await backups_.look_after_files();
   auto ask = [this](Shard& shard) -> Task<Status> {
-    co_await shard.engine.look_after_files(stopping_);
+    co_await shard.engine.look_after_files(task().stop_flag());
     co_return Status{};
   };
   (void)co_await shards_.run_on_all(ask);
-}
-
-void FileWatch::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
 }
 
 }  // namespace ringlet

@@ -4,31 +4,23 @@
 // On shard 0's executor.
 #pragma once
 
-#include <atomic>
-
 #include "core/backup/backups.h"
-#include "core/env/event.h"
+#include "core/env/periodic_task.h"
 #include "core/shard/shard.h"
 #include "core/storage/log/commit_log.h"
 
 namespace ringlet {
 
-class FileWatch {
+class FileWatch final : public PeriodicService {
  public:
-  FileWatch(Env& env, CommitLog& log, Shards& shards, Backups& backups)
-      : env_(env), log_(log), shards_(shards), backups_(backups) {}
-  Task<void> keep();  // until stop(); spawned by the node
-  void stop();
+  FileWatch(Env& env, CommitLog& log, Shards& shards, Backups& backups);
 
  private:
-  Task<void> look();
+  Task<void> run() override;
 
-  Env& env_;
   CommitLog& log_;
   Shards& shards_;
   Backups& backups_;
-  std::atomic<bool> stopping_{false};  // read by shards, too
-  Event stopped_;
 };
 
 }  // namespace ringlet

@@ -9,7 +9,12 @@ constexpr Duration kLookEvery = seconds(60);
 
 }  // namespace
 
-Task<Status> FlashMeter::begin() {
+FlashMeter::FlashMeter(Sources sources, uint64_t budget_bytes)
+    : PeriodicService(sources.env.clock, kLookEvery, PeriodicTask::FirstRun::after_pause),
+      of_(std::move(sources)),
+      budget_bytes_(budget_bytes) {}
+
+Task<Status> FlashMeter::start() {
   CO_TRY(const auto stored, co_await of_.local.setting(kSetting));
   // A stored day that cannot be read is no error: the count begins anew.
   if (const auto day = FlashDay::decode(stored.value_or(Bytes{}))) day_ = *day;
@@ -17,7 +22,8 @@ Task<Status> FlashMeter::begin() {
   if (const auto days = FlashDays::decode(stored_days.value_or(Bytes{}))) days_ = *days;
   looked_at_ = of_.env.clock.now();
   begun_ = true;
-  co_return co_await look();
+  CO_TRY_STATUS(co_await look());
+  co_return co_await PeriodicService::start();
 }
 
 WrittenBytes FlashMeter::written(const EngineCounts& all_shards) const {
@@ -61,21 +67,14 @@ void FlashMeter::set_budget(uint64_t bytes_a_day) {
   grant({});
 }
 
-Task<void> FlashMeter::keep() {
-  while (!stopping_) {
-    if (co_await stopped_.wait_until(looked_at_ + kLookEvery)) continue;
-    if (!co_await look()) {  // a full mailbox
-      looked_at_ = of_.env.clock.now();
-      continue;
-    }
-    co_await of_.local.remember(kSetting, day_.encode());
-    co_await of_.local.remember(kDaysSetting, days_.encode());
+Task<void> FlashMeter::run() {
+  if (!co_await look()) {  // a full mailbox
+    looked_at_ = of_.env.clock.now();
+    co_return;
   }
-}
-
-void FlashMeter::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
+  task().run_by(looked_at_ + kLookEvery);
+  co_await of_.local.remember(kSetting, day_.encode());
+  co_await of_.local.remember(kDaysSetting, days_.encode());
 }
 
 Task<Status> FlashMeter::store_exact() {

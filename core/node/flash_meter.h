@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "core/env/event.h"
+#include "core/env/periodic_task.h"
 #include "core/env/task.h"
 #include "core/local/local_store.h"
 #include "core/shard/shard.h"
@@ -14,7 +14,7 @@
 
 namespace ringlet {
 
-class FlashMeter {
+class FlashMeter final : public PeriodicService {
  public:
   // The parts of the node that count what they have written since the start.
   struct Sources {
@@ -25,12 +25,10 @@ class FlashMeter {
     CompactionBudget& budget;
     std::function<uint64_t()> split_bytes, restored_bytes;
   };
-  FlashMeter(Sources sources, uint64_t budget_bytes) : of_(std::move(sources)), budget_bytes_(budget_bytes) {}
+  FlashMeter(Sources sources, uint64_t budget_bytes);
 
-  Task<Status> begin();  // on shard 0's executor, as all of it
-  Task<void> keep();     // until stop(); spawned by the node
-  void stop();
-  Task<Status> store_exact();  // at a clean stop
+  Task<Status> start() override;  // on shard 0's executor, as all of it
+  Task<Status> store_exact();     // at a clean stop
 
   void set_budget(uint64_t bytes_a_day);  // 0: there is none
   uint64_t budget() const { return budget_bytes_; }
@@ -42,6 +40,7 @@ class FlashMeter {
   }
 
  private:
+  Task<void> run() override;
   Task<Status> look();
   void grant(Duration elapsed);
 
@@ -51,8 +50,7 @@ class FlashMeter {
   FlashDays days_;
   WrittenBytes counted_;  // of this life, that is in day_
   Instant looked_at_{};
-  bool begun_ = false, stopping_ = false;
-  Event stopped_;
+  bool begun_ = false;
 };
 
 }  // namespace ringlet

@@ -39,6 +39,12 @@ Result<std::array<int64_t, n>> decode_numbers(BytesView bytes, std::string_view 
 
 }  // namespace
 
+ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::after_pause),
+      env_(env),
+      local_(local),
+      built_(built) {}
+
 Task<Status> ClockMark::load(bool has_files) {
   CO_TRY(const auto newest, co_await local_.setting(std::string(kNewest)));
   if (newest) {
@@ -141,21 +147,13 @@ void ClockMark::warn_if_behind() {
   warned_ = behind;
 }
 
-Task<void> ClockMark::keep() {
-  while (!stopping_) {
-    if (co_await stopped_.wait_until(env_.clock.now() + kLookEvery)) continue;
-    (void)purge_clock_.tick(env_.clock);
-    (void)co_await settle();  // a failure is tried again at the next look
-    warn_if_behind();
-    if (env_.clock.now() < store_at_) continue;
-    store_at_ = env_.clock.now() + kStoreEvery;
-    (void)co_await store_purge_time();
-  }
-}
-
-void ClockMark::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
+Task<void> ClockMark::run() {
+  (void)purge_clock_.tick(env_.clock);
+  (void)co_await settle();  // a failure is tried again at the next look
+  warn_if_behind();
+  if (env_.clock.now() < store_at_) co_return;
+  store_at_ = env_.clock.now() + kStoreEvery;
+  (void)co_await store_purge_time();
 }
 
 Task<Status> ClockMark::store() {

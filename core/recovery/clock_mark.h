@@ -9,7 +9,7 @@
 // On shard 0's executor, except where it says otherwise.
 #pragma once
 
-#include "core/env/event.h"
+#include "core/env/periodic_task.h"
 #include "core/env/task.h"
 #include "core/local/local_store.h"
 #include "core/shard/shard.h"
@@ -17,18 +17,16 @@
 
 namespace ringlet {
 
-class ClockMark {
+class ClockMark final : public PeriodicService {
  public:
   // `built`: when this release was made.
-  ClockMark(Env& env, LocalStore& local, Timestamp built) : env_(env), local_(local), built_(built) {}
+  ClockMark(Env& env, LocalStore& local, Timestamp built);
 
   // load(), replayed() for each mutation in the log, begin(): in this order, before the first write.
   Task<Status> load(bool has_files);
   void replayed(const Mutation& mutation, LogPosition end);  // on whatever thread replays
   Task<Status> begin(Shards& shards, CommitLog& log);
 
-  Task<void> keep();  // until stop(); spawned by the node
-  void stop();
   Task<Status> store();   // at a clean stop, when no stamp will follow
   Task<Status> settle();  // the clock may be trusted by now: what lies ahead of it then counts no more
 
@@ -38,6 +36,7 @@ class ClockMark {
   bool behind() const;       // the clock stands before the data, and is not known to be right
 
  private:
+  Task<void> run() override;
   Task<Status> store_purge_time();
   void warn_if_behind();
 
@@ -51,8 +50,6 @@ class ClockMark {
   PurgeClock purge_clock_;
   Instant store_at_{};
   bool warned_ = false;
-  bool stopping_ = false;
-  Event stopped_;
 };
 
 }  // namespace ringlet

@@ -62,6 +62,9 @@ std::vector<DataLoss> decode_losses(BytesView bytes) {
   return losses;
 }
 
+KnownDamage::KnownDamage(Env& env, LocalStore& local)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local) {}
+
 Task<Status> KnownDamage::load(Shards& shards) {
   shards_ = &shards;
   CO_TRY(const auto files, co_await local_.setting(kFiles));
@@ -128,7 +131,7 @@ void KnownDamage::tell(const Schema& schema) const {
     }
 }
 
-Task<void> KnownDamage::look() {
+Task<void> KnownDamage::run() {
   DamagedFiles now;
   auto ask = [&now](Shard& shard) -> Task<Status> {
     for (const auto& [table, files] : shard.engine.damaged_files())
@@ -139,17 +142,10 @@ Task<void> KnownDamage::look() {
   if (co_await local_.set_setting(kFiles, encode_damaged_files(now))) files_ = std::move(now);
 }
 
-Task<void> KnownDamage::keep() {
-  while (!stopping_) {
-    co_await look();
-    if (!stopping_) co_await stopped_.wait_until(env_.clock.now() + kLookEvery);
-  }
-  co_await look();
-}
-
-void KnownDamage::stop() {
-  stopping_ = true;
-  stopped_.notify_all();
+Task<Status> KnownDamage::join() {
+  co_await task().join();
+  co_await run();
+  co_return Status{};
 }
 
 }  // namespace ringlet

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "core/env/event.h"
+#include "core/env/periodic_task.h"
 #include "core/local/local_store.h"
 #include "core/recovery/rebuild.h"
 #include "core/shard/shard.h"
@@ -37,9 +37,9 @@ DamagedFiles decode_damaged_files(BytesView bytes);
 Bytes encode_losses(const std::vector<DataLoss>& losses);
 std::vector<DataLoss> decode_losses(BytesView bytes);
 
-class KnownDamage {
+class KnownDamage final : public PeriodicService {
  public:
-  KnownDamage(Env& env, LocalStore& local) : env_(env), local_(local) {}
+  KnownDamage(Env& env, LocalStore& local);
 
   // At the start: once the tables are open and before the shards run; then, with what that start found.
   Task<Status> load(Shards& shards);
@@ -52,12 +52,11 @@ class KnownDamage {
   Task<void> accept_losses();
   Task<void> restored(TableId table);
 
-  Task<void> keep();  // until stop(); spawned by the node
-  void look_soon() { stopped_.notify_all(); }
-  void stop();
+  void look_soon() { task().wake(); }
+  Task<Status> join() override;  // stores what was found since the last run
 
  private:
-  Task<void> look();
+  Task<void> run() override;
   Task<void> add(std::vector<DataLoss> found);
 
   Env& env_;
@@ -65,8 +64,6 @@ class KnownDamage {
   Shards* shards_ = nullptr;
   DamagedFiles files_;  // as metadata.db has them
   std::vector<DataLoss> losses_;
-  bool stopping_ = false;
-  Event stopped_;
 };
 
 }  // namespace ringlet

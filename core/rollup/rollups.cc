@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
 #include "core/node/node.h"
+#include "core/query/processor.h"
 
 namespace ringlet {
 namespace {

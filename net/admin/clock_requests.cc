@@ -2,6 +2,7 @@
 #include "net/admin/clock_requests.h"
 
 #include "core/base/json.h"
+#include "core/recovery/clock_mark.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {

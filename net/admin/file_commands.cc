@@ -9,6 +9,7 @@
 #include "core/data/data_set.h"
 #include "core/membership/cleanups.h"
 #include "core/membership/repairs.h"
+#include "core/recovery/known_damage.h"
 #include "net/admin/answers.h"
 #include "net/admin/compaction_report.h"
 #include "net/admin/json_body.h"

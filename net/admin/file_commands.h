@@ -57,7 +57,7 @@ class FileCommands {
   Node& node_;
   Reporter& reporter_;
   DataSets& data_sets_;
-  bool stopping_ = false;
+  std::atomic<bool> stopping_{false};
   std::list<Progress> working_;  // oldest first
 };
 

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "core/access/logins.h"
 #include "core/base/json.h"
 #include "core/node/node.h"
+#include "core/ring/node_info.h"
 #include "net/admin/answers.h"
 #include "net/transport/peer_host.h"
 

@@ -4,7 +4,10 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/access/logins.h"
 #include "core/base/json.h"
+#include "core/node/flash_meter.h"
+#include "core/ring/node_info.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {

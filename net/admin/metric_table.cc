@@ -1,5 +1,8 @@
 // Every metric that the node exports. Names and labels are a public interface: add to them, but never rename or remove one.
 #include "net/admin/metric_table.h"
+#include "core/node/flash_meter.h"
+#include "core/recovery/clock_mark.h"
+#include "core/storage/sstable/stray_files.h"
 
 #include <algorithm>
 

@@ -3,6 +3,7 @@
 
 #include "core/env/run_on.h"
 #include "core/membership/ring_keeper.h"
+#include "core/node/flash_meter.h"
 
 namespace ringlet::http {
 namespace {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/backup/backups.h"
 #include "core/env/host_probe.h"
 #include "core/health/health_monitor.h"
 #include "core/node/node.h"

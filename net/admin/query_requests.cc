@@ -8,6 +8,7 @@
 #include "core/data/text_value.h"
 #include "core/data/value.h"
 #include "core/env/event.h"
+#include "core/query/processor.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/http/limits.h"

@@ -2,6 +2,7 @@
 #include "net/admin/restart_requests.h"
 
 #include "core/base/json.h"
+#include "core/cluster/coordinator.h"
 #include "core/cluster/replicas.h"
 #include "core/env/run_on.h"
 #include "core/membership/missed_node.h"

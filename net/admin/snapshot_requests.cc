@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/backup/auto_snapshots.h"
 #include "core/backup/ring_snapshots.h"
 #include "core/base/json.h"
 #include "core/data/time_text.h"

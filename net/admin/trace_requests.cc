@@ -3,6 +3,7 @@
 
 #include "core/base/json.h"
 #include "core/data/text_value.h"
+#include "core/query/processor.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/node/client_events.h"
+#include "core/node/memory_plan.h"
 #include "net/cql/inet.h"
 #include "net/cql/refused_connection.h"
 
@@ -47,17 +49,17 @@ CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
     ShardPart* part = parts_.back().get();
     part->host.shard = part->id;
     if (large_memory_.bytes() != 0) part->host.large_memory = &large_memory_;
-    node_.on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
+    node_.client_events().on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
       for (wire::Session* session : part->sessions) session->announce(change);
     });
-    node_.on_ring_change(ShardId{s}, [part](const RingEvent& event) {
+    node_.client_events().on_ring_change(ShardId{s}, [part](const RingEvent& event) {
       for (wire::Session* session : part->sessions) session->announce(event);
     });
-    node_.on_access_change(ShardId{s}, [part] {
+    node_.client_events().on_access_change(ShardId{s}, [part] {
       for (wire::Session* session : part->sessions) session->check_login();
     });
   }
-  node_.on_list_clients([this](ShardId shard) {
+  node_.client_events().on_list_clients([this](ShardId shard) {
     std::vector<ConnectedClient> clients;
     for (const wire::Session* session : parts_[shard.raw]->sessions) clients.push_back(session->describe());
     return clients;

@@ -118,6 +118,11 @@ void PeerNet::set_peers(std::vector<PeerAddress> peers) {
 
 void PeerNet::serve(NodeId, PeerService& service) { service_ = &service; }
 
+Result<std::string> PeerNet::fingerprint_of(const std::string& certificate) const {
+  TRY(const CertificateFacts facts, read_certificate(certificate));
+  return facts.fingerprint;
+}
+
 void PeerNet::divert(bool (*matches)(BytesView), PeerService& service) {
   MUST(diverted_ == nullptr);
   is_diverted_ = matches;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/env/log.h"
+#include "core/meta/guest_net.h"
 #include "net/peer/peer_connection.h"
 #include "net/transport/certificate.h"
 #include "net/transport/seldom.h"
@@ -29,7 +30,7 @@ namespace ringlet {
 std::string peer_identity(const NodeId& node);
 inline constexpr const char* kPeerName = "node.ringlet";
 
-class PeerNet final : public Net {
+class PeerNet final : public Net, public GuestNet {
  public:
   PeerNet(const Clock& clock, Log& log, Executor& handshakes, std::vector<LoopExecutor*> loops);
   ~PeerNet() override;
@@ -48,9 +49,9 @@ class PeerNet final : public Net {
   // Bulk requests of the ring's nodes for which `matches` holds go to `service`, which outlives stop(), instead of the node. Call it once.
   void divert(bool (*matches)(BytesView), PeerService& service);
 
-  // One question to a node of another ring, as its guest. `authority`: who has to have signed its certificate; empty: whoever it is. From
-  // one of the loops.
-  Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question, Instant deadline);
+  Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question,
+                                   Instant deadline) override;
+  Result<std::string> fingerprint_of(const std::string& certificate) const override;
 
   Task<Result<Bytes>> call(NodeId to, Traffic traffic, Bytes request, Instant deadline) override;
   void serve(NodeId self, PeerService& service) override;

@@ -10,6 +10,8 @@
 #include <limits>
 
 #include "core/node/node.h"
+#include "core/node/node_options.h"
+#include "core/query/processor.h"
 #include "tests/unit/os_world.h"
 
 static thread_local uint64_t allocations = 0;

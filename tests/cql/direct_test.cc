@@ -3,6 +3,7 @@
 
 #include <functional>
 
+#include "core/node/node_options.h"
 #include "tests/cql/statement_node.h"
 #include "tests/sim/sim_world.h"
 

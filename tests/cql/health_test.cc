@@ -1,6 +1,7 @@
 // How a node says that it is, while it serves.
 #include <doctest/doctest.h>
 
+#include "core/backup/auto_snapshots.h"
 #include "core/base/json.h"
 #include "core/health/health_monitor.h"
 #include "net/admin/health_requests.h"
@@ -21,7 +22,11 @@ struct Watched {
   explicit Watched(NodeScene& scene)
       : monitor(scene.node, probe, {}), routes([](const http::Request&, http::Need) { return everybody(); }) {
     http::add_health_requests(routes, scene.node, monitor);
-    monitor.start();
+  }
+  Task<void> start() { CHECK((co_await monitor.start()).has_value()); }
+  Task<void> stop() {
+    co_await monitor.stop();
+    CHECK((co_await monitor.join()).has_value());
   }
   static Task<std::expected<Identity, http::Response>> everybody() { co_return Identity{}; }
   Task<http::Response> get(std::string path, std::string query = {}) {
@@ -45,6 +50,7 @@ TEST_SUITE("health of a node") {
       "a full disk makes a node unhealthy for everybody who asks, since when it was full, and until there is room") {
     with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY, v text)"}}, [](NodeScene& scene) -> Task<void> {
       Watched watched(scene);
+      co_await watched.start();
       co_await scene.pass(seconds(2));
       CHECK_EQ((co_await watched.get("/healthz")).status, 200);
       scene.world.disk.set_capacity(1u << 20);
@@ -57,7 +63,7 @@ TEST_SUITE("health of a node") {
       CHECK_EQ(health["healthy"], false);
       CHECK_EQ(health["findings"][0]["code"], "disk_full");
       CHECK_LE(health["findings"][0]["since_ms"].get<int64_t>(), full_since / 1000 + 5100);
-      co_await watched.monitor.stop();
+      co_await watched.stop();
     });
   }
 
@@ -68,12 +74,13 @@ TEST_SUITE("health of a node") {
       const uint64_t used = space->total_bytes - space->free_bytes;
       scene.world.disk.set_capacity(used + used / 20);
       Watched watched(scene);
+      co_await watched.start();
       co_await scene.pass(seconds(30));
       const auto told = scene.world.log.warnings_of("health");
       REQUIRE_EQ(told.size(), 1);
       CHECK(told.front().contains("nearly full"));
       CHECK(told.front().contains("Remove other programs' files from the disk, or enlarge the disk"));
-      co_await watched.monitor.stop();
+      co_await watched.stop();
     });
   }
 
@@ -82,6 +89,7 @@ TEST_SUITE("health of a node") {
         {.setup = {"CREATE TABLE t (k int PRIMARY KEY)", "INSERT INTO t (k) VALUES (1)"}},
         [](NodeScene& scene) -> Task<void> {
           Watched watched(scene);
+          co_await watched.start();
           scene.world.disk.plan({.kind = sim::FaultKind::io_error, .for_good = true, .path_contains = "sstables/"});
           auto flush = [](Shard& shard) -> Task<Status> {
             for (const auto& [id, counts] : shard.engine.table_counts()) (void)co_await shard.engine.flush(id);
@@ -104,7 +112,7 @@ TEST_SUITE("health of a node") {
           scene.world.disk.clear_faults();
           co_await scene.pass(seconds(6));
           CHECK_EQ((co_await watched.get("/healthz")).status, 200);
-          co_await watched.monitor.stop();
+          co_await watched.stop();
         });
   }
 
@@ -113,6 +121,7 @@ TEST_SUITE("health of a node") {
       "which needs no client") {
     with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY)"}}, [](NodeScene& scene) -> Task<void> {
       Watched watched(scene);
+      co_await watched.start();
       scene.world.disk.plan({.kind = sim::FaultKind::io_error, .for_good = true, .path_contains = "commitlog"});
       for (int n = 0; n < 3; ++n) (void)co_await scene.error("INSERT INTO t (k) VALUES (1)");
       co_await scene.pass(seconds(30));
@@ -128,13 +137,14 @@ TEST_SUITE("health of a node") {
       CHECK(std::ranges::any_of(scene.world.log.lines,
                                 [](const LogLine& line) { return line.text == "writes succeed again"; }));
       (void)co_await scene.rows("INSERT INTO t (k) VALUES (1)");
-      co_await watched.monitor.stop();
+      co_await watched.stop();
     });
   }
 
   TEST_CASE("statements that time out are found, and each second of what clients do is a point of the charts") {
     with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY, v text)"}}, [](NodeScene& scene) -> Task<void> {
       Watched watched(scene);
+      co_await watched.start();
       co_await scene.pass(millis(1500));  // the first second has the statements from before, too
       for (int i = 0; i < 20; ++i) (void)co_await scene.rows("SELECT * FROM t");
       scene.node.shards()[ShardId{0}].requests.statements.add_failure(StatementKind::select, Errc::timeout);
@@ -149,12 +159,12 @@ TEST_SUITE("health of a node") {
       CHECK_EQ(requests, 20);
       CHECK_EQ(history["series"]["memory"].back(), 20u << 20);
       CHECK_EQ((co_await watched.get("/api/v1/history", "step=5")).status, 400);
-      co_await watched.monitor.stop();
+      co_await watched.stop();
       const size_t known = watched.monitor.history().points(Series::requests, 1).size();
       Watched again(scene);  // as after a restart
       co_await scene.pass(seconds(2));
       CHECK_GT(again.monitor.history().points(Series::requests, 1).size(), known);
-      co_await again.monitor.stop();
+      co_await again.stop();
     });
   }
 }

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 #include <malloc.h>
 
+#include "core/node/memory_plan.h"
 #include "core/query/prepared.h"
 #include "tests/cql/with_node.h"
 

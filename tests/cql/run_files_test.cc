@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "core/base/must.h"
+#include "core/node/node_options.h"
 #include "tests/cql/statement_node.h"
 #include "tests/sim/sim_world.h"
 

@@ -7,6 +7,7 @@
 
 #include "core/base/must.h"
 #include "core/node/node.h"
+#include "core/query/processor.h"
 #include "tests/cql/cqltest.h"
 
 namespace ringlet::cqltest {

@@ -321,7 +321,7 @@ TEST_SUITE("data_set_sim") {
         co_await cluster.wake(2, 0);
         co_await sets.begin(2);
         auto catch_up = [&](DataSets&) {  // as every node does before it serves
-          return cluster.node(2).node().wait_for_schema(cluster.scheduler.now() + seconds(30));
+          return cluster.node(2).node().membership().wait_for_schema(cluster.scheduler.now() + seconds(30));
         };
         require_ok(co_await sets.on(2, catch_up));
         CHECK_EQ(co_await letter_at(cluster, 2, table), "b");
@@ -362,7 +362,7 @@ TEST_SUITE("data_set_sim") {
         places.damage("a");
         co_await sets.begin(2);
         auto catch_up = [&](DataSets&) {
-          return cluster.node(2).node().wait_for_schema(cluster.scheduler.now() + seconds(30));
+          return cluster.node(2).node().membership().wait_for_schema(cluster.scheduler.now() + seconds(30));
         };
         require_ok(co_await sets.on(2, catch_up));
         for (const bool can_fetch : {false, true}) {

@@ -54,7 +54,7 @@ TEST_SUITE("join_sim") {
       host.invitations().speak_for({"certificate", "key", std::string(64, 'a')});
       const Bytes secret = parse_join_token((co_await host.invitations().invite(1, 1)).value())->secret;
       const auto refusal = [&](uint64_t number, Timestamp wall) -> Task<std::string> {
-        RingNode guest = host.ring_node();
+        RingNode guest = host.membership().own_node();
         guest.id = random_uuid(number, number);
         guest.address = "guest";
         PeerRequest request{.bytes = encode_question(AskEntry{secret, guest, wall, kNewestFormat})};

@@ -50,7 +50,7 @@ TEST_SUITE("moved_node_sim") {
         co_await found_ring(cluster);
         const size_t moving = seed % 3, other = (moving + 1) % 3;
         std::vector<std::string> told;
-        cluster.node(other).node().on_ring_change(ShardId{0}, [&told](const RingEvent& event) {
+        cluster.node(other).node().client_events().on_ring_change(ShardId{0}, [&told](const RingEvent& event) {
           constexpr const char* kWords[] = {"came ", "left ", "up ", "down "};
           told.push_back(kWords[static_cast<size_t>(event.what)] + event.address);
         });
@@ -61,7 +61,7 @@ TEST_SUITE("moved_node_sim") {
         co_await until_found(cluster);
         for (const std::string& what : {"left " + before, std::string("came the attic"), std::string("up the attic")})
           CHECK_MESSAGE(std::ranges::find(told, what) != told.end(), what);
-        cluster.node(other).node().on_ring_change(ShardId{0}, {});
+        cluster.node(other).node().client_events().on_ring_change(ShardId{0}, {});
         co_await cluster.crash((moving + 2) % 3);  // so that it is needed
         co_await write_row(cluster, other, 1);
         co_await write_row(cluster, moving, 2);
@@ -77,8 +77,8 @@ TEST_SUITE("moved_node_sim") {
         co_await found_ring(cluster);
         co_await pass();
         std::vector<What> told, wanted{What::down};
-        cluster.node(0).node().on_ring_change(ShardId{0},
-                                              [&told](const RingEvent& event) { told.push_back(event.what); });
+        cluster.node(0).node().client_events().on_ring_change(
+            ShardId{0}, [&told](const RingEvent& event) { told.push_back(event.what); });
         co_await cluster.crash(2);
         co_await pass();
         if (moves) cluster.world(2).net.move_to("the attic");
@@ -93,7 +93,7 @@ TEST_SUITE("moved_node_sim") {
         if (moves) wanted.push_back(What::came);
         wanted.push_back(What::up);
         CHECK(told == wanted);
-        cluster.node(0).node().on_ring_change(ShardId{0}, {});
+        cluster.node(0).node().client_events().on_ring_change(ShardId{0}, {});
       });
     }
   }

@@ -7,6 +7,15 @@
 #include "core/query/live_rows.h"
 
 namespace ringlet::sim {
+namespace {
+
+struct IdleHost final : HostProbe {
+  HostReading read_now() override { return {}; }
+  std::optional<uint64_t> process_rss_bytes_now() override { return uint64_t{20} << 20; }
+  std::string host_name() override { return "simulated"; }
+};
+
+}  // namespace
 
 void require_ok(const Status& status) {
   if (!status) std::fprintf(stderr, "this had to succeed: %s\n", status.error().detail.c_str());
@@ -32,7 +41,24 @@ Task<Status> NodeDriver::start(size_t shards) {
   NodeOptions options = options_;
   options.log.segment_bytes = log_segment_bytes_;
   CO_TRY(node_, co_await Node::start(*env_, options));
-  co_return Status{};
+  if (node_->membership().entry().has_to_ask()) co_return Status{};
+  const Status started = co_await start_services();
+  if (!started) (void)co_await stop(world_.clock.now());
+  co_return started;
+}
+
+ServiceOptions& NodeDriver::enable_services() {
+  static IdleHost host;
+  const auto no_source = [](const std::string& address) -> Result<std::unique_ptr<DataSetSource>> {
+    return fail(Errc::config, "the simulated machine cannot reach " + address);
+  };
+  if (!services_) services_.emplace(ServiceOptions{.probe = host, .open_data_set = no_source});
+  return *services_;
+}
+
+Task<Status> NodeDriver::start_services() {
+  if (services_) add_services(*node_, *services_);
+  return node_->services().start();
 }
 
 Task<Status> NodeDriver::stop(Instant deadline) {

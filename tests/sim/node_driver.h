@@ -5,7 +5,23 @@
 #include <memory>
 #include <vector>
 
+#include "core/access/logins.h"
+#include "core/backup/auto_snapshots.h"
+#include "core/backup/snapshots.h"
+#include "core/cluster/coordinator.h"
+#include "core/membership/membership.h"
+#include "core/node/client_events.h"
+#include "core/node/flash_meter.h"
+#include "core/node/memory_plan.h"
 #include "core/node/node.h"
+#include "core/node/node_options.h"
+#include "core/query/processor.h"
+#include "core/query/trouble_log.h"
+#include "core/recovery/clock_mark.h"
+#include "core/recovery/known_damage.h"
+#include "core/recovery/rebuild.h"
+#include "core/services/services.h"
+#include "core/storage/sstable/stray_files.h"
 #include "tests/sim/data_model.h"
 #include "tests/sim/sim_world.h"
 
@@ -22,6 +38,10 @@ class NodeDriver {
 
   Task<Status> start(size_t shards);
   Task<Status> stop(Instant deadline = kNever);
+  // From the next start on, the node also runs the services of core/services, as in `ringlet serve`. Returns their options.
+  ServiceOptions& enable_services();
+  // start() calls this itself, except on a node that has yet to be admitted to a ring.
+  Task<Status> start_services();
   bool running() const { return node_ != nullptr; }
   Node& node() { return *node_; }
   NodeOptions& options() { return options_; }
@@ -70,6 +90,7 @@ class NodeDriver {
   Wishes wishes_;
   NodeOptions options_{};
   uint64_t log_segment_bytes_ = 64u << 10;
+  std::optional<ServiceOptions> services_;
   std::unique_ptr<Env> env_;
   std::unique_ptr<Node> node_;
 };

@@ -36,7 +36,8 @@ Task<void> let_go_in_the_end(SimCluster& cluster, size_t asked, std::string whic
 Task<Error> why_no_schema(SimCluster& cluster, size_t machine) {
   Executor& caller = *Executor::current();
   co_await cluster.world(machine).shards.front()->hop();
-  const Status done = co_await cluster.node(machine).node().wait_for_schema(cluster.scheduler.now() + seconds(60));
+  const Status done =
+      co_await cluster.node(machine).node().membership().wait_for_schema(cluster.scheduler.now() + seconds(60));
   co_await caller.hop();
   co_return done ? Error{} : done.error();
 }

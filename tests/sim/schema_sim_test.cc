@@ -4,6 +4,8 @@
 #include "core/base/limits.h"
 #include "core/env/task_group.h"
 #include "core/node/node.h"
+#include "core/node/node_options.h"
+#include "core/query/processor.h"
 #include "tests/sim/sim_world.h"
 
 using namespace ringlet;

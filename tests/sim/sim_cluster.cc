@@ -2,9 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "core/membership/invitations.h"
+#include "core/membership/peer_port.h"
 #include "core/membership/ring_keeper.h"
-#include "core/membership/version_gate.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/replay_note.h"
 
@@ -23,12 +22,64 @@ Token token_of_turn(size_t turn, size_t turns) {
 
 }  // namespace
 
+// A machine's peer port, without TLS. A guest reaches only the node that it was told to join through, which is the first machine.
+class SimCluster::Port final : public PeerPort, public GuestNet {
+ public:
+  Port(SimCluster& cluster, Machine& machine) : cluster_(cluster), machine_(machine) {}
+  bool is_listening() const { return guests_ != nullptr; }
+  void close() { guests_ = nullptr; }
+
+  GuestNet& guest_net() override { return *this; }
+  Task<void> set_clock_from(std::string, JoinToken) override { co_return; }
+  Task<Status> store_authority(std::string, std::string) override { co_return Status{}; }
+  Task<Result<RingAuthority>> issue_certificate(NodeId) override {
+    co_return RingAuthority{"certificate", "key", fingerprint()};
+  }
+  Status listen(PeerService& guests) override {
+    guests_ = &guests;
+    machine_.join_progress.notify_all();
+    return {};
+  }
+
+  Result<std::string> fingerprint_of(const std::string&) const override { return fingerprint(); }
+  Task<Result<Bytes>> ask_as_guest(std::string address, std::string, Bytes question, Instant deadline) override {
+    const Port& host = *cluster_.machines_.front()->port;
+    if (!machine_.up || address != machine_.node.options().join.through || !host.is_listening())
+      co_return fail(Errc::unavailable, "nobody answers there");
+    Bytes answer;
+    const auto deliver = [&](Node&) -> Task<Status> {
+      PeerRequest request{.bytes = std::move(question), .deadline = deadline};
+      answer = co_await host.guests_->answer(std::move(request));
+      co_return Status{};
+    };
+    CO_TRY_STATUS(co_await cluster_.ask(0, deliver));
+    co_return answer;
+  }
+
+ private:
+  static std::string fingerprint() { return std::string(64, 'a'); }
+
+  SimCluster& cluster_;
+  Machine& machine_;
+  PeerService* guests_ = nullptr;
+};
+
+SimCluster::Machine::Machine(uint64_t seed, WorldOptions options, SimScheduler& scheduler, SimNetwork& network,
+                             const std::string& name)
+    : world(seed, options, scheduler, network, name), node(world) {}
+
+SimCluster::Machine::~Machine() = default;
+
 SimCluster::SimCluster(uint64_t seed, ClusterOptions options)
     : scheduler(seed), rng(seed), network(scheduler, rng), options_(options) {
   for (size_t m = 0; m < options.machines; ++m)
     machines_.push_back(std::make_unique<Machine>((seed * 64 + m) * kSeedsApart,
                                                   WorldOptions{.shards = options.shards, .steps_max = kStepsMax},
                                                   scheduler, network, "node " + std::to_string(m)));
+  for (const auto& machine : machines_) {
+    machine->port = std::make_unique<Port>(*this, *machine);
+    if (options.services) machine->node.enable_services();
+  }
   for (size_t m = 0; m < options.machines && options.centers > 1; ++m)
     node(m).options().info.data_center = "dc" + std::to_string(m % options.centers);
   for (size_t m = 0; m < options.machines; ++m)
@@ -51,7 +102,7 @@ Task<void> SimCluster::run_node(Machine& machine) {
   machine.node.options().info.address = machine.world.net.address();
   const Status started = co_await machine.node.start(machine.shards);
   if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
-  if (ring_) require_ok(co_await machine.node.node().take_part(ring_));
+  if (ring_) require_ok(co_await machine.node.node().membership().take_part(ring_));
   if (started) machine.node.node().ring_keeper().set_serves_clients(true);
   co_await caller.hop();
   machine.up = started.has_value();
@@ -62,7 +113,9 @@ Task<Status> SimCluster::end_node(Machine& machine, Instant deadline) {
   Executor& caller = *Executor::current();
   co_await machine.world.shards.front()->hop();
   Status ended = co_await machine.node.stop(deadline);
+  machine.port->close();
   co_await caller.hop();
+  co_await machine.joining.join();
   co_return ended;
 }
 
@@ -100,7 +153,7 @@ Task<void> SimCluster::start(std::vector<Table> tables) {
   ring_ = *std::move(ring);
   for (const auto& machine : machines_) {
     co_await machine->world.shards.front()->hop();
-    require_ok(co_await machine->node.node().take_part(ring_));
+    require_ok(co_await machine->node.node().membership().take_part(ring_));
   }
   co_await caller.hop();
 }
@@ -122,39 +175,46 @@ Task<void> SimCluster::join(size_t number) {
   co_await let_in(machine);
 }
 
-// What `ringlet serve --join` asks over sockets.
-Task<void> SimCluster::let_in(Machine& machine) {
-  Machine& host = *machines_.front();
+// What an operator gets from `ringlet invite` on the first machine.
+Task<Result<std::string>> SimCluster::invite(const Machine& guest) {
+  Port& port = *machines_.front()->port;
+  std::string token;
+  const auto run = [&](Node& host) -> Task<Status> {
+    if (!port.is_listening()) CO_TRY_STATUS(co_await host.membership().open_peer_port(port));
+    CO_TRY(token, co_await host.invitations().invite(1, 1, guest.replaced));
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await ask(0, run));
+  co_return token;
+}
+
+// Runs the production join sequence. After a rejection it is repeated with a new token, as an operator would.
+Task<void> SimCluster::run_join(Machine& machine) {
   Executor& caller = *Executor::current();
-  while (machine.up && machine.node.node().ring_entry().has_to_ask()) {
-    if (!host.up) {
-      co_await caller.sleep_until(scheduler.now() + millis(100));
-      continue;
+  co_await machine.world.shards.front()->hop();
+  while (machine.up) {
+    auto token = co_await invite(machine);
+    if (token && machine.up) {
+      Membership& membership = machine.node.node().membership();
+      const Status joined = co_await membership.join_ring(*machine.port, *std::move(token));
+      if (!membership.entry().has_to_ask()) {
+        machine.clients.enter();
+        if (joined && machine.up) (void)co_await machine.node.start_services();  // fails where the power does
+        machine.clients.leave();
+        break;
+      }
     }
-    machine.clients.enter();
-    host.clients.enter();
-    co_await host.world.shards.front()->hop();
-    Invitations& invitations = host.node.node().invitations();
-    invitations.speak_for({"certificate", "key", std::string(64, 'a')});
-    const auto token = co_await invitations.invite(1, 1, machine.replaced);
-    Bytes answer;
-    if (token) {
-      const AdmissionQuestion question = AskEntry{
-          parse_join_token(*token)->secret, machine.node.node().ring_node(), machine.world.clock.wall(),
-          std::min(host.node.node().version_gate().required_to_join(), machine.node.options().versions.supported)};
-      PeerRequest request{.bytes = encode_question(question)};
-      answer = co_await invitations.answer(std::move(request));
-    }
-    co_await machine.world.shards.front()->hop();
-    auto decoded = decode_answer(answer);
-    if (decoded && std::holds_alternative<Admission>(*decoded))
-      (void)co_await machine.node.node().enter(std::get<Admission>(*std::move(decoded)));  // fails where the power does
-    co_await caller.hop();
-    host.clients.leave();
-    machine.clients.leave();
-    if (machine.node.running() && machine.node.node().ring_entry().has_to_ask())
-      co_await caller.sleep_until(scheduler.now() + millis(100));
+    if (machine.up) co_await Executor::current()->sleep_until(scheduler.now() + millis(100));
   }
+  co_await caller.hop();
+  machine.join_progress.notify_all();
+}
+
+// Returns as soon as the node is admitted, so that tests can interfere with the rest of its join.
+Task<void> SimCluster::let_in(Machine& machine) {
+  if (!machine.up || !machine.node.node().membership().entry().has_to_ask()) co_return;
+  machine.joining.spawn(run_join(machine));
+  if (machine.joining.running() > 0) co_await machine.join_progress.wait();
 }
 
 Task<void> SimCluster::stop() {

@@ -19,6 +19,7 @@ struct ClusterOptions {
   uint32_t factor = 3;
   size_t centers =
       1;  // data centres "dc0", "dc1", ..., which the machines are in by turns; each has `factor` copies then
+  bool services = false;  // every node runs the services of core/services
 };
 
 class SimCluster {
@@ -63,12 +64,16 @@ class SimCluster {
   Task<Result<Seen>> read(size_t machine, const Table& table, const ReadRange& range);
 
  private:
+  class Port;
   struct Machine {
-    Machine(uint64_t seed, WorldOptions options, SimScheduler& scheduler, SimNetwork& network, const std::string& name)
-        : world(seed, options, scheduler, network, name), node(world) {}
+    Machine(uint64_t seed, WorldOptions options, SimScheduler& scheduler, SimNetwork& network, const std::string& name);
+    ~Machine();
     SimWorld world;
     NodeDriver node;
-    TaskGroup clients;     // requests under way
+    TaskGroup clients;  // requests under way
+    std::unique_ptr<Port> port;
+    TaskGroup joining;     // the join sequence, which goes on after the node is admitted
+    Event join_progress;   // the node was admitted, or the sequence has ended
     std::string replaced;  // address of the node whose place it is to take
     size_t shards = world.shards.size();
     bool up = false;
@@ -77,6 +82,8 @@ class SimCluster {
   Task<void> run_node(Machine& machine);
   Task<Status> make_tables(Machine& machine, const std::vector<Table>& tables);
   Task<void> let_in(Machine& machine);
+  Task<void> run_join(Machine& machine);
+  Task<Result<std::string>> invite(const Machine& guest);
   Task<Status> end_node(Machine& machine, Instant deadline);
 
   const ClusterOptions options_;

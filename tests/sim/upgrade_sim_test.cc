@@ -155,7 +155,7 @@ Task<void> time_finalize(SimCluster& cluster, Duration* took) {
 }
 
 Task<std::string> ask_to_join(Node& host, Bytes secret, FormatVersion release) {
-  RingNode guest = host.ring_node();
+  RingNode guest = host.membership().own_node();
   guest.id = random_uuid(7, 7);
   guest.address = "guest";
   PeerRequest request{.bytes = encode_question(AskEntry{std::move(secret), guest, host.env().clock.wall(), release})};

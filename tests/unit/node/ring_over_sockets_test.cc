@@ -5,7 +5,9 @@
 
 #include "cli/serve/machine.h"
 #include "core/base/murmur3.h"
+#include "core/membership/membership.h"
 #include "core/node/node.h"
+#include "core/node/node_options.h"
 #include "core/os/run_and_wait.h"
 #include "tests/sim/data_model.h"
 #include "tests/unit/transport/tls_pair.h"
@@ -47,7 +49,7 @@ class RealNode {
     place.tokens = {Token{token}};
     return place;
   }
-  Task<void> join(RingRef ring) { CHECK(co_await node_->take_part(std::move(ring))); }
+  Task<void> join(RingRef ring) { CHECK(co_await node_->membership().take_part(std::move(ring))); }
   Task<Status> write(Mutation mutation) {
     RequestContext context{machine_->env().clock};
     context.deadline = machine_->env().clock.now() + seconds(20);

@@ -1,14 +1,14 @@
 // A newcomer at the doors of real sockets.
-#include "net/peer/entrance.h"
-
 #include <doctest/doctest.h>
 
 #include <thread>
 
+#include "core/meta/admission_client.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_log.h"
 #include "core/os/run_and_wait.h"
 #include "core/os/worker_executor.h"
+#include "net/peer/peer_net.h"
 #include "tests/unit/transport/tls_pair.h"
 
 namespace ringlet {

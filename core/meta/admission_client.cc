@@ -1,9 +1,9 @@
 // Two connections: over the first anybody may answer, so it brings nothing but a certificate, which the token's fingerprint judges.
-#include "net/peer/entrance.h"
+#include "core/meta/admission_client.h"
 
 namespace ringlet {
 
-static Task<Result<AdmissionAnswer>> ask(PeerNet& net, std::string address, std::string authority,
+static Task<Result<AdmissionAnswer>> ask(GuestNet& net, std::string address, std::string authority,
                                          AdmissionQuestion question, Instant deadline) {
   CO_TRY(const Bytes answer,
          co_await net.ask_as_guest(std::move(address), std::move(authority), encode_question(question), deadline));
@@ -12,20 +12,20 @@ static Task<Result<AdmissionAnswer>> ask(PeerNet& net, std::string address, std:
   co_return decoded;
 }
 
-Task<Result<std::string>> ask_for_authority(PeerNet& net, std::string address, JoinToken token, Instant deadline) {
+Task<Result<std::string>> ask_for_authority(GuestNet& net, std::string address, JoinToken token, Instant deadline) {
   AdmissionQuestion question = AskAuthority{};
   CO_TRY(const AdmissionAnswer who, co_await ask(net, address, {}, std::move(question), deadline));
   const auto* authority = std::get_if<AuthorityCertificate>(&who);
   if (authority == nullptr) co_return fail(Errc::corrupt, "the node sent an unexpected response");
-  CO_TRY(const CertificateFacts facts, read_certificate(authority->certificate));
-  if (!facts.fingerprint.starts_with(token.fingerprint))
+  CO_TRY(const std::string fingerprint, net.fingerprint_of(authority->certificate));
+  if (!fingerprint.starts_with(token.fingerprint))
     co_return fail(Errc::unauthorized,
                    "the node at " + address + " does not belong to the ring that issued this token");
   co_return authority->certificate;
 }
 
 // Release 0.1.0 rejects the question.
-static Task<Result<FormatVersion>> ask_for_format(PeerNet& net, std::string address, std::string authority,
+static Task<Result<FormatVersion>> ask_for_format(GuestNet& net, std::string address, std::string authority,
                                                   Instant deadline) {
   CO_TRY(const Bytes bytes,
          co_await net.ask_as_guest(std::move(address), std::move(authority), encode_question(AskFormat{}), deadline));
@@ -34,19 +34,19 @@ static Task<Result<FormatVersion>> ask_for_format(PeerNet& net, std::string addr
   co_return format != nullptr ? *format : kFirstFormat;
 }
 
-Task<Result<Admission>> ask_for_admission(PeerNet& net, const Clock& clock, std::string address, JoinToken token,
-                                          RingNode self, Instant deadline) {
+Task<Result<Admission>> ask_for_admission(GuestNet& net, const Clock& clock, std::string address, JoinToken token,
+                                          RingNode self, Instant deadline, FormatVersion supported) {
   CO_TRY(std::string authority, co_await ask_for_authority(net, address, token, deadline));
   CO_TRY(const FormatVersion format, co_await ask_for_format(net, address, authority, deadline));
   // If the ring's version is too new for this node, the ring rejects the request with that reason.
   AdmissionQuestion question =
-      AskEntry{std::move(token.secret), std::move(self), clock.wall(), std::min(format, kNewestFormat)};
+      AskEntry{std::move(token.secret), std::move(self), clock.wall(), std::min(format, supported)};
   CO_TRY(AdmissionAnswer answer, co_await ask(net, address, std::move(authority), std::move(question), deadline));
   if (auto* admission = std::get_if<Admission>(&answer)) co_return std::move(*admission);
   co_return fail(Errc::corrupt, "the node sent an unexpected response");
 }
 
-Task<Result<Timestamp>> ask_for_time(PeerNet& net, std::string address, std::string authority, Instant deadline) {
+Task<Result<Timestamp>> ask_for_time(GuestNet& net, std::string address, std::string authority, Instant deadline) {
   AdmissionQuestion question = AskTime{};
   CO_TRY(const AdmissionAnswer answer,
          co_await ask(net, std::move(address), std::move(authority), std::move(question), deadline));

@@ -1,0 +1,159 @@
+// Shutdown, from first to last: drain and close HTTP, the services of core/services, CQL, certificates, the peer port, the node's own parts.
+#include "cli/serve/server.h"
+
+#include "cli/gateway/time_client.h"
+#include "cli/serve/ring_time.h"
+#include "cli/serve/uplink_dialer.h"
+#include "cli/transfer/dataset/places.h"
+#include "cli/version.h"
+#include "core/health/telemetry.h"
+#include "core/membership/membership.h"
+#include "core/membership/missed_node.h"
+#include "core/membership/ring_keeper.h"
+#include "core/node/drain.h"
+#include "core/services/services.h"
+#include "net/admin/relay_message.h"
+#include "net/transport/own_hosts.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr Duration kAnswersWithin = seconds(2);
+static_assert(kDrainWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
+
+Task<http::CqlCounts> count_clients(CqlServer& cql) {
+  http::CqlCounts counts;
+  counts.connections = cql.connections();
+  counts.requests = co_await cql.requests();
+  co_return counts;
+}
+
+CertificateOptions certificate_options(const ServeConfig& config) {
+  CertificateOptions options;
+  options.certificate_file = absolute_path(config.tls_cert);
+  options.key_file = absolute_path(config.tls_key);
+  options.client_authority_file = absolute_path(config.tls_client_ca);
+  options.every_address = config.listen == "0.0.0.0" || config.listen == "::";
+  if (!options.every_address) options.hosts.push_back(config.listen);
+  for (std::string& name : host_names(config)) options.hosts.push_back(std::move(name));
+  options.built = Seconds{build_info().commit_time};
+  return options;
+}
+
+}  // namespace
+
+Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl process, bool is_migrated)
+    : machine_(machine),
+      config_(config),
+      process_(std::move(process)),
+      is_migrated_(is_migrated),
+      peer_port_(machine, config.listen, config.peer_port) {}
+
+Task<Status> Server::start(NodeOptions options) {
+  machine_.env().clock.vouch(config_.clock_trusted);
+  CO_TRY(node_, co_await Node::start(machine_.env(), std::move(options)));
+  machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
+  const Status started = co_await start_services();
+  if (!started) (void)co_await stop();
+  co_return started;
+}
+
+Task<Status> Server::start_services() {
+  NodeServices& services = node_->services();
+  services.add_steps({.stop = [this] { return machine_.peers().stop(); }});
+  node_->invitations().keep_time_while(has_time_of_peer);
+  // A joining node receives the authority for its certificates, so this comes before they are read.
+  CO_TRY_STATUS(co_await node_->membership().join_ring(peer_port_, node_->membership().entry().token));
+  CO_TRY_STATUS(co_await start_certificates());
+  if (RingTime::is_possible()) services.add(std::make_unique<RingTime>(machine_, *node_));
+  services.add_steps({.stop = [this] { return stop_cql(); }});
+
+  const auto certificate = [this] {
+    const CertificateState& shown = certificates_->state();
+    return std::optional(HealthMonitor::Certificate{shown.node.valid_until, shown.brought});
+  };
+  add_services(*node_, {.probe = probe_,
+                        .telemetry = config_.telemetry,
+                        .certificate = certificate,
+                        .open_data_set = open_data_set_source,
+                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id)});
+  CO_TRY_STATUS(bind_ports());
+  co_await let_others_join();  // before the first request, which may ask for an invitation
+  services.add_steps({.start = [this] { return accept_clients(); }, .stop = [this] { return drain_clients(); }});
+  CO_TRY_STATUS(co_await services.start());
+  if (auto* const telemetry = node_->find_service<Telemetry>()) co_await telemetry->wait_for_first_reading();
+  co_return Status{};
+}
+
+Task<Status> Server::start_certificates() {
+  Env& env = machine_.env();
+  tls_ = std::make_unique<TlsServer>(env.clock, env.log, machine_.handshakes(), env.shards);
+  if (is_guarded(config_)) tls_->need();
+  CertificateOptions options = certificate_options(config_);
+  options.on_renewal = [this] { return peer_port_.renew_certificate(node_->info().host_id); };
+  certificates_ = std::make_unique<CertificateKeeper>(env, *tls_, std::move(options));
+  node_->services().add_steps(
+      {.start = [this] { return certificates_->start(); }, .stop = [this] { return certificates_->stop(); }});
+  return node_->services().start();
+}
+
+// Connections wait in the backlog until accept_clients(). The CQL port is bound last, because scripts wait for it and then use the other.
+Status Server::bind_ports() {
+  admin_ = std::make_unique<http::AdminApi>(
+      *node_, probe_, node_->service<HealthMonitor>(), [this] { return count_clients(*cql_); }, *certificates_,
+      node_->service<DataSets>(), node_->service<Rollups>(), process_);
+  std::vector<std::string> names = own_names();
+  for (std::string& name : host_names(config_)) names.push_back(std::move(name));
+  admin_->know_hosts(std::move(names));
+  const auto remote = is_migrated_ ? http::Exposure::maintenance : http::Exposure::monitoring;
+  TRY(http_, HttpListeners::open(*machine_.loops().front(), config_, *admin_, remote, *tls_, machine_.env().log));
+  TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
+  return {};
+}
+
+// A lone node serves its clients even if its peer port cannot be opened.
+Task<void> Server::let_others_join() {
+  if (!node_->is_alone() || config_.peer_port == 0) co_return;
+  const Status opened = co_await node_->membership().open_peer_port(peer_port_);
+  if (!opened) machine_.env().log.info("ring", "other nodes cannot join this one: " + opened.error().detail);
+}
+
+Task<Status> Server::accept_clients() {
+  machine_.peers().divert(http::is_relay_message, admin_->relay());
+  cql_->run();
+  node_->ring_keeper().set_serves_clients(true);
+  // Drivers must not mistake this node for a ring's missing node at the same address (core/membership/missed_node.h).
+  const auto close = [this] { closing_cql_.spawn(close_cql(Duration{})); };
+  node_->missed_node().on_close(close);
+  if (node_->missed_node().is_closed()) close();
+  http_->run();
+  co_return Status{};
+}
+
+Task<void> Server::drain_clients() {
+  if (!node_->is_alone()) co_await cql_->announce_shutdown();
+  co_await drain(*node_, cql_->connections() > 0);
+  admin_->stop();
+  http_->stop();
+}
+
+Task<void> Server::close_cql(Duration grace) { return cql_->stop(machine_.env().clock.now() + grace); }
+
+Task<void> Server::stop_cql() {
+  co_await closing_cql_.join();
+  if (cql_) co_await close_cql(kAnswersWithin);
+}
+
+Task<Status> Server::stop() {
+  const Status stopped = co_await node_->stop(machine_.env().clock.now() + kStopWithin);
+  // An admin request may be waiting for long work, such as a compaction, that only the node's shutdown cancels.
+  if (http_) co_await http_->join();
+  if (admin_) co_await admin_->join();
+  http_.reset();
+  admin_.reset();
+  cql_.reset();
+  node_.reset();
+  co_return stopped;
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,113 @@
+// Follows the ring in the catalog. Peers is created when the node first has a ring that lists it, and is then kept for good.
+#include "core/membership/membership.h"
+
+#include "core/cluster/left_batches.h"
+#include "core/membership/invitations.h"
+#include "core/membership/missed_node.h"
+#include "core/membership/peers.h"
+#include "core/membership/ring_keeper.h"
+#include "core/membership/version_gate.h"
+
+namespace ringlet {
+
+constexpr Duration kPropagationTimeout = seconds(2);
+
+Membership::Membership(Parts parts, RingEntry entry)
+    : parts_(std::move(parts)),
+      entry_(std::move(entry)),
+      ring_keeper_(std::make_unique<RingKeeper>(parts_.env, parts_.local, parts_.catalog, parts_.info,
+                                                parts_.seed_address, parts_.on_ring_event)),
+      missed_node_(std::make_unique<MissedNode>(parts_.env, parts_.local, parts_.catalog, parts_.is_new_node)),
+      invitations_(std::make_unique<Invitations>(parts_.env, parts_.local, *ring_keeper_, *missed_node_,
+                                                 parts_.versions, parts_.info)),
+      version_in_force_(parts_.catalog.schema()->version) {
+  ring_keeper_->on_fetching([this] { note_progress(); });
+}
+
+Membership::~Membership() = default;
+
+Task<Status> Membership::start() {
+  CO_TRY_STATUS(co_await missed_node_->load());
+  RingRef ring = co_await parts_.catalog.ring();
+  if (ring && ring->has_left(parts_.info.host_id))
+    co_return fail(Errc::config, "this node has left its ring: to join again, start it with an empty --data");
+  if (!ring && entry_.is_let_in()) CO_TRY_STATUS(co_await take_part_in_admitting_ring());
+  co_return co_await follow_ring(std::move(ring));
+}
+
+// The join sequence ends here and not in join(), because it could otherwise create Peers after the network has stopped.
+Task<void> Membership::stop() {
+  is_stopped_ = true;
+  ring_keeper_->stop();
+  note_progress();
+  co_await joining_.join();
+}
+
+Task<Status> Membership::join() {
+  co_await ring_keeper_->join();
+  co_return Status{};
+}
+
+Task<Status> Membership::take_part(RingRef ring) {
+  MUST(ring && ring->find(parts_.info.host_id));
+  if (!peers_) {
+    CO_TRY(const auto was_in_ring, co_await parts_.local.setting(kInRingSetting));
+    CO_TRY_STATUS(co_await parts_.local.set_setting(kInRingSetting, "yes"));
+    const PaxosMedium paxos{&parts_.purge_clock, parts_.periodic_log};
+    peers_ = std::make_unique<Peers>(parts_.env, parts_.shards, parts_.coordinators, parts_.catalog, parts_.local,
+                                     parts_.snapshots, parts_.versions, parts_.services, parts_.info, paxos);
+    if (was_in_ring && !parts_.stopped_cleanly) peers_->suspect_missed_writes();
+  }
+  CO_TRY_STATUS(co_await peers_->take_part(std::move(ring)));
+  parts_.left_batches.go_through(*replicas());
+  co_return Status{};
+}
+
+// Until the Raft log has brought a ring, the node knows its peers from its admission.
+Task<Status> Membership::take_part_in_admitting_ring() {
+  CO_TRY(RingRef ring, Ring::decode(entry_.ring));
+  if (!ring->find(parts_.info.host_id))
+    co_return fail(Errc::corrupt, "the ring admitted this node but does not list it");
+  co_return co_await take_part(std::move(ring));
+}
+
+Task<Status> Membership::follow_ring(RingRef ring) {
+  if (!ring) co_return Status{};
+  if (ring->has_left(parts_.info.host_id))
+    parts_.env.log.warning("ring", "this node has left its ring and owns no data: stop it");
+  if (!ring->find(parts_.info.host_id)) co_return Status{};
+  CO_TRY_STATUS(co_await take_part(ring));
+  parts_.versions.ring_changed(ring);
+  ring_keeper_->ring_changed(std::move(ring), *replicas());
+  co_return Status{};
+}
+
+Task<void> Membership::catalog_changed(const CatalogState& before, const CatalogState& after) {
+  if (before.ring != after.ring) {
+    const Status followed = co_await follow_ring(after.ring);
+    if (!followed)
+      parts_.env.log.warning("ring", "this node cannot participate in its ring: " + followed.error().detail);
+  }
+  version_in_force_ = after.schema->version;
+  note_progress();
+}
+
+void Membership::note_progress() {
+  ++progress_count_;
+  progress_.notify_all();
+}
+
+Task<void> Membership::wait_until_peers_have_change() {
+  if (replicas() != nullptr)
+    co_await replicas()->detector().await_propagation(parts_.env.clock.now() + kPropagationTimeout);
+}
+
+RingNode Membership::own_node() const {
+  const NodeInfo& info = parts_.info;
+  return {info.host_id, info.address, info.peer_port,          info.cql_port, info.data_center,
+          info.rack,    {},           RingNode::State::joining};
+}
+
+Repairs* Membership::repairs() { return peers_ ? peers_->repairs() : nullptr; }
+
+}  // namespace ringlet

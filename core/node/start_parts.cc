@@ -1,0 +1,234 @@
+// The second half of a start: creates the parts above storage, connects them, and starts them. list_services() has their order.
+#include "core/env/run_on.h"
+#include "core/membership/peers.h"
+#include "core/node/file_watch.h"
+#include "core/node/node_parts.h"
+
+namespace ringlet {
+namespace {
+
+// --- creating and connecting; nothing runs yet ---------------------------------------------------------------------------
+
+void make_snapshot_parts(NodeParts& node, Uuid manifest) {
+  const auto note_snapshot = [&node](const TableId& table) { node.catalog_applier->note_snapshot(table); };
+  node.snapshots = std::make_unique<Snapshots>(
+      Snapshots::Parts{.env = node.env,
+                       .local = *node.local,
+                       .catalog = *node.catalog,
+                       .shards = *node.shards,
+                       .budget = *node.compaction_budget,
+                       .backups = *node.backups,
+                       .known_damage = *node.known_damage,
+                       .manifest = manifest,
+                       .announce = [&node](const SchemaChange& change) { node.client_events.announce(change); },
+                       .split =
+                           [&node](std::vector<ManifestFile> files) {
+                             node.tasks.spawn(node.foreign_files->split_all(std::move(files)));
+                           },
+                       .keeps_lost = [&node] { return node.auto_snapshots->hours() > 0; },
+                       .is_kept = note_snapshot});
+  node.ring_snapshots = std::make_unique<RingSnapshots>(
+      RingSnapshots::Parts{.env = node.env,
+                           .local = *node.local,
+                           .catalog = *node.catalog,
+                           .snapshots = *node.snapshots,
+                           .info = node.info,
+                           .replicas = [&node] { return node.coordinators.front()->replicas(); },
+                           .is_kept = note_snapshot,
+                           .wants_repair =
+                               [&node](const TableId& table) {
+                                 if (Repairs* repairs = node.membership->repairs()) repairs->want(table);
+                               }});
+  node.auto_snapshots = std::make_unique<AutoSnapshots>(node.env, *node.local, *node.shards, *node.snapshots,
+                                                        node.options.auto_snapshot_hours);
+  node.auto_snapshots->on_kept([&node](std::string name, TableScope scope) {
+    return node.ring_snapshots->keep_everywhere(std::move(name), std::move(scope));
+  });
+}
+
+void make_flash_meter(NodeParts& node) {
+  FlashMeter::Sources sources{node.env,
+                              *node.local,
+                              *node.log,
+                              *node.shards,
+                              *node.compaction_budget,
+                              [&node] { return node.foreign_files->written_bytes(); },
+                              [&node] { return node.snapshots->written_bytes(); }};
+  node.flash = std::make_unique<FlashMeter>(std::move(sources), node.options.flash_write_budget);
+}
+
+Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {
+  const auto list = [&node] { return node.snapshots->list(); };
+  CO_TRY(const auto snapshots, co_await run_on(*node.env.shards.front(), list));
+  std::vector<SnapshotOfTable> all;
+  for (const SnapshotSummary& snapshot : snapshots)
+    for (const SnapshotTable& table : snapshot.tables)
+      all.push_back({snapshot.name, table.keyspace, table.table, snapshot.taken_at, table.bytes});
+  co_return all;
+}
+
+Task<void> record_damage_soon(NodeParts& node) {
+  const auto wake = [&node] { node.known_damage->look_soon(); };
+  co_await run_on(*node.env.shards.front(), wake);
+}
+
+void make_request_path(NodeParts& node) {
+  node.logins = std::make_unique<Logins>(node.env, *node.catalog, node.options.login_required);
+  node.prepared = std::make_unique<PreparedTexts>(node.memory.prepared_text_bytes);
+  node.troubles = std::make_unique<TroubleLog>(node.env, node.options.slow_request);
+  node.troubles->on_damage = [&node] { node.tasks.spawn(record_damage_soon(node)); };
+  for (uint16_t s = 0; s < node.shards->count(); ++s) {
+    node.coordinators.push_back(std::make_unique<Coordinator>(node.env.clock, *node.shards, ShardId{s}));
+    node.processors.push_back(make_query_processor(
+        {node.env, *node.shards, ShardId{s}, *node.coordinators.back(), *node.catalog, *node.logins, *node.prepared,
+         node.memory.plan_bytes, node.info, *node.troubles,
+         [&node](const SchemaChange& change) { node.client_events.announce(change); },
+         [&node] { node.client_events.announce_access_change(); },
+         [&node](ShardId shard) { return node.client_events.clients_of(shard); },
+         [&node](Task<void> task) { node.tasks.spawn(std::move(task)); },
+         [&node](bool drop, std::string keyspace, std::string table) {
+           return node.catalog_applier->snapshot_before_loss(drop, {std::move(keyspace), std::move(table)});
+         },
+         [&node] { return snapshots_by_table(node); }, [&node] { return node.uplinks->for_views(); }}));
+  }
+}
+
+void make_membership(NodeParts& node, RingEntry entry) {
+  const std::string& asked = node.options.join.through;
+  Membership::Parts parts{.env = node.env,
+                          .local = *node.local,
+                          .catalog = *node.catalog,
+                          .info = node.info,
+                          .shards = *node.shards,
+                          .coordinators = node.coordinators,
+                          .snapshots = *node.ring_snapshots,
+                          .versions = *node.version_gate,
+                          .left_batches = *node.left_batches,
+                          .services = node.services,
+                          .purge_clock = node.clock_mark->purge_clock(),
+                          .periodic_log = node.options.log.mode == LogMode::periodic ? node.log.get() : nullptr,
+                          .seed_address = asked.empty() ? entry.through : asked,
+                          .is_new_node = node.start_facts.is_new,
+                          .stopped_cleanly = node.start_facts.ended_in_order,
+                          .on_ring_event = [&node](const RingEvent& event) { node.client_events.announce(event); }};
+  node.membership = std::make_unique<Membership>(std::move(parts), std::move(entry));
+  node.catalog->on_change(
+      [&node](CatalogState before, CatalogState after) {
+        return node.catalog_applier->apply(std::move(before), std::move(after));
+      },
+      [&node] { return node.membership->wait_until_peers_have_change(); });
+}
+
+// --- the steps of parts that are not services themselves -----------------------------------------------------------------
+
+// For a part whose `work` runs until its stop() is called. The engines wait for that work before they stop.
+template <class Part>
+ServiceSteps background_steps(NodeParts& node, Part& part, std::function<Task<void>()> work) {
+  return {.start = [&node, work = std::move(work)]() -> Task<Status> {
+            node.tasks.spawn(work());
+            co_return Status{};
+          },
+          .stop = [&part]() -> Task<void> {
+            part.stop();
+            co_return;
+          }};
+}
+
+// Peers may be created at any time until the catalog has stopped.
+Task<void> stop_peers(NodeParts& node) {
+  if (Peers* const peers = node.membership->peers()) co_await peers->stop();
+}
+
+Task<Status> join_peers(NodeParts& node) {
+  if (Peers* const peers = node.membership->peers()) co_await peers->join();
+  co_return Status{};
+}
+
+// Completes the logged batches that a crash interrupted, before any client can read.
+Task<Status> complete_batches(NodeParts& node) {
+  co_await node.left_batches->apply_once();
+  co_return Status{};
+}
+
+Task<Status> start_raft(NodeParts& node) {
+  node.catalog->begin();
+  co_return Status{};
+}
+
+// A restore that is committing may finish while the catalog and the network still work.
+Task<void> stop_snapshots(NodeParts& node) {
+  node.ring_snapshots->stop();
+  co_await node.snapshots->stop();
+  co_await node.ring_snapshots->join();
+}
+
+Task<Status> report_start(NodeParts& node) {
+  node.start_facts.place = node.env.disk.place();
+  for (const LogLine& line : story_of_start(node.start_facts, node.rebuild_report, node.replay_report, node.strays))
+    node.env.log.write(line.level, line.component, line.text);
+  node.known_damage->tell(*node.catalog->schema());
+  co_await node.known_damage->add_losses(node.replay_report, node.rebuild_report);
+  co_return Status{};
+}
+
+// Only once in the life of a ring: the password is ignored if there are roles, or if the roles will come from another node.
+Task<Status> create_administrator(NodeParts& node) {
+  const bool joins = !node.membership->entry().through.empty();
+  if (node.options.admin_password.empty() || node.catalog->schema()->access || joins) co_return Status{};
+  co_return co_await node.logins->make_administrator("admin", std::move(node.options.admin_password));
+}
+
+// --- the order -----------------------------------------------------------------------------------------------------------
+
+void list_services(NodeParts& node, const ManifestState& manifest) {
+  NodeServices& services = node.services;
+  // These two come first so that they stop last: every other service is told to stop before its proposals and calls fail.
+  services.add_steps({.stop = [&node] { return stop_peers(node); }, .join = [&node] { return join_peers(node); }});
+  services.add_steps({.stop = [&node] { return node.catalog->stop(); }});
+
+  services.add_steps(*node.uplinks, {.stop = [&node] { return node.uplinks->stop(); }});
+  services.add_unowned(*node.clock_mark);
+  const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };
+  services.add_steps(background_steps(node, *node.foreign_files, split_files));
+  services.add_unowned(*node.auto_snapshots);
+  services.add_unowned(*node.backups);
+  services.add_unowned(*node.flash);
+  services.add_steps({.start = [&node] { return complete_batches(node); }});
+  services.add_steps(background_steps(node, *node.left_batches, [&node] { return node.left_batches->keep(); }));
+  services.add_steps(background_steps(node, *node.troubles, [&node] { return node.troubles->keep(); }));
+
+  // Peers can reach the node from here on, and catalog changes can arrive.
+  services.add_unowned(*node.membership);
+  services.add_steps({.start = [&node] { return start_raft(node); }});
+  services.add_steps(
+      {.start = [&node] { return node.ring_snapshots->begin(); }, .stop = [&node] { return stop_snapshots(node); }});
+
+  services.add_steps({.start = [&node] { return report_start(node); }});
+  services.add_unowned(*node.known_damage);
+  services.add(std::make_unique<FileWatch>(node.env, *node.log, *node.shards, *node.backups));
+  services.add_unowned(*node.version_gate);
+  services.add_steps({.start = [&node] { return create_administrator(node); }});
+}
+
+}  // namespace
+
+Task<Status> start_parts(NodeParts& node, OpenedStorage storage) {
+  MUST(node.log && !node.membership);
+  node.info.started = node.env.clock.wall();
+  node.info.shards = node.shards->count();
+  node.info.memory_bytes = node.options.memory_bytes;
+
+  node.catalog_applier = std::make_unique<CatalogApplier>(node);
+  node.foreign_files = std::make_unique<ForeignFiles>(node.env, *node.local, *node.shards, storage.manifest.id);
+  node.left_batches = std::make_unique<LeftBatches>(node.env, *node.shards);
+  if (storage.is_in_ring) node.left_batches->wait_for_ring();
+  make_snapshot_parts(node, storage.manifest.id);
+  make_flash_meter(node);
+  make_request_path(node);
+  make_membership(node, std::move(storage.ring_entry));
+
+  list_services(node, storage.manifest);
+  co_return co_await node.services.start();
+}
+
+}  // namespace ringlet

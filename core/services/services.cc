@@ -1,0 +1,50 @@
+// Services start in the order of this list, and stop in reverse.
+#include "core/services/services.h"
+
+#include "core/dataset/data_sets.h"
+#include "core/health/telemetry.h"
+#include "core/rollup/rollups.h"
+#include "core/uplink/uplinks.h"
+
+namespace ringlet {
+namespace {
+
+// Adds a part that is not a Service, but has `void start()` and `Task<void> stop()`.
+template <class Part>
+void add_part(Node& node, std::shared_ptr<Part> part) {
+  const auto start = [part]() -> Task<Status> {
+    part->start();
+    co_return Status{};
+  };
+  node.services().add_steps(*part, {.start = start, .stop = [part] { return part->stop(); }});
+}
+
+std::vector<std::string> stopped_rollups(const Rollups& rollups) {
+  std::vector<std::string> stopped;
+  for (const RollupStatus& rollup : rollups.status())
+    if (!rollup.trouble.empty()) stopped.push_back(rollup.keyspace + "." + rollup.target + ": " + rollup.trouble);
+  return stopped;
+}
+
+Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
+  if (dialer) co_await node.uplinks().begin(std::move(dialer));
+  co_return Status{};
+}
+
+}  // namespace
+
+void add_services(Node& node, ServiceOptions options) {
+  if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
+
+  auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
+
+  add_part(node, std::make_shared<Rollups>(node));
+
+  add_part(node, std::make_shared<DataSets>(node, std::move(options.open_data_set)));
+
+  node.services().add_steps(
+      {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});
+}
+
+}  // namespace ringlet

@@ -1,0 +1,24 @@
+// The services that run on top of a node, in one list for `ringlet serve` and the simulator.
+#pragma once
+
+#include "core/dataset/data_set_source.h"
+#include "core/env/host_probe.h"
+#include "core/health/health_monitor.h"
+#include "core/node/node.h"
+#include "core/uplink/target.h"
+
+namespace ringlet {
+
+// What the services need from the machine.
+struct ServiceOptions {
+  HostProbe& probe;  // outlives the node
+  bool telemetry = false;
+  HealthMonitor::CertificateTeller certificate = {};  // empty: the node has no certificate
+  OpenDataSetSource open_data_set = {};
+  UplinkDialer dial_uplink = {};  // empty: uplinks keep their backlog and send nothing
+};
+
+// Adds the services without starting them, so that the caller can first connect them to its routes. Then call node.services().start().
+void add_services(Node& node, ServiceOptions options);
+
+}  // namespace ringlet
