@@ -56,7 +56,7 @@ bool Lexer::skip_blanks() {
     if (is_blank(*at_)) {
       ++at_;
     } else if ((*at_ == '-' && ahead(1) == '-') || (*at_ == '/' && ahead(1) == '/')) {
-      at_ = find(at_, end_, '\n');
+      while (at_ != end_ && *at_ != '\n' && *at_ != '\r') ++at_;
     } else if (*at_ == '/' && ahead(1) == '*') {
       const std::string_view rest{at_ + 2, static_cast<size_t>(end_ - at_ - 2)};
       const size_t close = rest.find("*/");
