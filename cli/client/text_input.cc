@@ -5,91 +5,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "core/base/must.h"
 #include "net/client/interrupt.h"
+#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
 
 constexpr size_t kPieceBytes = 256u << 10;
-constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF", kLittleMark = "\xFF\xFE", kBigMark = "\xFE\xFF";
-
-void append_character(uint32_t code, Bytes& out) {
-  const auto tail = [code](int shift) { return static_cast<char>(0x80 | ((code >> shift) & 0x3F)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += {static_cast<char>(0xC0 | (code >> 6)), tail(0)};
-  } else if (code < 0x10000) {
-    out += {static_cast<char>(0xE0 | (code >> 12)), tail(6), tail(0)};
-  } else {
-    out += {static_cast<char>(0xF0 | (code >> 18)), tail(12), tail(6), tail(0)};
-  }
-}
-
-// 0x80 to 0x9F of Windows' western code page; the rest of it is Latin-1. 0 where it has no character.
-constexpr uint16_t kWindows1252[32] = {0x20AC, 0,      0x201A, 0x0192, 0x201E, 0x2026, 0x2020, 0x2021,
-                                       0x02C6, 0x2030, 0x0160, 0x2039, 0x0152, 0,      0x017D, 0,
-                                       0,      0x2018, 0x2019, 0x201C, 0x201D, 0x2022, 0x2013, 0x2014,
-                                       0x02DC, 0x2122, 0x0161, 0x203A, 0x0153, 0,      0x017E, 0x0178};
-
-size_t append_utf16(bool big, BytesView in, Bytes& out) {
-  const auto unit = [&](size_t at) -> uint32_t {
-    const auto first = static_cast<uint8_t>(in[at]), second = static_cast<uint8_t>(in[at + 1]);
-    return big ? first << 8 | second : second << 8 | first;
-  };
-  size_t at = 0;
-  while (at + 2 <= in.size()) {
-    const uint32_t high = unit(at);
-    if ((high & 0xFC00) != 0xD800) {
-      append_character((high & 0xFC00) == 0xDC00 ? 0xFFFD : high, out);  // half a pair is no character
-      at += 2;
-      continue;
-    }
-    if (at + 4 > in.size()) break;
-    const uint32_t low = unit(at + 2);
-    const bool is_pair = (low & 0xFC00) == 0xDC00;
-    append_character(is_pair ? 0x10000 + ((high & 0x3FF) << 10) + (low & 0x3FF) : 0xFFFD, out);
-    at += is_pair ? 4 : 2;
-  }
-  return at;
-}
 
 }  // namespace
 
-std::optional<Encoding> encoding_named(std::string_view name) {
-  if (name == "utf-8") return Encoding::utf8;
-  if (name == "utf-16") return Encoding::utf16_little;
-  if (name == "windows-1252" || name == "latin-1") return Encoding::windows_1252;
-  return std::nullopt;
-}
-
-size_t append_as_utf8(Encoding encoding, BytesView in, Bytes& out) {
-  switch (encoding) {
-    case Encoding::utf8:
-      out.append(in);
-      return in.size();
-    case Encoding::utf16_little:
-    case Encoding::utf16_big:
-      return append_utf16(encoding == Encoding::utf16_big, in, out);
-    case Encoding::windows_1252:
-      for (const char c : in) {
-        const auto byte = static_cast<uint8_t>(c);
-        const uint32_t special = byte >= 0x80 && byte < 0xA0 ? kWindows1252[byte - 0x80] : 0;
-        append_character(special != 0 ? special : byte, out);
-      }
-      return in.size();
-  }
-  return 0;
-}
-
 Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Encoding encoding, TextPieces pieces) {
-  std::unique_ptr<TextInput> input(new TextInput(path == "-" ? "stdin" : path, std::move(pieces)));
-  input->encoding_ = encoding;
+  std::unique_ptr<TextInput> input(new TextInput(path == "-" ? "stdin" : path, encoding, std::move(pieces)));
   input->fd_ = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat info{};
   if (input->fd_ < 0 || ::fstat(input->fd_, &info) != 0)
@@ -99,8 +31,8 @@ Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Enco
   if (input->is_file_) {
     input->bytes_ = static_cast<uint64_t>(info.st_size);
     input->changed_ns_ = info.st_mtim.tv_sec * int64_t{1000000000} + info.st_mtim.tv_nsec;
+    TRY(input->ahead_, input->read());  // can_go_on() needs the encoding
   }
-  TRY_STATUS(input->take_mark());
   return input;
 }
 
@@ -108,75 +40,63 @@ TextInput::~TextInput() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-// Appends to raw_ and returns how many bytes; 0 at the end.
-Result<size_t> TextInput::read_raw() {
-  if (pieces_) {
-    TRY(const std::string piece, pieces_());
-    raw_ += piece;
-    return piece.size();
-  }
+// Empty at the end.
+Result<Bytes> TextInput::read_raw() {
+  if (pieces_) return pieces_();
+  Bytes raw;
+  resize_for_overwrite(raw, kPieceBytes);
   while (true) {
-    const size_t before = raw_.size();
-    resize_for_overwrite(raw_, before + kPieceBytes);
-    const ssize_t got = ::read(fd_, raw_.data() + before, kPieceBytes);
-    raw_.resize(before + static_cast<size_t>(std::max<ssize_t>(got, 0)));
-    if (got >= 0) return static_cast<size_t>(got);
+    const ssize_t got = ::read(fd_, raw.data(), raw.size());
+    if (got >= 0) {
+      raw.resize(static_cast<size_t>(got));
+      return raw;
+    }
     if (errno != EINTR) return fail(Errc::io, "cannot read " + path_ + ": " + std::strerror(errno));
     if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
   }
 }
 
-Status TextInput::fill(size_t least) {
-  while (raw_.size() < least && !ended_) {
-    TRY(const size_t got, read_raw());
-    ended_ = got == 0;
-    bytes_read_ += got;
-  }
-  return {};
-}
-
-Status TextInput::take_mark() {
-  TRY_STATUS(fill(4));
-  const auto begins = [this](std::string_view with) { return BytesView(raw_).starts_with(with); };
-  if (begins("PK\x03\x04"))
-    return fail(Errc::invalid, path_ + " is a spreadsheet or another zip archive: save it as CSV");
-  if (begins("\x1F\x8B"))
-    return fail(Errc::invalid, path_ + " is compressed: use gunzip -c FILE | ringlet import KEYSPACE.TABLE -");
-  carriage_returns_ = is_file_ && raw_.find('\n') == Bytes::npos && raw_.find('\r') != Bytes::npos;
-  for (const auto& [mark, encoding] :
-       {std::pair(kUtf8Mark, Encoding::utf8), std::pair(kLittleMark, Encoding::utf16_little),
-        std::pair(kBigMark, Encoding::utf16_big)}) {
-    if (!begins(mark)) continue;
-    encoding_ = encoding;
-    raw_.erase(0, mark.size());
-    mark_bytes_ = mark.size();
-    return {};
-  }
-  return {};
-}
-
 Result<Bytes> TextInput::read() {
-  Bytes text;
-  while (true) {
-    raw_.erase(0, append_as_utf8(encoding_, raw_, text));
-    if (carriage_returns_) std::ranges::replace(text, '\r', '\n');
-    if (!text.empty()) return text;
-    const size_t before = raw_.size();
-    TRY_STATUS(fill(before + 1));
-    if (raw_.size() > before) continue;
-    if (before > 0) return fail(Errc::invalid, path_ + " ends in the middle of a character");
-    return text;
+  while (ahead_.empty() && !ended_) {
+    TRY(const Bytes raw, read_raw());
+    ended_ = raw.empty();
+    bytes_read_ += raw.size();
+    TRY(ahead_, decoder_.decode(raw, ended_));
   }
+  return std::exchange(ahead_, {});
+}
+
+Result<uint64_t> TextInput::skip_lines(uint64_t count) {
+  uint64_t skipped = 0;
+  while (count > 0) {
+    TRY(const Bytes text, read());
+    if (text.empty()) break;
+    size_t at = 0;
+    while (count > 0 && at < text.size()) {
+      const size_t end = text.find('\n', at);
+      count -= end == Bytes::npos ? 0 : 1;
+      at = end == Bytes::npos ? text.size() : end + 1;
+    }
+    skipped += at;
+    ahead_ = text.substr(at);
+  }
+  return skipped;
 }
 
 Status TextInput::skip_to(uint64_t offset) {
   MUST(can_go_on());
-  raw_.clear();
+  decoder_.drop_pending();
+  ahead_.clear();
   ended_ = false;
-  bytes_read_ = mark_bytes_ + offset;
+  bytes_read_ = decoder_.mark_bytes() + offset;
   if (::lseek(fd_, static_cast<off_t>(bytes_read_), SEEK_SET) < 0)
     return fail(Errc::io, "cannot read " + path_ + ": " + std::strerror(errno));
   return {};
+}
+
+Result<std::string> read_text_file(const std::string& path) {
+  TRY(const std::string bytes, read_whole_file(path));
+  return decode_text(bytes, path);
 }
 
 }  // namespace ringlet::cli

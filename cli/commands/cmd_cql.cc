@@ -10,6 +10,7 @@
 
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
+#include "cli/commands/file_options.h"
 #include "cli/shell/cql_completion.h"
 #include "cli/shell/cql_words.h"
 #include "cli/shell/error_spot.h"
@@ -31,6 +32,7 @@ constexpr std::chrono::seconds kNamesAge{30};
 struct CqlCommand {
   CqlFlags flags;
   std::string address, port, statement, file, keyspace, format = "table";
+  Encoding encoding = Encoding::utf8;
   bool json = false;
 };
 
@@ -147,6 +149,7 @@ int run_interactive(CqlSession session, const CqlCommand& command) {
   terminal.width = terminal_width;
   terminal.lend = [&editor](bool lent) { lent ? editor.lend_terminal() : editor.take_terminal_back(); };
   shell = std::make_unique<Shell>(std::move(session), *result_format_named(command.format), std::move(terminal));
+  shell->script_encoding = command.encoding;
   while (!shell->has_ended()) {
     const std::string& keyspace = shell->session().keyspace();
     const auto text = editor.read("ringlet" + (keyspace.empty() ? "" : ":" + keyspace) + "> ");
@@ -188,8 +191,9 @@ int run_cql(CqlCommand command) {
     if (const Status used = use_keyspace(*session, command.keyspace); !used) return fail_with(used.error());
   if (interactive) return run_interactive(*std::move(session), command);
   Shell shell(*std::move(session), *format, {});
+  shell.script_encoding = command.encoding;
   const int code = command.statement.empty()
-                       ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file))
+                       ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file, command.encoding))
                        : run_statements(shell, command.statement);
   return code == kDone && shell.has_left_rows_out() ? kFailed : code;
 }
@@ -206,6 +210,7 @@ void add_cql(CommandLine& line) {
   command->add_option("-f,--file", &work->file, "run the statements in this file and exit")
       ->excludes(statement)
       ->type_name("FILE");
+  add_encoding_flag(*command, work->encoding, "for scripts: ");
   command->add_option("-k,--keyspace", &work->keyspace, "keyspace to USE at the start")->type_name("KEYSPACE");
   command->add_option("--format", &work->format, "output format for rows")->type_name("table|csv|json");
   command->add_flag("--json", work->json, "print each row as a JSON object on its own line (same as --format json)");

@@ -12,6 +12,7 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/file_options.h"
 #include "cli/sizes.h"
 #include "cli/transfer/dataset/builder.h"
 #include "cli/transfer/dataset/places.h"
@@ -29,7 +30,7 @@ struct DatasetCommand {
   std::vector<std::string> without;
   bool then_switch = false;
   BuildOptions build;
-  std::string memory = "256M", part = "1/1", delimiter, encoding = "utf-8", written = "0";
+  std::string memory = "256M", part = "1/1", written = "0";
 };
 
 std::string counts_of(const DataSetManifest& manifest) {
@@ -70,12 +71,6 @@ int build(DatasetCommand& command) {
   if (const auto at = std::from_chars(command.written.data(), end, options.written.raw);
       at.ec != std::errc{} || at.ptr != end)
     return wrong_usage("--timestamp must be a number of microseconds, not '" + command.written + "'");
-  options.file.delimiter = delimiter_named(command.delimiter);
-  if (!command.delimiter.empty() && !options.file.delimiter)
-    return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
-  const auto encoding = encoding_named(command.encoding);
-  if (!encoding) return wrong_usage("--encoding must be utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
-  options.file.encoding = *encoding;
   const auto built = build_data_set(options);
   if (!built) return fail_with(built.error());
   if (built->replaced > 0)
@@ -241,7 +236,7 @@ void add_dataset(CommandLine& line) {
       ->type_name("FILE");
   command
       ->add_option("--from", &work->build.from,
-                   "for build: input as CSV with a header, JSON lines or Parquet; a comma-separated list of files, or "
+                   "for build: input as CSV with a header, JSON or Parquet; a comma-separated list of files, or "
                    "a directory")
       ->type_name("FILE");
   command->add_option("--out", &work->build.out, "for build: output directory")->type_name("DIR");
@@ -256,18 +251,7 @@ void add_dataset(CommandLine& line) {
   command->add_option("--timestamp", &work->written,
                       "for build: write time of the rows in microseconds, as returned by writetime()");
   command->add_option("--max-errors", &work->build.errors_max, "for build: number of rejected rows to tolerate");
-  command->add_option(
-      "--columns", &work->build.file.columns,
-      "for build: comma-separated column names for CSV without a header, or the columns to read from Parquet");
-  command->add_flag("--skip-header", work->build.file.passes_header,
-                    "for build, with --columns: the first row of the CSV is a header, whatever names it has");
-  command->add_option("--delimiter", &work->delimiter,
-                      "for build: CSV delimiter, one character or the word tab (default: detected from the first row)");
-  command->add_option("--null", &work->build.file.null,
-                      "for build: additional text to read as null, such as \\N or NULL");
-  command->add_option("--encoding", &work->encoding, "for build: CSV encoding, one of utf-8, utf-16 or windows-1252");
-  command->add_option("--date-format", &work->build.file.forms.dates,
-                      "for build: format of dates in CSV, as for `ringlet import`");
+  add_file_flags(*command, work->build.file, "for build: ");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet dataset build shop.prices --schema shop.cql --from prices.csv --out prices-monday",

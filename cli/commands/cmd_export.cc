@@ -53,6 +53,9 @@ void add_export(CommandLine& line) {
   command->add_option("table", &work->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
   command->add_option("file", &work->options.path, "CSV file, or - for stdout")->required()->type_name("FILE");
   command->add_option("--delimiter", &work->delimiter, "field delimiter: one character or the word tab");
+  command->add_flag(
+      "--escape-formulas", work->options.escapes_formulas,
+      "put an apostrophe before text that a spreadsheet would run as a formula; import does not remove it");
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);
   command->add_examples({{"ringlet export shop.orders orders.csv", "export all rows with a header"},

@@ -3,6 +3,7 @@
 
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
+#include "cli/commands/file_options.h"
 #include "cli/transfer/importer.h"
 #include "core/base/numbers.h"
 
@@ -11,7 +12,6 @@ namespace {
 
 struct ImportCommand {
   ImportOptions options;
-  std::string delimiter, encoding = "utf-8";
   CqlFlags flags;
   bool json = false;
 };
@@ -24,12 +24,6 @@ void print_json(const ImportSummary& summary) {
 
 int run_import(ImportCommand command) {
   ImportOptions& options = command.options;
-  options.file.delimiter = delimiter_named(command.delimiter);
-  if (!command.delimiter.empty() && !options.file.delimiter)
-    return wrong_usage("--delimiter must be one character or the word tab, not '" + command.delimiter + "'");
-  const auto encoding = encoding_named(command.encoding);
-  if (!encoding) return wrong_usage("--encoding must be utf-8, utf-16 or windows-1252, not '" + command.encoding + "'");
-  options.file.encoding = *encoding;
   options.quiet = command.json;
   if (!TableName::parse(options.table))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
@@ -64,24 +58,7 @@ void add_import(CommandLine& line) {
                    "CSV file, or - for stdin; an empty field is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
-  command->add_option("--columns", &import->options.file.columns,
-                      "comma-separated names of the table's columns, in the order of the file's fields; an empty name "
-                      "skips that field");
-  command->add_flag("--skip-header", import->options.file.passes_header,
-                    "with --columns: the first row is a header, whatever names it has");
-  command->add_option("--delimiter", &import->delimiter,
-                      "field delimiter: one character or the word tab (default: comma, semicolon, tab or |, detected "
-                      "from the first row)");
-  command->add_option("--null", &import->options.file.null, "additional text to read as null, such as \\N or NULL");
-  command->add_flag("--cqlsh", import->options.file.of_cqlsh, "the file was written by cqlsh's COPY TO");
-  command->add_option("--encoding", &import->encoding,
-                      "utf-8, utf-16 or windows-1252, for files without a byte order mark");
-  command->add_option(
-      "--date-format", &import->options.file.forms.dates,
-      "date format as in date(1), such as %d.%m.%Y %H:%M, or %s for seconds since 1970; separate alternatives with |");
-  command->add_flag("--decimal-comma", import->options.file.forms.decimal_comma, "read numbers written as 1.234,5");
-  command->add_option("--skip-rows", &import->options.file.rows_skipped,
-                      "number of data rows to skip at the start; to skip a header, use --skip-header");
+  add_file_flags(*command, import->options.file);
   command->add_option("--ttl", &import->options.ttl_seconds,
                       "time to live of the rows in seconds (default: the table's default_time_to_live)");
   command->add_option("--max-errors", &import->options.errors_max,

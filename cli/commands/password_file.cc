@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "cli/client/text_decoder.h"
 #include "core/base/limits.h"
 
 namespace ringlet::cli {
@@ -14,12 +15,14 @@ Result<std::string> read_password_file(const std::string& path) {
   if (file == nullptr) return fail(Errc::config, path + ": cannot read the password file");
   struct stat about{};
   const bool open_to_others = fstat(fileno(file), &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & 077) != 0;
-  std::string password(kPasswordBytesMax + 2, '\0');
+  std::string password(2 * (kPasswordBytesMax + 4), '\0');  // UTF-16 has two bytes a letter
   password.resize(std::fread(password.data(), 1, password.size(), file));
   std::fclose(file);
   if (open_to_others)
     return fail(Errc::config, path + ": the password file is accessible to other users; run chmod 600 " + path);
-  return password_in(std::move(password), path);
+  auto text = decode_text(password, path);
+  if (!text) return fail(Errc::config, text.error().detail);
+  return password_in(*std::move(text), path);
 }
 
 Result<std::string> password_in(std::string password, const std::string& path) {

@@ -1,4 +1,4 @@
-// A file that holds a password and nothing else; a line's end behind the password is not part of it.
+// A file that holds a password and nothing else; a byte order mark before it and a line's end behind it are not part of it.
 #pragma once
 
 #include <string>

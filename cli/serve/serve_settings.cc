@@ -17,9 +17,9 @@
 #pragma pop_macro("TOML_UNREACHABLE")
 #include <toml++/toml.h>
 
+#include "cli/client/text_input.h"
 #include "cli/sizes.h"
 #include "cli/words/nearest.h"
-#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
@@ -304,7 +304,7 @@ void add_serve_flags(Verb& command, ServeConfig& flags) {
 Result<ServeConfig> merge_settings(const Verb& command, const ServeConfig& flags) {
   ServeConfig config;
   if (!flags.config_file.empty()) {
-    const auto text = read_whole_file(flags.config_file);
+    const auto text = read_text_file(flags.config_file);
     if (!text) return fail(Errc::config, text.error().detail);
     TRY_STATUS(read_settings(*text, flags.config_file, config));
   }

@@ -45,7 +45,7 @@ std::vector<CqlWord> cql_words(std::string_view text) {
   for (size_t at = 0; at < text.size();) {
     const std::string_view here = text.substr(at);
     if (here.starts_with("--") || here.starts_with("//")) {
-      at = after(text, "\n", at);
+      at = std::min(after(text, "\n", at), after(text, "\r", at));
     } else if (here.starts_with("/*")) {
       at = after(text, "*/", at + 2);
     } else if (here[0] == '\'' || here[0] == '"') {

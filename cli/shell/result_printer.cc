@@ -1,7 +1,10 @@
 // Each page is laid out by itself: rows are shown as they come, whatever follows.
 #include "cli/shell/result_printer.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <bit>
 
 #include "cli/client/cell_text.h"
 #include "cli/client/text_table.h"
@@ -16,6 +19,30 @@ namespace {
 
 std::string shown(const CqlColumn& column, const std::optional<Bytes>& cell) {
   return cell ? printable(show_cell(*column.type, *cell)) : "null";
+}
+
+// The same JSON, with \uXXXX for each character that printable() escapes. All of those are below U+10000.
+std::string json_for_terminal(std::string_view json) {
+  std::string out;
+  for (size_t at = 0; at < json.size();) {
+    const auto lead = static_cast<uint8_t>(json[at]);
+    std::string_view character = json.substr(at, static_cast<size_t>(std::max(1, std::countl_one(lead))));
+    uint32_t code = character.size() == 1 ? lead : lead & (0x7Fu >> character.size());
+    for (const char tail : character.substr(1)) code = code << 6 | (static_cast<uint8_t>(tail) & 0x3Fu);
+    if (!is_valid_utf8(character)) {
+      character = character.substr(0, 1);
+      code = 0xFFFD;
+    }
+    at += character.size();
+    if (lead == '\n' || printable(character) == character) {
+      out += character;
+      continue;
+    }
+    char escape[16];
+    std::snprintf(escape, sizeof escape, "\\u%04X", code);
+    out += escape;
+  }
+  return out;
 }
 
 // DESCRIBE answers with statements: as text, they can be pasted and run.
@@ -43,6 +70,7 @@ void ResultPrinter::begin() {
   count_ = 0;
   first_ = true;
   expanded_ = expand;
+  to_terminal_ = ::isatty(::fileno(out)) == 1;
 }
 
 void ResultPrinter::print(const CqlRows& page) {
@@ -101,14 +129,16 @@ void ResultPrinter::print_expanded(const CqlRows& rows) const {
 }
 
 void ResultPrinter::print_csv(const CqlRows& rows) const {
+  const auto field = [this](const std::string& cell) { return to_terminal_ ? printable(cell) : cell; };
   Bytes text;
   if (first_) {
-    for (size_t i = 0; i < rows.columns.size(); ++i) append_csv_field(rows.columns[i].name, i == 0, text);
+    for (size_t i = 0; i < rows.columns.size(); ++i) append_csv_field(field(rows.columns[i].name), i == 0, text);
     end_csv_record(text);
   }
   for (const auto& row : rows.rows) {
     for (size_t i = 0; i < row.size(); ++i)
-      append_csv_field(row[i] ? std::optional(show_cell(*rows.columns[i].type, *row[i])) : std::nullopt, i == 0, text);
+      append_csv_field(row[i] ? std::optional(field(show_cell(*rows.columns[i].type, *row[i]))) : std::nullopt, i == 0,
+                       text);
     end_csv_record(text);
   }
   std::fwrite(text.data(), 1, text.size(), out);
@@ -124,7 +154,7 @@ void ResultPrinter::print_json(const CqlRows& rows) const {
     }
     text += "}\n";
   }
-  std::fputs(text.c_str(), out);
+  std::fputs((to_terminal_ ? json_for_terminal(text) : text).c_str(), out);
 }
 
 void ResultPrinter::print_names(const CqlRows& rows) const {

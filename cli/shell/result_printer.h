@@ -37,6 +37,7 @@ class ResultPrinter {
 
   uint64_t count_ = 0;  // rows before this page
   bool first_ = true, expanded_ = false, as_text_ = false;
+  bool to_terminal_ = false;  // then CSV and JSON escape control characters too
 };
 
 }  // namespace ringlet::cli

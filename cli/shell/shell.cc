@@ -45,8 +45,12 @@ Status Shell::run(const std::string& statement) {
 
 Status Shell::run(Script& script) {
   Script* const outer = std::exchange(script_, &script);
-  const Status done = run(script.statement());
+  Status done = run(script.statement());
   script_ = outer;
+  if (!done && !is_valid_utf8(script.statement()))
+    done = fail(Errc::invalid,
+                "the statement is not valid UTF-8; save the file as UTF-8, or run it with ringlet cql --encoding "
+                "windows-1252");
   return done ? done : fail(located(done.error(), script));
 }
 

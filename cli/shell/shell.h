@@ -37,6 +37,7 @@ class Shell {
   bool has_left_rows_out() const { return left_rows_out_; }  // a COPY refused some, and went on
   CqlSession& session() { return session_; }
   bool take_schema_changed() { return std::exchange(schema_changed_, false); }
+  Encoding script_encoding = Encoding::utf8;  // of the files of SOURCE
 
  private:
   using Words = std::span<const CqlWord>;  // of a command, after its name

@@ -255,7 +255,7 @@ Status Shell::source(Words words) {
   if (words.size() != 1 || words[0].kind == CqlWord::Kind::mark) return fail(Errc::invalid, "usage: SOURCE 'FILE'");
   if (sources_ == kSourcesMax)
     return fail(Errc::invalid, "SOURCE is nested more than " + std::to_string(kSourcesMax) + " levels deep");
-  TRY(Script script, Script::open(with_home(words[0].text)));
+  TRY(Script script, Script::open(with_home(words[0].text), script_encoding));
   ++sources_;
   Status done;
   while (done && !ended_) {

@@ -44,7 +44,7 @@ Result<CopyOptions> options_of(const CopyRequest& request) {
   std::vector<CopySetting> settings;
   const auto file = std::ranges::find(request.settings, "CONFIGFILE", &CopySetting::name);
   if (file != request.settings.end()) {
-    TRY(const std::string text, read_whole_file(with_home(file->value)));
+    TRY(const std::string text, read_text_file(with_home(file->value)));
     auto found = copy_settings_in(text, request);
     if (!found) return fail(found.error().code, file->value + ", " + found.error().detail);
     settings = *std::move(found);
@@ -104,6 +104,7 @@ ImportOptions import_options(const CopyRequest& request, const CopyOptions& copy
   if (!copy.null.empty()) options.file.null = copy.null;
   options.file.of_cqlsh = true;
   options.file.forms = copy.forms;
+  options.file.lines_skipped = copy.lines_skipped;
   options.file.rows_skipped = copy.rows_skipped;
   options.file.columns_left = copy.columns_left;
   options.rows_max = copy.rows_max;
@@ -147,6 +148,7 @@ ExportOptions export_options(const CopyRequest& request, const CopyOptions& copy
   options.last_token = copy.last_token;
   if (options.path != "-") options.file_rows_max = copy.file_rows_max;
   options.header = copy.header;
+  options.escapes_formulas = copy.escapes_formulas;
   options.of_cqlsh = true;
   return options;
 }

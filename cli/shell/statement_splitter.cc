@@ -24,8 +24,15 @@ size_t end_of_special(std::string_view text, size_t at) {
   if (here.starts_with('"')) return after("\"", at + 1);
   if (here.starts_with("$$")) return after("$$", at + 2);
   if (here.starts_with("/*")) return after("*/", at + 2);
-  if (here.starts_with("--") || here.starts_with("//")) return after("\n", at + 2);
+  if (here.starts_with("--") || here.starts_with("//")) {
+    const size_t end = text.find_first_of("\r\n", at + 2);
+    return end == std::string_view::npos ? end : end + 1;
+  }
   return at;
+}
+
+bool is_lone_carriage_return(std::string_view text, size_t at) {
+  return text[at] == '\r' && at + 1 < text.size() && text[at + 1] != '\n';
 }
 
 bool is_nothing(std::string_view text) {
@@ -37,7 +44,7 @@ bool is_nothing(std::string_view text) {
     const std::string_view here = text.substr(at);
     if (!here.starts_with("--") && !here.starts_with("//") && !here.starts_with("/*")) return false;
     const size_t end = end_of_special(text, at);
-    if (end == std::string_view::npos) return true;
+    if (end == std::string_view::npos) return !here.starts_with("/*");  // an unclosed comment may hide statements
     at = end;
   }
   return true;
@@ -82,7 +89,7 @@ size_t StatementSplitter::end_of_statement() const {
       continue;
     }
     if (text_[at] == ';' && !in_batch) return at;
-    if (text_[at] == '\n' && ends_with_line) return at;
+    if (ends_with_line && (text_[at] == '\n' || is_lone_carriage_return(text_, at))) return at;
     ++at;
   }
   return std::string::npos;

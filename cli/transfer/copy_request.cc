@@ -68,8 +68,7 @@ Status take_delimiter(const CopySetting& setting, char& into) {
 }
 
 Status take_encoding(const CopySetting& setting, Encoding& into) {
-  const std::string name = lower_case(setting.value);
-  const auto encoding = encoding_named(name == "utf8" ? "utf-8" : name);
+  const auto encoding = encoding_named(setting.value);
   if (!encoding)
     return fail(Errc::invalid, "ENCODING must be utf-8, utf-16 or windows-1252, not '" + setting.value + "'");
   into = *encoding;
@@ -128,6 +127,8 @@ constexpr Known kKnown[] = {
      "FROM: unparsable rows to tolerate; -1 means no limit"},
     {"MAXINSERTERRORS", [](auto& given, auto& copy) { return take_bound(given, copy.errors_max); },
      "FROM: rows rejected by the node to tolerate (default: 1000)"},
+    {"SKIPLINES", [](auto& given, auto& copy) { return take_number(given, copy.lines_skipped); },
+     "FROM: lines to skip above the header, such as a title"},
     {"SKIPROWS", [](auto& given, auto& copy) { return take_number(given, copy.rows_skipped); },
      "FROM: rows to skip at the start"},
     {"MAXROWS", [](auto& given, auto& copy) { return take_bound(given, copy.rows_max); },
@@ -146,6 +147,8 @@ constexpr Known kKnown[] = {
      "TO: digits of a float (default: all significant digits)"},
     {"DOUBLEPRECISION", [](auto& given, auto& copy) { return take_digits(given, copy.forms.double_digits); },
      "TO: digits of a double"},
+    {"ESCAPEFORMULAS", [](auto& given, auto& copy) { return take_switch(given, copy.escapes_formulas); },
+     "TO: put an apostrophe before text that a spreadsheet would run"},
     {"BEGINTOKEN", [](auto& given, auto& copy) { return take_token(given, copy.after_token); },
      "TO: only partitions with a token greater than this"},
     {"ENDTOKEN", [](auto& given, auto& copy) { return take_token(given, copy.last_token); },
@@ -282,12 +285,22 @@ std::string in_words_of_copy(std::string text) {
       {"; if this line is a header, add --skip-header", ""},
       {" (use --cqlsh for files written by cqlsh's COPY TO)", ""},
       {" (use --max-errors N to tolerate N rejected rows)", ""},
+      {"--skip-columns NAME", "SKIPCOLS = 'NAME'"},
+      {"--skip-lines ", "SKIPLINES = "},
+      {"--delimiter ", "DELIMITER = "},
+      {"--null ", "NULL = "},
+      {"--thousands ", "THOUSANDSSEP = "},
+      {"--booleans ", "BOOLSTYLE = "},
+      {"--date-format '", "DATETIMEFORMAT = '"},
+      {"add --decimal-comma", "add DECIMALSEP = ','"},
+      {"with --decimal-comma", "with DECIMALSEP = ','"},
       {"--columns", "the column list"},
       {"--encoding", "ENCODING"},
       {"--date-format", "DATETIMEFORMAT"},
       {"--decimal-comma", "DECIMALSEP"}};
   for (const auto& [flag, word] : kWords)
-    if (const size_t at = text.find(flag); at != text.npos) text.replace(at, flag.size(), word);
+    for (size_t at = text.find(flag); at != text.npos; at = text.find(flag, at + word.size()))
+      text.replace(at, flag.size(), word);
   return text;
 }
 

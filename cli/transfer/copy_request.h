@@ -40,13 +40,14 @@ struct CopyOptions {
   ForeignForms forms;
 
   uint64_t unreadable_max = UINT64_MAX, errors_max = 1000;  // rows that may be refused here, and by the node
-  uint64_t rows_skipped = 0, rows_max = UINT64_MAX, rows_per_second_max = UINT64_MAX;
+  uint64_t lines_skipped = 0, rows_skipped = 0, rows_max = UINT64_MAX, rows_per_second_max = UINT64_MAX;
   std::vector<std::string> columns_left;
   std::optional<uint32_t> ttl_seconds;
   std::string errors_file;
 
   std::optional<int64_t> after_token, last_token;
   uint64_t file_rows_max = UINT64_MAX;
+  bool escapes_formulas = false;
   std::string rate_file;
 };
 

@@ -12,6 +12,7 @@
 #include "cli/client/cql_client.h"
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
+#include "core/base/utf8.h"
 #include "net/client/interrupt.h"
 
 namespace ringlet::cli {
@@ -64,10 +65,22 @@ class Output {
   bool is_file_ = true, published_ = false;
 };
 
+std::string without_formula(std::string text) {
+  const size_t first = text.find_first_not_of(' ');
+  const bool is_formula = first != std::string::npos && std::string_view("=+-@\t\r\n").contains(text[first]);
+  return is_formula ? "'" + text : text;
+}
+
 // The files of an export, each of which takes so many rows.
 class Outputs {
  public:
-  explicit Outputs(const ExportOptions& options) : options_(options) {}
+  explicit Outputs(const ExportOptions& options)
+      : options_(options), to_terminal_(options.path == "-" && ::isatty(STDOUT_FILENO) == 1) {}
+  // `is_text`: a user can choose its first character, unlike that of a negative number.
+  std::string guarded(std::string cell, bool is_text) const {
+    if (is_text && options_.escapes_formulas) cell = without_formula(std::move(cell));
+    return to_terminal_ ? printable(cell) : cell;
+  }
   size_t count() const { return files_.size(); }
 
   Status begin(const std::vector<CqlColumn>& columns) {
@@ -78,7 +91,7 @@ class Outputs {
     if (!options_.header) return {};
     Bytes header;
     for (const CqlColumn& column : columns)
-      append_csv_field(column.name, &column == &columns.front(), header, options_.format);
+      append_csv_field(guarded(column.name, true), &column == &columns.front(), header, options_.format);
     end_csv_record(header);
     return files_.back()->write(header);
   }
@@ -95,17 +108,19 @@ class Outputs {
 
  private:
   const ExportOptions& options_;
+  const bool to_terminal_;
   std::vector<std::unique_ptr<Output>> files_;
   uint64_t rows_left_ = 0;
 };
 
 void append_row(const CqlRows& rows, const std::vector<std::optional<Bytes>>& row, const ExportOptions& options,
-                Bytes& out) {
+                const Outputs& files, Bytes& out) {
   for (size_t i = 0; i < row.size(); ++i) {
     std::optional<std::string> text;
     const Type& type = *rows.columns[i].type;
     if (row[i]) text = as_file_writes(options.forms, type, *row[i], show_cell(type, *row[i]));
     if (text && options.of_cqlsh) text = with_escapes_of_cqlsh(*text);
+    if (text) text = files.guarded(*std::move(text), is_text(type));
     if (!text && !options.null.empty()) text = options.null;
     append_csv_field(text, i == 0, out, options.format);
   }
@@ -126,7 +141,7 @@ Result<ExportSummary> copy_rows(CqlClient& client, const std::string& statement,
     for (const auto& row : rows.rows) {
       if (files.is_full()) TRY_STATUS(files.begin(rows.columns));
       text.clear();
-      append_row(rows, row, options, text);
+      append_row(rows, row, options, files, text);
       TRY_STATUS(files.write_row(text));
     }
     count += rows.rows.size();

@@ -21,7 +21,8 @@ struct ExportOptions {
   std::string null;                                // what stands for null
   CsvFormat format;
   ForeignForms forms;
-  CqlOptions cql;                                       // the consistency of what is read
+  bool escapes_formulas = false;  // a text that a spreadsheet would run gets an apostrophe in front
+  CqlOptions cql;                 // the consistency of what is read
   bool header = true, of_cqlsh = false, quiet = false;  // of_cqlsh: texts have escapes, as its COPY TO writes them
 };
 

@@ -6,17 +6,39 @@
 #include <cstdio>
 #include <ctime>
 
+#include "cli/shell/cql_words.h"
 #include "core/base/ascii.h"
 #include "core/data/time_text.h"
 
 namespace ringlet::cli {
 namespace {
 
-bool is_number(TypeKind kind) {
-  constexpr TypeKind kNumbers[] = {TypeKind::tinyint, TypeKind::smallint, TypeKind::int_,
-                                   TypeKind::bigint,  TypeKind::varint,   TypeKind::counter,
-                                   TypeKind::float_,  TypeKind::double_,  TypeKind::decimal};
-  return std::ranges::find(kNumbers, kind) != std::end(kNumbers);
+// Spreadsheets and word processors write these for a minus sign and between thousands.
+std::string with_ascii_marks(std::string text) {
+  constexpr std::pair<std::string_view, char> kMarks[] = {
+      {"\u2212", '-'}, {"\u00A0", ' '}, {"\u202F", ' '}, {"\u2009", ' '}, {"\u2019", '\''}};
+  if (std::ranges::none_of(text, [](char c) { return (c & 0x80) != 0; })) return text;
+  for (const auto& [mark, plain] : kMarks)
+    for (size_t at = text.find(mark); at != text.npos; at = text.find(mark, at))
+      text.replace(at, mark.size(), 1, plain);
+  return text;
+}
+
+// strptime() has no %f, so this removes it from `format` and its digits from `text`. Returns their milliseconds; nullopt without digits.
+std::optional<int> take_fraction(std::string& format, std::string& text) {
+  const size_t at = format.find("%f");
+  if (at == format.npos) return 0;
+  tm ignored{};
+  const char* rest = ::strptime(text.c_str(), format.substr(0, at).c_str(), &ignored);
+  if (rest == nullptr) return std::nullopt;
+  const auto begin = static_cast<size_t>(rest - text.c_str());
+  const size_t digits = std::min(text.find_first_not_of("0123456789", begin), text.size()) - begin;
+  if (digits == 0) return std::nullopt;
+  int ms = 0;
+  for (size_t i = 0; i < 3; ++i) ms = ms * 10 + (i < digits ? text[begin + i] - '0' : 0);
+  format.erase(at, 2);
+  text.erase(begin, digits);
+  return ms;
 }
 
 // timegm() makes the 3rd of March of a 31st of February. A year of other than four digits comes of %Y where the file has two, or of
@@ -35,16 +57,18 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
   bool any = false;
   for (size_t at = 0; at <= formats.size();) {
     const size_t end = std::min(formats.find('|', at), formats.size());
-    const std::string format = formats.substr(at, end - at);
+    std::string format = formats.substr(at, end - at), seconds(without_blanks(text));
     at = end + 1;
+    const std::optional<int> fraction = take_fraction(format, seconds);
+    if (!fraction) continue;
     tm parts{};
     parts.tm_mday = 1;
-    const char* rest = ::strptime(text.c_str(), format.c_str(), &parts);
+    const char* rest = ::strptime(seconds.c_str(), format.c_str(), &parts);
     if (rest == nullptr || *rest != '\0') continue;
     any = true;
     if (!is_a_day(parts)) continue;
     const long east = parts.tm_gmtoff;  // timegm() forgets it
-    const int64_t ms = (static_cast<int64_t>(::timegm(&parts)) - east) * 1000;
+    const int64_t ms = (static_cast<int64_t>(::timegm(&parts)) - east) * 1000 + *fraction;
     return timestamp_text(ms, 'T').substr(0, with_time ? std::string::npos : std::string_view("2026-12-31").size());
   }
   if (any)
@@ -123,6 +147,13 @@ std::string rounded(double value, int digits) {
 
 }  // namespace
 
+bool is_number(TypeKind kind) {
+  constexpr TypeKind kNumbers[] = {TypeKind::tinyint, TypeKind::smallint, TypeKind::int_,
+                                   TypeKind::bigint,  TypeKind::varint,   TypeKind::counter,
+                                   TypeKind::float_,  TypeKind::double_,  TypeKind::decimal};
+  return std::ranges::find(kNumbers, kind) != std::end(kNumbers);
+}
+
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text) {
   const std::string format = forms.dates.substr(0, forms.dates.find('|'));
   if (type.kind == TypeKind::timestamp && !format.empty() && bytes.size() == 8)
@@ -142,8 +173,9 @@ Result<std::string> as_cql_writes(const ForeignForms& forms, const Type& type, s
   const bool is_date = type.kind == TypeKind::date;
   if (!forms.dates.empty() && (is_date || type.kind == TypeKind::timestamp))
     return date_of(forms.dates, text, !is_date);
+  if (is_number(type.kind)) text = with_ascii_marks(std::move(text));
   if ((forms.decimal_comma || forms.thousands != '\0') && is_number(type.kind)) return as_number(forms, text);
-  if (!forms.yes.empty() && type.kind == TypeKind::boolean) return as_truth(forms, text);
+  if (!forms.yes.empty() && type.kind == TypeKind::boolean) return as_truth(forms, std::string(without_blanks(text)));
   return text;
 }
 

@@ -9,7 +9,8 @@
 namespace ringlet::cli {
 
 struct ForeignForms {
-  // As strptime() has it: "%d.%m.%Y %H:%M", "%s" for seconds since 1970; in UTC. Several with | between them: the first that fits.
+  // As strptime() has it: "%d.%m.%Y %H:%M", "%s" for seconds since 1970, and %f for a fraction of a second; in UTC.
+  // Several with | between them: the first that fits.
   std::string dates;                          // empty: as CQL
   bool decimal_comma = false;                 // and points, blanks or apostrophes between thousands
   char thousands = '\0';                      // the mark between thousands, where it is known; it may be there or not
@@ -18,6 +19,8 @@ struct ForeignForms {
 
   std::string as_text() const;  // equal where texts are read alike
 };
+
+bool is_number(TypeKind kind);
 
 // The other way: a value's text as CQL writes it, as the file has it. `bytes`: the value itself.
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text);

@@ -35,20 +35,48 @@ std::string names_of(std::span<const TableColumn> columns) {
 }
 
 Status add_column(const std::string& name, std::span<const TableColumn> columns, std::vector<FileField>& fields) {
-  const auto column = find_column(name, columns);
-  if (!column) return fail(Errc::invalid, "'" + name + "' is not a column of the table (" + names_of(columns) + ")");
-  if (std::ranges::find(fields, column, &FileField::column) != fields.end())
-    return fail(Errc::invalid, "two fields map to column " + columns[*column].name);
+  TRY(const size_t column, column_named(name, columns));
+  if (std::ranges::find(fields, std::optional(column), &FileField::column) != fields.end())
+    return fail(Errc::invalid, "two fields map to column " + columns[column].name);
   fields.push_back({column, false});
   return {};
 }
 
 }  // namespace
 
-Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns) {
+Result<size_t> column_named(const std::string& name, std::span<const TableColumn> columns) {
+  if (const auto column = find_column(name, columns)) return *column;
+  return fail(Errc::invalid, "'" + name + "' is not a column of the table (" + names_of(columns) + ")");
+}
+
+bool is_among(std::string_view name, std::span<const std::string> names) {
+  return std::ranges::any_of(names, [&](const std::string& one) { return folded(one) == folded(name); });
+}
+
+std::optional<size_t> lines_above_header(CsvFormat format, BytesView text, std::span<const TableColumn> columns) {
+  constexpr size_t kLinesMax = 100;
+  for (size_t line = 0; line < kLinesMax && !text.empty(); ++line) {
+    const BytesView row = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(row.size() + 1, text.size()));
+    format.delimiter = delimiter_of(format, row, columns, 0);
+    const CsvRecord record = first_record(format, row, true).value_or(CsvRecord{});
+    const auto is_named = [&](const TableColumn& column) {
+      return !column.is_key() || std::ranges::any_of(record.fields, [&](const auto& name) {
+        return name && folded(*name) == folded(column.name);
+      });
+    };
+    if (std::ranges::all_of(columns, is_named)) return line;
+  }
+  return std::nullopt;
+}
+
+Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns,
+                                                std::span<const std::string> skipped) {
   std::vector<FileField> fields;
   for (const auto& name : header.fields) {
-    if (name && !name->empty())
+    if (name && !find_column(*name, columns) && is_among(*name, skipped))
+      fields.push_back({std::nullopt, true});
+    else if (name && !name->empty())
       TRY_STATUS(add_column(*name, columns, fields));
     else
       fields.push_back({std::nullopt, fields.empty()});

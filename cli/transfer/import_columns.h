@@ -28,9 +28,18 @@ struct FileField {
   bool may_hold_text = false;    // where there is no column: what stands there is passed over, else it must be empty
 };
 
+inline constexpr std::string_view kSkipColumnsAdvice = "; to ignore a column, add --skip-columns NAME";
+
 // A header's name finds the column of that very name, else the one that differs in case, blanks or dashes alone: "Sensor ID" is
 // sensor_id. A first field without a name is the row number that pandas writes; others without one are spreadsheets' empty columns.
-Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns);
+// The fields with the names in `skipped` are passed over, whether or not the table has such columns.
+Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns,
+                                                std::span<const std::string> skipped = {});
+Result<size_t> column_named(const std::string& name, std::span<const TableColumn> columns);
+bool is_among(std::string_view name, std::span<const std::string> names);  // compared as a header's names are
+
+// The number of lines above the first one that names every key column, among the first lines of `text`; nullopt if none does.
+std::optional<size_t> lines_above_header(CsvFormat format, BytesView text, std::span<const TableColumn> columns);
 
 // "id,,name": a field without a name is passed over.
 Result<std::vector<FileField>> fields_of_list(const std::string& names, std::span<const TableColumn> columns);

@@ -22,6 +22,7 @@ struct FileOptions {
   std::optional<std::string> null;     // what stands for null, besides an empty field; "" where all fields are quoted
   Encoding encoding = Encoding::utf8;  // of files without a byte order mark
   ForeignForms forms;
+  uint64_t lines_skipped = 0;             // above the header
   uint64_t rows_skipped = 0;              // at the beginning, besides a header
   std::vector<std::string> columns_left;  // columns that the file has and that are not to be written
 
@@ -43,11 +44,14 @@ class ImportSource {
  private:
   ImportSource() = default;
   Status read_head(const FileOptions& options, std::span<const TableColumn> columns);
+  Status read_header(const FileOptions& options, std::span<const TableColumn> columns, BytesView text);
+  Status check_line_ends() const;
   Result<Bytes> first_lines(CsvFormat format);
   std::unique_ptr<TextInput> input_;
   CsvFormat format_;
   CsvReader reader_;
   std::vector<FileField> fields_;
+  std::vector<std::string> header_;  // empty where --columns names the fields
 };
 
 }  // namespace ringlet::cli

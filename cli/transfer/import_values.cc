@@ -23,9 +23,9 @@ Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, c
   if (options.forms.dates.empty())
     if (const Status meant = refuse_mistaken_number(type, *field); !meant) return wrong(meant.error().detail);
   const auto text = as_cql_writes(options.forms, type, options.of_cqlsh ? without_ways_of_cqlsh(type, *field) : *field);
-  if (!text) return wrong(text.error().detail);
+  if (!text) return wrong(text.error().detail + advice_for(options.forms, type, *field));
   auto bytes = parse_cell(type, *text);
-  if (!bytes) return wrong(bytes.error().detail);
+  if (!bytes) return wrong(bytes.error().detail + advice_for(options.forms, type, *field));
   return std::move(*bytes);
 }
 
@@ -50,6 +50,20 @@ Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> 
     }
   }
   return values;
+}
+
+std::vector<std::string> notes_on(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
+                                  const FileOptions& options, ValueNotes& notes) {
+  std::vector<std::string> found;
+  for (size_t i = 0, value = 0; i < fields.size(); ++i) {
+    if (!fields[i].column) continue;
+    const size_t at = value++;
+    const std::optional<std::string>& field = record.fields[i];
+    if (!field || *field == options.null) continue;
+    std::string note = notes.note_for(options.forms, file.columns[at], *file.types[at], *field);
+    if (!note.empty()) found.push_back(std::move(note));
+  }
+  return found;
 }
 
 std::vector<RecordPart> parts_of(std::span<const TableColumn> columns, bool is_dense) {

@@ -9,6 +9,7 @@
 
 #include "cli/client/cql_client.h"
 #include "cli/transfer/import_source.h"
+#include "cli/transfer/value_advice.h"
 
 namespace ringlet::cli {
 
@@ -22,6 +23,10 @@ Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, c
                                       const Type& type, const FileOptions& options);
 Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
                             const FileOptions& options);
+
+// On a record that values_of() has accepted.
+std::vector<std::string> notes_on(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
+                                  const FileOptions& options, ValueNotes& notes);
 
 // The columns that one INSERT names. Most records are whole rows. A partition without rows is exported with its key and its static
 // columns alone, and a row of a dense table (COMPACT STORAGE) may lack the last clustering columns: the other fields are null.

@@ -159,7 +159,6 @@ Status Importer::send_rows() {
 
 Status Importer::send(const CsvRecord& record) {
   const uint64_t row = next_row_++;
-  if (looks_at_times_) look_at_times(record);
   auto values = values_of(record, source_.fields(), file_, options_.file);
   const auto part = values ? part_of(*values, file_.columns, parts_) : Result<size_t>(fail(values.error()));
   if (!part) {
@@ -167,6 +166,8 @@ Status Importer::send(const CsvRecord& record) {
     refuse(pending_.back(), part.error().detail + std::string(may_be_header ? kHeaderAdvice : ""));
     return {};
   }
+  for (const std::string& note : notes_on(record, source_.fields(), file_, options_.file, notes_))
+    tell("line " + std::to_string(record.line) + ": " + printable(note));
   if (counters_) {
     TRY_STATUS(send_counters(row, *values, *part));
   } else {
@@ -204,24 +205,6 @@ std::vector<PlaceWritten> Importer::places_of(const CqlValues& values, const Rec
   if (const RecordPart& statics = parts_.back(); !statics.is_row)
     places.push_back({hash_of(values, partition_values_), hash_of(values, statics.values)});
   return places;
-}
-
-// Says once that numbers are not read as whoever wrote the file may have meant them.
-void Importer::look_at_times(const CsvRecord& record) {
-  looks_at_times_ = options_.file.forms.dates.empty() && std::ranges::any_of(file_.types, [](const TypeRef& type) {
-                      return type->kind == TypeKind::timestamp;
-                    });
-  const std::vector<FileField>& fields = source_.fields();
-  for (size_t i = 0, value = 0; looks_at_times_ && i < std::min(fields.size(), record.fields.size()); ++i) {
-    if (!fields[i].column) continue;
-    const Type& type = *file_.types[value];
-    const TableColumn& column = file_.columns[value++];
-    if (!record.fields[i] || !is_doubtful_time(type, *record.fields[i])) continue;
-    looks_at_times_ = false;
-    tell("line " + std::to_string(record.line) + ": column " + column.name + ": " + *record.fields[i] +
-         " is read as milliseconds, which is a time in 1970. If the values are seconds, import them with --date-format "
-         "%s");
-  }
 }
 
 Status Importer::send_counters(uint64_t row, const CqlValues& values, size_t part) {

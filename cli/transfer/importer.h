@@ -71,7 +71,6 @@ class Importer {
   Status send(const CsvRecord& record);
   std::vector<PlaceWritten> places_of(const CqlValues& values, const RecordPart& part) const;
   Status send_counters(uint64_t row, const CqlValues& values, size_t part);
-  void look_at_times(const CsvRecord& record);
   Status turn(int wait_ms);
   Status keep_rate();
   Status drain();
@@ -97,7 +96,8 @@ class Importer {
   uint64_t next_row_ = 0, acknowledged_ = 0;  // this run's
   uint64_t refused_ = 0, refused_by_node_ = 0;
   bool goes_on_ = false;  // where an earlier attempt was interrupted
-  bool keeps_marks_ = true, looks_at_times_ = true;
+  bool keeps_marks_ = true;
+  ValueNotes notes_;
   std::string first_problem_;
   std::string node_problem_;  // why the node takes no rows, such as a full disk; it ends the run
   std::optional<RefusedRows> refused_rows_;

@@ -1,26 +1,28 @@
 // One pass over all input, then one over the sorted rows. Each part reads everything, and keeps the rows of its own buckets.
 #include "cli/transfer/dataset/builder.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <charconv>
 
 #include "cli/client/progress.h"
+#include "cli/transfer/dataset/input_rows.h"
 #include "cli/transfer/dataset/row_maker.h"
 #include "cli/transfer/dataset/row_sorter.h"
 #include "core/access/sha256.h"
 #include "core/base/checksum.h"
 #include "core/base/murmur3.h"
+#include "core/base/utf8.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
 #include "core/dataset/data_set_writer.h"
 #include "core/os/os_disk.h"
-#include "core/parquet/parquet_reader.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kLineBytesMax = 16u << 20;
 constexpr uint64_t kRowsBetweenLooks = 1024;  // at the progress
 
 std::string part_name(uint32_t part, uint32_t parts) {
@@ -77,12 +79,11 @@ Result<std::vector<Input>> files_in(const std::string& from) {
   for (const std::string& path : paths) {
     if (path == "-")
       return fail(Errc::config, "--from cannot read stdin, because each part of a data set reads all of the input");
-    const auto text = TextInput::open(path, Encoding::utf8);
-    if (text) {
-      inputs.push_back({path, (*text)->bytes()});
+    if (struct stat about{}; ::stat(path.c_str(), &about) != 0 || !S_ISDIR(about.st_mode)) {
+      TRY(const auto text, TextInput::open(path, Encoding::utf8));
+      inputs.push_back({path, text->bytes()});
       continue;
     }
-    if (text.error().code != Errc::invalid) return fail(text.error());  // invalid: it is a folder
     const size_t before = inputs.size();
     TRY(const auto folder, OsDisk::open(path));
     TRY(const auto names, folder->list(""));
@@ -112,7 +113,7 @@ Result<std::string> input_line(const std::vector<Input>& inputs) {
   return R"({"input": )" + std::to_string(checksum.value()) + ",\n";
 }
 
-class Build {
+class Build final : private InputRows {
  public:
   Build(const BuildOptions& options, TableFile table, std::vector<Input> inputs, RowSorter& sorter, uint8_t bits)
       : options_(options),
@@ -122,6 +123,7 @@ class Build {
         bits_(bits),
         first_((uint64_t{options.part - 1} << bits) / options.parts),
         end_((uint64_t{options.part} << bits) / options.parts),
+        file_options_(options.file),
         progress_("dataset build", options.quiet) {
     for (const Column* column : table_.table->star()) {
       all_.types.push_back(column->type);
@@ -134,13 +136,8 @@ class Build {
 
   Status read_all() {
     for (const Input& input : inputs_) {
-      TRY(const auto text, TextInput::open(input.path, options_.file.encoding));
-      TRY(const Bytes begin, text->read());
-      const size_t first = begin.find_first_not_of(" \t\r\n");
-      if (begin.starts_with(kParquetMagic))
-        TRY_STATUS(read_parquet(input));
-      else
-        TRY_STATUS(first != Bytes::npos && begin[first] == '{' ? read_json(*text, begin) : read_csv(input));
+      file_options_.path = input.path;
+      TRY_STATUS(read_input_file(file_options_, all_, notes_, *this));
       done_ += input.bytes;
     }
     return {};
@@ -154,35 +151,34 @@ class Build {
     const uint32_t bucket = bucket_of(token, bits_);
     return first_ <= bucket && bucket < end_;
   }
-  Status take(BytesView key, BytesView row) { return is_mine(token_of_prefix(key)) ? sorter_.add(key, row) : Status{}; }
 
-  Status read_csv(const Input& input) {
-    FileOptions options = options_.file;
-    options.path = input.path;
-    TRY(ImportSource source, ImportSource::open(options));
-    TRY_STATUS(source.find_columns(options, all_.columns));
-    FileColumns file;
-    for (const FileField& field : source.fields()) {
-      if (!field.column) continue;
-      file.columns.push_back(all_.columns[*field.column]);
-      file.types.push_back(all_.types[*field.column]);
-    }
-    TRY(RowMaker maker, RowMaker::of_columns(table_, file.columns, options_.written));
-    const RowMaker::Take taker = [this](BytesView key, BytesView row) { return take(key, row); };
-    const auto add = [&](const CsvRecord& record) -> Status {
-      if (options_.parts > 1 && is_of_other_part(record, source.fields(), file)) return {};
-      TRY(const CqlValues values, values_of(record, source.fields(), file, options));
-      return maker.make(values, taker);
+  Status begin(const FileColumns& columns) override {
+    file_ = &columns;
+    TRY(RowMaker maker, RowMaker::of_columns(table_, columns.columns, options_.written));
+    maker_ = std::make_unique<RowMaker>(std::move(maker));
+    return {};
+  }
+
+  bool wants(const CsvRecord& record, std::span<const FileField> fields) override {
+    return options_.parts == 1 || !is_of_other_part(record, fields, *file_);
+  }
+
+  Status take(const Result<CqlValues>& row, Place place) override {
+    if (++rows_ % kRowsBetweenLooks == 0) progress_.update(done_ + place.bytes_read, bytes_, rows_);
+    const auto keep = [this](BytesView key, BytesView stored) {
+      return is_mine(token_of_prefix(key)) ? sorter_.add(key, stored) : Status{};
     };
-    while (true) {
-      TRY(const CsvReader::Next next, source.next());
-      if (next == CsvReader::Next::end) return {};
-      const CsvRecord& record = source.reader().record();
-      const Status added =
-          next == CsvReader::Next::record ? add(record) : fail(Errc::invalid, source.reader().problem());
-      if (!added) TRY_STATUS(refuse(input.path, "line", record.line, added.error()));
-      look(source.input().bytes_read());
-    }
+    const Status added = row ? maker_->make(*row, keep) : fail(row.error());
+    return added ? Status{} : refuse(place, added.error());
+  }
+
+  void note(const std::string& text, Place place) override {
+    progress_.clear();
+    std::fprintf(stderr, "dataset build: %s\n", located(text, place).c_str());
+  }
+
+  std::string located(const std::string& text, Place place) const {
+    return file_options_.path + ": " + place.unit + " " + std::to_string(place.number) + ": " + printable(text);
   }
 
   // Reads no more of a record than its partition key: most are of other parts.
@@ -206,90 +202,14 @@ class Build {
     return whole && !is_mine(token_of(*whole));
   }
 
-  Status read_parquet(const Input& input) {
-    const size_t slash = input.path.rfind('/');
-    TRY(const auto folder, OsDisk::open(slash == std::string::npos ? "." : input.path.substr(0, slash + 1)));
-    TRY(auto opened, folder->open(input.path.substr(slash + 1), OpenMode::read));
-    TRY(const auto reader, ParquetReader::open(std::move(opened), input.path));
-    const std::string taken = "," + options_.file.columns + ",";
-    CsvRecord header;  // a column without a name is passed over
-    for (size_t i = 0; i < reader->fields(); ++i) {
-      const std::string& name = reader->name_of(i);
-      const bool is_pandas_index =
-          name.starts_with("__index_level_") && std::ranges::count(all_.columns, name, &TableColumn::name) == 0;
-      header.fields.emplace_back((taken == ",," && !is_pandas_index) || taken.contains("," + name + ",") ? name : "");
-    }
-    const auto fields = fields_of_header(header, all_.columns);
-    if (!fields)
-      return fail(Errc::invalid,
-                  input.path + ": " + fields.error().detail + "; use --columns NAME,... to read only some columns");
-    FileColumns file;
-    std::vector<size_t> wanted;
-    for (size_t i = 0; i < fields->size(); ++i) {
-      const auto column = (*fields)[i].column;
-      if (!column) continue;
-      wanted.push_back(i);
-      file.columns.push_back(all_.columns[*column]);
-      file.types.push_back(all_.types[*column]);
-    }
-    TRY_STATUS(reader->want(wanted));
-    TRY(RowMaker maker, RowMaker::of_columns(table_, file.columns, options_.written));
-    const RowMaker::Take taker = [this](BytesView key, BytesView row) { return take(key, row); };
-    const auto add = [&]() -> Status {
-      CqlValues values;
-      for (size_t i = 0; i < wanted.size(); ++i) {
-        auto value = reader->value(i, *file.types[i]);
-        if (!value) return fail(value.error().code, "column " + file.columns[i].name + ": " + value.error().detail);
-        values.push_back(*std::move(value));
-      }
-      return maker.make(values, taker);
-    };
-    const double row_bytes = static_cast<double>(input.bytes) / static_cast<double>(reader->rows() + 1);
-    for (uint64_t row = 1;; ++row) {
-      TRY(const bool more, reader->next());
-      if (!more) return {};
-      if (const Status added = add(); !added) TRY_STATUS(refuse(input.path, "row", row, added.error()));
-      look(static_cast<uint64_t>(row_bytes * static_cast<double>(row)));
-    }
-  }
-
-  Status read_json(TextInput& text, Bytes rest) {
-    TRY(RowMaker maker, RowMaker::of_json(table_, options_.written));
-    const RowMaker::Take taker = [this](BytesView key, BytesView row) { return take(key, row); };
-    uint64_t line = 0;
-    for (bool ended = false; !ended;) {
-      size_t begin = 0;
-      for (size_t end; (end = rest.find('\n', begin)) != Bytes::npos; begin = end + 1)
-        TRY_STATUS(add_line(maker, BytesView(rest).substr(begin, end - begin), text.name(), ++line, taker));
-      rest.erase(0, begin);
-      if (rest.size() > kLineBytesMax) return fail(Errc::invalid, text.name() + ": a line is longer than 16 MiB");
-      TRY(const Bytes more, text.read());
-      ended = more.empty();
-      rest += more;
-      look(text.bytes_read());
-    }
-    return add_line(maker, rest, text.name(), ++line, taker);
-  }
-  Status add_line(RowMaker& maker, BytesView object, const std::string& path, uint64_t line,
-                  const RowMaker::Take& taker) {
-    if (object.find_first_not_of(" \t\r") == BytesView::npos) return {};
-    const Status added = maker.make(object, taker);
-    return added ? Status{} : refuse(path, "line", line, added.error());
-  }
-
-  Status refuse(const std::string& path, const char* what, uint64_t number, const Error& error) {
+  Status refuse(Place place, const Error& error) {
     if (error.code != Errc::invalid) return fail(error);
-    const std::string problem = path + ": " + what + " " + std::to_string(number) + ": " + error.detail;
     if (++refused_ > options_.errors_max)
       return fail(Errc::invalid,
-                  problem + (options_.errors_max == 0 ? " (use --max-errors N to tolerate N rejected rows)" : ""));
-    progress_.clear();
-    if (refused_ <= 10) std::fprintf(stderr, "dataset build: %s\n", problem.c_str());
+                  located(error.detail, place) +
+                      (options_.errors_max == 0 ? " (use --max-errors N to tolerate N rejected rows)" : ""));
+    if (refused_ <= 10) note(error.detail, place);
     return {};
-  }
-
-  void look(uint64_t bytes_read) {
-    if (++rows_ % kRowsBetweenLooks == 0) progress_.update(done_ + bytes_read, bytes_, rows_);
   }
 
   const BuildOptions& options_;
@@ -299,6 +219,10 @@ class Build {
   const uint8_t bits_;
   const uint64_t first_, end_;  // buckets of this part
   FileColumns all_;             // of the table
+  FileOptions file_options_;    // of the file that is being read
+  const FileColumns* file_ = nullptr;
+  std::unique_ptr<RowMaker> maker_;
+  ValueNotes notes_;
   uint64_t bytes_ = 0, done_ = 0, rows_ = 0, refused_ = 0;
   Progress progress_;
 };

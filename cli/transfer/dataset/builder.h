@@ -1,7 +1,7 @@
-// Builds a data set, or one part of several of it, from CSV, JSON lines and Parquet: on any machine, without a node, in
+// Builds a data set, or one part of several of it, from CSV, JSON and Parquet: on any machine, without a node, in
 // bounded memory.
 //
-//   rows -> RowMaker -> RowSorter -> DataSetWriter -> part-1-of-3.json -> (all parts) seal -> manifest.json
+//   input_rows.h -> RowMaker -> RowSorter -> DataSetWriter -> part-1-of-3.json -> (all parts) seal -> manifest.json
 // Always holds
 //   - the same input and definition give the same bytes, however many parts they are made in: a part is a range of whole buckets
 //   - a part's list is written last: what has none was interrupted, and is made again
@@ -21,7 +21,7 @@ struct BuildOptions {
   std::string table, schema_file, out;
   std::string from;  // a file, several with commas between them, or a folder of them
   std::string temp;  // for what memory does not hold; empty: in `out`
-  FileOptions file;  // of CSV, and `columns` of Parquet; `path` is each file's
+  FileOptions file;  // `path` is each file's
   size_t memory_bytes = 256u << 20;
   uint64_t file_bytes = 64u << 20;  // of the input, for each file that is made
   uint32_t part = 1, parts = 1;

@@ -55,14 +55,6 @@ Result<RowMaker> RowMaker::of_columns(const TableFile& file, std::span<const Tab
   return maker;
 }
 
-Result<RowMaker> RowMaker::of_json(const TableFile& file, Timestamp written) {
-  RowMaker maker(file, written);
-  const std::string table = TableName{file.table->keyspace, file.table->name}.cql();
-  TRY(cql::ModifyPlan insert, maker.plan("INSERT INTO " + table + " JSON ? DEFAULT UNSET"));
-  maker.plans_.push_back(std::move(insert));
-  return maker;
-}
-
 Result<cql::ModifyPlan> RowMaker::plan(const std::string& statement) const {
   TRY(const cql::ParsedStatement parsed, cql::parse_statement(statement));
   cql::BindMarkers binds(parsed.markers.size());
@@ -78,11 +70,6 @@ Status RowMaker::make(const CqlValues& values, const Take& take) {
   values_.clear();
   for (const size_t i : parts_[part].values) values_.push_back(bound(values[i]));
   return run(plans_[part], take);
-}
-
-Status RowMaker::make(std::string_view json, const Take& take) {
-  values_.assign(1, {BoundValue::Kind::bytes, json});
-  return run(plans_.front(), take);
 }
 
 Status RowMaker::run(const cql::ModifyPlan& plan, const Take& take) {

@@ -18,11 +18,9 @@ class RowMaker {
 
   // Of rows with these columns, in this order. All cells get the one timestamp. `file` and `columns` outlive the maker.
   static Result<RowMaker> of_columns(const TableFile& file, std::span<const TableColumn> columns, Timestamp written);
-  static Result<RowMaker> of_json(const TableFile& file, Timestamp written);  // a row is one object
 
   // A null leaves nothing, like a column that is not there.
   Status make(const CqlValues& values, const Take& take);
-  Status make(std::string_view json, const Take& take);
 
  private:
   RowMaker(const TableFile& file, Timestamp written) : file_(file) { defaults_.timestamp = written; }
@@ -34,7 +32,7 @@ class RowMaker {
   cql::WriteDefaults defaults_;
   std::span<const TableColumn> columns_;
   std::vector<RecordPart> parts_;
-  std::vector<cql::ModifyPlan> plans_;  // one for each part, or the one of JSON
+  std::vector<cql::ModifyPlan> plans_;  // one for each part
   std::vector<BoundValue> values_;
   cql::PlainWrite plain_;
   Bytes key_, stored_;

@@ -3,12 +3,13 @@
 
 #include <algorithm>
 
+#include "cli/client/text_input.h"
 #include "cli/shell/statement_splitter.h"
+#include "core/base/utf8.h"
 #include "core/cql/syntax/parser.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_rng.h"
 #include "core/query/ddl/schema_statements.h"
-#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
@@ -26,7 +27,7 @@ bool concerns(const cql::Statement& statement, const std::string& keyspace) {
 }  // namespace
 
 Result<TableFile> read_table_file(const std::string& path, const TableName& name) {
-  TRY(const std::string text, read_whole_file(path));
+  TRY(const std::string text, read_text_file(path));
   const OsClock clock;
   Stamps stamps(clock, ShardId{0}, 1);
   const auto dice = OsRng().stream("dataset");
@@ -34,12 +35,13 @@ Result<TableFile> read_table_file(const std::string& path, const TableName& name
   TableFile file;
   TRY(file.schema, apply(Schema{}, CatalogCommand{{}, {PutKeyspace{name.keyspace, {}}}}));
   StatementSplitter statements;
-  statements.feed(text + ";");
+  statements.feed(text + "\n;");
   while (const auto statement = statements.next()) {
     const auto wrong = [&](const Error& error) {
       return fail(error.code, path + ": line " + std::to_string(statements.line()) + ": " + error.detail);
     };
     const auto parsed = cql::parse_statement(*statement);
+    if (!parsed && !is_valid_utf8(*statement)) return wrong({Errc::invalid, "not valid UTF-8: save the file as UTF-8"});
     if (!parsed) return wrong(parsed.error());
     if (!concerns(parsed->statement, name.keyspace)) continue;
     const auto planned = plan_schema_statement(parsed->statement, *file.schema, planning);
@@ -47,6 +49,7 @@ Result<TableFile> read_table_file(const std::string& path, const TableName& name
     if (!*planned) continue;
     TRY(file.schema, apply(*file.schema, (*planned)->command));
   }
+  if (statements.in_statement()) return fail(Errc::invalid, path + ": a quote or a comment is not closed");
   const TableRef made = file.schema->table(name.keyspace, name.table);
   if (!made) return fail(Errc::invalid, path + ": no CREATE TABLE " + name.cql() + " was found");
   if (made->is_counter)

@@ -1,0 +1,122 @@
+// Advice is found by trying other forms on the rejected text.
+#include "cli/transfer/value_advice.h"
+
+#include <algorithm>
+
+#include "cli/client/cell_text.h"
+#include "cli/shell/cql_words.h"
+#include "core/base/ascii.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr std::string_view kDigits = "0123456789";
+
+bool is_read_with(const ForeignForms& forms, const Type& type, const std::string& text) {
+  const auto plain = as_cql_writes(forms, type, text);
+  return plain && parse_cell(type, *plain);
+}
+
+// Spreadsheets write their errors as #N/A, #DIV/0! and so on.
+bool may_mean_null(std::string_view text) {
+  constexpr std::string_view kWords[] = {"null", "\\n", "na", "n/a", "nan", "nat", "none", "nil", "-", "--", "?"};
+  return text.starts_with('#') ||
+         std::ranges::any_of(kWords, [&](std::string_view word) { return equal_ignoring_case(text, word); });
+}
+
+// The day format with the first time format under which it reads `text`; empty if there is none.
+std::string date_format_for(const std::string& day, const Type& type, const std::string& text) {
+  for (const char* time : {"", " %H:%M", " %H:%M:%S", " %H:%M:%S.%f", " %H:%M:%S,%f", " %H:%M:%S%z", ", %H:%M",
+                           ", %H:%M:%S", " %I:%M %p", " %I:%M:%S %p", "T%H%M%S", "T%H%M%S%z"})
+    if (is_read_with({.dates = day + time}, type, text)) return day + time;
+  return {};
+}
+
+std::string date_advice(const Type& type, const std::string& text) {
+  constexpr size_t kSerialDigits = 5;
+  if (text.find_first_not_of(kDigits) == kSerialDigits && text.find_first_not_of("0123456789.,") == text.npos)
+    return "; if this is a spreadsheet's day number, format the column as a date and save the file again";
+  const auto flag = [](const std::string& format) { return "--date-format '" + format + "'"; };
+  for (const char* separator : {"/", "-"}) {
+    for (const char* year : {"%Y", "%y"}) {
+      const std::string end = std::string(separator) + year;
+      const std::string day_first = date_format_for(std::string("%d") + separator + "%m" + end, type, text);
+      const std::string month_first = date_format_for(std::string("%m") + separator + "%d" + end, type, text);
+      if (!day_first.empty() && !month_first.empty())
+        return "; add " + flag(day_first) + " if the day comes first, or " + flag(month_first) + " if the month does";
+      if (!day_first.empty() || !month_first.empty()) return "; add " + flag(day_first + month_first);
+    }
+  }
+  for (const char* day : {"%d.%m.%Y", "%d.%m.%y", "%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d", "%d %b %Y", "%d-%b-%Y",
+                          "%b %d, %Y", "%Y%m%d", "%s.%f"})
+    if (const std::string format = date_format_for(day, type, text); !format.empty()) return "; add " + flag(format);
+  return "; write dates as 2026-12-31 23:59:00, or describe the file's format with --date-format";
+}
+
+std::string number_advice(const Type& type, const std::string& text) {
+  const bool has_decimal_comma = text.contains(',') || text.contains('.');
+  const bool as_decimal = has_decimal_comma && is_read_with({.decimal_comma = true}, type, text);
+  if (is_read_with({.thousands = ','}, type, text))
+    return as_decimal ? "; add --decimal-comma if the comma is the decimal mark, or --thousands ',' if it is not"
+                      : "; add --thousands ','";
+  if (as_decimal) return "; add --decimal-comma";
+  if (is_read_with({.thousands = ' '}, type, text)) return "; add --thousands ' '";
+  if (is_read_with({.thousands = '\''}, type, text)) return "; add --thousands \"'\"";
+  if (text.ends_with('-') || (text.starts_with('(') && text.ends_with(')')))
+    return "; write a negative number with a minus sign in front";
+  return "; the field must hold a plain number of type " + to_cql(type) + ", without words or units";
+}
+
+bool has_digits_below_millisecond(const ForeignForms& forms, std::string_view text) {
+  const size_t mark = text.find_last_of(".,");
+  if (mark == text.npos || !((mark >= 3 && text[mark - 3] == ':') || forms.dates.contains("%s.%f"))) return false;
+  const std::string_view fraction = text.substr(mark + 1, text.find_first_not_of(kDigits, mark + 1) - mark - 1);
+  return fraction.find_first_not_of('0', 3) != fraction.npos;
+}
+
+// 25.000 is 25 to pandas and 25000 in much of Europe.
+bool may_be_thousands(const ForeignForms& forms, const Type& type, std::string_view text) {
+  const bool is_integer = type.kind == TypeKind::smallint || type.kind == TypeKind::int_ ||
+                          type.kind == TypeKind::bigint || type.kind == TypeKind::varint ||
+                          type.kind == TypeKind::counter;
+  return is_integer && !forms.decimal_comma && forms.thousands == '\0' && text.ends_with(".000") && text != "0.000" &&
+         text.size() <= std::string_view("-999.000").size();
+}
+
+}  // namespace
+
+std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text) {
+  const std::string word(without_blanks(text));
+  if (may_mean_null(word)) return "; if it stands for a missing value, add --null '" + text + "'";
+  if (type.kind == TypeKind::timestamp || type.kind == TypeKind::date)
+    return forms.dates.empty() ? date_advice(type, word) : "";
+  if (is_number(type.kind)) return forms.decimal_comma || forms.thousands != '\0' ? "" : number_advice(type, word);
+  if (type.kind == TypeKind::boolean && forms.yes.empty())
+    return "; name the file's words for true and false, as in --booleans 'on,off'";
+  return {};
+}
+
+std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& column, const Type& type,
+                                 const std::string& text) {
+  const auto note = [&](Kind kind, const std::string& what) {
+    given_.set(kind);
+    return "column " + column.name + ": " + what;
+  };
+  if (!given_[time_in_1970] && forms.dates.empty() && is_doubtful_time(type, text))
+    return note(time_in_1970, text +
+                                  " is read as milliseconds, which is a time in 1970. If the values are seconds, "
+                                  "import them with --date-format %s");
+  if (!given_[below_millisecond] && type.kind == TypeKind::timestamp && has_digits_below_millisecond(forms, text))
+    return note(below_millisecond,
+                "the digits below a millisecond are cut from " + text + " and from later values" +
+                    (column.is_key() ? ", so rows whose keys differ only in those digits overwrite each other" : "") +
+                    ". To keep them, store the time in a bigint or text column");
+  if (!given_[period_in_integer] && may_be_thousands(forms, type, text))
+    return note(period_in_integer, text + " is read as " + text.substr(0, text.find('.')) +
+                                       ". If the period separates thousands, import the file with --decimal-comma");
+  if (!given_[padded_key] && column.is_key() && is_text(type) && (text.starts_with(' ') || text.ends_with(' ')))
+    return note(padded_key, "'" + text + "' begins or ends with a space, which is stored as part of the key");
+  return {};
+}
+
+}  // namespace ringlet::cli
