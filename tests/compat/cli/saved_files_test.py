@@ -58,7 +58,8 @@ def every_reader_decodes_alike():
     with Folder() as folder:
         plain = checksum(build(folder, PLAIN))
         script = "-- a note\nCONSISTENCY ONE\nSELECT (text) 'Röm' AS a FROM system.local; // another\n"
-        for statements, schema, rows, objects in zip(*map(ways_to_save, (script, f"-- a note\n{TABLE} -- the end", PLAIN, json.dumps(ROW) + "\n"))):
+        for statements, schema, rows, objects in zip(*map(ways_to_save, (script, f"-- a note\n{TABLE} -- the end", PLAIN, json.dumps(ROW) + "\n")),
+                                                     strict=True):
             assert done(ringlet("cql", HOST, PORT, "--json", "-f", saved(folder, statements))).rows() == [{"a": "Röm"}], statements
             piped = subprocess.run([BINARY, "cql", HOST, PORT, "--json"], input=statements, capture_output=True, timeout=60, check=True)
             assert json.loads(piped.stdout) == {"a": "Röm"}, statements
