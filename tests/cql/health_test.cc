@@ -162,6 +162,7 @@ TEST_SUITE("health of a node") {
       co_await watched.stop();
       const size_t known = watched.monitor.history().points(Series::requests, 1).size();
       Watched again(scene);  // as after a restart
+      co_await again.start();
       co_await scene.pass(seconds(2));
       CHECK_GT(again.monitor.history().points(Series::requests, 1).size(), known);
       co_await again.stop();
