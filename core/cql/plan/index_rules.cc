@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/cql/plan/address_order.h"
 #include "core/data/folded_index.h"
 #include "core/data/letter_forms.h"
 #include "core/data/value.h"
@@ -169,13 +168,8 @@ std::vector<ValueCondition> indexed_conditions(const Table& table, std::span<con
       add_bound(test, slices);
   }
   std::ranges::partition(conditions, &ValueCondition::is_one_value);
-  for (const auto& [column, bounds] : slices) {
-    const auto is_ipv6 = [column](const ColumnTest& test) { return test.column == column && test.as_ipv6; };
-    conditions.push_back({std::ranges::any_of(tests, is_ipv6)
-                              ? address_ranges(*column, tests)
-                              : std::vector{values_between(column->id, IndexedPart::value, bounds)},
-                          is_of_partition(*column)});
-  }
+  for (const auto& [column, bounds] : slices)
+    conditions.push_back({{values_between(column->id, IndexedPart::value, bounds)}, is_of_partition(*column)});
   std::erase_if(conditions, [](const ValueCondition& condition) { return condition.ranges.empty(); });
   conditions.resize(std::min(conditions.size(), kConditionsMax));
   return conditions;

@@ -26,7 +26,7 @@ std::optional<TextRules> text_rules(const Table& table, const Restriction& restr
 // The same for CONTAINS and CONTAINS KEY, each of which has an index of its own.
 std::optional<TextRules> element_rules(const Table& table, const Column& column, const RestrictionTest& test);
 
-// Is it one of `conditions`, a range of addresses, and served by an SAI index? See address_order.h.
+// Is it one of `conditions`, a range of addresses, and served by an SAI index? See ColumnTest::as_ipv6.
 bool compares_as_ipv6(const Table& table, const Restriction& restriction,
                       std::span<const Restriction* const> conditions);
 

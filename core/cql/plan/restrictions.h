@@ -41,7 +41,7 @@ struct ColumnTest {
   bool map_entry = false;
   std::optional<TextRules> text;
   bool all_bits = false;  // of the wanted value are enough: the column has filters that clients built
-  bool as_ipv6 = false;   // a bound that compares addresses as an SAI index does (address_order.h)
+  bool as_ipv6 = false;   // a bound that must also hold between the IPv6 forms, by which an SAI index sorts
 };
 struct TupleTest {   // (c1, c2) > (1, 2) where it could not become slices
   size_t first = 0;  // clustering component

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "core/cql/expr/multi_cell.h"
-#include "core/cql/plan/address_order.h"
 #include "core/cql/plan/restrictions.h"
 #include "core/data/value.h"
 
@@ -59,6 +58,12 @@ bool like(BytesView text, BytesView pattern) {
   return p == pattern.size();
 }
 
+// a.b.c.d is ::ffff:a.b.c.d.
+Bytes as_ipv6(BytesView address) {
+  constexpr BytesView kPrefix{"\0\0\0\0\0\0\0\0\0\0\xff\xff", 12};
+  return Bytes(address.size() == 4 ? kPrefix : "").append(address);
+}
+
 bool looks_inside(const ColumnTest& test) {
   return test.map_entry || test.op == Op::contains || test.op == Op::contains_key;
 }
@@ -89,7 +94,8 @@ bool matches_value(const ColumnTest& test, BytesView value) {
   if (test.text)
     return std::ranges::any_of(
         test.values, [&](const Bytes& wanted) { return has_term(*test.text, value, wanted, test.op == Op::like); });
-  if (test.as_ipv6) return holds(test.op, as_ipv6(value) <=> as_ipv6(test.values[0]));
+  // Cassandra's index compares addresses as IPv6, and its coordinator then filters the result by the order of the type.
+  if (test.as_ipv6 && !holds(test.op, as_ipv6(value) <=> as_ipv6(test.values[0]))) return false;
   if (test.op == Op::like) return like(value, test.values[0]);
   return std::ranges::any_of(test.values,
                              [&](const Bytes& wanted) { return holds(test.op, compare_values(type, value, wanted)); });
