@@ -14,6 +14,7 @@ const line = (r) =>
       {},
       h("h3", {}, say(`${r.keyspace}.${r.into}: ${r.state}`)),
       h("p", { class: "quiet" }, say(`One row per ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
+      r.warning && h("p", { class: "failed" }, prose(r.incomplete_windows ? `${many(r.incomplete_windows, "incomplete window")}; ${r.warning}` : r.warning)),
       r.trouble && h("p", { class: "failed" }, prose(r.trouble)),
     ),
   );

@@ -16,7 +16,7 @@ namespace {
 
 struct RollupWork {
   AdminOptions admin;
-  std::string action = "list", table, every = "60s", keep = "avg,min,max,last", columns;
+  std::string action = "list", table, every = "60s", keep = "avg,min,max,last", columns, time, time_unit;
 };
 
 Result<std::string> ask(const RollupWork& work) {
@@ -28,6 +28,8 @@ Result<std::string> ask(const RollupWork& work) {
   TRY(body["every_seconds"], parse_seconds(work.every));
   body["keep"] = split_list(work.keep);
   body["columns"] = split_list(work.columns);
+  if (!work.time.empty()) body["time"] = work.time;
+  if (!work.time_unit.empty()) body["time_unit"] = work.time_unit;
   return ask_admin(work.admin.address, "POST", kPath, body.dump());
 }
 
@@ -39,7 +41,10 @@ void print_rollups(const Json& json) {
     const auto count = [&one](const char* of) { return grouped(one.at(of).get<uint64_t>()); };
     const std::string name = text("keyspace") + "." + text("into");
     rows.push_back({name, text("table"), text("state"), count("written_windows"), count("open_windows")});
-    if (one.contains("trouble")) troubles += wrapped(name + ": " + text("trouble"), terminal_width(), 2, 0) + "\n";
+    if (one.value("incomplete_windows", uint64_t{0}) != 0)
+      troubles += name + ": incomplete windows since the node started: " + count("incomplete_windows") + "\n";
+    for (const char* line : {"warning", "trouble"})
+      if (one.contains(line)) troubles += wrapped(name + ": " + text(line), terminal_width(), 2, 0) + "\n";
   }
   const std::string table =
       rows.empty() ? "there are no roll-ups\n"
@@ -77,6 +82,16 @@ void add_rollup(CommandLine& line) {
       ->preset("avg,min,max,last");
   command->add_option("--columns", &work->columns, "for add: comma-separated columns to aggregate")
       ->type_name("COLUMN");
+  command
+      ->add_option("--time", &work->time,
+                   "for add: the time column (default: the first timestamp or timeuuid clustering column, or the only "
+                   "bigint one)")
+      ->type_name("COLUMN");
+  command
+      ->add_option("--time-unit", &work->time_unit,
+                   "for add: what a bigint time column counts since 1970 (default: ms)")
+      ->type_name("UNIT")
+      ->one_of({"s", "ms", "us", "ns"});
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet rollup add telemetry.readings --every 60s --keep avg,min,max,last",
                           "write one row per minute to telemetry.readings_60s, for example for an uplink to send"},

@@ -2,20 +2,20 @@
 #include "core/rollup/rollup_plan.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
-#include "core/data/value.h"
 
 namespace ringlet {
 namespace {
 
-constexpr const char* kExtension = "ringlet.rollup";  // vint seconds of a window
+constexpr const char* kExtension = "ringlet.rollup";
 constexpr uint8_t kCursorsVersion = 1;
-constexpr const char* kSamples = "samples";
-enum Aggregate : size_t { kAvg, kSum, kMin, kMax, kLast, kAggregates };
-constexpr std::string_view kAggregateNames[kAggregates] = {"avg", "sum", "min", "max", "last"};
+constexpr const char *kSamples = "samples", *kTally = "rollup_tally", *kComment = "roll-up of ";
+constexpr std::string_view kAggregateNames[] = {"avg", "sum", "min", "max", "last"};  // by Aggregate
+constexpr std::pair<std::string_view, int64_t> kTimeUnits[] = {
+    {"s", 1}, {"ms", kMillisPerSecond}, {"us", 1'000'000}, {"ns", 1'000'000'000}};
+constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
 
 std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
@@ -24,35 +24,94 @@ std::string cql_name(const std::string& keyspace, const std::string& table) {
 }
 void append(std::string& list, const std::string& text) { list += (list.empty() ? "" : ", ") + text; }
 
-bool is_number(const Type& type) {
+int64_t floor_divide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
+
+bool has_column(const Table& table, const char* name, TypeKind kind) {
+  const Column* column = table.find(name);
+  return column != nullptr && column->kind == ColumnKind::regular && column->type->kind == kind;
+}
+
+// Also one that has been removed, or that an uplink fills.
+bool is_rollup_table(const Table& table) {
+  return has_column(table, kSamples, TypeKind::bigint) &&
+         (rollup_seconds(table) != 0 || has_column(table, kTally, TypeKind::blob) ||
+          table.options.comment.starts_with(kComment));
+}
+
+TypeKind exact_sum_kind(TypeKind of) {
   using enum TypeKind;
-  constexpr TypeKind kNumbers[] = {tinyint, smallint, int_, bigint, varint, float_, double_, decimal};
-  return std::ranges::find(kNumbers, type.kind) != std::end(kNumbers);
+  if (of == tinyint || of == smallint || of == int_) return bigint;
+  if (of == bigint) return varint;
+  return of == float_ ? double_ : of;
 }
 
 // The target's column for that aggregate of a source's column; no type: there can be none.
-Column kept_column(const Column& of, size_t aggregate) {
-  Column kept{.name = of.name + "_" + std::string(kAggregateNames[aggregate])};
-  if (aggregate == kLast ? !of.type->is_multi_cell() : is_number(*of.type))
-    kept.type = aggregate <= kSum ? native_type(TypeKind::double_) : of.type;
+Column kept_column(const Table& source, const Column& of, Aggregate aggregate, bool exact) {
+  Column kept{.name = of.name + "_" + std::string(kAggregateNames[static_cast<size_t>(aggregate)])};
+  if (of.name == kTally && is_rollup_table(source)) return kept;
+  if (aggregate == Aggregate::last ? of.type->is_multi_cell() : !is_number(*of.type)) return kept;
+  kept.type = of.type;
+  if (aggregate == Aggregate::avg) kept.type = native_type(TypeKind::double_);
+  if (aggregate == Aggregate::sum) kept.type = native_type(exact ? exact_sum_kind(of.type->kind) : TypeKind::double_);
   return kept;
 }
 
-// The source's series, and last its time.
-Result<std::vector<Column>> window_key(const Table& source) {
-  std::vector<Column> key = source.partition_key;
-  for (const Column& column : source.clustering) {
-    key.push_back(column);
-    if (column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid) return key;
+bool is_calendar_time(const Column& column) {
+  return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
+}
+bool is_bigint(const Column& column) { return column.type->kind == TypeKind::bigint; }
+
+// The source's series, and last its time. `target` may be null.
+Result<std::vector<Column>> window_key(const Table& source, const Table* target, const std::string& wished) {
+  const std::vector<Column>& columns = source.clustering;
+  const auto named = [&columns](const std::string& name) {
+    return std::ranges::find_if(
+        columns, [&](const Column& one) { return one.name == name && (is_calendar_time(one) || is_bigint(one)); });
+  };
+  auto time = named(wished);
+  if (!wished.empty() && time == columns.end())
+    return invalid(full_name(source) + " has no clustering column " + wished +
+                   " of type timestamp, timeuuid or bigint");
+  if (time == columns.end() && target != nullptr && !target->clustering.empty()) {
+    time = named(target->clustering.back().name);
+    const size_t key_size = source.partition_key.size() + static_cast<size_t>(time - columns.begin()) + 1;
+    if (key_size != target->partition_key.size() + target->clustering.size()) time = columns.end();
   }
-  return invalid(full_name(source) + " has no clustering column of type timestamp or timeuuid to define the windows");
+  if (time == columns.end()) time = std::ranges::find_if(columns, is_calendar_time);
+  if (time == columns.end() && std::ranges::count_if(columns, is_bigint) > 1)
+    return invalid(full_name(source) + " has several bigint clustering columns: name the one with the time by --time");
+  if (time == columns.end()) time = std::ranges::find_if(columns, is_bigint);
+  if (time == columns.end())
+    return invalid(full_name(source) +
+                   " has no clustering column of type timestamp, timeuuid or bigint to define the windows");
+  std::vector<Column> key = source.partition_key;
+  key.insert(key.end(), columns.begin(), time + 1);
+  return key;
+}
+
+int64_t noted_ticks(const Table& target) {
+  const auto found = target.options.extensions.find(kExtension);
+  if (found == target.options.extensions.end()) return kMillisPerSecond;
+  ByteReader in(found->second);
+  (void)in.unsigned_vint();
+  const auto ticks = static_cast<int64_t>(in.unsigned_vint());
+  return std::ranges::count(kTimeUnits, ticks, [](const auto& unit) { return unit.second; }) != 0 ? ticks
+                                                                                                  : kMillisPerSecond;
+}
+
+Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, const Table* target) {
+  const int64_t before = target != nullptr ? noted_ticks(*target) : kMillisPerSecond;
+  if (wish.time_unit.empty()) return before;
+  if (!is_bigint(time)) return invalid("a time unit applies only to a bigint column, and " + time.name + " is none");
+  for (const auto& [name, ticks] : kTimeUnits)
+    if (name == wish.time_unit) return ticks;
+  return invalid("the time unit must be s, ms, us or ns, not " + wish.time_unit);
 }
 
 Status check_target(const Table& target, const std::vector<Column>& key) {
   const std::vector<const Column*> columns = target.star();
-  const Column* samples = target.find(kSamples);
-  bool fits = target.partition_key.size() + target.clustering.size() == key.size() && samples != nullptr &&
-              samples->kind == ColumnKind::regular && samples->type->kind == TypeKind::bigint;
+  bool fits = target.partition_key.size() + target.clustering.size() == key.size() &&
+              has_column(target, kSamples, TypeKind::bigint);
   for (size_t i = 0; fits && i < key.size(); ++i)
     fits =
         i + 1 < key.size() ? same_type(*columns[i]->type, *key[i].type) : columns[i]->type->kind == TypeKind::timestamp;
@@ -62,7 +121,7 @@ Status check_target(const Table& target, const std::vector<Column>& key) {
       " cannot be the target: it needs the source's key columns up to the time column, and a column samples bigint");
 }
 
-std::string create_target(const Table& source, const std::vector<Column>& key, const RollupWish& wish) {
+std::string create_target(const Table& source, const std::vector<Column>& key, const RollupWish& wish, bool exact) {
   std::string columns, partition, clustering, order;
   for (const Column& column : key) {
     const std::string name = quote_if_needed(column.name);
@@ -70,12 +129,13 @@ std::string create_target(const Table& source, const std::vector<Column>& key, c
     append(column.kind == ColumnKind::partition_key ? partition : clustering, name);
     if (column.kind == ColumnKind::clustering) append(order, name + (column.descending ? " DESC" : " ASC"));
   }
+  if (exact) append(columns, std::string(kTally) + " blob");
   return "CREATE TABLE IF NOT EXISTS " + cql_name(wish.keyspace, wish.target()) + " (" + columns + ", " + kSamples +
          " bigint, PRIMARY KEY ((" + partition + "), " + clustering + ")) WITH CLUSTERING ORDER BY (" + order +
-         ") AND comment = 'roll-up of " + source.name + "'";
+         ") AND comment = '" + kComment + source.name + "'";
 }
 
-Result<std::string> wished_columns(const Table& source, const RollupWish& wish) {
+Result<std::string> wished_columns(const Table& source, const RollupWish& wish, bool exact) {
   for (const std::string& name : wish.columns)
     if (const Column* column = source.find(name); column == nullptr || column->kind != ColumnKind::regular)
       return invalid(full_name(source) + " has no column " + name +
@@ -83,9 +143,10 @@ Result<std::string> wished_columns(const Table& source, const RollupWish& wish) 
   std::string columns;
   for (const std::string& word : wish.keep) {
     const auto aggregate = static_cast<size_t>(std::ranges::find(kAggregateNames, word) - kAggregateNames);
-    if (aggregate == kAggregates) return invalid("a roll-up supports avg, sum, min, max and last, not " + word);
+    if (aggregate == std::size(kAggregateNames))
+      return invalid("a roll-up supports avg, sum, min, max and last, not " + word);
     for (const Column& column : source.regulars) {
-      const Column kept = kept_column(column, aggregate);
+      const Column kept = kept_column(source, column, static_cast<Aggregate>(aggregate), exact);
       const bool is_wished = wish.columns.empty() || std::ranges::count(wish.columns, column.name) > 0;
       if (kept.type && is_wished) append(columns, quote_if_needed(kept.name) + " " + to_cql(*kept.type));
     }
@@ -94,7 +155,69 @@ Result<std::string> wished_columns(const Table& source, const RollupWish& wish) 
   return columns;
 }
 
+// The source's columns that the target has aggregates of, with the cells of those. Returns the names of the target's columns.
+std::string find_inputs(Rollup& rollup, const Table& target) {
+  const Table& source = *rollup.source;
+  std::string names = kSamples;
+  size_t cell = 1;
+  for (const Column& column : source.regulars) {
+    Rollup::Input input{.name = column.name, .type = column.type, .cell = 0, .mean_of = {}, .outputs = {}};
+    for (size_t i = 0; i < std::size(kAggregateNames); ++i) {
+      const auto aggregate = static_cast<Aggregate>(i);
+      const Column kept = kept_column(source, column, aggregate, true), *there = target.find(kept.name);
+      if (!kept.type || there == nullptr || there->kind != ColumnKind::regular) continue;
+      const bool is_double_sum = aggregate == Aggregate::sum && there->type->kind == TypeKind::double_;
+      if (!is_double_sum && !same_type(*there->type, *kept.type)) continue;
+      append(names, quote_if_needed(kept.name));
+      input.outputs.push_back({aggregate, there->type, cell++});
+    }
+    constexpr std::string_view kMean = "_avg";
+    if (is_rollup_table(source) && column.name.ends_with(kMean) && column.type->kind == TypeKind::double_)
+      input.mean_of = column.name.substr(0, column.name.size() - kMean.size());
+    if (!input.outputs.empty()) rollup.inputs.push_back(std::move(input));
+  }
+  if (rollup.has_tally) append(names, kTally);
+  return names;
+}
+
+// The selection of select_rows after its first cell, and the places of those cells.
+std::string place_source_cells(Rollup& rollup) {
+  const Table& source = *rollup.source;
+  std::string selection;
+  size_t cells = 1;
+  const auto add = [&](const std::string& selector) {
+    selection += ", " + selector;
+    return cells++;
+  };
+  for (size_t i = rollup.series_columns - source.partition_key.size(); i < source.clustering.size(); ++i)
+    rollup.key_cells = add(quote_if_needed(source.clustering[i].name));
+  if (is_rollup_table(source)) {
+    rollup.source_samples = add(kSamples);
+    if (has_column(source, kTally, TypeKind::blob)) rollup.source_tally = add(kTally);
+  }
+  for (Rollup::Input& input : rollup.inputs) {
+    const std::string name = quote_if_needed(input.name);
+    input.cell = add(name);
+    add("writetime(" + name + ")");
+    add("ttl(" + name + ")");
+  }
+  return selection;
+}
+
 }  // namespace
+
+bool is_number(const Type& type) {
+  using enum TypeKind;
+  constexpr TypeKind kNumbers[] = {tinyint, smallint, int_, bigint, varint, float_, double_, decimal};
+  return std::ranges::find(kNumbers, type.kind) != std::end(kNumbers);
+}
+
+Bytes number_bytes(int64_t number) {
+  Bytes bytes;
+  ByteWriter(bytes).big(number);
+  return bytes;
+}
+int64_t number_in(const std::optional<Bytes>& bigint) { return bigint ? ByteReader(*bigint).big<int64_t>() : 0; }
 
 std::string RollupWish::target() const { return table + "_" + std::to_string(every_seconds) + "s"; }
 std::string rollup_source(const Table& target) { return target.name.substr(0, target.name.rfind('_')); }
@@ -107,14 +230,17 @@ uint32_t rollup_seconds(const Table& target) {
   return target.name.ends_with("_" + std::to_string(every) + "s") ? static_cast<uint32_t>(every) : 0;
 }
 
-TableRef with_rollup_seconds(const Table& target, uint32_t every) {
+TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per_second) {
   auto noted = std::make_shared<Table>(target);
   noted->options.extensions.erase(kExtension);
-  if (every != 0) ByteWriter(noted->options.extensions[kExtension]).unsigned_vint(every);
+  if (every == 0) return noted;
+  ByteWriter out(noted->options.extensions[kExtension]);
+  out.unsigned_vint(every);
+  if (ticks_per_second != kMillisPerSecond) out.unsigned_vint(static_cast<uint64_t>(ticks_per_second));
   return noted;
 }
 
-Result<std::vector<std::string>> rollup_statements(const Schema& schema, const RollupWish& wish) {
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact) {
   const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
@@ -123,102 +249,91 @@ Result<std::vector<std::string>> rollup_statements(const Schema& schema, const R
       ttl_s != 0 && ttl_s <= static_cast<int64_t>(wish.every_seconds))
     return invalid("rows of " + full_name(*source) + " expire after " + std::to_string(ttl_s) +
                    " s, before their window ends: use shorter windows, or a longer default_time_to_live");
-  TRY(const std::vector<Column> key, window_key(*source));
+  TRY(const std::vector<Column> key, window_key(*source, target.get(), wish.time));
+  RollupSetup setup;
+  const auto first_time = std::ranges::find_if(source->clustering, is_calendar_time);
+  if (first_time == source->clustering.end() || first_time->name != key.back().name)
+    setup.new_feature = "a roll-up by the column " + key.back().name;
   TRY_STATUS(check_change_log(*source, schema));
   if (target) TRY_STATUS(check_target(*target, key));
-  TRY(const std::string columns, wished_columns(*source, wish));
-  std::vector<std::string> statements = {
-      create_target(*source, key, wish),
-      "ALTER TABLE " + cql_name(wish.keyspace, wish.target()) + " ADD IF NOT EXISTS (" + columns + ")"};
+  TRY(const std::string columns, wished_columns(*source, wish, exact));
+  TRY(setup.ticks_per_second, wished_ticks(wish, key.back(), target.get()));
+  setup.statements = {create_target(*source, key, wish, exact),
+                      "ALTER TABLE " + cql_name(wish.keyspace, wish.target()) + " ADD IF NOT EXISTS (" + columns + ")"};
   if (!schema.table(wish.keyspace, change_log_name(wish.table)))
-    statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) + " WITH cdc = true");
-  return statements;
+    setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) + " WITH cdc = true");
+  return setup;
 }
 
-Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target) {
+Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exact) {
   const TableRef source = schema.table(target->keyspace, rollup_source(*target));
   if (!source) return invalid("there is no table " + target->keyspace + "." + rollup_source(*target));
   Rollup rollup;
+  rollup.source = source;
   rollup.log = schema.table(source->keyspace, change_log_name(source->name));
   if (!rollup.log || !is_change_log(rollup.log->id))
     return invalid(full_name(*source) + " has no change log: enable it with ALTER TABLE ... WITH cdc = true");
-  TRY(const std::vector<Column> key, window_key(*source));
+  TRY(const std::vector<Column> key, window_key(*source, target.get(), ""));
   TRY_STATUS(check_target(*target, key));
-  rollup.every_ms = int64_t{rollup_seconds(*target)} * 1000;
+  const uint32_t every = rollup_seconds(*target), source_every = rollup_seconds(*source);
+  rollup.every_ms = every * kMillisPerSecond;
+  if (is_bigint(key.back())) rollup.ticks_per_second = noted_ticks(*target);
   rollup.series_columns = key.size() - 1;
-  rollup.newest_first_ = key.back().descending;
+  rollup.newest_first = key.back().descending;
+  rollup.has_tally = exact && has_column(*target, kTally, TypeKind::blob);
+  if (source_every != 0 && every % source_every != 0)
+    rollup.caveat = "its windows are no multiple of the source's " + std::to_string(source_every) +
+                    " s, so samples are counted in the wrong window. Use a multiple, or roll up the raw table";
 
-  std::string series, of_series, window, of_window, markers;
+  std::string series, of_series, window, of_window;
   for (size_t i = 0; i < key.size(); ++i) {
     const std::string there = quote_if_needed(target->star()[i]->name);
     window += there + ", ";
     of_window += (i == 0 ? "" : " AND ") + there + " = ?";
-    markers += "?, ";
     if (i == rollup.series_columns) break;
     series += quote_if_needed(key[i].name) + ", ";
     of_series += quote_if_needed(key[i].name) + " = ? AND ";
   }
+  const std::string results = find_inputs(rollup, *target), read = place_source_cells(rollup);
+  size_t written = key.size() + (rollup.has_tally ? 2 : 1);
+  std::string inputs_set, markers = "?";
+  for (const Input& input : rollup.inputs) {
+    inputs_set += ", writetime(" + quote_if_needed(input.name) + ")";
+    written += input.outputs.size();
+  }
+  for (size_t i = 1; i < written; ++i) markers += ", ?";
   const std::string time = quote_if_needed(key.back().name);
-  std::string read = time, results = kSamples;
-  for (const Column& column : source->regulars)
-    for (size_t aggregate = 0; aggregate < kAggregates; ++aggregate) {
-      const Column kept = kept_column(column, aggregate), *there = target->find(kept.name);
-      if (!kept.type || there == nullptr || there->kind != ColumnKind::regular || !same_type(*there->type, *kept.type))
-        continue;
-      const std::string name = quote_if_needed(column.name);
-      append(read, aggregate <= kSum ? "cast(" + name + " AS double)" : name);
-      append(results, quote_if_needed(kept.name));
-      markers += "?, ";
-      rollup.kept_.push_back({aggregate, kept.type});
-    }
+  const std::string ticks = is_bigint(key.back()) ? time : "toUnixTimestamp(" + time + ")";
   const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
   const std::string of_stream = log + R"( WHERE "cdc$stream_id" = ?)";
   const std::string from = " FROM " + cql_name(source->keyspace, source->name);
   const std::string into = cql_name(target->keyspace, target->name);
-  const std::string keys = "SELECT " + series + "toUnixTimestamp(" + time + ")";
+  const std::string keys = "SELECT " + series + ticks;
   const std::string bound = key.back().type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
   rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
   rollup.select_end = R"(SELECT "cdc$position")" + of_stream + R"( ORDER BY "cdc$position" DESC LIMIT 1)";
-  rollup.select_changes =
-      keys + R"(, "cdc$operation")" + of_stream + R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
+  rollup.select_changes = keys + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" + inputs_set + of_stream +
+                          R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
   rollup.select_keys = keys + from;
   rollup.select_rows =
-      "SELECT " + read + from + " WHERE " + of_series + time + " >= " + bound + " AND " + time + " < " + bound;
+      "SELECT " + ticks + read + from + " WHERE " + of_series + time + " >= " + bound + " AND " + time + " < " + bound;
   rollup.select_window = "SELECT " + results + ", writetime(samples) FROM " + into + " WHERE " + of_window;
   rollup.insert_window =
-      "INSERT INTO " + into + " (" + window + results + ") VALUES (" + markers + "?) USING TIMESTAMP ?";
+      "INSERT INTO " + into + " (" + window + results + ") VALUES (" + markers + ") USING TIMESTAMP ?";
   return rollup;
 }
 
-void Rollup::Window::add(const Cells& row) {
-  ++samples_;
-  for (size_t i = 0; i < sums_.size(); ++i) {
-    const auto& [aggregate, type] = rollup_.kept_[i];
-    const std::optional<Bytes>& value = row[i + 1];
-    Sum& sum = sums_[i];
-    if (!value || (value->empty() && is_number(*type))) continue;
-    ++sum.values;
-    if (aggregate <= kSum)
-      sum.total += std::bit_cast<double>(load_big<uint64_t>(value->data()));
-    else if (!sum.chosen || (aggregate == kLast  ? !rollup_.newest_first_
-                             : aggregate == kMin ? compare_values(*type, *value, *sum.chosen) < 0
-                                                 : compare_values(*type, *value, *sum.chosen) > 0))
-      sum.chosen = value;
-  }
+std::optional<int64_t> Rollup::window_of(int64_t ticks) const {
+  const int64_t second = floor_divide(ticks, ticks_per_second), every = every_ms / kMillisPerSecond;
+  // The whole window must be within the range of both the ticks and the milliseconds.
+  const int64_t second_max = std::min(kTimeMsMax / kMillisPerSecond, INT64_MAX / ticks_per_second - every);
+  if (second > second_max || second < -second_max) return std::nullopt;
+  return floor_divide(second, every) * every_ms;
 }
 
-Cells Rollup::Window::result() const {
-  Cells cells;
-  ByteWriter(*cells.emplace_back(Bytes())).big(samples_);
-  for (size_t i = 0; i < sums_.size(); ++i) {
-    const Sum& sum = sums_[i];
-    const size_t aggregate = rollup_.kept_[i].aggregate;
-    std::optional<Bytes>& cell = cells.emplace_back(sum.chosen);
-    if (aggregate > kSum || sum.values == 0) continue;
-    const double number = aggregate == kSum ? sum.total : sum.total / static_cast<double>(sum.values);
-    ByteWriter(cell.emplace()).big(std::bit_cast<uint64_t>(number));
-  }
-  return cells;
+std::pair<int64_t, int64_t> Rollup::ticks_of(int64_t beginning_ms) const {
+  return {beginning_ms / kMillisPerSecond * ticks_per_second,
+          (beginning_ms + every_ms) / kMillisPerSecond * ticks_per_second};
 }
 
 Bytes encode_rollup_cursors(const std::map<TableId, RollupCursors>& by_target) {

@@ -1,10 +1,13 @@
 // What a roll-up is, in terms of the schema: the table `SOURCE_60s` has a row for each window of time of each series in SOURCE. Pure.
 //
-//   source   PRIMARY KEY (series..., time, ...)    time: the first clustering column that is a timestamp or a timeuuid
+//   source   PRIMARY KEY (series..., time, ...)    time: a clustering column that is a timestamp, a timeuuid or a bigint
 //   target   PRIMARY KEY (series..., time)         time: the window's beginning; `samples`: rows in it; v_avg, v_sum, v_min, v_max, v_last
 //
 // The target's columns say what is kept, and a note in its extensions how long a window is: so every node of a ring knows of the roll-up,
-// and it goes with DROP TABLE.
+// and it goes with DROP TABLE. The note: vint seconds of a window, then vint ticks of a bigint time in a second unless that is 1000.
+//
+// A target that is created at format version 2 has exact types for its sums and the column `rollup_tally` (rollup_tally.h). Any target
+// keeps the columns and types that it has.
 #pragma once
 
 #include <map>
@@ -18,6 +21,7 @@ namespace ringlet {
 
 inline constexpr uint32_t kRollupSecondsMax = 86400;
 inline constexpr size_t kRollupsMax = 32;
+inline constexpr int64_t kMillisPerSecond = 1000;
 
 struct RollupWish {
   std::string keyspace, table;
@@ -25,61 +29,74 @@ struct RollupWish {
   std::vector<std::string> keep;  // avg, sum, min, max, last; all but the last are of numbers alone
   std::vector<std::string>
       columns;  // none: all that are neither of the key, nor static, nor collections that are not frozen
+  std::string time =
+      {};  // the time column; empty: the target's, else the first timestamp or timeuuid, else the only bigint
+  std::string time_unit = {};  // of a bigint: s, ms, us or ns; empty: as before, or ms
   std::string target() const;
 };
-// The statements that make the target, or add columns to it, and give the source its change log. Errc::invalid says what is wrong.
-Result<std::vector<std::string>> rollup_statements(const Schema& schema, const RollupWish& wish);
+struct RollupSetup {
+  std::vector<std::string> statements;  // create the target or add columns to it, and give the source its change log
+  int64_t ticks_per_second = kMillisPerSecond;
+  std::string new_feature;  // not empty: what needs format version 2
+};
+// `exact`: format version 2 is active. Errc::invalid says what is wrong.
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact);
 
-uint32_t rollup_seconds(const Table& target);                       // 0: nothing fills this table
-TableRef with_rollup_seconds(const Table& target, uint32_t every);  // 0 takes the note away
+uint32_t rollup_seconds(const Table& target);  // 0: nothing fills this table
+// `every` 0 takes the note away.
+TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per_second = kMillisPerSecond);
 std::string rollup_source(const Table& target);
 
 using Cells = std::vector<std::optional<Bytes>>;
 
-// A roll-up as of one version of the schema: its statements, and what it makes of a window's rows.
-class Rollup {
- public:
-  static Result<Rollup> of(const Schema& schema,
-                           const TableRef& target);  // Errc::invalid: the tables do not fit any more
+Bytes number_bytes(int64_t number);
+int64_t number_in(const std::optional<Bytes>& bigint);  // 0 for null
 
-  TableRef log;  // the source's
-  int64_t every_ms = 0;
+bool is_number(const Type& type);
+
+enum class Aggregate : uint8_t { avg, sum, min, max, last };
+
+// A roll-up as of one version of the schema: its statements, and where their results have what.
+struct Rollup {
+  // Errc::invalid: the tables do not fit any more.
+  static Result<Rollup> of(const Schema& schema, const TableRef& target, bool exact);
+
+  std::optional<int64_t> window_of(int64_t ticks) const;  // its beginning in ms; none: too far from 1970
+  // The bounds of select_rows for the window that begins then.
+  std::pair<int64_t, int64_t> ticks_of(int64_t beginning_ms) const;
+
+  struct Output {  // a column of the target
+    Aggregate aggregate;
+    TypeRef type;
+    size_t cell;  // in select_window's result
+  };
+  struct Input {  // a column of the source
+    std::string name;
+    TypeRef type;
+    size_t cell;                         // in select_rows' result: the value, then its write timestamp and TTL
+    std::optional<std::string> mean_of;  // the source is a roll-up, and this is its average of that column
+    std::vector<Output> outputs;
+  };
+
+  TableRef source, log;
+  int64_t every_ms = 0, ticks_per_second = kMillisPerSecond;
   size_t series_columns = 0;
+  size_t key_cells = 0;  // clustering columns from the time on, which follow the time in select_rows' result
+  std::optional<size_t> source_samples, source_tally;  // cells of select_rows' result, if the source is a roll-up
+  bool newest_first = false, has_tally = false;
+  std::vector<Input> inputs;
+  std::string caveat;  // not empty: why its windows cannot be exact
+
   // Statements                     markers                         answers
   std::string select_streams;  //                                   stream, its first position
   std::string select_end;      //   stream                          its last position
-  std::string select_changes;  //   stream, after, through          series, time in ms, operation
-  std::string select_keys;     //                                   series, time in ms
-  std::string select_rows;     //   series, from, to                what add() takes
-  std::string select_window;   //   series, beginning               what result() gives, then its timestamp
-  std::string insert_window;   //   series, beginning, what result() gives, timestamp
-
-  // The rows of one window, in the source's order.
-  class Window {
-   public:
-    explicit Window(const Rollup& rollup) : rollup_(rollup), sums_(rollup.kept_.size()) {}
-    void add(const Cells& row);
-    int64_t samples() const { return samples_; }
-    Cells result() const;  // samples, then the kept columns
-
-   private:
-    struct Sum {
-      double total = 0;
-      uint64_t values = 0;
-      std::optional<Bytes> chosen;
-    };
-    const Rollup& rollup_;
-    std::vector<Sum> sums_;
-    int64_t samples_ = 0;
-  };
-
- private:
-  struct Kept {
-    size_t aggregate;  // which of them
-    TypeRef type;      // in the target
-  };
-  std::vector<Kept> kept_;
-  bool newest_first_ = false;
+  std::string
+      select_changes;  //   stream, after, through          series, ticks, operation, timestamp, TTL, not null for each input set
+  std::string select_keys;  //                                   series, ticks
+  std::string select_rows;  //   series, from, to                ticks, then the cells above
+  std::string
+      select_window;  //   series, beginning               samples, the outputs, the tally if it has one, the write timestamp
+  std::string insert_window;  //   series, beginning, then those
 };
 
 // How far this node has read a source's change log: every window with a change up to there is in the target.

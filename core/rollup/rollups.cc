@@ -5,8 +5,10 @@
 
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
+#include "core/data/text_value.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/rollup/rollup_window.h"
 
 namespace ringlet {
 namespace {
@@ -19,35 +21,39 @@ constexpr Duration kStoreEvery = seconds(900);      // what came in so long is d
 constexpr Duration kStatementWithin = seconds(30);
 constexpr int32_t kPageRows = 500;
 constexpr int kScanPagesAtOnce = 100;
+constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
 constexpr int kPlansMax = 256;
 // Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
-constexpr size_t kMemoryParts = 64, kWindowBytes = 96;
-constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
+constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
+constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
+constexpr int64_t kMicrosPerSecond = 1'000'000;
+// Cells of select_changes after the series.
+enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
 
-Bytes number_bytes(int64_t number) {
-  Bytes bytes;
-  ByteWriter(bytes).big(number);
-  return bytes;
-}
-int64_t number_in(const std::optional<Bytes>& cell) { return cell ? ByteReader(*cell).big<int64_t>() : 0; }
 int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
 int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
 
 }  // namespace
 
+Rollups::Rollups(Node& node) : node_(node), task_(node.env().clock, kPassEveryMost, [this] { return run(); }) {}
+
 // --- what people ask for ------------------------------------------------------------------------------------------------
 
 Task<Status> Rollups::add(RollupWish wish) {
-  CO_TRY(const auto statements, rollup_statements(*node_.catalog().schema(), wish));
+  const FormatVersion format = node_.catalog().format();
+  CO_TRY(const RollupSetup setup, rollup_setup(*node_.catalog().schema(), wish, format >= kExactFormat));
+  if (!setup.new_feature.empty()) CO_TRY_STATUS(require_format(format, kExactFormat, setup.new_feature));
   const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
   if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))
     co_return fail(Errc::invalid,
                    "there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
-  for (const std::string& statement : statements) CO_TRY_STATUS(co_await run(statement));
-  CO_TRY_STATUS(co_await note(wish.keyspace, wish.target(), static_cast<uint32_t>(wish.every_seconds)));
+  for (const std::string& statement : setup.statements) CO_TRY_STATUS(co_await query(statement));
+  CO_TRY_STATUS(
+      co_await note(wish.keyspace, wish.target(), static_cast<uint32_t>(wish.every_seconds), setup.ticks_per_second));
   if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
     work->second.scans_again = true;
     work->second.next_pass = {};
+    task().wake();
   }
   co_return Status{};
 }
@@ -56,21 +62,20 @@ Task<Status> Rollups::remove(std::string keyspace, std::string target) {
   const TableRef table = node_.catalog().schema()->table(keyspace, target);
   if (!table || rollup_seconds(*table) == 0)
     co_return fail(Errc::not_found, "no roll-up writes to the table " + keyspace + "." + target);
-  co_return co_await note(std::move(keyspace), std::move(target), 0);
+  co_return co_await note(std::move(keyspace), std::move(target), 0, kMillisPerSecond);
 }
 
-Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t every_seconds) {
+Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t every_seconds, int64_t ticks_per_second) {
   for (int tries = 1;; ++tries) {
     const SchemaRef schema = node_.catalog().schema();
     const TableRef table = schema->table(keyspace, target);
     if (!table) co_return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
-    CatalogCommand command{schema->version, {PutTable{with_rollup_seconds(*table, every_seconds)}}};
+    CatalogCommand command{schema->version, {PutTable{with_rollup_note(*table, every_seconds, ticks_per_second)}}};
     const auto done = co_await node_.catalog().propose(std::move(command));
     if (done) break;
     if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
   }
-  is_woken_ = true;
-  changed_.notify_all();
+  task().wake();
   co_return Status{};
 }
 
@@ -95,60 +100,60 @@ std::vector<RollupStatus> Rollups::status() const {
     one.written_windows = work.written;
     one.open_windows = work.windows.size();
     one.trouble = work.trouble;
+    one.incomplete_windows = work.incomplete;
+    const bool is_recent = work.incomplete != 0 && node_.env().clock.now() - work.omitted_at < kWarnFor;
+    one.warning = is_recent ? work.omission : work.caveat;
   }
   return all;
 }
 
 // --- the loop -----------------------------------------------------------------------------------------------------------
 
-void Rollups::start() { running_.spawn(keep()); }
+void Rollups::start() { task_.start(PeriodicTask::FirstRun::now); }
 
 Task<void> Rollups::stop() {
-  stopping_ = true;
-  changed_.notify_all();
-  co_await running_.join();
+  task_.stop();
+  co_await task_.join();
+  if (has_loaded_) (void)co_await store();  // without it, some work is repeated
 }
 
-Task<void> Rollups::keep() {
+Task<void> Rollups::run() {
   const Clock& clock = node_.env().clock;
-  // Without cursors all is read again, and nothing is lost.
-  if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
-    if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
-  stored_at_ = clock.now();
-  while (!stopping_) {
-    is_woken_ = false;
-    const std::vector<TableRef> all = targets();
-    std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
-    Instant next = clock.now() + kPassEveryMost;
-    bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
-    for (const TableRef& target : all) {
-      const auto [at, is_new] = work_.try_emplace(target->id);
-      Work& work = at->second;
-      if (is_new && stored_.contains(target->id)) work.done = work.read = stored_[target->id];
-      if (work.next_pass <= clock.now()) {
-        const bool was_done = work.done.has_value();
-        const Status passed = co_await pass(target, work);
-        const std::string trouble = passed || stopping_ ? "" : passed.error().detail;
-        if (work.trouble.empty() && !trouble.empty())
-          node_.env().log.warning(kComponent,
-                                  target->keyspace + "." + target->name + " is not being updated: " + trouble);
-        work.trouble = trouble;
-        wants_store |= work.done.has_value() != was_done;
-        const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
-        const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
-        work.next_pass = clock.now() + (passed && (work.scans || work.scans_again) ? Duration{} : pause);
-      }
-      next = std::min(next, work.next_pass);
-    }
-    if (wants_store) (void)co_await store();
-    if (!stopping_ && !is_woken_) co_await changed_.wait_until(next);
+  if (!std::exchange(has_loaded_, true)) {
+    // Without cursors all is read again, and nothing is lost.
+    if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
+      if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
+    stored_at_ = clock.now();
   }
-  (void)co_await store();
+  const std::vector<TableRef> all = targets();
+  std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
+  bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
+  for (const TableRef& target : all) {
+    const auto [at, is_new] = work_.try_emplace(target->id);
+    Work& work = at->second;
+    work.name = target->keyspace + "." + target->name;
+    if (is_new && stored_.contains(target->id)) work.done = work.read = stored_[target->id];
+    if (work.next_pass <= clock.now()) {
+      const bool was_done = work.done.has_value();
+      const Status passed = co_await pass(target, work);
+      const std::string trouble = passed || task().is_stopping() ? "" : passed.error().detail;
+      if (work.trouble.empty() && !trouble.empty())
+        node_.env().log.warning(kComponent, work.name + " is not being updated: " + trouble);
+      work.trouble = trouble;
+      wants_store |= work.done.has_value() != was_done;
+      const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
+      const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+      work.next_pass = clock.now() + (passed && (work.scans || work.scans_again) ? Duration{} : pause);
+    }
+    task().run_by(work.next_pass);
+  }
+  if (wants_store) (void)co_await store();
 }
 
 Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   const Clock& clock = node_.env().clock;
-  CO_TRY(const Rollup rollup, Rollup::of(*node_.catalog().schema(), target));
+  CO_TRY(const Rollup rollup, Rollup::of(*node_.catalog().schema(), target, node_.catalog().format() >= kExactFormat));
+  work.caveat = rollup.caveat;
   CO_TRY_STATUS(co_await follow_log(rollup, work));
   const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
   const Instant written_through = clock.now();
@@ -170,25 +175,28 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
 Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   RollupCursors ends{.log = rollup.log->id};
   const std::optional<Bytes> first_page;
-  CO_TRY(const Page streams, co_await run(rollup.select_streams, {}, first_page, true));
+  CO_TRY(const Page streams, co_await query(rollup.select_streams, {}, first_page, true));
   for (const Cells& stream : streams.rows) {
     Cells values = {stream[0]};
-    CO_TRY(const Page end, co_await run(rollup.select_end, values, first_page, true));
+    CO_TRY(const Page end, co_await query(rollup.select_end, values, first_page, true));
     if (end.rows.empty()) continue;
     ends.positions[number_in(stream[0])] = number_in(end.rows[0][0]);
     const auto cursor = work.read.positions.find(number_in(stream[0]));
-    if (cursor == work.read.positions.end()) continue;
-    values = {stream[0], number_bytes(cursor->second), end.rows[0][0]};
+    if (work.read.log == TableId{}) continue;  // a new roll-up begins with the source as it is
+    // A new stream causes a scan, too, but only its changes show what expires before it is counted.
+    const bool is_known = work.read.log == ends.log && cursor != work.read.positions.end();
+    values = {stream[0], number_bytes(is_known ? cursor->second : INT64_MIN), end.rows[0][0]};
     Page changes;
     do {
-      CO_TRY(changes, co_await run(rollup.select_changes, values, changes.next, true));
-      std::erase_if(changes.rows, [](const Cells& row) {
-        return static_cast<ChangeOperation>(row.back()->front()) > ChangeOperation::insert;
+      CO_TRY(changes, co_await query(rollup.select_changes, values, changes.next, true));
+      std::erase_if(changes.rows, [&rollup](const Cells& row) {
+        const Bytes operation = row[rollup.series_columns + kOperation].value_or(Bytes());
+        return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert;
       });
       CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
     } while (changes.next);
   }
-  CO_TRY(const Page beginnings, co_await run(rollup.select_streams, {}, first_page, true));
+  CO_TRY(const Page beginnings, co_await query(rollup.select_streams, {}, first_page, true));
   const auto is_followed = [&work](const Cells& stream) {
     const auto cursor = work.read.positions.find(number_in(stream[0]));
     return cursor != work.read.positions.end() && number_in(stream[1]) <= cursor->second;
@@ -208,7 +216,7 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
 
 Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
   for (int pages = 0; work.scans && pages < kScanPagesAtOnce; ++pages) {
-    CO_TRY(Page keys, co_await run(rollup.select_keys, {}, work.scanned));
+    CO_TRY(Page keys, co_await query(rollup.select_keys, {}, work.scanned));
     CO_TRY_STATUS(co_await note_windows(rollup, work, keys.rows));
     work.scans = keys.next.has_value();
     work.scanned = std::move(keys.next);
@@ -218,20 +226,37 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
 
 // --- windows ------------------------------------------------------------------------------------------------------------
 
+void Rollups::note_change(const Rollup& rollup, std::span<const std::optional<Bytes>> cells, Pending& pending) {
+  const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
+  pending.oldest = std::min(pending.oldest, written);
+  pending.newest = std::max(pending.newest, written);
+  if (ttl == 0) return;
+  const int64_t expires = std::min(written, INT64_MAX - ttl * kMicrosPerSecond) + ttl * kMicrosPerSecond;
+  if (pending.first_to_expire && pending.first_to_expire->expires_us <= expires) return;
+  size_t input = 0;
+  while (input < rollup.inputs.size() && !cells[kFirstInput + input]) ++input;
+  const bool sets_input = input < rollup.inputs.size();
+  if (!sets_input && cells[kOperation] != Bytes(1, static_cast<char>(ChangeOperation::insert))) return;
+  pending.first_to_expire = {ttl, expires, number_in(cells[kTicks]), sets_input ? rollup.inputs[input].name : ""};
+}
+
 Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
   const size_t bytes_max = node_.info().memory_bytes / kMemoryParts / work_.size();
   if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, true));
   const Instant latest = node_.env().clock.now() + millis(rollup.every_ms + kGraceMs);
   for (const Cells& row : rows) {
-    const std::optional<Bytes>& time = row[rollup.series_columns];  // a static row has none
-    const int64_t ms = number_in(time);
-    if (!time || time->empty() || ms > kTimeMsMax || ms < -kTimeMsMax) continue;
+    const std::span cells = std::span(row).subspan(rollup.series_columns);
+    const std::optional<Bytes>& time = cells[kTicks];  // a static row has none
+    const std::optional<int64_t> beginning = time && !time->empty() ? rollup.window_of(number_in(time)) : std::nullopt;
+    if (!beginning) continue;
     Bytes window;
     ByteWriter out(window);
     for (size_t i = 0; i < rollup.series_columns; ++i) out.sized_bytes(row[i].value_or(Bytes()));
-    out.big(floor_to(ms, rollup.every_ms));
-    if (work.windows.try_emplace(window, latest).second) work.windows_bytes += window.size() + kWindowBytes;
+    out.big(*beginning);
+    const auto [at, is_new] = work.windows.try_emplace(window, latest);
+    if (is_new) work.windows_bytes += window.size() + kWindowBytes;
+    if (cells.size() > kTimestamp) note_change(rollup, cells, at->second);
   }
   co_return Status{};
 }
@@ -242,50 +267,74 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
   const int64_t over_before_ms = clock.wall().raw / 1000 - kGraceMs - rollup.every_ms;
   const Instant now = clock.now();
   for (auto at = work.windows.begin(); at != work.windows.end();) {
-    const auto& [window, latest] = *at;
-    if (!open_ones_too && beginning_of(window) > over_before_ms && latest > now) {
+    const auto& [window, pending] = *at;
+    if (!open_ones_too && beginning_of(window) > over_before_ms && pending.latest > now) {
       ++at;
       continue;
     }
-    const Result<bool> written = co_await write_window(rollup, window);
-    if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
-    if (!written)  // no later try would read it
-      node_.env().log.warning(kComponent,
-                              "a window of " + base_name_of(*rollup.log) + " was skipped: " + written.error().detail);
-    work.written += written.value_or(false) ? 1 : 0;
+    const Status written = co_await write_window(rollup, work, window, pending);
+    if (!written && written.error().code != Errc::tombstones) co_return written;
+    if (!written)
+      count_incomplete(work, window, "it was skipped: " + written.error().detail);  // no later try would read it
     work.windows_bytes -= window.size() + kWindowBytes;
     at = work.windows.erase(at);
   }
   co_return Status{};
 }
 
-Task<Result<bool>> Rollups::write_window(const Rollup& rollup, BytesView window) {
+Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending) {
   Cells key;
   ByteReader in(window);
   for (size_t i = 0; i < rollup.series_columns; ++i) key.emplace_back(in.sized_bytes());
-  key.emplace_back(in.rest());
-  CO_TRY(Page before, co_await run(rollup.select_window, key));
   Cells span = key;
-  span.emplace_back(number_bytes(beginning_of(window) + rollup.every_ms));
-  Rollup::Window sum(rollup);
+  key.emplace_back(in.rest());
+  const auto [from, to] = rollup.ticks_of(beginning_of(window));
+  span.insert(span.end(), {number_bytes(from), number_bytes(to)});
+  // Taken before the reads, so that the row is older than every write that it lacks.
+  const int64_t stamp = node_.shards()[ShardId{0}].stamps.next().raw;
+  CO_TRY(Page before, co_await query(rollup.select_window, key));
+  const int64_t stored_at = before.rows.empty() ? INT64_MIN : number_in(before.rows.front().back());
+  RollupWindow sum(rollup, before.rows.empty() ? Cells() : std::move(before.rows.front()));
+  const Expiring expiring = pending.first_to_expire.value_or(Expiring{});
+  const auto input = std::ranges::find(rollup.inputs, expiring.column, &Rollup::Input::name);
+  bool has_expiring = false;
   Page page;
   do {
-    CO_TRY(page, co_await run(rollup.select_rows, span, page.next));
-    for (const Cells& row : page.rows) sum.add(row);
+    CO_TRY(page, co_await query(rollup.select_rows, span, page.next));
+    for (const Cells& row : page.rows) {
+      sum.add(row);
+      has_expiring |= number_in(row.front()) == expiring.ticks && (input == rollup.inputs.end() || row[input->cell]);
+    }
   } while (page.next);
-  if (sum.samples() == 0) co_return false;
-  const Cells result = sum.result();
-  int64_t timestamp = node_.shards()[ShardId{0}].stamps.next().raw;
-  if (!before.rows.empty()) {
-    Cells& old = before.rows.front();
-    timestamp = std::max(timestamp, std::min(number_in(old.back()), INT64_MAX - 1) + 1);  // by whatever clock that was
-    old.pop_back();
-    if (old == result || number_in(old.front()) > sum.samples()) co_return false;
+
+  RollupWindow::Outcome outcome = sum.finish(false);
+  // After a restart, changes are noted again that the stored row already has.
+  const bool is_news = stored_at < pending.newest;
+  // The write's timestamp may be by another clock, so a TTL that can end before a pass is enough.
+  const bool may_have_expired = expiring.expires_us <= node_.env().clock.wall().raw ||
+                                millis(expiring.ttl_seconds * 1000 - rollup.every_ms - kGraceMs) <= kPassEveryMost;
+  if (is_news && pending.first_to_expire && !has_expiring && may_have_expired)
+    outcome.omission = "values with a TTL of " + std::to_string(expiring.ttl_seconds) +
+                       " s expired before they were counted. Use a longer TTL or shorter windows";
+  if (outcome.row) {
+    key.insert(key.end(), outcome.row->begin(), outcome.row->end());
+    key.emplace_back(
+        number_bytes(std::max(stamp, std::min(stored_at, INT64_MAX - 1) + 1)));  // by whatever clock that was
+    CO_TRY_STATUS(co_await query(rollup.insert_window, key));
+    ++work.written;
   }
-  key.insert(key.end(), result.begin(), result.end());
-  key.emplace_back(number_bytes(timestamp));
-  CO_TRY_STATUS(co_await run(rollup.insert_window, key));
-  co_return true;
+  if (!outcome.omission.empty()) count_incomplete(work, window, outcome.omission);
+  co_return Status{};
+}
+
+void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
+  const Instant now = node_.env().clock.now();
+  work.omission =
+      "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) + " is incomplete: " + why;
+  work.omitted_at = now;
+  if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
+  work.logged_at = now;
+  node_.env().log.warning(kComponent, work.name + ": " + work.omission);
 }
 
 // --- the node -----------------------------------------------------------------------------------------------------------
@@ -296,7 +345,7 @@ Task<Status> Rollups::store() {
   std::map<TableId, RollupCursors> done;
   for (const auto& [target, work] : work_)
     if (work.done) done[target] = *work.done;
-  if (done == stored_ || (stopping_ && work_.empty())) co_return Status{};
+  if (done == stored_ || (task().is_stopping() && work_.empty())) co_return Status{};
   for (const TableRef& target : targets()) {
     auto flush = [&target](Shard& shard) { return shard.engine.flush(target->id); };
     if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
@@ -307,9 +356,9 @@ Task<Status> Rollups::store() {
   co_return Status{};
 }
 
-Task<Result<Rollups::Page>> Rollups::run(const std::string& text, const Cells& values, const std::optional<Bytes>& page,
-                                         bool of_log) {
-  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+Task<Result<Rollups::Page>> Rollups::query(const std::string& text, const Cells& values,
+                                           const std::optional<Bytes>& page, bool of_log) {
+  if (task().is_stopping()) co_return fail(Errc::cancelled, "the node is shutting down");
   const Clock& clock = node_.env().clock;
   ClientState client;
   client.identity = {kNodeItself, "ringlet", {}};

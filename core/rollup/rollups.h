@@ -3,7 +3,8 @@
 //
 // Always holds
 //   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
-//   - a window's row never gives way to one of fewer samples: a source may expire or be deleted, and its roll-up stays
+//   - a source may expire or be deleted, and its roll-up stays (rollup_window.h)
+//   - a window that lacks samples which were written to the source is counted, logged and reported by status()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
 //   - what fails is tried again, and status() says why it failed
@@ -12,12 +13,11 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "core/env/clock.h"
-#include "core/env/event.h"
-#include "core/env/task_group.h"
+#include "core/env/periodic_task.h"
 #include "core/rollup/rollup_plan.h"
 
 namespace ringlet {
@@ -31,11 +31,13 @@ struct RollupStatus {
   uint64_t written_windows = 0;  // since the start
   uint64_t open_windows = 0;     // that have changes, and are not written yet
   std::string trouble;
+  uint64_t incomplete_windows = 0;  // since the start
+  std::string warning;              // why windows are incomplete; stays for a day after the last one
 };
 
 class Rollups {
  public:
-  explicit Rollups(Node& node) : node_(node) {}  // which outlives it
+  explicit Rollups(Node& node);  // which outlives it
   void start();
   Task<void> stop();  // before the node stops
 
@@ -46,16 +48,26 @@ class Rollups {
   std::vector<RollupStatus> status() const;
 
  private:
+  struct Expiring {  // a write with a TTL
+    int64_t ttl_seconds = 0, expires_us = 0, ticks = 0;
+    std::string column;  // one that it set; empty: none that is rolled up
+  };
+  struct Pending {                                   // a window that waits
+    Instant latest;                                  // when it is written at the latest
+    int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
+    std::optional<Expiring> first_to_expire = {};    // of those changes
+  };
   struct Work {  // of one roll-up
     RollupCursors read;
     std::optional<RollupCursors> done, settling;  // `settling` is done once no window waits that was noted before it
     Instant settled_at{}, next_pass{};
     bool scans = false, scans_again = false, has_passed = false;
     std::optional<Bytes> scanned;      // the scan's paging state
-    std::map<Bytes, Instant> windows;  // series and beginning, with when the window is written at the latest
+    std::map<Bytes, Pending> windows;  // by series and beginning
     size_t windows_bytes = 0;
-    uint64_t written = 0;
-    std::string trouble;
+    uint64_t written = 0, incomplete = 0;
+    std::string name, trouble, caveat, omission;  // omission: of the last incomplete window
+    Instant omitted_at{}, logged_at{};
   };
   struct Page {
     std::vector<Cells> rows;
@@ -63,25 +75,27 @@ class Rollups {
   };
 
   std::vector<TableRef> targets() const;
-  Task<Status> note(std::string keyspace, std::string target, uint32_t every_seconds);
-  Task<void> keep();
+  Task<Status> note(std::string keyspace, std::string target, uint32_t every_seconds, int64_t ticks_per_second);
+  Task<void> run();
+  PeriodicTask& task() { return task_; }
   Task<Status> pass(const TableRef& target, Work& work);
   Task<Status> follow_log(const Rollup& rollup, Work& work);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
+  static void note_change(const Rollup& rollup, std::span<const std::optional<Bytes>> cells, Pending& pending);
   Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
   Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
-  Task<Result<bool>> write_window(const Rollup& rollup, BytesView window);  // false: its row stays as it is
+  Task<Status> write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending);
+  void count_incomplete(Work& work, BytesView window, const std::string& why);
   Task<Status> store();
-  Task<Result<Page>> run(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
-                         bool of_log = false);
+  Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
+                           bool of_log = false);
 
   Node& node_;
-  std::map<TableId, Work> work_;  // by target; keep() alone adds and removes
+  PeriodicTask task_;
+  std::map<TableId, Work> work_;  // by target; run() alone adds and removes
   std::map<TableId, RollupCursors> stored_;
   Instant stored_at_{};
-  bool stopping_ = false, is_woken_ = false;
-  Event changed_;
-  TaskGroup running_;
+  bool has_loaded_ = false;  // stored_
 };
 
 }  // namespace ringlet

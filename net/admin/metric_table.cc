@@ -182,6 +182,9 @@ constexpr Metric kRollups[] = {
      [](Samples& m) { m.per_rollup([](const auto& r) { return r.written_windows; }); }},
     {"ringlet_rollup_open_windows", "gauge", "keyspace table", "Windows with changes that are not written yet.",
      [](Samples& m) { m.per_rollup([](const auto& r) { return r.open_windows; }); }},
+    {"ringlet_rollup_incomplete_windows_total", "counter", "keyspace table",
+     "Windows that lack samples which were written to the source, for example because they expired first.",
+     [](Samples& m) { m.per_rollup([](const auto& r) { return r.incomplete_windows; }); }},
     {"ringlet_rollup_trouble", "gauge", "keyspace table", "1 while an error prevents the roll-up from being updated.",
      [](Samples& m) { m.per_rollup([](const auto& r) { return uint64_t{!r.trouble.empty()}; }); }},
 };

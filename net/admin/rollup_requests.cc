@@ -21,6 +21,8 @@ std::string rollups_json(const Rollups& rollups) {
     json["state"] = one.state;
     json["written_windows"] = one.written_windows;
     json["open_windows"] = one.open_windows;
+    json["incomplete_windows"] = one.incomplete_windows;
+    if (!one.warning.empty()) json["warning"] = one.warning;
     if (!one.trouble.empty()) json["trouble"] = one.trouble;
     all.push_back(std::move(json));
   }
@@ -45,6 +47,12 @@ Result<RollupWish> wish_of(const std::string& body) {
   wish.every_seconds = every.value_or(wish.every_seconds);
   TRY(wish.keep, words_of(json, "keep"));
   TRY(wish.columns, words_of(json, "columns"));
+  if (json.contains("time")) {
+    TRY(wish.time, string_of(json, "time"));
+  }
+  if (json.contains("time_unit")) {
+    TRY(wish.time_unit, string_of(json, "time_unit"));
+  }
   return wish;
 }
 
@@ -67,17 +75,22 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
   const auto handler = [&rollups](const Request& request) { return answered(request, rollups); };
   routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
                  .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
-                          "to date` or `waiting`), `written_windows`, `open_windows` and, after an error, `trouble`."),
+                          "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, a "
+                          "`warning` if windows lack samples and, after an error, `trouble`."),
              handler);
-  routes.add(RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
-                 .field("keyspace", "string", "Keyspace of the table. Required.")
-                 .field("table", "string", "The source table. Required.")
-                 .field("every_seconds", "integer", "Window length. Default: 60.")
-                 .field("keep", "list of strings", "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
-                 .field("columns", "list of strings", "Columns to aggregate. Default: all that can be.")
-                 .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
-                 .returns("The same as GET."),
-             handler);
+  routes.add(
+      RouteSpec("POST", "/api/v1/rollups", Need::administrator, "Creates a roll-up of a table.")
+          .field("keyspace", "string", "Keyspace of the table. Required.")
+          .field("table", "string", "The source table. Required.")
+          .field("every_seconds", "integer", "Window length. Default: 60.")
+          .field("keep", "list of strings", "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
+          .field("columns", "list of strings", "Columns to aggregate. Default: all that can be.")
+          .field("time", "string",
+                 "The time column. Default: the first `timestamp` or `timeuuid`, or the only `bigint`.")
+          .field("time_unit", "string", "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")
+          .example(R"({"keyspace": "plant", "table": "readings", "every_seconds": 60, "keep": ["avg", "max"]})")
+          .returns("The same as GET."),
+      handler);
   routes.add(RouteSpec("DELETE", "/api/v1/rollups", Need::administrator, "Stops a roll-up. Its table remains.")
                  .field("keyspace", "string", "Keyspace of the table. Required.")
                  .field("table", "string", "The roll-up table. Required.")

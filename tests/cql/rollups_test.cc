@@ -1,0 +1,219 @@
+// What roll-ups compute, and what they keep when the source's values expire or are deleted.
+#include "core/rollup/rollups.h"
+
+#include <doctest/doctest.h>
+
+#include "tests/cql/with_node.h"
+
+namespace ringlet::cqltest {
+namespace {
+
+constexpr const char* kReadings = "CREATE TABLE r (d int, ts timestamp, temp int, vib int, PRIMARY KEY (d, ts))";
+// As release 0.1.0 creates it.
+constexpr const char* kOldTarget =
+    "CREATE TABLE r_60s (d int, ts timestamp, samples bigint, temp_sum double, PRIMARY KEY (d, ts))";
+
+struct Plant {
+  NodeScene& scene;
+  Rollups& rollups;
+
+  Task<void> run(std::string statement) const { (void)co_await scene.rows(std::move(statement)); }
+  Task<void> settle() const { co_await scene.pass(seconds(130)); }
+  Task<void> add(std::string table, uint64_t every = 60, std::string unit = "") const {
+    const RollupWish wish{"test", std::move(table), every, {"avg", "sum", "min", "max"}, {}, "", std::move(unit)};
+    const Status added = co_await rollups.add(wish);
+    CHECK_EQ(added ? "" : added.error().detail, "");
+    co_await settle();
+  }
+  // Cells joined by blanks, rows by semicolons.
+  Task<std::string> shown(std::string select) const {
+    std::string text;
+    for (const Row& row : co_await scene.rows(std::move(select)))
+      for (const std::string& cell : row) text += (text.empty() ? "" : &cell == row.data() ? "; " : " ") + cell;
+    co_return text;
+  }
+  RollupStatus status() const { return rollups.status().at(0); }
+};
+
+void with_plant(std::vector<std::string> setup, const std::function<Task<void>(const Plant&)>& work) {
+  SceneOptions options;
+  options.setup = std::move(setup);
+  with_node(options, [&work](NodeScene& scene) -> Task<void> {
+    Rollups rollups(scene.node);
+    rollups.start();
+    const Plant plant{scene, rollups};
+    co_await work(plant);
+    co_await rollups.stop();
+  });
+}
+
+std::string insert(int ms, int temp, const std::string& usings = "") {
+  return "INSERT INTO r (d, ts, temp) VALUES (1, " + std::to_string(ms) + ", " + std::to_string(temp) + ") " + usings;
+}
+std::string set_vib(int ms, int vib, int ttl) {
+  return "UPDATE r USING TTL " + std::to_string(ttl) + " SET vib = " + std::to_string(vib) +
+         " WHERE d = 1 AND ts = " + std::to_string(ms);
+}
+
+}  // namespace
+
+TEST_SUITE("rollups") {
+  TEST_CASE("a column's history stays when some or all of its values expire before their rows") {
+    for (const bool is_old : {false, true}) {
+      CAPTURE(is_old);
+      std::vector<std::string> setup = {kReadings, insert(1, 10), insert(2, 20), set_vib(1, 9, 300),
+                                        set_vib(2, 1, 900)};
+      if (is_old) setup.emplace_back(kOldTarget);
+      with_plant(setup, [](const Plant& plant) -> Task<void> {
+        const char* select = "SELECT samples, temp_max, vib_avg, vib_max FROM r_60s";
+        co_await plant.add("r");
+        CHECK_EQ(co_await plant.shown(select), "2 20 5.0 9");
+        co_await plant.scene.pass(seconds(200));
+        co_await plant.add("r");
+        CHECK_EQ(co_await plant.shown(select), "2 20 5.0 9");
+        co_await plant.run(insert(3, 30));  // a late row still counts for the other column
+        co_await plant.settle();
+        CHECK_EQ(co_await plant.shown(select), "3 30 5.0 9");
+        co_await plant.scene.pass(seconds(900));
+        co_await plant.add("r");
+        CHECK_EQ(co_await plant.shown(select), "3 30 5.0 9");
+        CHECK_EQ(plant.status().incomplete_windows, 0);
+      });
+    }
+  }
+
+  TEST_CASE("late rows do not replace history that was deleted, however many they are, and are reported") {
+    for (const char* loss :
+         {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts = 2", "DELETE temp FROM r WHERE d = 1 AND ts = 2"})
+      for (const int late : {1, 5}) {
+        CAPTURE(std::string(loss));
+        CAPTURE(late);
+        with_plant({kReadings, insert(1, 10), insert(2, 50), insert(3, 30)}, [=](const Plant& plant) -> Task<void> {
+          co_await plant.add("r");
+          co_await plant.run(loss);
+          for (int i = 0; i < late; ++i) co_await plant.run(insert(10 + i, 1));
+          co_await plant.settle();
+          CHECK_EQ(co_await plant.shown("SELECT temp_sum, temp_min, temp_max FROM r_60s"), "90 10 50");
+          CHECK_EQ(plant.status().incomplete_windows, 1);
+          CHECK(plant.status().warning.contains("late values were not added"));
+        });
+      }
+  }
+
+  TEST_CASE("corrected and late readings are both taken while nothing is lost") {
+    with_plant({kReadings, insert(1, 10), insert(2, 50), insert(3, 30)}, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      for (const std::string& statement : {insert(1, 11), insert(2, 20), insert(4, 40)}) co_await plant.run(statement);
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT samples, temp_sum, temp_max FROM r_60s"), "4 101 40");
+      co_await plant.run(insert(5, 1, "USING TIMESTAMP 1000"));
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT samples, temp_sum FROM r_60s"), "5 102");
+      CHECK_EQ(plant.status().warning, "");
+    });
+  }
+
+  TEST_CASE("sums of integers and decimals are exact, and a table of doubles keeps its types") {
+    std::vector<std::string> setup = {
+        "CREATE TABLE n (d int, ts timestamp, b bigint, i int, m decimal, wide decimal, PRIMARY KEY (d, ts))",
+        "CREATE TABLE n_30s (d int, ts timestamp, samples bigint, m_sum double, PRIMARY KEY (d, ts))"};
+    for (const char* rest : {"1, 1e20000", "2, 1e-20000", "3, 1"})
+      setup.push_back(
+          std::string("INSERT INTO n (d, b, i, m, ts, wide) VALUES (1, 9223372036854775807, 2147483647, 0.1, ") + rest +
+          ")");
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("n");
+      CHECK_EQ(co_await plant.shown("SELECT b_sum, i_sum, m_sum, m_avg, wide_sum FROM n_60s"),
+               "27670116110564327421 6442450941 0.3 0.1 null");
+      CHECK(plant.status().warning.contains("the sum of wide has too many digits"));
+      co_await plant.add("n", 30);
+      CHECK_EQ(co_await plant.shown("SELECT m_sum FROM n_30s"), "0.3");
+      CHECK_EQ(
+          co_await plant.shown("SELECT type FROM system_schema.columns WHERE keyspace_name = 'test' AND table_name = "
+                               "'n_30s' AND column_name IN ('m_sum', 'rollup_tally')"),
+          "'double'");
+    });
+  }
+
+  TEST_CASE("a roll-up of a roll-up has the mean, count, extremes and sum of the raw samples") {
+    std::vector<std::string> setup = {kReadings, insert(60'000, 100), set_vib(60'000, 8, 0), insert(7'200'000, 21)};
+    for (int i = 0; i < 9; ++i) setup.push_back(insert(i, 0));
+    for (int i = 0; i < 3; ++i) setup.push_back(set_vib(i, 0, 0));
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.add("r_60s", 3600);
+      co_await plant.add("r_60s_3600s", 86400);
+      CHECK_EQ(
+          co_await plant.shown("SELECT samples, temp_avg_avg, temp_min_min, temp_max_max, temp_sum_sum, vib_avg_avg "
+                               "FROM r_60s_3600s"),
+          "10 10.0 0 100 100 2.0; 1 21.0 21 21 21 null");
+      CHECK_EQ(co_await plant.shown("SELECT samples, temp_avg_avg_avg, vib_avg_avg_avg FROM r_60s_3600s_86400s"),
+               "11 11.0 2.0");
+      co_await plant.add("r_60s", 90);
+      CHECK(plant.rollups.status().back().warning.contains("no multiple"));
+    });
+  }
+
+  TEST_CASE("samples that expire before their window ends are reported, and others are not") {
+    for (const int ttl : {5, 200})
+      for (const bool of_column : {false, true}) {
+        CAPTURE(ttl);
+        CAPTURE(of_column);
+        with_plant({kReadings}, [=](const Plant& plant) -> Task<void> {
+          co_await plant.add("r");
+          const int64_t now_ms = plant.scene.world.clock.wall().raw / 1000;
+          co_await plant.scene.pass(millis(63'000 - now_ms % 60'000));
+          for (int i = 0; i < 19; ++i) {
+            const std::string ts = std::to_string(plant.scene.world.clock.wall().raw / 1000);
+            const std::string usings = " USING TTL " + std::to_string(ttl);
+            co_await plant.run("INSERT INTO r (d, ts, temp) VALUES (1, " + ts + ", 1)" + (of_column ? "" : usings));
+            if (of_column) co_await plant.run("UPDATE r" + usings + " SET vib = 1 WHERE d = 1 AND ts = " + ts);
+            co_await plant.scene.pass(seconds(3));
+          }
+          co_await plant.settle();
+          CHECK_EQ(plant.status().incomplete_windows, ttl == 5 ? 1 : 0);
+          CHECK_EQ(plant.status().warning.contains("a TTL of 5 s expired"), ttl == 5);
+          if (ttl != 5) CHECK_EQ(co_await plant.shown("SELECT samples FROM r_60s"), "19");
+        });
+      }
+  }
+
+  TEST_CASE("a bigint is a time in milliseconds, or in the unit that is given") {
+    const std::vector<std::string> setup = {
+        "CREATE TABLE kv (key text, partition bigint, ts bigint, long_v bigint, PRIMARY KEY ((key, partition), ts))",
+        "CREATE TABLE two (d int, sensor bigint, at bigint, v int, PRIMARY KEY (d, sensor, at))"};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("kv");
+      for (const char* ts : {"-1", "1000", "59999", "60000", "9223372036854775807"})
+        co_await plant.run(std::string("INSERT INTO kv (key, partition, ts, long_v) VALUES ('t', 0, ") + ts + ", 2)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT toUnixTimestamp(ts), long_v_sum FROM kv_60s"), "-60000 2; 0 4; 60000 2");
+      co_await plant.add("kv", 1, "us");
+      co_await plant.add("kv", 1);
+      CHECK_EQ(co_await plant.shown("SELECT toUnixTimestamp(ts), samples FROM kv_1s"), "-1000 1; 0 3");
+
+      RollupWish wish{"test", "two", 60, {"max"}, {}, "", "s"};
+      CHECK((co_await plant.rollups.add(wish)).error().detail.contains("--time"));
+      wish.time = "at";
+      CHECK((co_await plant.rollups.add(wish)).has_value());
+      co_await plant.run("INSERT INTO two (d, sensor, at, v) VALUES (1, 7, 125, 3)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT sensor, toUnixTimestamp(at), v_max FROM two_60s"), "7 120000 3");
+    });
+  }
+
+  TEST_CASE("before format version 2 a new roll-up has only what release 0.1.0 fills") {
+    const std::vector<std::string> setup = {kReadings, "CREATE TABLE b (d int, ts bigint, v int, PRIMARY KEY (d, ts))"};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      const SchemaRef schema = plant.scene.node.catalog().schema();
+      const RollupSetup old = rollup_setup(*schema, {"test", "r", 60, {"sum"}, {"temp"}}, false).value();
+      CHECK_FALSE(old.statements[0].contains("rollup_tally"));
+      CHECK(old.statements[1].ends_with("(temp_sum double)"));
+      CHECK_EQ(old.new_feature, "");
+      CHECK_NE(rollup_setup(*schema, {"test", "b", 60, {"sum"}, {}}, false).value().new_feature, "");
+      co_return;
+    });
+  }
+}
+
+}  // namespace ringlet::cqltest
