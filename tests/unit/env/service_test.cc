@@ -17,7 +17,7 @@ class RecordingService final : public Service {
   ~RecordingService() override { calls_ += "~" + name_ + " "; }
   Task<Status> start() override { co_return record("start"); }
   Task<void> stop() override {
-    (void)record("stop");
+    calls_ += "stop:" + name_ + " ";
     co_return;
   }
   Task<Status> join() override { co_return record("join"); }
@@ -58,6 +58,27 @@ TEST_CASE("service list: a failed start starts nothing more, and a failed join d
     CHECK_EQ(started ? "" : started.error().detail, "b");
     CHECK_EQ(stopped ? "" : stopped.error().detail, "c");
     CHECK_EQ(calls, "start:a start:b stop:c stop:b stop:a join:c join:b join:a ");
+  });
+}
+
+TEST_CASE("service list: steps and unowned services keep their place, and a step learns of an earlier failure") {
+  sim::run_sim(1, [](sim::SimWorld&) -> Task<void> {
+    std::string calls;
+    RecordingService unowned("a", calls, "join");
+    {
+      ServiceList list;
+      const auto report = [&]() -> Task<Status> {
+        calls += list.has_failed() ? "failed " : "clean ";
+        co_return Status{};
+      };
+      list.add_steps({.join = report});
+      list.add_unowned(unowned);
+      list.add_steps(calls, {.join = report});
+      CHECK_EQ(list.find<std::string>(), &calls);
+      CHECK((co_await list.start()).has_value());
+      CHECK_FALSE((co_await list.stop()).has_value());
+    }
+    CHECK_EQ(calls, "start:a stop:a clean join:a failed ");
   });
 }
 
