@@ -14,7 +14,7 @@ namespace ringlet {
 namespace {
 
 constexpr int64_t kHourMs = 3600000;
-constexpr Duration kLookEvery = seconds(300);
+constexpr Duration kLookEvery = seconds(300), kCheckDiskEvery = seconds(5);
 constexpr const char* kAges = "auto-snapshot-ages";
 
 std::string_view time_in(std::string_view name) { return name.substr(name.find('-') + 1); }
@@ -68,7 +68,15 @@ bool is_short_of_space(const DiskSpace& space) { return space.free_bytes < space
 
 Task<Result<DiskSpace>> AutoSnapshots::space() {
   const auto measure = [&] { return env_.disk.space(); };
-  co_return co_await run_on(env_.background, measure);
+  Result<DiskSpace> space = co_await run_on(env_.background, measure);
+  if (space && local_.reserve().full()) space->free_bytes = 0;  // what looks free is the released reserve
+  co_return space;
+}
+
+// A full disk rejects writes, so it does not wait for the next regular look.
+Task<void> AutoSnapshots::run() {
+  if (env_.clock.now() >= next_look_ || local_.reserve().full()) co_await remove_outlived();
+  task().run_by(ages_.empty() ? next_look_ : std::min(next_look_, env_.clock.now() + kCheckDiskEvery));
 }
 
 Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope scope) {
@@ -140,12 +148,14 @@ std::vector<AutoSnapshot> AutoSnapshots::aged(const std::vector<std::string>& na
 }
 
 Task<void> AutoSnapshots::remove_outlived() {
+  next_look_ = env_.clock.now() + kLookEvery;
   const auto list = [&] { return snapshot_names(env_.disk); };
   const auto names = co_await run_on(env_.background, list);
   if (!names) co_return;
   const std::vector<AutoSnapshot> all = aged(*names);
   if (!ages_.empty())
     co_await local_.remember(kAges, encode_ages(ages_));  // a crash loses the last minutes: snapshots then stay longer
+  if (!ages_.empty()) task().run_by(env_.clock.now() + kCheckDiskEvery);
   const size_t old = outlived(all, hours_);
   for (size_t i = 0; i < all.size() && !task().is_stopping(); ++i) {
     if (i >= old) {
@@ -158,6 +168,7 @@ Task<void> AutoSnapshots::remove_outlived() {
 
 void AutoSnapshots::set_hours(uint32_t hours) {
   hours_ = hours;
+  next_look_ = {};
   task().wake();
 }
 

@@ -49,11 +49,12 @@ class AutoSnapshots final : public PeriodicService {
 
  private:
   Task<Result<std::string>> before(const char* what, TableScope scope);
-  Task<void> run() override { return remove_outlived(); }
+  Task<void> run() override;
   Task<void> remove_outlived();
   std::vector<AutoSnapshot> aged(const std::vector<std::string>& names);
   Task<Result<DiskSpace>> space();
 
+  Instant next_look_{};
   Env& env_;
   LocalStore& local_;
   Shards& shards_;

@@ -23,7 +23,7 @@ struct RingMember {
         space(reserve),
         paxos(medium),
         places(env),
-        hints(env),
+        hints(env, &reserve),
         generations(env, own.counter_epoch),
         work(env.shards.size()) {}
   const NodeInfo& info;

@@ -31,6 +31,7 @@ class File {
   virtual Result<uint64_t> size_now() = 0;
   // Does the path that it was opened by still lead to it? Not where somebody has deleted, moved or replaced it since.
   virtual Result<bool> in_place_now() { return true; }
+  virtual Result<uint64_t> links_now() { return 1; }  // how many hard links it has
   virtual Status truncate_now(uint64_t size) = 0;
   // Grows the file to at least `size` bytes, zeros past its old end, with room for all of them: later writes below `size`
   // find no ENOSPC. Like any change of size it needs a sync.

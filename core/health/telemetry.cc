@@ -1,6 +1,7 @@
 // Turns two readings of the host into values, and stores them as any client would. A value that cannot be stored is
 // dropped.
 #include "core/health/telemetry.h"
+#include "core/node/memory_plan.h"
 #include "core/query/processor.h"
 
 #include <bit>
@@ -154,11 +155,15 @@ Task<Status> Telemetry::store(const std::vector<TelemetryValue>& values) {
   const int64_t ms = node_.env().clock.wall().raw / 1000;
   const int64_t days = ms >= 0 ? ms / 86400000 : -((-ms + 86399999) / 86400000);
   const Bytes at = big_bytes(ms), day = big_bytes(static_cast<uint32_t>(days + (int64_t{1} << 31)));
+  // A week of all samples takes tens of megabytes, so a smaller disk than this keeps proportionally fewer.
+  constexpr uint64_t kDiskBytesForAllSamples = 1u << 30;
+  const uint64_t keep_one_of = std::max<uint64_t>(1, kDiskBytesForAllSamples / node_.memory_plan().disk.usable_bytes);
+  const bool is_kept = samples_++ % keep_one_of == 0;
   for (const TelemetryValue& v : values) {
     if (task().is_stopping()) co_return Status{};
     const Bytes value = big_bytes(std::bit_cast<uint64_t>(v.value));
     const std::vector<Bytes> reading = {host_, v.metric, day, at, value};
-    CO_TRY_STATUS(co_await run_statement(kInsertReading, reading));
+    if (is_kept) CO_TRY_STATUS(co_await run_statement(kInsertReading, reading));
     const std::vector<Bytes> latest = {host_, v.metric, at, value, v.unit};
     CO_TRY_STATUS(co_await run_statement(kInsertLatest, latest));
   }

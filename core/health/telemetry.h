@@ -48,6 +48,7 @@ class Telemetry final : public PeriodicService {
   std::string host_;
   bool have_tables_ = false, has_run_ = false;
   std::optional<HostReading> before_;
+  uint64_t samples_ = 0;
   Instant read_at_{};
   Event first_run_ended_;
 };

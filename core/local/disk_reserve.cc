@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "core/base/error_payload.h"
+#include "core/local/disk_plan.h"
 
 namespace ringlet {
 
 constexpr std::string_view kComponent = "storage";
-constexpr uint64_t kShareOfDisk = 16;  // never more than this part of it
-constexpr uint64_t kLastBytesLeast = 1u << 20, kBlockBytes = 4u << 10;
+constexpr uint64_t kLastBytesLeast = 1u << 20, kLastBytesMost = 8u << 20, kBlockBytes = 4u << 10;
 
 // Free bytes from which on writes are welcome: both parts can be kept back, with some to spare.
 static uint64_t room_for(uint64_t reserve, uint64_t last, bool last_held) {
@@ -22,8 +22,8 @@ Error DiskReserve::refusal() const {
   const SpaceNeeded needed{std::max<uint64_t>(1, (room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20)};
   return {Errc::no_space,
           "the disk of " + disk_.place() + " is full: writes are rejected until " + std::to_string(needed.mebibytes) +
-              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, or TRUNCATE or DROP a "
-              "table; DELETE frees no space on a full disk. Writes resume automatically",
+              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, DELETE rows, or "
+              "TRUNCATE or DROP a table. Writes resume automatically",
           needed};
 }
 
@@ -46,7 +46,7 @@ void DiskReserve::find() {
 void DiskReserve::keep(uint64_t bytes) {
   const auto space = disk_.space();
   if (bytes == 0 || !space) return;
-  bytes_ = std::min(bytes, space->total_bytes / kShareOfDisk);
+  bytes_ = std::min(bytes, space->total_bytes / kReserveShareOfDisk);
   if (state_ != State::held && space->free_bytes < room_for(bytes_, last_bytes(), last_held_)) {
     be_full();
     take_what_is_left(space->free_bytes);
@@ -78,7 +78,7 @@ void DiskReserve::take_what_is_left(uint64_t free_bytes) {
   }
 }
 
-uint64_t DiskReserve::last_bytes() const { return std::max(bytes_ / 4, kLastBytesLeast); }
+uint64_t DiskReserve::last_bytes() const { return std::clamp(bytes_ / 4, kLastBytesLeast, kLastBytesMost); }
 
 void DiskReserve::be_full() {
   if (state_.exchange(State::full, std::memory_order_acq_rel) != State::full) log_.error(kComponent, refusal().detail);

@@ -1,8 +1,8 @@
 // DiskReserve: space kept back for the day the disk is full, in two files that hold nothing.
 //
 // Who needs room for the log, a flush or metadata and finds none calls release(): the file goes, and its space is theirs. From
-// then on the disk counts as full: ordinary writes are refused and no merge runs, while deletions are logged, memtables are
-// flushed and tables can be emptied and dropped. look() takes the space again as soon as there is enough of it and some to
+// then on the disk counts as full: ordinary writes are refused, while deletions are logged, memtables are flushed, files are
+// rewritten without their garbage and tables can be emptied and dropped. look() takes the space again as soon as there is enough of it and some to
 // spare, and with that writes are welcome again.
 // A smaller part is kept back for longer: what it takes to start, to log a deletion, and to empty or drop a table, when others have
 // filled the disk to its last block. release_last() gives it to them alone.

@@ -54,4 +54,21 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   return plan;
 }
 
+void fit_to_disk(MemoryPlan& plan, uint16_t shards, uint64_t usable_bytes) {
+  plan.disk = plan_disk(usable_bytes, uint64_t{plan.memtable_bytes} * shards, plan.log_bytes);
+  const auto memtable_bytes = static_cast<size_t>(plan.disk.memtable_bytes / shards);
+  MUST(memtable_bytes <= plan.memtable_bytes && plan.disk.log_bytes <= plan.log_bytes);
+  plan.cache_bytes += plan.memtable_bytes - memtable_bytes;
+  plan.memtable_bytes = memtable_bytes;
+  plan.log_bytes = static_cast<size_t>(plan.disk.log_bytes);
+}
+
+LogOptions log_options(const MemoryPlan& plan, LogOptions wanted) {
+  MUST(plan.disk.segment_bytes > 0);
+  wanted.bytes_max = plan.log_bytes;
+  wanted.segment_bytes = std::min(wanted.segment_bytes, plan.disk.segment_bytes);
+  wanted.reserve_segments = (plan.disk.reserve_bytes + plan.disk.segment_bytes / 2) / plan.disk.segment_bytes;
+  return wanted;
+}
+
 }  // namespace ringlet

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "core/base/result.h"
+#include "core/local/disk_plan.h"
 #include "core/storage/engine.h"
 
 namespace ringlet {
@@ -24,10 +25,15 @@ struct MemoryPlan {
   size_t row_bytes = 0;   // of the largest row that writes may make: a read or a merge holds the row two to four times
   size_t background_bytes = 0;  // of the node: flush, compaction, SQLite
   size_t fixed_bytes = 0;       // program, threads, schema, connections
+  DiskPlan disk;                // set by fit_to_disk()
 };
 
 // Errc::config when `memory_bytes` is too little for so many shards; says how much is needed.
 Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards);
+// Limits the memtables and the log to what the disk can take. The cache gets the memory that the memtables give up.
+void fit_to_disk(MemoryPlan& plan, uint16_t shards, uint64_t usable_bytes);
+// The log's options under the plan. A segment size in `wanted` that is below the plan's stays, and shrinks the reserve with it.
+LogOptions log_options(const MemoryPlan& plan, LogOptions wanted);
 // `wanted` shards, or as many of them as `memory_bytes` is enough for; at least one.
 uint16_t shards_within(size_t memory_bytes, uint16_t wanted);
 

@@ -10,6 +10,7 @@
 #include "core/membership/peers.h"
 #include "core/node/file_guardrails.h"
 #include "core/node/node_parts.h"
+#include "core/node/usable_space.h"
 #include "core/recovery/commit_log_recovery.h"
 #include "core/recovery/host_id.h"
 
@@ -131,6 +132,7 @@ void make_shards(NodeParts& node) {
   engine.cache_bytes = node.memory.cache_bytes;
   engine.read_bytes = node.memory.read_bytes;
   engine.row_bytes_max = node.memory.row_bytes;
+  engine.file_bytes_max = node.memory.disk.file_bytes_max;
   engine.large_blocks = node.large_blocks.get();
   engine.compaction = node.options.compaction;
   engine.budget = node.compaction_budget;
@@ -211,8 +213,7 @@ Task<Status> open_log(NodeParts& node, const ManifestState& manifest) {
                        manifest,           table_ids(*node.catalog->schema()),
                        node.replay_report, node.start_facts.replayed_writes};
   recovery.tables.insert(paxos_table()->id);
-  LogOptions options = node.options.log;
-  options.bytes_max = node.memory.log_bytes;
+  const LogOptions options = log_options(node.memory, node.options.log);
   CO_TRY(node.log, co_await recover_commit_log(std::move(recovery), options));
   node.log->on_pressure(
       [&node](TableId table, ShardId shard) { node.tasks.spawn(flush_for_log(*node.shards, table, shard)); });
@@ -270,6 +271,8 @@ Task<Result<OpenedStorage>> open_storage(NodeParts& node) {
   CO_TRY_STATUS(co_await load_identity(node));
   CO_TRY(storage.ring_entry, co_await open_catalog(node));
 
+  const uint64_t usable_bytes = co_await measure_usable_space(node.env, *node.local);
+  fit_to_disk(node.memory, static_cast<uint16_t>(node.env.shards.size()), usable_bytes);
   make_shards(node);
   CO_TRY(storage.manifest, co_await load_manifest(node));
   const ManifestState& manifest = storage.manifest;

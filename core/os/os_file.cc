@@ -91,6 +91,12 @@ Status OsFile::sync_now() {
   return outcome(request);
 }
 
+Result<uint64_t> OsFile::links_now() {
+  struct stat mine{};
+  if (fstat(fd_, &mine) != 0) return system_failure(errno, "stat", path_);
+  return static_cast<uint64_t>(mine.st_nlink);
+}
+
 Result<bool> OsFile::in_place_now() {
   struct stat mine{}, there{};
   if (fstat(fd_, &mine) != 0) return system_failure(errno, "stat", path_);

@@ -32,10 +32,17 @@ class BatchReplay {
     return holder;
   }
 
-  // Releases the space of the batches that ended, and gives the others to their engines.
-  void finish(CommitLog& log) {
+  // Releases the space of the batches that have ended so far.
+  void release_ended(CommitLog& log) {
     for (const auto& [end, begun] : ends_) log.release(kBatchTable, {}, {{end, 0}}, begun);
     for (const auto& [where, bytes] : ended_bytes_) log.release(kBatchTable, where.first, {{where.second, bytes}});
+    ends_.clear();
+    ended_bytes_.clear();
+  }
+
+  // Gives the batches without an end to their engines.
+  void finish(CommitLog& log) {
+    release_ended(log);
     for (auto& [id, batch] : open_) shards_[batch.first].engine.leave_batch(std::move(batch.second));
   }
 
@@ -76,7 +83,10 @@ Task<Result<std::unique_ptr<CommitLog>>> recover_commit_log(LogRecovery recovery
       if (shards[ShardId{s}].engine.replay_full()) return true;
     return false;
   };
-  room.make = [&](CommitLog& opening) { return flush_replayed(shards, opening, recovery.manifest.id); };
+  room.make = [&](CommitLog& opening) {
+    batches.release_ended(opening);
+    return flush_replayed(shards, opening, recovery.manifest.id);
+  };
   CO_TRY(auto log, co_await CommitLog::open(recovery.env, recovery.local, options, replay, recovery.report, room));
   batches.finish(*log);
   co_return log;

@@ -6,6 +6,7 @@
 
 #include "core/data/value_index.h"
 #include "core/storage/compaction/compactor.h"
+#include "core/storage/compaction/space_reclaimer.h"
 #include "core/storage/file_maintenance.h"
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
@@ -23,6 +24,7 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       compactor_(std::make_unique<Compactor>(*shard_, *files_, *jobs_, *throttle_)),
       index_builder_(std::make_unique<IndexBuilder>(*shard_, *files_, *jobs_)),
       maintenance_(std::make_unique<FileMaintenance>(*shard_, *files_, *jobs_, *throttle_, *compactor_)),
+      reclaimer_(std::make_unique<SpaceReclaimer>(*shard_, *flusher_, *compactor_)),
       large_rows_bits_(shard_->large_rows_bits),
       scan_turns_(shard_->options.read_bytes / 2),
       partition_turns_(shard_->options.read_bytes / 2) {}
@@ -147,6 +149,7 @@ Task<Result<FileWorkReport>> Engine::work_on_files(TableId table, FileWork what,
 }
 
 Task<void> Engine::look_after_files(const std::atomic<bool>& stopping) {
+  if (shard_->is_disk_full()) shard_->flush_wanted.notify_all();  // a shard without writes learns of it here
   return maintenance_->restore_lost_files(stopping);
 }
 

@@ -45,6 +45,7 @@ class FileStore;
 class Flusher;
 class IndexBuilder;
 class JobList;
+class SpaceReclaimer;
 class TableLock;
 class Truncation;
 class WriteThrottle;
@@ -205,6 +206,7 @@ class Engine {
   const std::unique_ptr<Compactor> compactor_;
   const std::unique_ptr<IndexBuilder> index_builder_;
   const std::unique_ptr<FileMaintenance> maintenance_;
+  const std::unique_ptr<SpaceReclaimer> reclaimer_;
 
   const std::atomic<uint64_t>& large_rows_bits_;  // in *shard_
   Sequence last_{0};

@@ -29,8 +29,9 @@ class FlushedFileKeeper {
 struct EngineOptions {
   size_t memtable_bytes = 16u << 20;  // all of this shard's memtables, frozen ones included
   size_t cache_bytes = 16u << 20;
-  size_t read_bytes = 16u << 20;    // memory for reads under way, beside the cache
-  size_t row_bytes_max = SIZE_MAX;  // what clients' writes may make of one row; 4/3 of the largest write at least
+  size_t read_bytes = 16u << 20;         // memory for reads under way, beside the cache
+  size_t row_bytes_max = SIZE_MAX;       // what clients' writes may make of one row; 4/3 of the largest write at least
+  uint64_t file_bytes_max = UINT64_MAX;  // DiskPlan::file_bytes_max
   bool compaction = true;
   std::shared_ptr<CompactionBudget> budget;  // the node's; null: one of its own, without a bound
   LargeBlocks* large_blocks = nullptr;       // the node's, which outlives the engine; null: no bound

@@ -6,6 +6,7 @@
 #include "core/data/logged_mutation.h"
 #include "core/storage/change_feed.h"
 #include "core/storage/compaction/compactor.h"
+#include "core/storage/compaction/space_reclaimer.h"
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
@@ -135,6 +136,7 @@ void Engine::run(CommitLog& log, Uuid manifest) {
   background.spawn(flusher_->run());
   background.spawn(pin_loop(*shard_));
   background.spawn(index_builder_->run());
+  background.spawn(reclaimer_->run());
   if (!shard_->options.compaction) return;
   background.spawn(compactor_->loop(Compactor::Lane::any));
   background.spawn(compactor_->loop(Compactor::Lane::small));
@@ -151,6 +153,7 @@ Task<Status> Engine::stop(Instant deadline) {
   shard_->flush_wanted.notify_all();
   shard_->compaction_wanted.notify_all();
   shard_->flush_done.notify_all();
+  shard_->disk_full.notify_all();
   co_await shard_->background.join();
   co_return Status{};
 }

@@ -31,6 +31,7 @@ void Flusher::freeze(TableStore& store) {
   MUST(shard_.active_bytes >= bytes);
   shard_.active_bytes -= bytes;
   shard_.frozen_bytes += bytes;
+  ++store.flush.freezes;
   store.frozen.push_back(std::exchange(store.active, std::make_shared<Memtable>(store.table)));
   if (!store.change_log) return;
   freeze(*store.change_log);
@@ -130,8 +131,13 @@ Task<void> Flusher::drain(Instant deadline) {
 Task<Status> Flusher::flush_replayed() {
   relieve_memory();
   Status flushed;
-  for (const auto& [id, store] : shard_.tables)
-    while (flushed && !store->frozen.empty()) flushed = co_await flush_oldest(store);
+  for (const auto& [id, store] : shard_.tables) {
+    if (shard_.is_disk_full()) freeze(*store);  // so that the log can unlink every replayed segment
+    while (flushed && !store->frozen.empty()) {
+      flushed = co_await flush_oldest(store);
+      if (!flushed && flushed.error().code == Errc::no_space && shard_.local.reserve().release()) flushed = {};
+    }
+  }
   co_await shard_.background.join();  // a start that fails from here on never calls Engine::stop()
   const EngineOptions& options = shard_.options;
   if (flushed) {
@@ -150,6 +156,7 @@ Task<void> Flusher::run() {
   while (!shard_.stopping) {
     Instant wake_at = freeze_periodic();
     if (shard_.is_disk_full()) {
+      shard_.disk_full.notify_all();
       co_await shard_.look_for_space();
       wake_at = std::min(wake_at, shard_.next_space_check);
     }

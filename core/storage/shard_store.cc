@@ -2,6 +2,7 @@
 #include "core/storage/shard_store.h"
 
 #include "core/base/error_payload.h"
+#include "core/env/run_on.h"
 #include "core/storage/engine.h"
 
 namespace ringlet {
@@ -28,6 +29,12 @@ StoreRef ShardStore::next_due(bool (*is_due)(const TableStore&), TableId& last) 
   StoreRef next = later ? later : first;
   if (next) last = next->table->id;
   return next;
+}
+
+Task<DiskSpace> ShardStore::measure_disk() {
+  const auto measure = [this] { return env.disk.space(); };
+  const Result<DiskSpace> space = co_await run_on(env.background, measure);
+  co_return space && space->total_bytes > 0 ? *space : DiskSpace{UINT64_MAX, UINT64_MAX};
 }
 
 Task<void> ShardStore::look_for_space() {

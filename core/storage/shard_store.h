@@ -35,7 +35,8 @@ struct ShardStore {
   size_t memtable_bytes() const { return active_bytes + frozen_bytes; }
   bool has_memtable_room() const { return memtable_bytes() < options.memtable_bytes; }
   bool is_disk_full() const { return local.reserve().full(); }
-  Task<void> look_for_space();  // while the disk is full, checks at most once a second whether it still is
+  Task<DiskSpace> measure_disk();  // if the disk does not tell, all of a huge disk is free
+  Task<void> look_for_space();     // while the disk is full, checks at most once a second whether it still is
 
   void request_compaction(TableStore& store);
   // Excludes an unreadable file from compactions, and logs that once.
@@ -65,6 +66,7 @@ struct ShardStore {
   Instant next_space_check{};
 
   Event flush_wanted, flush_done, compaction_wanted;
+  Event disk_full;  // raised about once a second while the disk is full
   Event job_ended;  // a table lock was released, or a table's definition changed
   TaskGroup background;
 };

@@ -34,7 +34,7 @@ struct FlushState {
   bool wanted = false;
   Instant due_at = kNever;  // by memtable_flush_period_in_ms
   WrittenFlush written;
-  uint64_t failures = 0;
+  uint64_t freezes = 0, failures = 0;
   std::optional<Error> error;  // of the last attempt
 };
 
@@ -42,6 +42,7 @@ struct CompactionState {
   bool wanted = false, small_wanted = false;  // one flag for each of the Compactor's loops
   int loops = 0;                              // how many of the loops are planning or running a job of this table
   bool over_budget = false;                   // a compaction is due and waits for the daily flash budget
+  bool lacks_space = false;                   // a compaction is due and does not fit on the disk
   std::optional<Error> error;                 // of the last attempt
   MergeBacklog backlog;
   ReadCredits read_credits;

@@ -91,6 +91,8 @@ class Million {
       behind_.spawn(rewrite(t));
     else if (what < 9862)
       co_await truncate(t);
+    else if (what < 9876)
+      co_await reclaim_space();
     else if (what < 9994)
       pass_time();
     else
@@ -137,6 +139,17 @@ class Million {
     co_await behind_.join();
     require_ok(co_await driver_.truncate(tables_[t]));
     models_[t].truncate();
+  }
+  // A full disk makes the engine rewrite files without their deleted, overwritten and expired data.
+  Task<void> reclaim_space() {
+    co_await behind_.join();
+    DiskReserve& reserve = driver_.node().local().reserve();
+    reserve.release();
+    world_.disk.set_capacity(world_.disk.used_bytes() + (300u << 10));  // less than it takes to hold the reserve again
+    co_await Executor::current()->sleep_until(world_.clock.now() + seconds(7));
+    world_.disk.set_capacity(uint64_t{1} << 40);
+    co_await driver_.node().local().look_for_space(driver_.node().env());
+    REQUIRE_FALSE(reserve.full());
   }
   // What is written is newer than anything that a grace has passed for since.
   void pass_time() {

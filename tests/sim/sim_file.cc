@@ -61,6 +61,13 @@ Result<uint64_t> SimFile::size_now() {
   return file().cache.size();
 }
 
+Result<uint64_t> SimFile::links_now() {
+  uint64_t links = 0;
+  for (const auto& [id, inode] : disk_.state().inodes)
+    for (const auto& [name, target] : inode.names) links += target == inode_ ? 1 : 0;
+  return links;
+}
+
 Result<bool> SimFile::in_place_now() {
   TRY(const Plan plan, begin(DiskOp::exists));
   TRY_STATUS(disk_.end(plan, path_));

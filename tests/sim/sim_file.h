@@ -15,6 +15,7 @@ class SimFile final : public File {
   Status sync_now() override;
   Result<uint64_t> size_now() override;
   Result<bool> in_place_now() override;
+  Result<uint64_t> links_now() override;
   Status truncate_now(uint64_t size) override;
   Status reserve_now(uint64_t size) override;
   void drop_cached_now() override;

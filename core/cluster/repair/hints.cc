@@ -9,6 +9,7 @@
 #include "core/cluster/repair/hint_format.h"
 #include "core/env/read_file.h"
 #include "core/env/run_on.h"
+#include "core/local/disk_reserve.h"
 
 namespace ringlet {
 namespace {
@@ -43,6 +44,9 @@ Task<Status> Hints::open() {
 }
 
 Status Hints::find_left() {
+  constexpr uint64_t kShareOfDisk = 16;
+  if (const auto space = env_.disk.space(); space && space->total_bytes > 0)
+    bytes_max_ = space->total_bytes / kShareOfDisk;
   TRY(const auto folders, env_.disk.list("hints"));
   for (const std::string& folder : folders) {
     const auto node = parse_uuid(std::string_view(folder).substr(0, folder.size() - 1));
@@ -92,7 +96,8 @@ Task<Status> Hints::keep_here(NodeId node, Bytes mutation, Until until) {
   const auto batch = batch_;
   const size_t bytes = mutation.size() + kHintCosts;
   batch->bytes += bytes;
-  if (mutation.empty() || bytes_ + batch->bytes > kHintBytesMax) {
+  const bool is_disk_full = reserve_ != nullptr && reserve_->full();
+  if (mutation.empty() || is_disk_full || bytes_ + batch->bytes > std::min(kHintBytesMax, bytes_max_)) {
     batch->bytes -= bytes;
     MUST(unwritten_bytes_ >= bytes);
     unwritten_bytes_ -= bytes;

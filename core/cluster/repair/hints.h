@@ -30,9 +30,12 @@ struct Hint {
   Mutation mutation;
 };
 
+class DiskReserve;
+
 class Hints {
  public:
-  explicit Hints(Env& env) : env_(env) {}
+  // With a `reserve`, no hint is stored while the disk is full.
+  explicit Hints(Env& env, const DiskReserve* reserve = nullptr) : env_(env), reserve_(reserve) {}
 
   Task<Status> open();  // finds what earlier runs have left
   Task<void> stop();    // REQUIRES: nobody calls keep() any more
@@ -75,6 +78,8 @@ class Hints {
   void lose_here(const NodeId& node);
 
   Env& env_;
+  const DiskReserve* reserve_;
+  uint64_t bytes_max_ = UINT64_MAX;  // a share of the disk; kHintBytesMax applies too
   std::map<NodeId, OfNode> nodes_;
   std::shared_ptr<Batch> batch_;  // null: nobody waits for the next sync
   std::atomic<uint64_t> bytes_{0}, forgotten_{0}, unwritten_bytes_{0};

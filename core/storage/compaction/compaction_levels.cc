@@ -140,6 +140,10 @@ CompactionJob merge_of(const PlanFiles& files, const CompactionOptions& options,
   CompactionJob job{.level = 1 + level_of(density, options, context.flush_bytes),
                     .parts = parts_of(density, options),
                     .reason = std::move(reason)};
+  // A closed time window is merged until it is one file, so its outputs cannot be cut.
+  if (options.strategy != CompactionStrategy::time_window)
+    while (density / job.parts > static_cast<double>(context.file_bytes_max) && job.parts <= kPartsMax / 2)
+      job.parts *= 2;
   Token first{INT64_MAX}, last{INT64_MIN};
   for (const PlanFile* file : files) {
     job.inputs.push_back(file->id);

@@ -46,6 +46,7 @@ struct PlanContext {
       kMergeFilesMax;  // over one token: a merge holds a block of each, and a block holds a row at least
   // Most input bytes of one merge. A larger group is cut to its smallest files that fit, or passed over if too few of them do.
   uint64_t merge_bytes_max = UINT64_MAX;
+  uint64_t file_bytes_max = UINT64_MAX;  // outputs are cut finely enough to stay below it, except in time windows
 };
 
 struct CompactionJob {

@@ -14,6 +14,7 @@
 #include "core/storage/compaction/compaction_input.h"
 #include "core/storage/compaction/compaction_levels.h"
 #include "core/storage/compaction/compaction_pause.h"
+#include "core/storage/memtable/memtable.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/stream/merge_stream.h"
@@ -48,9 +49,14 @@ class Merge {
       CO_TRY_STATUS(pause_.going_on());
       if (work_.reserve != nullptr && work_.reserve->full()) co_return fail(work_.reserve->refusal());
       CO_TRY(more, step());
+      if (bytes_written() > work_.output_bytes_max)
+        co_return fail(Errc::no_space,
+                       "the disk is full and has no room for the output of a compaction: free some space first");
       co_await pause_.wait(pace());
     }
     CO_TRY_STATUS(finish_output());
+    if (work_.only_measure && cost_seen_ > 0)
+      result_.kept_share = static_cast<double>(cost_kept_) / static_cast<double>(cost_seen_);
     kept_ = true;
     co_return std::move(result_);
   }
@@ -62,11 +68,24 @@ class Merge {
     result_.bytes_read = inputs.file_bytes;
     data_bytes_ = inputs.data_bytes;
     if (work_.progress != nullptr) work_.progress->bytes_total = data_bytes_;
+    if (work_.shadows != nullptr) TRY_STATUS(filter_shadowed(inputs.runs));
     // A single run, too, must have its deletions applied to its rows before any deletion is purged.
     if (inputs.runs.size() == 1)
       merged_ = apply_own_deletions(std::move(inputs.runs.front()), false);
     else
       merged_ = merge_streams(std::move(inputs.runs), false);
+    return {};
+  }
+
+  Status filter_shadowed(std::vector<std::unique_ptr<FragmentStream>>& runs) {
+    MUST(runs.size() == 1);
+    TRY(CompactionInputs witnesses,
+        open_inputs(disk_, work_.table->id, work_.shadows->files, everything_, work_.damaged));
+    for (const auto& memtable : work_.shadows->memtables)
+      if (auto stream = memtable->stream(everything_, Sequence{UINT64_MAX}))
+        witnesses.runs.push_back(std::move(stream));
+    runs.front() = without_shadowed(std::move(runs.front()), merge_streams(std::move(witnesses.runs), false),
+                                    work_.shadows->rule, cost_seen_);
     return {};
   }
 
@@ -183,14 +202,22 @@ class Merge {
   // Adds the partition itself to the output. Called with the first part of the partition that is kept.
   Status announce() {
     announced_ = true;
-    if (!writer_) TRY_STATUS(begin_output());
-    return writer_->add({.kind = Fragment::Kind::partition, .prefix = prefix_, .deletion = deletion_});
+    if (!writer_ && !work_.only_measure) TRY_STATUS(begin_output());
+    return add({.kind = Fragment::Kind::partition, .prefix = prefix_, .deletion = deletion_});
   }
 
   Status write(const Fragment& fragment) {
     if (!announced_) TRY_STATUS(announce());
-    return writer_->add(fragment);
+    return add(fragment);
   }
+
+  Status add(const Fragment& fragment) {
+    if (!work_.only_measure) return writer_->add(fragment);
+    cost_kept_ += fragment_cost(fragment);
+    return {};
+  }
+
+  uint64_t bytes_written() const { return result_.bytes_written + (writer_ ? writer_->bytes() : 0); }
 
   Status begin_output() {
     MUST(next_id_ < work_.output_ids.size());
@@ -214,7 +241,7 @@ class Merge {
   Instant pace() {
     const double compressed =
         data_bytes_ == 0 ? 1.0 : static_cast<double>(result_.bytes_read) / static_cast<double>(data_bytes_);
-    const uint64_t written = result_.bytes_written + (writer_ ? writer_->bytes() : 0);
+    const uint64_t written = bytes_written();
     const auto moved = static_cast<uint64_t>(static_cast<double>(data_done_) * compressed) + written;
     if (work_.progress != nullptr) {
       work_.progress->bytes_done = std::min(data_done_, data_bytes_);
@@ -238,6 +265,7 @@ class Merge {
   Deletion deletion_;
   bool announced_ = false;
   uint64_t data_bytes_ = 0, data_done_ = 0, charged_ = 0;
+  uint64_t cost_seen_ = 0, cost_kept_ = 0;  // fragment_cost() before the filter, and of what would be written
   CompactionResult result_;
   bool kept_ = false;
 };

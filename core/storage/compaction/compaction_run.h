@@ -19,6 +19,7 @@
 #include "core/env/task.h"
 #include "core/storage/compaction/compaction_budget.h"
 #include "core/storage/compaction/compaction_pause.h"
+#include "core/storage/compaction/shadow_filter.h"
 #include "core/storage/compaction/storage_task.h"
 #include "core/storage/sstable/sstable.h"
 
@@ -34,6 +35,15 @@ struct Elsewhere {
 struct CompactionProgress {
   std::atomic<uint64_t> bytes_total = 0, bytes_done = 0;  // of data, before compression
   std::atomic<uint64_t> bytes_written = 0;                // on flash
+};
+
+class Memtable;
+
+// Newer data that a rewrite of one file is filtered against (shadow_filter.h).
+struct Shadows {
+  std::vector<FileId> files;
+  std::vector<std::shared_ptr<const Memtable>> memtables;  // frozen ones
+  ShadowRule rule;
 };
 
 struct SalvageReport;  // sstable_salvage.h
@@ -59,6 +69,10 @@ struct CompactionWork {
   const std::atomic<bool>* cancelled = nullptr;
   MergeThreads threads = {};
   const DiskReserve* reserve = nullptr;  // the merge ends where the disk is full: what is kept back is not for it
+  uint64_t output_bytes_max =
+      UINT64_MAX;                    // the merge fails with Errc::no_space before its outputs grow far beyond this
+  const Shadows* shadows = nullptr;  // only with a single input
+  bool only_measure = false;         // with `shadows`: nothing is written, and the result has only kept_share
   CompactionProgress* progress = nullptr;
   std::vector<FileId>* damaged = nullptr;  // gets the input that could not be read, where the merge fails for that
 };
@@ -70,6 +84,7 @@ struct CompactionOutput {
 struct CompactionResult {
   std::vector<CompactionOutput> outputs;       // empty: nothing was left
   uint64_t bytes_read = 0, bytes_written = 0;  // on flash
+  double kept_share = 1;                       // of the input's uncompressed data
 };
 
 Task<Result<CompactionResult>> run_compaction(Disk& disk, const Clock& clock, CompactionWork work);

@@ -21,6 +21,21 @@ bool& wanted_flag(TableStore& store, Lane lane) {
   return lane == Lane::small ? store.compaction.small_wanted : store.compaction.wanted;
 }
 
+bool admits(const TableStore& store, Lane lane) {
+  return lane == Lane::small ? store.admits_small_compactions() : store.admits_jobs();
+}
+
+bool writes(const CompactionJob& job) { return job.kind != CompactionJob::Kind::drop; }
+
+// The most input that a background job may have, because its output may be as large. The rest of the free space stays for flushes, the
+// log and the other lane. A full disk allows only tiny merges, which keep the files of flushed deletions few.
+uint64_t input_bytes_within(uint64_t free_bytes, uint64_t memtable_bytes, Lane lane, bool is_full) {
+  constexpr uint64_t kBytesOnFullDisk = 256u << 10;
+  if (is_full) return std::min(free_bytes / 8, kBytesOnFullDisk);
+  const uint64_t bytes = free_bytes - std::min(free_bytes / 3, 4 * memtable_bytes);
+  return lane == Lane::small ? bytes / 2 : bytes;
+}
+
 bool is_due(const TableStore& store) { return store.compaction.wanted && store.admits_jobs(); }
 bool is_small_due(const TableStore& store) { return store.compaction.small_wanted && store.admits_small_compactions(); }
 
@@ -81,8 +96,7 @@ Task<void> Compactor::serve(StoreRef store, Lane lane) {
   const size_t damaged_before = store->damaged.size();
   co_await take_turn(lane);
   Result<bool> compacted = false;
-  if (!shard_.stopping && (lane == Lane::small ? store->admits_small_compactions() : store->admits_jobs()))
-    compacted = co_await compact_once(store, lane);
+  if (!shard_.stopping && admits(*store, lane)) compacted = co_await compact_once(store, lane);
   co_await end_turn(lane);
   MUST(store->compaction.loops > 0);
   --store->compaction.loops;
@@ -99,37 +113,54 @@ Task<void> Compactor::serve(StoreRef store, Lane lane) {
 
 Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
-  const PlanContext context = plan_context(shard_, *store);
-  const std::optional<CompactionJob> job = plan_next(*store, options, context, lane);
+  PlanContext context = plan_context(shard_, *store);
+  std::optional<CompactionJob> job = plan_next(*store, options, context, lane, UINT64_MAX);
+  if (lane == Lane::any) store->compaction.lacks_space = false;
+  if (job && writes(*job)) {  // the disk is measured only now, because most plans find nothing to do
+    const uint64_t limit = co_await input_bytes_max(lane);
+    if (shard_.stopping || !admits(*store, lane)) {
+      wanted_flag(*store, lane) = true;
+      co_return false;
+    }
+    context = plan_context(shard_, *store);
+    job = plan_next(*store, options, context, lane, limit);
+    if (lane == Lane::any) store->compaction.lacks_space = !job;
+    if (!job) co_return false;
+  }
   if (!job) {
     if (lane == Lane::small || is_change_log(store->table->id)) co_return false;
     co_return co_await compact_for_reads(store, options, context);
   }
+  if (shard_.budget->allowance().bounded && is_piled_up(cost_of(*job))) ++shard_.counts.compactions_pressed;
   JobOptions how;
   if (job->kind == CompactionJob::Kind::purge) how.kind = "tombstone compaction";
   CO_TRY_STATUS(co_await run(store, *job, context, std::move(how)));
   co_return true;
 }
 
+Task<uint64_t> Compactor::input_bytes_max(Lane lane) {
+  const DiskSpace space = co_await shard_.measure_disk();
+  const uint64_t memtable_bytes = uint64_t{shard_.options.memtable_bytes} * shard_.shard_count;
+  co_return input_bytes_within(space.free_bytes, memtable_bytes, lane, shard_.is_disk_full());
+}
+
 // The most urgent job that the lane, the daily flash budget and the disk allow now.
 std::optional<CompactionJob> Compactor::plan_next(TableStore& store, const CompactionOptions& options,
-                                                  PlanContext context, Lane lane) {
-  if (lane == Lane::small) context.merge_bytes_max = small_bytes_max();
+                                                  PlanContext context, Lane lane, uint64_t bytes_max) {
+  context.merge_bytes_max = lane == Lane::small ? std::min(bytes_max, small_bytes_max()) : bytes_max;
   std::vector<PlanFile> files = plan_files(shard_, store);
   for (PlanFile& file : files) file.busy |= store.lock.is_in_major_compaction(file.id);
   std::vector<CompactionJob> jobs = is_change_log(store.table->id)
                                         ? plan_for_change_log(store, files, shard_.shard_count, context.now)
                                         : plan_compaction(files, options, context);
-  const auto writes = [](const CompactionJob& job) { return job.kind != CompactionJob::Kind::drop; };
   const FlashAllowance allowance = shard_.budget->allowance();
   const auto is_over_budget = [&](const CompactionJob& job) {
     return writes(job) && !may_begin(cost_of(job), allowance);
   };
   store.compaction.over_budget = std::erase_if(jobs, is_over_budget) > 0;
-  if (shard_.is_disk_full()) std::erase_if(jobs, writes);
+  std::erase_if(jobs, [bytes_max](const CompactionJob& job) { return writes(job) && job.bytes > bytes_max; });
   if (lane == Lane::small) std::erase_if(jobs, [this](const auto& job) { return job.bytes > small_bytes_max(); });
   if (jobs.empty()) return std::nullopt;
-  if (allowance.bounded && is_piled_up(cost_of(jobs.front()))) ++shard_.counts.compactions_pressed;
   return std::move(jobs.front());
 }
 
@@ -145,12 +176,18 @@ Task<Result<bool>> Compactor::compact_for_reads(StoreRef store, const Compaction
   credits.plan_at = credits.looks + std::clamp(missing, kLooksBetweenPlans, UINT64_MAX - credits.looks);
   if (!plan.job || store->compaction.over_budget || store->lock.has_jobs() || shard_.is_disk_full()) co_return false;
   if (!may_spare(cost_of(*plan.job), shard_.budget->allowance())) co_return false;
+  if (plan.job->bytes > co_await input_bytes_max(Lane::any)) co_return false;
+  // The table may have changed while the disk was measured.
+  if (!store->admits_jobs() || store->lock.has_jobs() ||
+      !std::ranges::all_of(plan.job->inputs, [&](FileId id) { return store->has_file(id); }))
+    co_return false;
   credits.spend(plan.job->bytes);
   const uint64_t left = credits.looks;
   JobOptions how;
   how.kind = "compaction for reads";
   how.bytes_written = &shard_.counts.merged_for_reads_bytes;
-  const Status merged = co_await run(store, *plan.job, context, std::move(how));
+  const PlanContext current = plan_context(shard_, *store);
+  const Status merged = co_await run(store, *plan.job, current, std::move(how));
   // Reads during the job still saw the files that it has now replaced, so they must not pay for another one.
   credits.looks = std::min(credits.looks, left);
   CO_TRY_STATUS(merged);

@@ -6,6 +6,7 @@
 //
 // Always holds
 //   - a job claims its inputs, so no file is in two jobs
+//   - a background job starts only if its inputs would fit into the free space, and on a full disk no job writes beyond workspace_bytes()
 //   - inputs are unlinked only after the manifest has committed the outputs
 #pragma once
 
@@ -26,6 +27,8 @@ struct JobOptions {
   std::optional<std::vector<TokenSpan>> keep;  // these three: see CompactionWork
   std::optional<Timestamp> timestamps_most;
   SalvageReport* salvage = nullptr;
+  const Shadows* shadows = nullptr;  // the job filters its only input against these
+  double* only_measure = nullptr;    // with `shadows`: the job changes nothing, and stores the share that it would keep
   uint64_t* bytes_written = nullptr;    // the job adds the size of its outputs
   std::set<FileId>* outputs = nullptr;  // the job inserts its outputs before they become visible
 };
@@ -51,8 +54,9 @@ class Compactor {
   Task<void> end_turn(Lane lane);
   Task<void> serve(StoreRef store, Lane lane);
   Task<Result<bool>> compact_once(StoreRef store, Lane lane);  // false: nothing was due
+  Task<uint64_t> input_bytes_max(Lane lane);
   std::optional<CompactionJob> plan_next(TableStore& store, const CompactionOptions& options, PlanContext context,
-                                         Lane lane);
+                                         Lane lane, uint64_t bytes_max);
   Task<Result<bool>> compact_for_reads(StoreRef store, const CompactionOptions& options, const PlanContext& context);
   Task<Status> compact_all(TableLock& lock);
   uint64_t small_bytes_max() const { return uint64_t{4} * shard_.options.memtable_bytes; }  // a few flushes

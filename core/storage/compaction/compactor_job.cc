@@ -3,6 +3,7 @@
 
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
+#include "core/local/disk_plan.h"
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/engine.h"
 #include "core/storage/sstable/sstable_salvage.h"
@@ -15,11 +16,17 @@ Task<Status> Compactor::run(StoreRef store, const CompactionJob& job, const Plan
   if (job.kind == CompactionJob::Kind::drop) co_return co_await commit(store, job.inputs, {});
   CO_TRY_STATUS(co_await files_.remove_uncommitted());
   CO_TRY(CompactionWork work, co_await prepare_work(*store, job, context));
+  if (options.shadows != nullptr || shard_.is_disk_full()) {
+    work.reserve = nullptr;  // the job works in the released reserve
+    work.output_bytes_max = workspace_bytes((co_await shard_.measure_disk()).free_bytes);
+  }
   Env& env = shard_.env;
   std::vector<FileId> damaged;
   work.keep = std::move(options.keep);
   work.salvage = options.salvage;
   work.timestamps_most = options.timestamps_most;
+  work.shadows = options.shadows;
+  work.only_measure = options.only_measure != nullptr;
   work.progress = &running.progress;
   work.damaged = &damaged;
   work.threads = {&env.merges, options.waited_for ? &env.asked : &env.background, options.waited_for};
@@ -47,6 +54,10 @@ Task<Status> Compactor::run(StoreRef store, const CompactionJob& job, const Plan
   }
   if (!opened) co_return fail(opened.error());
   shard_.counts.compaction_read_bytes += ran->bytes_read;
+  if (options.only_measure != nullptr) {
+    *options.only_measure = ran->kept_share;
+    co_return Status{};
+  }
   store->counts.bytes_compacted_in += ran->bytes_read;
   store->counts.bytes_compacted += written;
   if (options.bytes_written != nullptr) *options.bytes_written += written;

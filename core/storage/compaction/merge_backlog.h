@@ -11,7 +11,7 @@
 // Nobody is held for what merges cannot mend. Writes go on, and the memory of reads is bounded by their own turns
 // (read_turns.h), while
 //   - compaction is off, for the table or the node: nothing is due, the backlog is 0
-//   - the disk is full (no merge runs), a merge of the table failed (a damaged file; tried again each minute, and by every flush)
+//   - the disk is full or has no room for the merge, a merge of the table failed (a damaged file; tried again each minute, and by every flush)
 //   - the day's flash has no bytes for a merge that is due: that budget has its own bound, kFilesPiledUp on a level
 //   - somebody has the table's files to himself: a major compaction, scrub, a split, a restore; TRUNCATE and DROP
 //   - the table was started, or restored, with many files: that backlog is not its writers' doing, only what they add counts

@@ -57,6 +57,7 @@ PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   plan.memtable_min_timestamp = store.active->min_timestamp();
   for (const auto& memtable : store.frozen)
     plan.memtable_min_timestamp = std::min(plan.memtable_min_timestamp, memtable->min_timestamp());
+  plan.file_bytes_max = shard.options.file_bytes_max;
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(shard, store);
   std::vector<uint64_t> block_bytes;

@@ -18,7 +18,8 @@ struct TokenSpan {  // both ends are in it
 struct StorageTask {
   Uuid id;  // a timeuuid
   TableId table;
-  // Cassandra's words: compaction, tombstone compaction, cleanup, scrub, verify, upgrade sstables; and "compaction for reads".
+  // Cassandra's words: compaction, tombstone compaction, cleanup, scrub, verify, upgrade sstables, garbage collection;
+  // and "compaction for reads".
   const char* kind = "";
   size_t sstables = 0;  // input files
   Instant began;

@@ -65,8 +65,8 @@ void WriteThrottle::count(const MergeBacklog& backlog, int sign) {
 bool WriteThrottle::must_wait(const TableId& table) const {
   const StoreRef store = shard_.find(table);
   if (!store || !store->compaction.backlog.behind()) return false;
-  return store->admits_jobs() && !store->compaction.over_budget && !store->compaction.error && !shard_.is_disk_full() &&
-         !shard_.stopping;
+  return store->admits_jobs() && !store->compaction.over_budget && !store->compaction.lacks_space &&
+         !store->compaction.error && !shard_.is_disk_full() && !shard_.stopping;
 }
 
 Task<Status> WriteThrottle::delay(const Mutation& mutation, const RequestContext& context, bool promised) {

@@ -80,6 +80,10 @@ Task<Result<std::optional<SegmentId>>> NodeCommitLog::replay(Replay replay, LogR
   CO_TRY(const std::optional<LogList> list, co_await stored_log_list(local_));
   LogReplayWork work{env_.disk, leader_.files(), list, std::move(replay), room.wanted, {}, report};
   work.make_room = [this, &room]() { return room.make(*this); };
+  if (room.make) {
+    work.local = &local_;
+    work.unlink_below = [this](SegmentId end) { return leader_.unlink_replayed(end); };
+  }
   CO_TRY(const LogReplayed found, co_await replay_log(work));
   leader_.continue_after(found.end);
   leader_.files().note_synced(found.end.segment, found.end.offset);  // replay has synced it

@@ -123,7 +123,7 @@ class CommitLog {
   virtual LogPosition end() const = 0;
   virtual Task<Status> sync() = 0;  // everything appended so far is on the medium
   // Looks whether the segments that count are still where they belong. Where somebody has deleted some under the node, what comes is
-  // written to new ones, and flushes are asked for of what those held.
+  // written to new ones, and flushes are asked for of what those held. On a full disk it also unlinks released segments.
   virtual Task<Status> look_after_files() = 0;
   virtual Task<Status> stop() = 0;  // syncs, then accepts nothing more; to be awaited before the log goes
   struct Counts {

@@ -68,6 +68,28 @@ void LogFiles::free_unused(std::optional<SegmentId> but) {
   }
 }
 
+void LogFiles::free_unused_below(SegmentId end) {
+  for (auto at = live_.begin(); at != live_.end() && at->first < end;) {
+    if (needed(at->first, at->second)) {
+      ++at;
+      continue;
+    }
+    free(at->first, at->second);
+    at = live_.erase(at);
+  }
+}
+
+void LogFiles::keep_spares(size_t most) {
+  while (spare_.size() > most) unlink_.push_back(spare_.extract(spare_.begin()).value());
+}
+
+void LogFiles::resize(SegmentId id, uint64_t bytes) {
+  const auto at = live_.find(id);
+  MUST(at != live_.end());
+  live_bytes_ = live_bytes_ - at->second.bytes + bytes;
+  at->second.bytes = bytes;
+}
+
 void LogFiles::free(SegmentId id, const Live& live) {
   live_bytes_ -= live.bytes;
   const bool odd = live.abandoned || live.bytes != segment_bytes_;

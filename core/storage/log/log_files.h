@@ -30,7 +30,12 @@ class LogFiles {
   // Segment `kept` holds the end of a batch that began in segment `until`: `kept` stays as long as `until` is there.
   void outlive(SegmentId kept, SegmentId until);
   void free_unused(std::optional<SegmentId> but);  // all that nobody needs, except the one being written
-  LogSegmentOrder order(uint64_t bytes);           // for the maker: what is free goes with it
+  void free_unused_below(SegmentId end);           // during replay: later segments have not been counted yet
+  void keep_spares(size_t most);                   // the other spare files are unlinked with the next order
+  bool has_spare() const { return !spare_.empty(); }
+  bool has_files_to_unlink() const { return !unlink_.empty(); }
+  void resize(SegmentId id, uint64_t bytes);
+  LogSegmentOrder order(uint64_t bytes);  // for the maker: what is free goes with it
   // Says how the last order() ended. After a failure the files that it should unlink or use again may or may not exist: the next order
   // unlinks them.
   void order_ended(bool well);

@@ -36,7 +36,11 @@ uint64_t page_bytes(uint64_t offset, uint64_t bytes) {
 }  // namespace
 
 LogLeader::LogLeader(Env& env, LocalStore& local, const LogOptions& options)
-    : env_(env), options_(options), files_(options.segment_bytes, options.bytes_max), maker_(env, local) {}
+    : env_(env),
+      reserve_(local.reserve()),
+      options_(options),
+      files_(options.segment_bytes, options.bytes_max),
+      maker_(env, local) {}
 
 LogLeader::~LogLeader() { count_release(); }
 
@@ -242,8 +246,10 @@ Task<Status> LogLeader::wait_for_flushes() {
 }
 
 Task<Result<LogSegmentFile>> LogLeader::obtain(uint64_t needed) {
-  const uint64_t bytes = std::max(options_.segment_bytes, needed);
   const uint64_t enough = std::max(std::min(options_.segment_bytes, kSmallSegmentBytes), needed);
+  // On a full disk the released reserve is for flushes and compactions, so a new file is small.
+  const bool is_small = reserve_.full() && !files_.has_spare() && !maker_.started();
+  const uint64_t bytes = is_small ? enough : std::max(options_.segment_bytes, needed);
   const bool ordinary = bytes == options_.segment_bytes;
   if (maker_.started()) {
     Result<LogSegmentFile> ahead = co_await finish_making();  // an error may be old: what it met may be over
@@ -294,7 +300,7 @@ void LogLeader::answer(LogRequestList& batch, const Status& status) {
     request.executor->post(request.waiter);
   }
   if (periodic() && tail_.waiting_bytes() > kLogBatchBytesMax / 4) begin_background_sync();
-  if (tail_.open() && tail_.past_half() && !maker_.started() && !stopped_) {
+  if (tail_.open() && tail_.past_half() && !maker_.started() && !stopped_ && !reserve_.full()) {
     files_.free_unused(tail_.segment());
     maker_.start(order(options_.segment_bytes));
   }
@@ -349,7 +355,34 @@ Task<void> LogLeader::look_after_files() {
     co_await set_aside_made();
     if (!stopped_) maker_.start(order(options_.segment_bytes));  // stores the list without them, too
   }
+  if (reserve_.full()) co_await give_space_back();
   publish();
+}
+
+// One spare segment stays, so that deletions can be logged even if other programs take all the free space.
+Task<void> LogLeader::give_space_back() {
+  co_await set_aside_made();
+  count_release();
+  files_.free_unused(tail_.segment());
+  files_.keep_spares(1);
+  files_.note_synced(tail_.segment(), tail_.synced());
+  co_await unlink_released();
+}
+
+Task<void> LogLeader::unlink_replayed(SegmentId end) {
+  count_release();
+  files_.free_unused_below(end);
+  files_.keep_spares(0);
+  co_await unlink_released();
+}
+
+// After a failure the next order unlinks the files.
+Task<void> LogLeader::unlink_released() {
+  if (!files_.has_files_to_unlink()) co_return;
+  const Status unlinked = co_await maker_.unlink_only(files_.order(0));
+  files_.order_ended(unlinked.has_value());
+  counters.segments.store(files_.count(), std::memory_order_relaxed);
+  counters.live_bytes.store(files_.live_bytes(), std::memory_order_relaxed);
 }
 
 // Those that are not known to be lost.

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 
+#include "core/local/disk_reserve.h"
 #include "core/storage/log/log_files.h"
 #include "core/storage/log/log_group.h"
 #include "core/storage/log/log_queue.h"
@@ -33,6 +34,7 @@ class LogLeader {
   // For replay, before the first serve().
   LogFiles& files() { return files_; }
   void continue_after(LogPosition end);
+  Task<void> unlink_replayed(SegmentId end);  // the released segments below `end`
 
   Task<void> serve(LogRequestList& waiting);  // answers all of them, in order
   void push_release(LogRelease* release);     // any thread; counted when the next batch begins
@@ -71,6 +73,8 @@ class LogLeader {
   Task<std::vector<SegmentId>> gone();
   Task<void> leave_behind(const std::vector<SegmentId>& gone);
   Task<void> set_aside_made();
+  Task<void> give_space_back();
+  Task<void> unlink_released();
   void note(const Status& stored);
   bool periodic() const { return options_.mode == LogMode::periodic; }
   bool past_hard_bound() const { return files_.live_bytes() > options_.bytes_max * 2; }
@@ -78,6 +82,7 @@ class LogLeader {
   void publish();
 
   Env& env_;
+  const DiskReserve& reserve_;
   const LogOptions options_;
   LogFiles files_;
   LogTail tail_;

@@ -21,6 +21,7 @@ struct Segment {
   bool abandoned = false;
   bool made = false;            // the part of its header that it was made with is intact
   uint64_t synced_through = 0;  // as its records tell
+  bool trimmed = false;         // by this replay: it is shorter than the list said at the start
 };
 
 class Replayer {
@@ -34,16 +35,76 @@ class Replayer {
     for (const Segment& segment : segments_) {
       files_.add(segment.id, segment.bytes, keeper_of(segment));
       if (segment.abandoned) files_.give_up(segment.id);
+      if (const auto listed = listing_of(segment.id)) files_.note_synced(segment.id, listed->synced_through);
       note_oldest(segment);
     }
     for (Segment& segment : segments_) {
       if (!segment.abandoned) CO_TRY_STATUS(co_await replay_segment(segment));
+      if (is_disk_full()) CO_TRY_STATUS(co_await give_back(segment));
     }
     CO_TRY_STATUS(settle_last());
     co_return found_;
   }
 
  private:
+  bool is_disk_full() const { return work_.local != nullptr && work_.local->reserve().full(); }
+
+  // Flushes what was replayed through `replayed`, and unlinks the segments that this releases. The last segment with records stays.
+  Task<Status> give_back(Segment& replayed) {
+    const auto follows = [&](const Segment& other) {
+      return other.id > replayed.id && other.header && !other.abandoned;
+    };
+    if (std::ranges::none_of(segments_, follows)) co_return Status{};
+    CO_TRY_STATUS(co_await make_room());
+    for (Segment& segment : segments_)
+      if (segment.id <= replayed.id) segment.file.reset();  // an open file keeps its space
+    co_await work_.unlink_below(SegmentId{replayed.id.raw + 1});
+    co_return Status{};
+  }
+
+  Task<Status> make_room() {
+    if (is_disk_full() && !std::exchange(trimmed_, true)) co_await trim_unused_ends();
+    co_return co_await work_.make_room();
+  }
+
+  // The length of the segment's records, or nullopt if the rest of the file must stay as evidence of damage.
+  static std::optional<uint64_t> used_bytes(const Segment& segment, uint64_t synced_through) {
+    if (segment.end) return segment.end;
+    Bytes bytes(segment.bytes, '\0');
+    if (segment.file->read_now(0, bytes).value_or(0) != bytes.size()) return {};
+    LogScan::Part part;
+    part.synced_through = synced_through;
+    const auto ignore = [](const log_format::FoundRecord&, uint64_t) { return Status{}; };
+    const LogScan scan = scan_log_segment(bytes, segment.id, {}, ignore, part);
+    if (!scan.status || !scan.holes.empty() || (!segment.header && !segment.made)) return {};
+    // A torn tail may be the start of a longer record. It stays, and so does the report of it.
+    return std::max(scan.end + scan.torn_bytes, synced_through);
+  }
+
+  // Cuts the preallocated space off the segments, which are never written again. That is the room for the first flushes. The list is
+  // stored first, because a file that is shorter than listed counts as damaged. A failure only leaves the space taken.
+  Task<void> trim_unused_ends() {
+    constexpr uint64_t kBlockBytes = 4096;
+    std::vector<std::pair<Segment*, uint64_t>> cuts;
+    LogList list = files_.needed();
+    for (Segment& segment : segments_) {
+      const auto listed = listing_of(segment.id);
+      if (!segment.file || segment.abandoned || !listed || segment.bytes < listed->bytes) continue;
+      const auto used = used_bytes(segment, listed->synced_through);
+      const uint64_t bytes = used ? (*used / kBlockBytes + 2) * kBlockBytes : segment.bytes;
+      if (bytes > segment.bytes / 8 * 7) continue;
+      list[segment.id].bytes = bytes;
+      cuts.emplace_back(&segment, bytes);
+    }
+    if (cuts.empty() || !co_await store_log_list(*work_.local, std::move(list))) co_return;
+    for (const auto& [segment, bytes] : cuts) {
+      segment->trimmed = true;
+      segment->bytes = bytes;
+      files_.resize(segment->id, bytes);
+      if (segment->file->truncate_now(bytes)) (void)segment->file->sync_now();
+    }
+  }
+
   Status find_segments() {
     // Until this sync a power cut could undo names that the folder shows, and bring back a released segment.
     TRY_STATUS(work_.disk.sync_directory(std::string(kLogFolder)));
@@ -95,7 +156,7 @@ class Replayer {
   void report_short(const Segment& segment) {
     uint64_t expected = segment.end.value_or(0);
     if (const auto listed = listing_of(segment.id); listed && !segment.end) expected = listed->bytes;
-    if (segment.bytes >= expected) return;
+    if (segment.bytes >= expected || segment.trimmed) return;
     report_.holes.push_back(segment.path + " is truncated: " + std::to_string(segment.bytes) + " of its " +
                             std::to_string(expected) + " bytes remain; records in the rest are lost on this node");
   }
@@ -154,7 +215,7 @@ class Replayer {
       records += scan.records;
       holes += scan.holes.size();
       part.from = scan.end;
-      if (scan.paused) CO_TRY_STATUS(co_await work_.make_room());
+      if (scan.paused) CO_TRY_STATUS(co_await make_room());
     } while (scan.paused);
     if (!segment.header && records == 0 && holes == 0) {  // made, and never begun
       if (listed && !segment.made && segment.bytes == listed->bytes)
@@ -208,6 +269,7 @@ class Replayer {
   // once more proves anything. So the last batch is written again, and synced.
   Status settle_last() {
     if (last_ == nullptr) return {};
+    MUST(last_->file != nullptr);
     const auto listed = listing_of(last_->id);
     const uint64_t synced = std::max(last_->synced_through, listed ? listed->synced_through : 0);
     const uint64_t end = found_.end.offset, from = std::min(synced, end);
@@ -222,6 +284,7 @@ class Replayer {
   LogReplayReport& report_;
   std::vector<Segment> segments_;
   Segment* last_ = nullptr;
+  bool trimmed_ = false;
   Bytes bytes_;
   LogReplayed found_;
 };

@@ -55,6 +55,9 @@ struct LogReplayWork {
   std::function<bool()> wants_room;  // may be empty; then so is
   std::function<Task<Status>()> make_room;
   LogReplayReport& report;
+  // With these, a replay on a full disk shrinks the log as it goes, so that a log may be larger than the free space.
+  LocalStore* local = nullptr;
+  std::function<Task<void>(SegmentId)> unlink_below = {};
 };
 // Hands every record that counts to `replay`, and tells `files` what is there and what of it is needed. `work` outlives it.
 Task<Result<LogReplayed>> replay_log(LogReplayWork& work);

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/planted.h"
+#include "core/env/run_on.h"
 #include "core/storage/log/commit_log_format.h"
 
 namespace ringlet {
@@ -60,6 +61,16 @@ Task<Result<LogSegmentFile>> LogSegmentMaker::made(LogSegmentOrder& order) {
   order.needed[id] = {segment.bytes, 0};
   CO_TRY_STATUS(co_await store_log_list(local_, std::move(order.needed)));
   co_return segment;
+}
+
+Task<Status> LogSegmentMaker::unlink_only(LogSegmentOrder order) {
+  MUST(!started() && !order.recycle);
+  CO_TRY_STATUS(co_await store_log_list(local_, std::move(order.needed)));
+  const auto remove = [&]() -> Status {
+    TRY_STATUS(unlink(order.unlink));
+    return env_.disk.sync_directory(std::string(kLogFolder));
+  };
+  co_return co_await run_on(env_.local, remove);
 }
 
 // Somebody may have deleted it under the node.

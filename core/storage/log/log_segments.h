@@ -45,6 +45,8 @@ class LogSegmentMaker {
   bool started() const { return errand_.started(); }
   void start(LogSegmentOrder order);      // goes on beside the caller, on the local executor
   Task<Result<LogSegmentFile>> finish();  // waits for what was started
+  // Stores the order's list and unlinks its files, and makes no segment. REQUIRES: !started()
+  Task<Status> unlink_only(LogSegmentOrder order);
 
  private:
   Task<void> make(LogSegmentOrder order);

@@ -100,7 +100,7 @@ def full_disk_advice():
         until("writes are rejected", lambda: cql(one, f"INSERT INTO k.t (id, v) VALUES (0, '{'v' * 100_000}');").code == 1)
         for flags in ([], ["--max-errors", ROWS]):
             stopped = ringlet("import", "k.t", file, "--host", one.address, *flags)
-            refused(stopped, "is full", "other programs' files", "DELETE frees no space", "run the same command again")
+            refused(stopped, "is full", "other programs' files", "DELETE rows", "run the same command again")
             assert "--max-errors" not in stopped.err, stopped
         needed, = re.findall(r"until (\d+ MiB are free)", stopped.err)
         full = findings(one)["disk_full"]
