@@ -22,6 +22,7 @@ ringlet_folder(core/base)
 ringlet_folder(core/compression LINKS core/base thirdparty::snappy thirdparty::zlib thirdparty::zstd)
 ringlet_folder(core/env     LINKS core/base)
 ringlet_folder(core/os      LINKS core/base core/env)
+ringlet_folder(core/store   LINKS core/base core/env)
 ringlet_folder(core/data    LINKS core/base)
 embed_tzdata(ringlet_core_data)
 ringlet_folder(core/cql     LINKS core/base core/data thirdparty::mbedtls)
@@ -45,11 +46,13 @@ ringlet_folder(core/membership LINKS core/base core/env core/data core/local cor
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/cluster core/query core/uplink core/recovery core/backup core/membership)
-ringlet_folder(core/dataset LINKS core/base core/env core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
+ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
+                                        core/cluster core/backup core/node thirdparty::sodium)
+ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
 ringlet_folder(core/rollup LINKS core/base core/env core/data core/query core/node)
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/query core/uplink
                                  core/recovery core/backup core/membership core/node)
-ringlet_folder(core/services LINKS core/base core/env core/uplink core/node core/dataset core/rollup core/health)
+ringlet_folder(core/services LINKS core/base core/env core/store core/remote_backup core/uplink core/node core/dataset core/rollup core/health)
 ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
 ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
                                thirdparty::lz4)
@@ -60,10 +63,12 @@ ringlet_folder(net/transport LINKS core/base core/env net/loop thirdparty::mbedt
 target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt)
 ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/transport)
 ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client    LINKS core/base core/env core/os core/data core/uplink net/cql net/loop net/transport)
+ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/data core/access core/uplink net/cql net/loop net/transport
+                                   thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
-                               core/storage core/recovery core/membership core/node core/dataset core/rollup core/health net/loop net/transport net/http)
+                               core/storage core/recovery core/membership core/node core/dataset core/rollup core/health
+                               core/store core/remote_backup net/loop net/transport net/http)
 
 embed_web(ringlet_net_admin)
 
@@ -112,6 +117,7 @@ ringlet_unoptimised_cases(unit_tests cql_tests)  # sim_tests runs for longer tha
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/peer tests/sim FUZZ)
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
+target_link_libraries(http_client_fuzz PRIVATE ringlet_net_client)
 target_link_libraries(csv_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
 

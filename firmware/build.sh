@@ -85,6 +85,8 @@ make_root() {
   cp "$work/debian/bin/busybox" "$tree/bin/"
   cp "$work/debian/sbin/e2fsck.static" "$tree/sbin/e2fsck"
   cp build/aarch64/ringlet "$tree/bin/"
+  mkdir -p "$tree/etc/ssl/certs"
+  ca_bundle arm64 >"$tree/etc/ssl/certs/ca-certificates.crt"
   say "$board" >"$tree/etc/board"
   say "$version" >"$tree/etc/version"
   say "$SOURCE_DATE_EPOCH" >"$tree/etc/built"

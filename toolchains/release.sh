@@ -53,7 +53,7 @@ pack() {
   tar -C "$dist" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --format=ustar -c "$name" |
     gzip -9n >"$dist/$name.tar.gz"
   toolchains/release/deb.sh "$dist/$name" "$1" "$version" "$dist/ringlet_${version}_$1.deb"
-  python3 toolchains/release/oci_image.py "$dist/$name/ringlet" "$1" "$version" "$SOURCE_DATE_EPOCH" "$dist/$name.oci.tar"
+  python3 toolchains/release/oci_image.py "$dist/$name/ringlet" <(ca_bundle "$1") "$1" "$version" "$SOURCE_DATE_EPOCH" "$dist/$name.oci.tar"
   rm -r "${dist:?}/$name"
 }
 

@@ -1,11 +1,13 @@
-// ringlet backup: incremental backups: are they made, what is there, switch them, flush into them, clear them.
+// ringlet backup: schedules and backups at a destination, and the incremental backups on the node's own disk.
 #include <cstdio>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/remote_backup.h"
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
+#include "cli/sizes.h"
 #include "cli/words/usage.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
@@ -15,7 +17,9 @@ namespace {
 
 struct BackupWork {
   AdminOptions admin;
-  std::string action, before;
+  StoreOptions store;
+  std::string action, before, name, destination, every;
+  uint64_t keep = 7;
 };
 
 // What a run is, in a word or two, and what there is to say of it; "": nothing.
@@ -83,29 +87,96 @@ void print_cleared(const Json& json) {
   std::printf("cleared %s of backups\n", counted(json.at("cleared_runs").get<uint64_t>(), "run").c_str());
 }
 
+bool names_backup(const std::string& action) { return action == "verify" || action == "delete"; }
+bool needs_destination(const std::string& action) {
+  return names_backup(action) || action == "list" || action == "schedule" || action == "unschedule";
+}
+
+int run_remote(const BackupWork& work) {
+  const std::string& action = work.action;
+  RemoteBackupCall call{work.admin, work.store, work.destination, "POST", "/" + action};
+  Json body = Json::object();
+  if (action == "list") return call_remote_backups(call, body, print_remote_list);
+  if (action == "delete" || action == "unschedule") {
+    call.method = "DELETE";
+    call.route = action == "delete" ? "" : "/schedule";
+  }
+  if (names_backup(action)) return call_remote_backups(call, {{"name", work.name}}, print_remote_outcome);
+  if (action == "schedule") {
+    const auto every = parse_seconds(work.every);
+    if (!every) return wrong_usage("backup schedule requires --every with a time such as 6h or 1d");
+    body = {{"every_seconds", *every}, {"keep", work.keep}};
+  }
+  return call_remote_backups(call, body, print_remote_status);
+}
+
+// A node of an older release has no remote backups.
+int show_both(const BackupWork& work) {
+  const auto local = ask(work);
+  const auto remote = local ? ask_admin(work.admin.address, "GET", "/api/v1/remote-backups") : local;
+  Json both = Json::parse(local.value_or(""), nullptr, false);
+  if (!remote || !both.is_object()) return print_answer(local, work.admin.json, print_report);
+  both["remote"] = Json::parse(*remote, nullptr, false);
+  return print_answer(both.dump(2) + "\n", work.admin.json, [](const Json& json) {
+    print_report(json);
+    print_remote_status(json.at("remote"));
+  });
+}
+
 int run(const BackupWork& work) {
+  if (needs_destination(work.action) || work.action == "cancel") return run_remote(work);
+  if (work.action == "status") return show_both(work);
   return print_answer(ask(work), work.admin.json, work.action == "clear" ? print_cleared : print_report);
 }
 
 }  // namespace
 
 void add_backup(CommandLine& line) {
-  Verb* command = line.add_verb("backup", "manage incremental backups (a hard link in backups/ to every new sstable)");
+  Verb* command = line.add_verb(
+      "backup",
+      "schedule, list and verify backups in a directory or S3, or manage incremental backups on the node's own disk");
   auto work = std::make_shared<BackupWork>();
   command
       ->add_option("action", &work->action,
-                   "status: list the backups and any gaps; on, off: enable or disable them; flush: flush memtables so "
-                   "that their data is backed up too; clear: delete backups")
+                   "status: show schedules, the running job and incremental backups; schedule, unschedule: set or "
+                   "remove the schedule of a destination; list, verify, delete: backups at a destination; cancel: end "
+                   "the running job. For incremental backups: on, off; flush: flush memtables so that their data is "
+                   "backed up too; clear: delete them")
       ->preset("status")
-      ->one_of({"status", "on", "off", "flush", "clear"});
+      ->one_of(
+          {"status", "on", "off", "flush", "clear", "schedule", "unschedule", "list", "verify", "delete", "cancel"});
+  command->add_option("name", &work->name, "for verify and delete: name of the backup")->type_name("NAME");
+  command
+      ->add_option("--to", &work->destination,
+                   "for schedule and unschedule: a directory on the nodes, or s3://BUCKET/PREFIX")
+      ->type_name("DEST");
+  command->add_option("--from", &work->destination, "for list, verify and delete: the same")->type_name("DEST");
+  command->add_option("--every", &work->every, "for schedule: time between backups, such as 6h or 1d")
+      ->type_name("TIME");
+  const Argument* keep = command->add_option("--keep", &work->keep, "for schedule: number of complete backups to keep");
+  add_store_options(*command, work->store);
+  add_key_option(*command, work->store);
   command->add_option("--before", &work->before, "for clear: delete only the backups made before this snapshot")
       ->type_name("SNAPSHOT");
   add_admin_options(*command, work->admin);
-  command->checks([work]() -> Status {
+  command->checks([work, keep]() -> Status {
+    const std::string action = "backup " + work->action;
+    if (needs_destination(work->action) && work->destination.empty())
+      return fail(Errc::config, action + " requires " + (action.ends_with("schedule") ? "--to" : "--from") + " DEST");
+    if (!needs_destination(work->action) && (!work->destination.empty() || work->store.is_used()))
+      return fail(Errc::config, action + " takes no destination; to back up now, use `ringlet snapshot --to DEST`");
+    if (names_backup(work->action) == work->name.empty())
+      return fail(Errc::config, action + (work->name.empty() ? " requires the name of a backup" : " takes no name"));
+    if (work->action != "schedule" && (!work->every.empty() || keep->is_given()))
+      return fail(Errc::config, "--every and --keep can only be used with schedule");
     if (!work->before.empty() && work->action != "clear")
       return fail(Errc::config, "--before can only be used with clear");
     return {};
   });
+  command->add_examples(
+      {{"ringlet backup schedule --to s3://plant/backups --every 1d --keep 7 --key-file backup.key",
+        "back up daily, encrypted, and keep a week"},
+       {"ringlet backup verify monday --from /mnt/usb/backups", "read and check every byte of a backup"}});
   command->runs([work] { return run(*work); });
 }
 

@@ -13,6 +13,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/file_options.h"
+#include "cli/commands/store_options.h"
 #include "cli/sizes.h"
 #include "cli/transfer/dataset/builder.h"
 #include "cli/transfer/dataset/places.h"
@@ -26,7 +27,8 @@ namespace {
 struct DatasetCommand {
   AdminOptions admin;
   std::string action, what, where;
-  std::string sha256, rate = "0";
+  StoreOptions store;
+  std::string sha256, rate = "0", every = "10m";
   std::vector<std::string> without;
   bool then_switch = false;
   BuildOptions build;
@@ -86,7 +88,9 @@ int build(DatasetCommand& command) {
 int publish(const DatasetCommand& command) {
   if (command.where.empty())
     return wrong_usage("dataset publish requires a directory or a URL such as https://HOST/PATH");
-  const Status published = publish_data_set(command.what, command.where, command.admin.json);
+  const auto address = store_address(command.where, command.store);
+  if (!address) return fail_with(address.error());
+  const Status published = publish_data_set(command.what, *address, command.admin.json);
   return published ? print_sealed(seal_data_set(command.what), command.admin.json) : fail_with(published.error());
 }
 
@@ -118,6 +122,13 @@ void print_sets(const Json& answer, const std::string& wanted) {
       problems += text(set, "name") + ": " + problem + "; the node will retry\n";
   }
   std::fputs(text_table({"table", "data set", "state", "waiting for", "source"}, rows).c_str(), stdout);
+  for (const Json& follow : answer.value("follows", Json::array())) {
+    const std::string table = text(follow, "keyspace") + "." + text(follow, "table"), problem = text(follow, "problem");
+    if (!wanted.empty() && table != wanted) continue;
+    std::printf("%s follows %s, checking every %s\n", table.c_str(), text(follow, "source").c_str(),
+                rough_span(follow.at("every_seconds").get<double>()).c_str());
+    if (!problem.empty()) problems.append(table).append(": the last check failed: ").append(problem).append("\n");
+  }
   std::fputs(problems.c_str(), stderr);
 }
 
@@ -161,15 +172,26 @@ int switch_to(const DatasetCommand& command, const std::string& name) {
 }
 
 int load(const DatasetCommand& command) {
-  if (command.where.empty()) return wrong_usage("dataset load requires the data set's directory or URL");
+  if (command.where.empty())
+    return wrong_usage("dataset " + command.action + " requires the data set's directory or URL");
   const auto rate = parse_rate(command.rate);
   if (!rate) return fail_with(rate.error());
   Json body = body_of(command);
-  char* whole = command.where.find("://") == std::string::npos ? realpath(command.where.c_str(), nullptr) : nullptr;
-  body["source"] = whole != nullptr ? whole : command.where;
+  const bool follows = command.action == "follow";  // then a symbolic link stays one, since it may be pointed elsewhere
+  char* whole = !follows && !command.where.contains("://") ? realpath(command.where.c_str(), nullptr) : nullptr;
+  const Status added = add_store(body, "source", whole != nullptr ? whole : command.where, command.store);
   std::free(whole);
-  body["sha256"] = command.sha256;
+  if (!added) return fail_with(added.error());
   body["bytes_per_second"] = *rate;
+  if (follows) {
+    const auto every = parse_seconds(command.every);
+    if (!every) return wrong_usage("--every must be a time such as 10m or 1h");
+    if (!command.sha256.empty()) return wrong_usage("--sha256 names one data set, so it cannot be used with follow");
+    body["every_seconds"] = *every;
+    return ask(command, "POST", std::string(kPath) + "/follow", body,
+               "%s follows the location, which now has the data set %s\n");
+  }
+  body["sha256"] = command.sha256;
   const auto answer = ask_admin(command.admin.address, "POST", kPath, body.dump());
   if (!answer) return fail_with(answer.error());
   const std::string name = Json::parse(*answer, nullptr, false).at("name").get<std::string>();
@@ -193,7 +215,11 @@ int run(DatasetCommand& command) {
   if (!TableName::parse(command.what))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + command.what + "'");
   if (action == "build") return build(command);
-  if (action == "load") return load(command);
+  if (action == "load" || action == "follow") return load(command);
+  if (action == "unfollow")
+    return print_answer(
+        ask_admin(command.admin.address, "DELETE", std::string(kPath) + "/follow", body_of(command).dump()),
+        command.admin.json, [&](const Json&) { std::printf("%s follows no location\n", command.what.c_str()); });
   if (action == "switch") return switch_to(command, command.where);
   if (action == "rollback")
     return ask(command, "POST", std::string(kPath) + "/rollback", body_of(command),
@@ -209,18 +235,22 @@ void add_dataset(CommandLine& line) {
   Verb* command = line.add_verb("dataset", "build read-only tables offline and replace their contents atomically");
   auto work = std::make_shared<DatasetCommand>();
   command
-      ->add_option("action", &work->action,
-                   "build: create a data set from CSV, JSON lines or Parquet, on any machine; seal: finish a data set "
-                   "built in parts; publish: copy it to a directory or a web server; load: make the nodes download it; "
-                   "switch: serve it as the table's contents; rollback: switch to the previous one; remove: delete one "
-                   "from the nodes; status or list: list the data sets")
-      ->one_of({"build", "seal", "publish", "load", "switch", "rollback", "remove", "status", "list"})
+      ->add_option(
+          "action", &work->action,
+          "build: create a data set from CSV, JSON lines or Parquet, on any machine; seal: finish a data set "
+          "built in parts; publish: copy it to a directory, S3 or a web server; load: make the nodes download it; "
+          "follow, unfollow: load and switch to each new data set at a location, or stop that; "
+          "switch: serve it as the table's contents; rollback: switch to the previous one; remove: delete one "
+          "from the nodes; status or list: list the data sets")
+      ->one_of(
+          {"build", "seal", "publish", "load", "follow", "unfollow", "switch", "rollback", "remove", "status", "list"})
       ->required();
   command->add_option("what", &work->what, "KEYSPACE.TABLE; for seal and publish, the data set's directory")
       ->type_name("NAME");
   command
       ->add_option("where", &work->where,
-                   "for publish and load, a directory or a URL such as https://HOST/PATH; for switch and remove, the "
+                   "for publish, load and follow, a directory, s3://BUCKET/PREFIX or https://HOST/PATH; for switch and "
+                   "remove, the "
                    "data set's name or a prefix of it")
       ->type_name("PLACE");
   command->add_option("--sha256", &work->sha256,
@@ -231,6 +261,8 @@ void add_dataset(CommandLine& line) {
       ->add_option("--without", &work->without,
                    "for load and switch: nodes not to wait for; reads avoid them until they have caught up")
       ->type_name("ADDRESS");
+  command->add_option("--every", &work->every, "for follow: time between checks of the location")->type_name("TIME");
+  add_store_options(*command, work->store);
   command->add_flag("--switch", work->then_switch, "for load: switch as soon as the data set is ready");
   command->add_option("--schema", &work->build.schema_file, "for build: file with the table's CREATE TABLE statement")
       ->type_name("FILE");

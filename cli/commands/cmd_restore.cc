@@ -1,9 +1,12 @@
 // ringlet restore: bring back what a snapshot holds.
+#include <unistd.h>
+
 #include <cstdio>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/remote_backup.h"
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/words/usage.h"
@@ -15,7 +18,10 @@ namespace {
 
 struct RestoreWork {
   AdminOptions admin;
+  StoreOptions store;
   std::string name, target, as;
+  std::optional<std::string> from;
+  bool without_roles = false, without_uplinks = false;
   bool backups = false, incomplete = false, undo_losses = false, replace = false;
 };
 
@@ -60,16 +66,33 @@ void print_restored(const Json& json) {
   print_notes(json, "missing", "MISSING: ");
   if (json.contains("through_ms"))
     std::printf("with backups up to %s\n", utc_time(json.at("through_ms").get<int64_t>()).c_str());
+  print_remote_notes(json);
   std::printf("done in %s\n", time_span(json.at("seconds").get<double>()).c_str());
 }
 
+// What to type instead of a path such as usb/monday.
+std::string advice_for_path(const std::string& given) {
+  const std::string path = given.substr(0, given.find_last_not_of('/') + 1);
+  const size_t slash = path.rfind('/');
+  const std::string name = path.substr(slash + 1);
+  std::string parent = slash == std::string::npos ? "." : path.substr(0, std::max<size_t>(slash, 1));
+  if (access((path + "/manifest").c_str(), F_OK) == 0)
+    return "copy the snapshot's directory into snapshots/ in the node's data directory, then run `ringlet restore " +
+           name + "`";
+  if (parent.ends_with("/backups") && access((parent + "/../nodes").c_str(), F_OK) == 0)
+    parent.erase(parent.rfind('/'));
+  return "for a backup made with `snapshot --to`, run `ringlet restore " + name + " --from " + parent +
+         "`; for a copied snapshot, copy the snapshot's directory into snapshots/ in the node's data directory, then "
+         "restore it by name";
+}
+
 int run(const RestoreWork& work) {
-  if (work.name.contains('/'))
+  if (work.name.contains('/')) {
+    const std::string path = without_secrets(work.name);
     return fail_with({Errc::invalid,
-                      "'" + work.name +
-                          "' is a path, but restore takes the name of a snapshot: copy the snapshot's directory into "
-                          "snapshots/ in the node's data directory, then restore it by the directory's name",
+                      "'" + path + "' is a path, but restore takes the name of a snapshot: " + advice_for_path(path),
                       {}});
+  }
   for (const std::string& name : {work.target, work.as})
     if (const Status whole = whole_name(name); !whole) return fail_with(whole.error());
   Json body = names_json(work.target);
@@ -79,6 +102,10 @@ int run(const RestoreWork& work) {
   if (work.incomplete) body["incomplete"] = true;
   if (work.undo_losses) body["undo_losses"] = true;
   if (work.replace) body["replace"] = true;
+  if (work.without_roles) body["roles"] = false;
+  if (work.without_uplinks) body["uplinks"] = false;
+  if (work.from)
+    return call_remote_backups({work.admin, work.store, *work.from, "POST", "/restore"}, body, print_restored);
   return print_answer(ask_watched(work.admin, "/api/v1/restore", body.dump()), work.admin.json, print_restored);
 }
 
@@ -103,7 +130,22 @@ void add_restore(CommandLine& line) {
       ->add_flag("--undo-losses", work->undo_losses,
                  "with --with-backups: also restore data that TRUNCATE or DROP removed after the snapshot")
       ->needs(backups);
+  auto* from = command
+                   ->add_option("--from", &work->from,
+                                "restore a backup from this directory on the nodes or from s3://BUCKET/PREFIX")
+                   ->type_name("DEST")
+                   ->excludes(backups);
+  command->add_flag("--without-roles", work->without_roles, "with --from: restore no roles or grants")->needs(from);
+  command->add_flag("--without-uplinks", work->without_uplinks, "with --from: restore no uplinks")->needs(from);
+  add_store_options(*command, work->store);
+  add_key_option(*command, work->store);
   add_admin_options(*command, work->admin);
+  command->checks([work]() -> Status {
+    if (work->from == "") return fail(Errc::config, "--from requires a directory or s3://BUCKET/PREFIX");
+    if (!work->from && work->store.is_used())
+      return fail(Errc::config, "the flags for a store and --key-file require --from DEST");
+    return {};
+  });
   command->runs([work] { return run(*work); });
 }
 

@@ -4,6 +4,7 @@
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/remote_backup.h"
 #include "cli/commands/snapshot_watch.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
@@ -13,7 +14,9 @@ namespace {
 
 struct SnapshotWork {
   AdminOptions admin;
+  StoreOptions store;
   std::string target, name;
+  std::optional<std::string> to;
   std::optional<std::string> doomed;
   bool list = false, names = false;
   std::optional<uint32_t> auto_hours;
@@ -123,6 +126,7 @@ int take(const SnapshotWork& work) {
   const auto [keyspace, table] = split_name(work.target);
   Json body = {{"name", work.name}, {"keyspace", keyspace}};
   if (!table.empty()) body["table"] = table;
+  if (work.to) return call_remote_backups({work.admin, work.store, *work.to}, body, print_remote_outcome);
   auto answer = ask_watched(work.admin, "/api/v1/snapshots", body.dump());
   if (!answer && work.target == "list" && (answer.error().code == Errc::not_found || work.name.empty()))
     return wrong_usage("to list snapshots, use `ringlet snapshot --list`");
@@ -158,8 +162,9 @@ int run(const SnapshotWork& work) {
 }  // namespace
 
 void add_snapshot(CommandLine& line) {
-  Verb* command =
-      line.add_verb("snapshot", "take, list or delete snapshots on all nodes of the ring (hard links in snapshots/)");
+  Verb* command = line.add_verb("snapshot",
+                                "take, list or delete snapshots on all nodes of the ring (hard links in snapshots/), "
+                                "or back up to a directory or S3 with --to");
   auto work = std::make_shared<SnapshotWork>();
   command->add_option("table", &work->target, "KEYSPACE.TABLE or KEYSPACE (default: all tables)")->type_name("TABLE");
   command->add_option("--name", &work->name, "name of the snapshot (default: the current time)");
@@ -171,7 +176,23 @@ void add_snapshot(CommandLine& line) {
   command->add_option(
       "--auto-hours", &work->auto_hours,
       "hours to retain the automatic snapshots of DROP and TRUNCATE, until the node restarts; 0 disables them");
+  command
+      ->add_option("--to", &work->to,
+                   "back up to this directory on the nodes or to s3://BUCKET/PREFIX, uploading only new files")
+      ->type_name("DEST");
+  add_store_options(*command, work->store);
+  add_key_option(*command, work->store);
   add_admin_options(*command, work->admin);
+  command->checks([work]() -> Status {
+    if (work->to == "") return fail(Errc::config, "--to requires a directory or s3://BUCKET/PREFIX");
+    if (work->to && (work->list || work->names || work->doomed || work->auto_hours))
+      return fail(Errc::config,
+                  "--to only takes a backup: use `ringlet backup list --from DEST` or `ringlet backup delete NAME "
+                  "--from DEST`");
+    if (!work->to && work->store.is_used())
+      return fail(Errc::config, "the flags for a store and --key-file require --to DEST");
+    return {};
+  });
   command->runs([work] { return run(*work); });
 }
 

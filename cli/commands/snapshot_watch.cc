@@ -12,7 +12,8 @@
 
 namespace ringlet::cli {
 
-SnapshotWatch::SnapshotWatch(const AdminAddress& address, bool show) : address_(address) {
+SnapshotWatch::SnapshotWatch(const AdminAddress& address, bool show, const char* path)
+    : address_(address), path_(path) {
   if (!show) return;
   thread_ = std::thread([this] {
     for (int tick = 1; !ended_; ++tick) {
@@ -30,14 +31,15 @@ SnapshotWatch::~SnapshotWatch() {
 }
 
 void SnapshotWatch::print() const {
-  const auto answer = ask_admin(address_, "GET", "/api/v1/restore");
+  const auto answer = ask_admin(address_, "GET", path_);
   const auto json = answer ? nlohmann::json::parse(*answer, nullptr, false) : nlohmann::json();
   if (!json.is_object() || !json.contains("running") || !json["running"].is_object()) return;
   const auto& running = json["running"];
   const auto number = [&running](const char* name) { return running.value(name, uint64_t{0}); };
-  std::string line = running.value("step", "") + ": " +
-                     std::to_string(static_cast<int>(running.value("percent", 0.0))) + " %, " +
-                     grouped(number("files_done")) + " of " + grouped(number("files")) + " files";
+  std::string line =
+      running.value("step", "") + ": " + std::to_string(static_cast<int>(running.value("percent", 0.0))) + " %";
+  if (running.contains("files"))
+    line += ", " + grouped(number("files_done")) + " of " + grouped(number("files")) + " files";
   if (number("bytes_total") > 0)
     line += ", " + byte_size(number("bytes_done")) + " of " + byte_size(number("bytes_total"));
   std::fprintf(stderr, "\r\033[K%s", line.c_str());

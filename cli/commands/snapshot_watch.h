@@ -10,13 +10,14 @@ namespace ringlet::cli {
 
 class SnapshotWatch {
  public:
-  SnapshotWatch(const AdminAddress& address, bool show);
+  SnapshotWatch(const AdminAddress& address, bool show, const char* path = "/api/v1/restore");
   ~SnapshotWatch();
   SnapshotWatch(const SnapshotWatch&) = delete;
 
  private:
   void print() const;
   const AdminAddress address_;
+  const char* const path_;
   std::atomic<bool> ended_ = false;
   std::thread thread_;
 };

@@ -32,6 +32,7 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   machine->names_ = std::make_unique<WorkerExecutor>(machine->clock_, "names");
   machine->hashing_ = std::make_unique<WorkerExecutor>(machine->clock_, "hashing");
   machine->asked_ = std::make_unique<WorkerExecutor>(machine->clock_, "asked");
+  machine->transfers_ = std::make_unique<WorkerExecutor>(machine->clock_, "transfers", ThreadPriority::low);
   std::vector<Executor*> executors;
   for (uint16_t s = 0; s < shards; ++s) {
     machine->loops_.push_back(std::make_unique<LoopExecutor>(machine->clock_));

@@ -32,6 +32,7 @@ class Machine {
   PeerNet& peers() { return *net_; }               // alone until it is told who its peers are
   Executor& handshakes() { return *handshakes_; }  // of TLS: a millisecond of computing each, on small boards ten
   Executor& names() { return *names_; }            // finds addresses: seconds, where there is no network
+  Executor& transfers() { return *transfers_; }    // uploads and downloads backups
 
  private:
   explicit Machine(OsLog::Options log) : log_(log) {}
@@ -40,7 +41,7 @@ class Machine {
   OsLog log_;
   std::unique_ptr<OsDisk> disk_;
   std::unique_ptr<Disk> view_;  // what the node sees: disk_, with snapshots and backups of release 49c4b78 converted
-  std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_;
+  std::unique_ptr<WorkerExecutor> background_, merges_, local_, handshakes_, names_, hashing_, asked_, transfers_;
   std::vector<std::unique_ptr<LoopExecutor>> loops_;
   std::vector<LoopExecutor*> loop_pointers_;
   std::unique_ptr<PeerNet> net_;

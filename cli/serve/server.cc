@@ -2,9 +2,9 @@
 #include "cli/serve/server.h"
 
 #include "cli/gateway/time_client.h"
+#include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
-#include "cli/transfer/dataset/places.h"
 #include "cli/version.h"
 #include "core/health/telemetry.h"
 #include "core/membership/membership.h"
@@ -75,8 +75,9 @@ Task<Status> Server::start_services() {
   add_services(*node_, {.probe = probe_,
                         .telemetry = config_.telemetry,
                         .certificate = certificate,
-                        .open_data_set = open_data_set_source,
-                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id)});
+                        .open_store = node_stores(config_.data),
+                        .dial_uplink = uplink_dialer(machine_, node_->info().host_id),
+                        .transfers = &machine_.transfers()});
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation
   services.add_steps({.start = [this] { return accept_clients(); }, .stop = [this] { return drain_clients(); }});

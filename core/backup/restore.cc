@@ -82,7 +82,7 @@ Task<Status> Restore::plan() {
 }
 
 Status Restore::read() {
-  TRY(snapshot_, read_snapshot(parts_.env.disk, request_.snapshot));
+  TRY(snapshot_, read_snapshot_with_parts(parts_.env.disk, request_.snapshot));
   if (!request_.backups) return {};
   TRY_STATUS(read_backups());
   TRY_STATUS(check_places());
@@ -144,7 +144,7 @@ Status Restore::check_places() {
 }
 
 std::string Restore::path_of(const SnapshotFile& file) const {
-  return file.run == 0 ? snapshot_file_path(request_.snapshot, file.table, file.id)
+  return file.run == 0 ? snapshot_file_path(snapshot_part(request_.snapshot, file.part), file.table, file.id)
                        : backup_file_path(backups_, file.run, file.table, file.id);
 }
 

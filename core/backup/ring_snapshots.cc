@@ -507,7 +507,8 @@ Task<void> RingSnapshots::hand_over(RestoreReport& report) {
     Status given = fail(Errc::busy, "");
     while (replicas != nullptr && !given && comes_back(given.error()) && !stopping_ &&
            parts_.env.clock.now() < patience) {
-      given = co_await transfer_.give_away(*replicas, table.id);
+      given = co_await (own_->asked.request.to_all_replicas ? transfer_.give_to_all_owners(*replicas, table.id)
+                                                            : transfer_.give_away(*replicas, table.id));
       if (!given) (void)co_await stopped_.wait_until(parts_.env.clock.now() + kBetweenQuestions);
     }
     if (given || replicas == nullptr) continue;

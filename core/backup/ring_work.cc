@@ -106,7 +106,7 @@ auto texts_of(Request& r) {
 }
 template <class Request>
 auto flags_of(Request& r) {
-  return std::array{&r.backups, &r.incomplete, &r.undo_losses, &r.replace};
+  return std::array{&r.backups, &r.incomplete, &r.undo_losses, &r.replace, &r.to_all_replicas};
 }
 
 void write_part(const RestorePart& part, ByteWriter& out) {

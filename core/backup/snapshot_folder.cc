@@ -7,6 +7,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/limits.h"
+#include "core/base/ring_limits.h"
 #include "core/data/time_text.h"
 #include "core/env/link_or_copy.h"
 #include "core/env/read_file.h"
@@ -118,6 +119,30 @@ Status finish_snapshot(Disk& disk, const std::string& name, const SnapshotManife
   TRY_STATUS(disk.sync_directory(snapshot_folder(name)));  // the tables' folders
   TRY_STATUS(disk.rename(unfinished_path(name), manifest_path(name)));
   return disk.sync_directory(snapshot_folder(name));
+}
+
+std::string snapshot_part(const std::string& name, size_t part) {
+  return part == 0 ? name : name + "/parts/" + std::to_string(part);
+}
+
+Status finish_snapshot_part(Disk& disk, const std::string& part, const SnapshotManifest& manifest) {
+  const std::string folder = snapshot_folder(part), parts = folder.substr(0, folder.rfind('/'));
+  TRY_STATUS(disk.make_directory(folder));
+  TRY_STATUS(disk.open(unfinished_path(part), OpenMode::create_or_open));
+  TRY_STATUS(finish_snapshot(disk, part, manifest));
+  TRY_STATUS(disk.sync_directory(parts));
+  return disk.sync_directory(parts.substr(0, parts.rfind('/')));
+}
+
+Result<SnapshotManifest> read_snapshot_with_parts(Disk& disk, const std::string& name) {
+  TRY(SnapshotManifest whole, read_snapshot(disk, name));
+  for (uint16_t part = 1; part <= kRingNodesMax; ++part) {
+    TRY(const bool there, disk.exists(snapshot_folder(snapshot_part(name, part))));
+    if (!there) break;
+    TRY(const SnapshotManifest manifest, read_snapshot(disk, snapshot_part(name, part)));
+    for (const SnapshotFile& file : manifest.files) whole.files.emplace_back(file).part = part;
+  }
+  return whole;
 }
 
 Status remove_snapshot(Disk& disk, const std::string& name) {

@@ -25,6 +25,11 @@ Status begin_snapshot(Disk& disk, const std::string& name);  // Errc::exists: th
 Status link_into_snapshot(Disk& disk, const std::string& name, SnapshotFile& file);
 // Everything that was linked is on the medium, and then the manifest.
 Status finish_snapshot(Disk& disk, const std::string& name, const SnapshotManifest& manifest);
+// A snapshot that was downloaded has the files of other nodes, whose numbers may clash, as parts in `snapshots/NAME/parts/1` and so on.
+// A part is laid out like a snapshot, and snapshot_part() is its name for the functions here. A restore reads all parts.
+std::string snapshot_part(const std::string& name, size_t part);
+Status finish_snapshot_part(Disk& disk, const std::string& part, const SnapshotManifest& manifest);  // may be repeated
+Result<SnapshotManifest> read_snapshot_with_parts(Disk& disk, const std::string& name);
 Status remove_snapshot(Disk& disk, const std::string& name);  // whole or half; Errc::not_found
 
 Result<std::vector<std::string>> snapshot_names(Disk& disk);                  // half ones are left out

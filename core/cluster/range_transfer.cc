@@ -135,6 +135,24 @@ Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table,
   co_return Status{};
 }
 
+Task<Status> RangeTransfer::give_to_all_owners(Replicas& replicas, TableId table) {
+  const PlacementRef placement = replicas.placement_of(table);
+  if (!placement) co_return Status{};
+  const auto self = placement->ring().find(replicas.member().info.host_id);
+  if (!self) co_return fail(Errc::stale_ring, "this node is not in the ring");
+  Token first{INT64_MIN};
+  for (const Placement::Range& tokens : placement->ranges()) {
+    PageCommand command = pages_of(table, first, tokens.last);
+    if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
+    std::vector<NodeIndex> others;
+    for (const NodeIndex owner : placement->replicas_of(tokens).owners)
+      if (owner != *self) others.push_back(owner);
+    const Range range{placement, {.owners = {&*self, 1}, .joining = others}, Consistency::one};
+    if (!others.empty()) CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command)));
+  }
+  co_return Status{};
+}
+
 // Each of them says something else: one of a majority has accepted whatever was decided.
 Task<Status> RangeTransfer::bring_agreements(Replicas& replicas, PlacementRef placement, SchemaRef schema) {
   Token first{INT64_MIN};

@@ -24,6 +24,8 @@ class RangeTransfer {
   // What this node holds of the table, and others own, goes to those: a restore has brought it. With `former`, only what this node owns
   // under that replication.
   Task<Status> give_away(Replicas& replicas, TableId table, const std::map<std::string, std::string>* former = nullptr);
+  // Sends what this node holds of the table to every other owner, also where this node is one: a restore from another ring has brought it.
+  Task<Status> give_to_all_owners(Replicas& replicas, TableId table);
   void stop() { stopping_ = true; }
   double done() const {
     return wanted_ == 0 ? 0 : (static_cast<double>(brought_) + of_next_) / static_cast<double>(wanted_);

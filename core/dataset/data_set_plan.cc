@@ -137,7 +137,7 @@ Result<CatalogCommand> plan_load(const Schema& schema, const DataSetWish& wish, 
   TRY_STATUS(check_columns(*manifest.table, *table));
   const TableId id = data_set_id(wish.sha256);
   CatalogCommand command{schema.version, {}};
-  if (table->id == id) return invalid("the data set " + set_name(id) + " is already in use");
+  if (table->id == id) return command;
   const auto sets = sets_beside(schema, wish.keyspace, wish.table);
   if (const auto known = std::ranges::find(sets, id, &Table::id); known != sets.end()) {
     auto note = note_of(**known);

@@ -15,6 +15,7 @@
 #include "core/meta/catalog_command.h"
 #include "core/meta/data_set_note.h"
 #include "core/ring/placement.h"
+#include "core/store/store_address.h"
 
 namespace ringlet {
 
@@ -24,6 +25,13 @@ struct DataSetWish {
   std::string keyspace, table, source;
   Bytes sha256;
   uint64_t bytes_per_second = 0;
+  StoreAddress access = {};  // credentials and the like; its URL is ignored
+
+  StoreAddress address() const {
+    StoreAddress whole = access;
+    whole.url = source;
+    return whole;
+  }
 };
 
 // Errors are Errc::invalid or Errc::not_found, and say what to do. An empty command: nothing is to be done.

@@ -23,7 +23,9 @@ constexpr Duration kFirstWait = seconds(5), kLongestWait = seconds(600);  // bet
 constexpr Duration kLookEvery = seconds(1);                               // at the catalog
 constexpr Duration kLookUpAfter = millis(100);                            // is the node stopping?
 constexpr int kTriesOfFile = 3;                                           // of one whose bytes are wrong
-constexpr int kPlansMax = 256;  // other changes of the catalog that may come first
+constexpr int kResumptionsMax = 6;     // in a row without a byte, after 0, 1, 2, 4, ... seconds
+constexpr int kSilentSecondsMax = 15;  // of a server, while Env::asked waits
+constexpr int kPlansMax = 256;         // other changes of the catalog that may come first
 
 std::string full_name(const Table& table) { return table.keyspace + "." + std::string(name_in_use(table.name)); }
 
@@ -42,7 +44,6 @@ Task<Result<TableLock>> hold_files(Shard& shard, const Clock& clock, TableId set
 
 // --- what people ask for ------------------------------------------------------------------------------------------------
 
-template <class Plan>
 Task<Status> DataSets::propose(Plan plan) {
   for (int tries = 1;; ++tries) {
     const SchemaRef schema = node_.catalog().schema();
@@ -55,8 +56,19 @@ Task<Status> DataSets::propose(Plan plan) {
 }
 
 Task<Result<std::string>> DataSets::load(DataSetWish wish) {
-  CO_TRY(const Opened opened, co_await open(wish.source, wish.sha256));
-  const auto plan = [&](const Schema& schema) { return plan_load(schema, wish, opened.manifest); };
+  const StoreAddress source = wish.address();
+  if (!source.is_only_url() || source.is_s3())
+    CO_TRY_STATUS(require_format(node_.catalog().format(), kCatalogEntriesFormat,
+                                 "a data set in S3, or with credentials, a query or a CA"));
+  CO_TRY(const Opened opened, co_await open(source, wish.sha256));
+  const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    TRY(CatalogCommand command, plan_load(schema, wish, opened.manifest));
+    const TableId set = data_set_id(wish.sha256);
+    const TableRef known = schema.table(set);  // one that is in use keeps its source
+    if (!known || is_waiting(*known) || note_of(*known).value_or(DataSetNote{}).source == source.url)
+      plan_source(*node_.catalog().entries(), set, source, command.changes);
+    return command;
+  };
   CO_TRY_STATUS(co_await propose(plan));
   if (const auto fetch = fetches_.find(data_set_id(wish.sha256)); fetch != fetches_.end()) {
     fetch->second->next_try = {};  // whoever asks again does not wait for it, nor hears of the last one
@@ -133,7 +145,10 @@ Task<std::vector<DataSetStatus>> DataSets::status() {
 
 // --- fetching -----------------------------------------------------------------------------------------------------------
 
-void DataSets::start() { running_.spawn(keep()); }
+void DataSets::start() {
+  running_.spawn(keep());
+  running_.spawn(keep_following());
+}
 
 Task<void> DataSets::stop() {
   stopping_ = true;
@@ -183,7 +198,7 @@ Task<void> DataSets::keep() {
 Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& fetch) {
   const TableId set = wanted.table->id;
   Bytes sha256 = wanted.note.sha256;
-  CO_TRY(const Opened opened, co_await open(wanted.note.source, sha256));
+  CO_TRY(const Opened opened, co_await open(source_of(*node_.catalog().entries(), set, wanted.note.source), sha256));
   const DataSetManifest& manifest = opened.manifest;
   const KeyspaceRef keyspace = node_.catalog().schema()->keyspace(wanted.table->keyspace);
   if (!keyspace) co_return Status{};  // dropped meanwhile
@@ -214,7 +229,7 @@ Task<Status> DataSets::bring(const Wanted& wanted, const RingRef& ring, Fetch& f
   co_return Status{};
 }
 
-Task<Status> DataSets::add_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, Uuid manifest,
+Task<Status> DataSets::add_file(const Wanted& wanted, ObjectStore& source, const DataSetFile& file, Uuid manifest,
                                 Fetch& fetch, std::optional<FileId> replaced) {
   CO_TRY(const uint64_t id, co_await node_.local().take_ids("sstable", 1));
   const auto download = [&] { return fetch_file(wanted, source, file, FileId{id}, manifest, fetch); };
@@ -222,9 +237,9 @@ Task<Status> DataSets::add_file(const Wanted& wanted, DataSetSource& source, con
   co_return co_await commit(wanted.table->id, FileId{id}, replaced);
 }
 
-Task<Result<DataSets::Opened>> DataSets::open(std::string address, Bytes& sha256) {
+Task<Result<DataSets::Opened>> DataSets::open(StoreAddress address, Bytes& sha256) {
   const auto read = [&]() -> Result<Opened> {
-    TRY(auto source, open_(address));
+    TRY(auto source, open_(address, {.cancelled = &stopping_, .silent_seconds_max = kSilentSecondsMax}));
     TRY(DataSetManifest manifest, read_manifest(*source, sha256));
     return Opened{std::move(source), std::move(manifest)};
   };
@@ -232,8 +247,8 @@ Task<Result<DataSets::Opened>> DataSets::open(std::string address, Bytes& sha256
 }
 
 // `sha256`: what the manifest must have; empty: it gets what it has.
-Result<DataSetManifest> DataSets::read_manifest(DataSetSource& source, Bytes& sha256) const {
-  TRY(const auto stream, source.open(std::string(kDataSetManifest)));
+Result<DataSetManifest> DataSets::read_manifest(ObjectStore& source, Bytes& sha256) const {
+  TRY(const auto stream, source.get(std::string(kDataSetManifest), 0));
   std::string text;
   while (!stopping_) {
     TRY(const Bytes piece, stream->read());
@@ -317,7 +332,8 @@ Task<Result<uint64_t>> DataSets::mend(TableRef set) {
   CO_TRY(const auto damaged, co_await damaged_files(set->id));
   if (damaged.empty()) co_return uint64_t{0};
   Wanted wanted{set, note_of(*set).value_or(DataSetNote{})};
-  const auto opened = co_await open(wanted.note.source, wanted.note.sha256);
+  const auto opened =
+      co_await open(source_of(*node_.catalog().entries(), set->id, wanted.note.source), wanted.note.sha256);
   if (!opened)
     co_return fail(opened.error().code,
                    "the data set is corrupt and cannot be fetched again: " + opened.error().detail +
@@ -335,7 +351,7 @@ Task<Result<uint64_t>> DataSets::mend(TableRef set) {
 
 // --- on Env::asked ------------------------------------------------------------------------------------------------------
 
-Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, FileId id,
+Task<Status> DataSets::fetch_file(const Wanted& wanted, ObjectStore& source, const DataSetFile& file, FileId id,
                                   Uuid manifest, Fetch& fetch) {
   Disk& disk = node_.env().disk;
   const TableId set = wanted.table->id;
@@ -358,17 +374,33 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, DataSetSource& source, c
   co_return Status{};
 }
 
+// The next piece. After a broken connection it asks for the rest of the file, from `offset` on.
+Task<Result<Bytes>> DataSets::read_resuming(ObjectStore& source, const std::string& name, uint64_t offset,
+                                            std::unique_ptr<ObjectReader>& stream) {
+  const Clock& clock = node_.env().clock;
+  Result<Bytes> piece = stream->read();
+  for (int tries = 0; !piece && is_transient(piece.error()) && tries < kResumptionsMax && !stopping_; ++tries) {
+    const Instant again = clock.now() + seconds((int64_t{1} << tries) / 2);
+    while (clock.now() < again && !stopping_) co_await Executor::current()->sleep_until(clock.now() + kLookUpAfter);
+    auto rest = source.get(name, offset);
+    if (rest) stream = *std::move(rest);
+    piece = rest ? stream->read() : fail(rest.error());
+  }
+  co_return piece;
+}
+
 // Returns the checksum of what was written: SHA-256 once more would take the processor from readers.
-Task<Result<uint32_t>> DataSets::copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
+Task<Result<uint32_t>> DataSets::copy(ObjectStore& source, const DataSetFile& file, const std::string& path,
                                       const Wanted& wanted, Fetch& fetch) {
-  CO_TRY(const auto stream, source.open(file.name()));
+  CO_TRY(auto stream, source.get(file.name(), 0));
   CO_TRY(const auto to, node_.env().disk.open(path, OpenMode::create));
   Sha256 hash;
   RunningChecksum checksum;
   checksum.begin(0);
+  const std::string name = file.name();
   uint64_t at = 0;
-  while (true) {
-    CO_TRY(const Bytes piece, stream->read());
+  while (at < file.bytes) {
+    CO_TRY(const Bytes piece, co_await read_resuming(source, name, at, stream));
     if (piece.empty() || at + piece.size() > file.bytes) break;
     CO_TRY_STATUS(to->write_now(at, piece));
     to->drop_cached_now();  // starts writing, too: readers never queue behind a whole file
@@ -393,7 +425,7 @@ Task<Status> DataSets::read_back(const std::string& path, uint64_t bytes, uint32
   found.begin(0);
   Bytes piece;
   for (uint64_t at = 0; at < bytes; at += piece.size()) {
-    resize_for_overwrite(piece, static_cast<size_t>(std::min<uint64_t>(kDataSetPieceBytes, bytes - at)));
+    resize_for_overwrite(piece, static_cast<size_t>(std::min<uint64_t>(kObjectPieceBytes, bytes - at)));
     CO_TRY(const size_t read, written->read_now(at, piece));
     if (read != piece.size()) break;
     found.add(piece);

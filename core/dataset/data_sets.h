@@ -20,12 +20,13 @@
 #include <string>
 #include <vector>
 
+#include "core/dataset/data_set_entries.h"
 #include "core/dataset/data_set_plan.h"
-#include "core/dataset/data_set_source.h"
 #include "core/env/clock.h"
 #include "core/env/event.h"
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
+#include "core/store/object_store.h"
 
 namespace ringlet {
 
@@ -43,7 +44,7 @@ struct DataSetStatus {
 class DataSets {
  public:
   // The node outlives it.
-  DataSets(Node& node, OpenDataSetSource open) : node_(node), open_(std::move(open)) {}
+  DataSets(Node& node, OpenStore open) : node_(node), open_(std::move(open)) {}
   void start();
   Task<void> stop();  // before the node stops: a fetch under way ends at its next piece
 
@@ -55,6 +56,10 @@ class DataSets {
                                       std::vector<std::string> without = {});
   Task<Result<std::string>> roll_back(std::string keyspace, std::string table);
   Task<Status> remove(std::string keyspace, std::string table, std::string set);
+  // From now on the table loads each new set at the wish's source and switches to it. Returns the name of the one that is there now.
+  Task<Result<std::string>> follow(DataSetWish wish, uint64_t every_seconds);
+  Task<Status> unfollow(std::string keyspace, std::string table);
+  std::vector<DataSetFollow> follows() const;  // without their credentials
   Task<std::vector<DataSetStatus>> status();
   // Reads all files of a set, and fetches those again that are damaged: returns how many.
   Task<Result<uint64_t>> mend(TableRef set);
@@ -71,7 +76,7 @@ class DataSets {
     DataSetNote note;
   };
   struct Opened {
-    std::unique_ptr<DataSetSource> source;
+    std::unique_ptr<ObjectStore> source;
     DataSetManifest manifest;
   };
 
@@ -81,27 +86,36 @@ class DataSets {
   Task<Result<std::vector<DataSetFile>>> missing_files(const TableId& set, uint8_t bits,
                                                        std::vector<DataSetFile> files);
   Task<Result<std::vector<ManifestFile>>> damaged_files(TableId set);
-  Task<Result<Opened>> open(std::string address, Bytes& sha256);
-  Task<Status> add_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, Uuid manifest,
-                        Fetch& fetch, std::optional<FileId> replaced = {});
-  Result<DataSetManifest> read_manifest(DataSetSource& source, Bytes& sha256) const;
+  Task<Result<Opened>> open(StoreAddress address, Bytes& sha256);
+  Task<Status> add_file(const Wanted& wanted, ObjectStore& source, const DataSetFile& file, Uuid manifest, Fetch& fetch,
+                        std::optional<FileId> replaced = {});
+  Result<DataSetManifest> read_manifest(ObjectStore& source, Bytes& sha256) const;
   Status check_space(const std::vector<DataSetFile>& files) const;
-  Task<Status> fetch_file(const Wanted& wanted, DataSetSource& source, const DataSetFile& file, FileId id,
-                          Uuid manifest, Fetch& fetch);
+  Task<Status> fetch_file(const Wanted& wanted, ObjectStore& source, const DataSetFile& file, FileId id, Uuid manifest,
+                          Fetch& fetch);
   Task<Status> read_back(const std::string& path, uint64_t bytes, uint32_t checksum);
-  Task<Result<uint32_t>> copy(DataSetSource& source, const DataSetFile& file, const std::string& path,
+  Task<Result<uint32_t>> copy(ObjectStore& source, const DataSetFile& file, const std::string& path,
                               const Wanted& wanted, Fetch& fetch);
+  Task<Result<Bytes>> read_resuming(ObjectStore& source, const std::string& name, uint64_t offset,
+                                    std::unique_ptr<ObjectReader>& stream);
   Task<Status> pace(uint64_t bytes, uint64_t bytes_per_second = 0);
   Task<Status> commit(const TableId& set, FileId id, std::optional<FileId> replaced);
-  template <class Plan>
+  using Plan = std::function<Result<CatalogCommand>(const Schema&)>;
   Task<Status> propose(Plan plan);
   Task<Result<std::string>> use(std::string keyspace, std::string table, TableRef next, DataSetNote::Stage before,
                                 std::vector<std::string> without);
 
+  // data_sets_follow.cc
+  Task<void> keep_following();
+  Task<void> follow_step(DataSetFollow before);
+  Task<Status> check_location(DataSetFollow& follow);
+  Task<Status> switch_when_ready(DataSetFollow& follow);
+
   Node& node_;
-  const OpenDataSetSource open_;
+  const OpenStore open_;
   std::map<TableId, std::unique_ptr<Fetch>> fetches_;
-  std::atomic<bool> stopping_{false};  // read on Env::asked
+  std::map<std::string, Instant> checked_at_;  // of followed locations, by entry
+  std::atomic<bool> stopping_{false};          // read on Env::asked
   Event changed_;
   TaskGroup running_;
   Instant free_at_;  // by the set's own rate

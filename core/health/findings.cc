@@ -342,6 +342,13 @@ Found rollups_stopped(Facts facts) {
                                 "remove it with `ringlet rollup remove KEYSPACE.TABLE`."));
 }
 
+Found backups_failing(Facts facts) {
+  if (facts.backup_problems.empty()) return {};
+  return finding(
+      HealthLevel::warn, "Scheduled backups are failing or overdue.", in_a_row(facts.backup_problems) + ".",
+      "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule` to retry immediately.");
+}
+
 Found memory_near_cap(Facts facts) {
   if (!facts.memory_resident || *facts.memory_resident < facts.memory_limit / 100 * kMemoryShareMost) return {};
   return finding(HealthLevel::warn, "The node is at its memory limit.",
@@ -378,6 +385,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
      {"data_from_future", data_from_future},
      {"backups_gap", backups_gap},
+     {"backups_failing", backups_failing},
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
      {"uplink_losses", uplink_losses},
      {"rollups_stopped", rollups_stopped},

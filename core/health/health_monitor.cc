@@ -304,6 +304,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   facts.failed_syncs = failed_syncs();
   ask_losses(facts);
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
+  if (backup_problems_) facts.backup_problems = backup_problems_();
   facts.clock_trusted = clock.trusted();
   facts.clock_behind = node_.clock_mark().behind();
   facts.flash_budget = node_.flash().budget();

@@ -28,6 +28,8 @@ class HealthMonitor final : public PeriodicService {
 
   // Lists the roll-ups that have stopped, each with its error. Set it before start().
   void watch_rollups(std::function<std::vector<std::string>()> stopped) { stopped_rollups_ = std::move(stopped); }
+  // The same for backup schedules that fail or are overdue.
+  void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
 
   Task<Status> join() override;  // stores the history
 
@@ -54,6 +56,7 @@ class HealthMonitor final : public PeriodicService {
   HostProbe& probe_;
   const CertificateTeller certificate_;
   std::function<std::vector<std::string>()> stopped_rollups_;
+  std::function<std::vector<std::string>()> backup_problems_;
   History history_;
   StatementCounts counted_;
   std::vector<uint64_t> requests_;  // of each shard by then

@@ -3,6 +3,7 @@
 
 #include "core/dataset/data_sets.h"
 #include "core/health/telemetry.h"
+#include "core/remote_backup/remote_backups.h"
 #include "core/rollup/rollups.h"
 #include "core/uplink/uplinks.h"
 
@@ -41,7 +42,11 @@ void add_services(Node& node, ServiceOptions options) {
 
   add_part(node, std::make_shared<Rollups>(node));
 
-  add_part(node, std::make_shared<DataSets>(node, std::move(options.open_data_set)));
+  add_part(node, std::make_shared<DataSets>(node, options.open_store));
+
+  Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
+  auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, options.open_store, transfers));
+  health.watch_backups([&backups] { return backups.problems(); });
 
   node.services().add_steps(
       {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});

@@ -1,10 +1,10 @@
 // The services that run on top of a node, in one list for `ringlet serve` and the simulator.
 #pragma once
 
-#include "core/dataset/data_set_source.h"
 #include "core/env/host_probe.h"
 #include "core/health/health_monitor.h"
 #include "core/node/node.h"
+#include "core/store/object_store.h"
 #include "core/uplink/target.h"
 
 namespace ringlet {
@@ -14,8 +14,9 @@ struct ServiceOptions {
   HostProbe& probe;  // outlives the node
   bool telemetry = false;
   HealthMonitor::CertificateTeller certificate = {};  // empty: the node has no certificate
-  OpenDataSetSource open_data_set = {};
-  UplinkDialer dial_uplink = {};  // empty: uplinks keep their backlog and send nothing
+  OpenStore open_store = {};                          // for data sets and remote backups
+  UplinkDialer dial_uplink = {};                      // empty: uplinks keep their backlog and send nothing
+  Executor* transfers = nullptr;  // blocks while a backup is uploaded or downloaded; null: Env::asked
 };
 
 // Adds the services without starting them, so that the caller can first connect them to its routes. Then call node.services().start().

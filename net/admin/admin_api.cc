@@ -10,6 +10,7 @@
 #include "net/admin/log_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
+#include "net/admin/remote_backup_requests.h"
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollup_requests.h"
 #include "net/admin/session_requests.h"
@@ -49,6 +50,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_clock_requests(routes_, reporter_);
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
+  add_remote_backup_requests(routes_, node);
   routes_.begin_section("Ring");
   add_ring_requests(routes_, node);
   add_restart_requests(routes_, node, health, process_);

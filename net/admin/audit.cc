@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
+#include "core/store/store_address.h"
 #include "net/admin/answers.h"
 #include "net/admin/relay.h"
 #include "net/transport/peer_host.h"
@@ -23,6 +24,16 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/restore", "restore the snapshot"},
                             {"POST", "/api/v1/backups", "set incremental backups"},
                             {"DELETE", "/api/v1/backups", "clear incremental backups"},
+                            {"POST", "/api/v1/remote-backups", "take the backup"},
+                            {"DELETE", "/api/v1/remote-backups", "delete the backup"},
+                            {"POST", "/api/v1/remote-backups/restore", "restore the backup"},
+                            {"POST", "/api/v1/remote-backups/verify", "verify the backup"},
+                            {"POST", "/api/v1/remote-backups/list", "list backups"},
+                            {"POST", "/api/v1/remote-backups/cancel", "cancel the backup job"},
+                            {"POST", "/api/v1/remote-backups/schedule", "schedule backups"},
+                            {"DELETE", "/api/v1/remote-backups/schedule", "remove the backup schedule"},
+                            {"POST", "/api/v1/datasets/follow", "follow the data sets"},
+                            {"DELETE", "/api/v1/datasets/follow", "stop following the data sets"},
                             {"POST", "/api/v1/datasets", "load the data set"},
                             {"POST", "/api/v1/datasets/switch", "switch to the data set"},
                             {"POST", "/api/v1/datasets/rollback", "roll back the data set"},
@@ -119,6 +130,8 @@ std::string item_words(const Json& item) {
 
 std::string words_of(const std::string& name, const Json& value) {
   if (value.empty() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
+  if (name == "store") return "";  // credentials and keys
+  if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
   const std::string words = known == std::end(kMembers) ? ", " + name + " " : std::string(known->words);

@@ -5,6 +5,7 @@
 
 #include "core/backup/auto_snapshots.h"
 #include "core/backup/ring_snapshots.h"
+#include "core/backup/snapshot_folder.h"
 #include "core/base/json.h"
 #include "core/data/time_text.h"
 #include "net/admin/answers.h"
@@ -190,6 +191,11 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   const RestoreReport& restored = ring.report;
   Json answer = {{"restored", restored_json(restored.tables)}, {"seconds", seconds_since(began, node)}};
   if (!restored.kept.empty()) answer["kept"] = {{"snapshot", restored.kept}, {"hours", node.auto_snapshots().hours()}};
+  if (request.keyspace.empty() && !is_auto_snapshot(request.snapshot))
+    answer["notes"] = Json::array(
+        {std::string(
+             "no roles, grants or uplinks were restored, because only a backup made with `snapshot --to` has them") +
+         (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback")});
   if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
   if (request.backups || request.incomplete || !restored.missing.empty()) answer["missing"] = restored.missing;
   if (request.backups) {
@@ -327,7 +333,7 @@ void SnapshotRequests::add_to(Routes& routes) {
                  .exposed_for(Exposure::maintenance)
                  .returns("`restored` (the tables) and `seconds`. Where they apply: `kept` (the snapshot of the "
                           "replaced data), `waits_for` (nodes that restore their part when they are back), `missing`, "
-                          "`left_out` and `through_ms`."),
+                          "`left_out`, `through_ms` and `notes`."),
              [this](const Request& request) { return restore(request); });
 }
 

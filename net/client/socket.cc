@@ -61,6 +61,15 @@ struct ClientSocket::Port final : BytePort {
 
 Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t port, const ClientTls& tls,
                                            int silent_seconds_max) {
+  TRY(ClientSocket socket, dial(host, port, silent_seconds_max, true));
+  if (!tls.on()) return socket;
+  TRY(const auto context, client_context(tls));
+  TRY_STATUS(
+      socket.secure(host, context, "--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it"));
+  return socket;
+}
+
+Result<ClientSocket> ClientSocket::dial(const std::string& host, uint16_t port, int silent_seconds_max, bool is_node) {
   TRY(const auto addresses, resolve_host(host));
   int trouble = 0;
   for (const std::string& each : addresses) {
@@ -73,21 +82,21 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
     if (socket.fd_ >= 0 && ::connect(socket.fd_, address->ai_addr, address->ai_addrlen) == 0) {
       const int one = 1;
       setsockopt(socket.fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-      if (tls.on()) TRY_STATUS(socket.secure(host, tls));
       return socket;
     }
     trouble = errno == EINPROGRESS ? ETIMEDOUT : errno;
   }
+  if (!is_node)
+    return fail(Errc::io, "cannot reach " + join_host_port(host, port) + " (" + std::strerror(trouble) + ")");
   return fail(Errc::io, "cannot reach a node at " + join_host_port(host, port) + " (" + std::strerror(trouble) +
                             "): start one with `ringlet serve`, or specify another host and port");
 }
 
-Status ClientSocket::secure(const std::string& host, const ClientTls& tls) {
-  TRY(const auto context, client_context(tls));
+Status ClientSocket::secure(const std::string& host, const std::shared_ptr<const TlsContext>& context,
+                            const char* advice) {
   TRY(auto channel, TlsChannel::make(context, host));
   const auto no_tls = [&](const Error& why) {
-    return fail(Errc::io, "TLS handshake failed with " + peer_ + ": " + why.detail +
-                              " (--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it)");
+    return fail(Errc::io, "TLS handshake failed with " + peer_ + ": " + why.detail + " (" + advice + ")");
   };
   Port port(*this);
   Bytes received;

@@ -17,6 +17,10 @@ class ClientSocket {
   // `silent_seconds_max`: how long each blocking step may wait for the peer, from the first on; then Errc::timeout. 0: for ever.
   static Result<ClientSocket> connect(const std::string& host, uint16_t port, const ClientTls& tls = {},
                                       int silent_seconds_max = 0);
+  // The two halves of connect(), for a server that is no node. `advice` ends the error of a failed handshake.
+  static Result<ClientSocket> dial(const std::string& host, uint16_t port, int silent_seconds_max,
+                                   bool is_node = false);
+  Status secure(const std::string& host, const std::shared_ptr<const TlsContext>& context, const char* advice);
   ClientSocket() = default;
   ClientSocket(ClientSocket&& other) noexcept;
   ClientSocket& operator=(ClientSocket&& other) noexcept;
@@ -29,12 +33,12 @@ class ClientSocket {
   Result<size_t> try_send(BytesView bytes);  // after set_nonblocking(): 0 when it would wait
   Result<size_t> try_receive(std::span<char> out, bool& ended);
   int fd() const { return fd_; }
+  const std::string& peer() const { return peer_; }
+  std::unexpected<Error> silent() const;  // the error for a peer that does not respond in time
 
  private:
   struct Port;  // the socket alone, as TLS sees it
-  Status secure(const std::string& host, const ClientTls& tls);
   std::unexpected<Error> lost(int error_number) const;
-  std::unexpected<Error> silent() const;
   int fd_ = -1;
   std::unique_ptr<TlsTransfer> tls_;
   Bytes scratch_;

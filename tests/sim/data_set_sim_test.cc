@@ -45,9 +45,9 @@ class Places {
     files[std::string(kDataSetManifest)] = encode_data_set(manifest);
   }
 
-  OpenDataSetSource opener() {
-    return [this](const std::string& address) -> Result<std::unique_ptr<DataSetSource>> {
-      return std::make_unique<Source>(places_[address]);
+  OpenStore opener() {
+    return [this](const StoreAddress& address, const StoreUse&) -> Result<std::unique_ptr<ObjectStore>> {
+      return std::make_unique<Source>(places_[address.url]);
     };
   }
   size_t files(const std::string& address) const { return places_.at(address).size() - 1; }  // without the manifest
@@ -58,7 +58,7 @@ class Places {
 
  private:
   using Files = std::map<std::string, Bytes>;
-  struct Stream final : DataSetStream {
+  struct Stream final : ObjectReader {
     explicit Stream(BytesView bytes) : rest(bytes) {}
     Result<Bytes> read() override {
       const Bytes piece(rest.substr(0, 1000));
@@ -67,13 +67,16 @@ class Places {
     }
     BytesView rest;
   };
-  struct Source final : DataSetSource {
+  struct Source final : ObjectStore {
     explicit Source(const Files& all) : files(all) {}
-    Result<std::unique_ptr<DataSetStream>> open(const std::string& name) override {
+    Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) override {
       const auto found = files.find(name);
       if (found == files.end()) return fail(Errc::not_found, name + " is not there");
-      return std::make_unique<Stream>(found->second);
+      return std::make_unique<Stream>(BytesView(found->second).substr(offset));
     }
+    Status put(const std::string&, uint64_t, const Pieces&) override { return fail(Errc::io, "read-only"); }
+    Status list(const std::string&, const Visitor&) override { return fail(Errc::io, "read-only"); }
+    Status remove(const std::string&) override { return fail(Errc::io, "read-only"); }
     const Files& files;
   };
   std::map<std::string, Files> places_;

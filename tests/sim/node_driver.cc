@@ -49,10 +49,10 @@ Task<Status> NodeDriver::start(size_t shards) {
 
 ServiceOptions& NodeDriver::enable_services() {
   static IdleHost host;
-  const auto no_source = [](const std::string& address) -> Result<std::unique_ptr<DataSetSource>> {
-    return fail(Errc::config, "the simulated machine cannot reach " + address);
+  const auto no_source = [](const StoreAddress& address, const StoreUse&) -> Result<std::unique_ptr<ObjectStore>> {
+    return fail(Errc::config, "the simulated machine cannot reach " + address.url);
   };
-  if (!services_) services_.emplace(ServiceOptions{.probe = host, .open_data_set = no_source});
+  if (!services_) services_.emplace(ServiceOptions{.probe = host, .open_store = no_source});
   return *services_;
 }
 

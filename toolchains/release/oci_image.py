@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""oci_image.py BINARY ARCH VERSION SECONDS OUT.tar: a container image with nothing in it but the binary.
+"""oci_image.py BINARY CA_BUNDLE ARCH VERSION SECONDS OUT.tar: a container image with nothing in it but the binary and the public CAs.
 
 The file is an OCI image layout, and has Docker's manifest beside, so that `podman load` and `docker load` of any age take it. Times in it
 are SECONDS since 1970: the same binary makes the same bytes.
@@ -43,7 +43,7 @@ def packed(data):
     return json.dumps(data, sort_keys=True, separators=(",", ":")).encode()
 
 
-def main(binary, arch, version, seconds, out):
+def main(binary, ca_bundle, arch, version, seconds, out):
     seconds = int(seconds)
     blobs = {}
 
@@ -52,9 +52,14 @@ def main(binary, arch, version, seconds, out):
         blobs[digest] = data
         return {"mediaType": media_type, "digest": f"sha256:{digest}", "size": len(data)}
 
+    with open(ca_bundle, "rb") as file:
+        roots = file.read()
+    if b"BEGIN CERTIFICATE" not in roots:
+        sys.exit("the CA bundle has no certificates")
     with open(binary, "rb") as file:
         layer = tar_of([("usr", None, 0o755, 0), ("usr/bin", None, 0o755, 0), ("usr/bin/ringlet", file.read(), 0o755, 0),
-                        ("data", None, 0o750, USER)], seconds)
+                        ("etc", None, 0o755, 0), ("etc/ssl", None, 0o755, 0), ("etc/ssl/certs", None, 0o755, 0),
+                        ("etc/ssl/certs/ca-certificates.crt", roots, 0o644, 0), ("data", None, 0o750, USER)], seconds)
     platform = {"os": "linux", "architecture": "arm" if arch == "armhf" else arch}
     if arch == "armhf":
         platform["variant"] = "v7"

@@ -1,14 +1,11 @@
-// Where data sets lie: a folder, written as a path, or an address of HTTP or HTTPS.
+// Publishing a data set to a directory, an S3 bucket or a web server.
 #pragma once
 
-#include "core/dataset/data_set_source.h"
+#include "core/store/store_address.h"
 
 namespace ringlet::cli {
 
-// For nodes (core/dataset/data_sets.h). A folder is one of the machine that the node runs on.
-Result<std::unique_ptr<DataSetSource>> open_data_set_source(const std::string& address);
-
-// Copies a sealed data set there, its manifest last: whoever finds that finds all. May be repeated.
-Status publish_data_set(const std::string& folder, const std::string& address, bool quiet);
+// Copies a sealed data set there, its manifest last, so that a reader who finds the manifest finds every file. May be repeated.
+Status publish_data_set(const std::string& folder, const StoreAddress& address, bool quiet);
 
 }  // namespace ringlet::cli

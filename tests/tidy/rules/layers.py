@@ -11,7 +11,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 # Headers of linked libraries: the target that a folder must link to include them.
 LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing": "thirdparty::uring",
           "snappy": "thirdparty::snappy", "zlib.h": "thirdparty::zlib", "zstd": "thirdparty::zstd",
-          "mbedtls/": "thirdparty::mbedtls", "psa/": "thirdparty::mbedtls", "sodium": "thirdparty::sodium"}
+          "mbedtls/": "thirdparty::mbedtls", "psa/": "thirdparty::mbedtls", "sodium": "thirdparty::sodium", "llhttp.h": "thirdparty::llhttp"}
 
 # Header-only libraries: the folders whose work they are. cli/ and tests/ assemble and may include all of them. JSON's is included by way
 # of a header of ours, which is then as heavy.

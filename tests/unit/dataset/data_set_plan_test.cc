@@ -136,12 +136,12 @@ TEST_SUITE("data set plan") {
     CHECK(set_to_use(*scene.schema, "ks", "t", "6262"));
   }
 
-  TEST_CASE("a set with other columns, and one that is in use, are refused") {
+  TEST_CASE("a set with other columns is refused, and loading the one in use changes nothing") {
     Scene scene;
     CHECK(scene.load('a', "w").error().detail.ends_with(
         "column 'v' is missing in one of them, or differs in type, kind or order"));
     scene.put('a');
-    CHECK(scene.load('a').error().detail.ends_with("is already in use"));
+    CHECK(scene.load('a').value().changes.empty());  // a nightly job may find the same set again
     CHECK_FALSE(plan_remove(*scene.schema, "ks", "t", "6161"));
   }
 

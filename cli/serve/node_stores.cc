@@ -1,0 +1,32 @@
+// Paths are compared after their symbolic links are resolved.
+#include "cli/serve/node_stores.h"
+
+#include "net/client/stores.h"
+#include "net/client/whole_file.h"
+
+namespace ringlet::cli {
+namespace {
+
+// The nearest ancestor that exists, since the directory itself may be about to be created.
+std::string existing_part(std::string path) {
+  while (path.contains('/')) {
+    if (auto whole = whole_path(path)) return *std::move(whole);
+    path.erase(path.rfind('/'));
+  }
+  return "";
+}
+
+}  // namespace
+
+OpenStore node_stores(std::string data_directory) {
+  return [data = std::move(data_directory)](const StoreAddress& address,
+                                            const StoreUse& use) -> Result<std::unique_ptr<ObjectStore>> {
+    if (use.creates_directory && address.is_directory() &&
+        (existing_part(address.url) + "/").starts_with(existing_part(data) + "/"))
+      return fail(Errc::config,
+                  address.url + " is inside the node's data directory: choose a directory on another disk");
+    return client::open_store(address, use);
+  };
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,10 @@
+// The stores that a node may open: all of them, except that it writes no backups into its own data directory.
+#pragma once
+
+#include "core/store/object_store.h"
+
+namespace ringlet::cli {
+
+OpenStore node_stores(std::string data_directory);
+
+}  // namespace ringlet::cli

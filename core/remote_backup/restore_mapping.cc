@@ -1,0 +1,131 @@
+// Role IDs belong to one ring, so roles are matched by name and get new IDs.
+#include "core/remote_backup/restore_mapping.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/base/must.h"
+#include "core/base/numbers.h"
+
+namespace ringlet {
+namespace {
+
+// A grant on something that does not exist would apply to whatever gets that name later.
+bool resource_exists(std::string_view resource, const Schema& schema, const Access& backup) {
+  const size_t slash = resource.find('/');
+  if (slash == std::string_view::npos) return true;
+  const std::string_view root = resource.substr(0, slash), rest = resource.substr(slash + 1);
+  if (root == kAllRoles) return backup.find(rest) != nullptr;
+  const std::string_view keyspace = rest.substr(0, rest.find('/'));
+  if (root != kAllKeyspaces || is_system_keyspace(keyspace)) return true;
+  if (keyspace == rest || resource == all_tables_resource(keyspace)) return schema.keyspace(keyspace) != nullptr;
+  return schema.table(keyspace, rest.substr(keyspace.size() + 1)) != nullptr;
+}
+
+void plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogChange>& changes,
+                std::vector<std::string>& notes) {
+  const Access none;
+  const Access& now = schema.access ? *schema.access : none;
+  std::map<RoleId, RoleId> ids;  // from the backup's to this ring's
+  std::set<RoleId> created;
+  RoleId next = now.next_role;
+  for (const auto& [name, role] : backup.roles) {
+    const Role* existing = now.find(name);
+    ids[role.id] = existing != nullptr ? existing->id : RoleId{next.raw++};
+    if (existing == nullptr) created.insert(role.id);
+  }
+  for (const auto& [name, role] : backup.roles) {
+    if (!created.contains(role.id)) continue;
+    Role copy = role;
+    copy.id = ids[role.id];
+    copy.login_since = SchemaVersion{schema.version.raw + 1};
+    copy.member_of.clear();
+    for (const RoleId parent : role.member_of)
+      if (ids.contains(parent)) copy.member_of.insert(ids[parent]);
+    changes.emplace_back(PutRole{std::move(copy)});
+  }
+  for (const auto& [resource, granted] : backup.grants)
+    for (const auto& [role, permissions] : granted)
+      if (created.contains(role) && resource_exists(resource, schema, backup))
+        changes.emplace_back(SetPermissions{resource, ids[role], permissions});
+  for (const auto& [identity, role] : backup.identities)
+    if (created.contains(role) && !now.identities.contains(identity))
+      changes.emplace_back(SetIdentity{identity, ids[role]});
+  if (!created.empty())
+    notes.push_back("restored " + counted(created.size(), "role") + " with passwords and grants" +
+                    (schema.access ? "" : "; a login is required from now on"));
+  if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
+    notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
+}
+
+}  // namespace
+
+std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring) {
+  MUST(!ring.empty());
+  std::map<NodeId, size_t> load;
+  for (const NodeId& node : ring) load[node] = static_cast<size_t>(std::ranges::count(parts, node));
+  std::vector<NodeId> assigned;
+  for (const NodeId& part : parts) {
+    auto chosen = load.find(part);
+    if (chosen == load.end()) {
+      chosen = std::ranges::min_element(load, {}, [](const auto& node) { return node.second; });
+      ++chosen->second;
+    }
+    assigned.push_back(chosen->first);
+  }
+  return assigned;
+}
+
+void merge_schema(Schema& merged, const Schema& part) {
+  for (const auto& [name, keyspace] : part.keyspaces) {
+    KeyspaceRef& slot = merged.keyspaces[name];
+    auto both = std::make_shared<Keyspace>(slot ? *slot : *keyspace);
+    for (const auto& [table_name, table] : keyspace->tables) {
+      TableRef& known = both->tables[table_name];
+      if (known && known->version >= table->version) continue;
+      known = table;
+      for (const auto& [type_name, type] : keyspace->types) both->types[type_name] = type;
+    }
+    slot = std::move(both);
+  }
+}
+
+std::vector<std::string> limit_replication(Schema& schema, size_t nodes) {
+  std::vector<std::string> changed;
+  for (auto& [name, keyspace] : schema.keyspaces) {
+    auto limited = std::make_shared<Keyspace>(*keyspace);
+    for (auto& [option, value] : limited->replication) {
+      size_t factor = 0;
+      if (std::from_chars(value.data(), value.data() + value.size(), factor).ec == std::errc{} && factor > nodes)
+        value = std::to_string(nodes);
+    }
+    if (limited->replication != keyspace->replication) changed.push_back(name);
+    keyspace = std::move(limited);
+  }
+  return changed;
+}
+
+CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
+                                     const CatalogEntries& entries, std::vector<std::string>& notes) {
+  CatalogCommand command{schema.version, {}};
+  const bool is_full = backup.head.whole && job.request.keyspace.empty();
+  if (is_full && job.with_roles && backup.access) {
+    plan_roles(*backup.access, schema, command.changes, notes);
+  } else {
+    const char* why = !is_full          ? "only a full restore of a full backup has them"
+                      : !job.with_roles ? "--without-roles was given"
+                                        : "the backup has none";
+    notes.push_back(std::string("no roles or grants were restored, because ") + why +
+                    (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
+  }
+  size_t restored = 0;
+  for (const auto& [name, value] : backup.entries) {
+    if (!is_full || !job.with_uplinks || !name.starts_with(kBackedUpEntries) || entries.contains(name)) continue;
+    command.changes.emplace_back(SetEntry{name, value});
+    ++restored;
+  }
+  if (restored > 0) notes.push_back("restored " + counted(restored, "uplink") + "; only new writes are forwarded");
+  return command;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,24 @@
+// How a backup maps onto the ring that restores it, which may have other nodes, or fewer or more of them. Pure.
+#pragma once
+
+#include "core/meta/catalog_command.h"
+#include "core/remote_backup/backup_job.h"
+
+namespace ringlet {
+
+inline constexpr std::string_view kBackedUpEntries = "uplink/";  // the prefix of the catalog entries in a full backup
+
+// The node that downloads each part: the one that wrote it if it is in the ring, else the one with the fewest parts.
+std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring);
+
+// Nodes take their snapshots at slightly different moments. Of two definitions of a table the newer one counts.
+void merge_schema(Schema& merged, const Schema& part);
+// Lowers each replication factor to `nodes`, and returns the keyspaces that changed.
+std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
+
+// Creates the backup's roles, with their grants, and its uplinks, as far as the ring lacks them. What the ring has stays unchanged.
+// Sentences that say what was and was not restored are appended to `notes`.
+CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
+                                     const CatalogEntries& entries, std::vector<std::string>& notes);
+
+}  // namespace ringlet

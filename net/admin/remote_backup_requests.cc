@@ -1,0 +1,256 @@
+// JSON to jobs and schedules, and their outcomes to JSON.
+#include "net/admin/remote_backup_requests.h"
+
+#include <algorithm>
+
+#include "core/backup/auto_snapshots.h"
+#include "core/base/json.h"
+#include "core/data/time_text.h"
+#include "core/node/node.h"
+#include "core/remote_backup/remote_backups.h"
+#include "core/remote_backup/sealed_object.h"
+#include "net/admin/answers.h"
+#include "net/admin/store_field.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+
+constexpr const char* kKindNames[] = {"backup", "restore", "verify", "delete"};
+constexpr const char* kStageNames[] = {"transfer", "commit", "clean"};
+constexpr const char* kWorkerStateNames[] = {"working", "done", "failed"};
+
+Result<BackupTarget> target_of(const Json& body) {
+  BackupTarget target;
+  TRY(target.store, store_of(body, "destination"));
+  if (!target.store.is_directory() && !target.store.is_s3())
+    return fail(Errc::invalid,
+                "'" + target.store.url +
+                    "' is neither a directory nor s3://BUCKET/PREFIX; the URL of an S3 server goes into --s3-endpoint");
+  TRY(const std::string key, string_of(body.value("store", Json::object()), "key"));
+  if (!from_hex(key, target.key) || (!key.empty() && target.key.size() != kBackupKeyBytes))
+    return fail(Errc::invalid, "\"key\" must be 64 hexadecimal digits");
+  return target;
+}
+
+Result<BackupJob> job_of(const Json& body, BackupKind kind) {
+  BackupJob job{.kind = kind};
+  RestoreRequest& request = job.request;
+  TRY(job.target, target_of(body));
+  TRY(request.snapshot, string_of(body, "name"));
+  TRY(request.keyspace, string_of(body, "keyspace"));
+  TRY(request.table, string_of(body, "table"));
+  if (request.keyspace.empty() && !request.table.empty()) return fail(Errc::invalid, R"("table" requires "keyspace")");
+  if (kind != BackupKind::restore) return job;
+  for (const auto& [name, flag] : {std::pair{"replace", &request.replace},
+                                   {"incomplete", &request.incomplete},
+                                   {"roles", &job.with_roles},
+                                   {"uplinks", &job.with_uplinks}}) {
+    TRY(const auto given, flag_of(body, name));
+    *flag = given.value_or(*flag);
+  }
+  if (!body.contains("as")) return job;
+  if (body["as"].is_object()) {
+    TRY(request.as_keyspace, string_of(body["as"], "keyspace"));
+    TRY(request.as_table, string_of(body["as"], "table"));
+  }
+  if (request.as_keyspace.empty() || request.as_table.empty() || request.table.empty())
+    return fail(Errc::invalid, R"("as" requires a keyspace and a table, and applies only to a single table)");
+  return job;
+}
+
+Json outcome_json(const BackupOutcome& outcome) {
+  return {{"kind", kKindNames[static_cast<size_t>(outcome.kind)]},
+          {"name", outcome.name},
+          {"destination", outcome.destination},
+          {"files", outcome.counts.files},
+          {"bytes", outcome.counts.bytes},
+          {"transferred_bytes", outcome.counts.moved_bytes},
+          {"notes", outcome.notes},
+          {"problem", outcome.error}};
+}
+
+void add_restored(const BackupOutcome& outcome, Node& node, Json& json) {
+  Json& tables = json["restored"] = Json::array();
+  for (const RestoredTable& t : outcome.tables)
+    tables.push_back({{"keyspace", t.keyspace},
+                      {"table", t.table},
+                      {"files", t.files},
+                      {"bytes", t.bytes},
+                      {"hidden_rows", t.hidden_rows}});
+  json["missing"] = outcome.missing;
+  if (!outcome.kept.empty()) json["kept"] = {{"snapshot", outcome.kept}, {"hours", node.auto_snapshots().hours()}};
+}
+
+Json running_json(const RemoteBackupStatus& status) {
+  if (!status.running) return nullptr;
+  const BackupJob& job = *status.running;
+  Json nodes = Json::array();
+  for (const BackupWorker& worker : job.workers)
+    nodes.push_back({{"address", worker.address},
+                     {"state", kWorkerStateNames[static_cast<size_t>(worker.state)]},
+                     {"problem", worker.error}});
+  return {
+      {"kind", kKindNames[static_cast<size_t>(job.kind)]},
+      {"name", job.request.snapshot},
+      {"destination", job.target.store.url},
+      {"step", kStageNames[static_cast<size_t>(job.stage)]},
+      {"bytes_total", status.bytes},
+      {"bytes_done", status.bytes_done},
+      {"percent",
+       status.bytes == 0 ? 0.0 : 100.0 * static_cast<double>(status.bytes_done) / static_cast<double>(status.bytes)},
+      {"nodes", std::move(nodes)}};
+}
+
+Task<Result<std::string>> show_status(Json, Node& node) {
+  const RemoteBackupStatus status = node.service<RemoteBackups>().status();
+  Json schedules = Json::array();
+  for (const ScheduleStatus& s : status.schedules)
+    schedules.push_back({{"destination", s.destination},
+                         {"every_seconds", s.every_seconds},
+                         {"keep", s.keep},
+                         {"encrypted", s.is_encrypted},
+                         {"last_backup", s.last_backup},
+                         {"seconds_since_success", s.seconds_since_success},
+                         {"seconds_until_due", s.seconds_until_due},
+                         {"overdue", s.is_overdue},
+                         {"problem", s.problem}});
+  co_return dump(Json{{"running", running_json(status)},
+                      {"last", status.last ? outcome_json(*status.last) : Json()},
+                      {"schedules", std::move(schedules)}});
+}
+
+Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
+  const Instant began = node.env().clock.now();
+  CO_TRY(BackupJob job, job_of(body, kind));
+  if (std::string& name = job.request.snapshot; name.empty() && kind == BackupKind::backup) {
+    name = timestamp_text(node.env().clock.wall().raw / 1000, 'T');
+    name.pop_back();
+    std::ranges::replace(name, ':', '-');
+  }
+  CO_TRY(const BackupOutcome outcome, co_await node.service<RemoteBackups>().run(std::move(job)));
+  if (!outcome.error.empty()) co_return fail(Errc::io, outcome.error);
+  Json json = outcome_json(outcome);
+  json["seconds"] = static_cast<double>((node.env().clock.now() - began).nanos) / 1e9;
+  if (kind == BackupKind::restore) add_restored(outcome, node, json);
+  co_return dump(json);
+}
+
+Task<Result<std::string>> list_remote(Json body, Node& node) {
+  CO_TRY(BackupTarget target, target_of(body));
+  CO_TRY(const auto backups, co_await node.service<RemoteBackups>().list(std::move(target)));
+  Json lines = Json::array();
+  for (const auto& [head, problem] : backups)
+    lines.push_back({{"name", head.name},
+                     {"taken_ms", head.taken_at.raw / 1000},
+                     {"nodes", head.nodes.size()},
+                     {"files", head.files},
+                     {"bytes", head.bytes},
+                     {"full", head.whole},
+                     {"complete", problem.empty() && head.is_complete()},
+                     {"encrypted", !head.key_id.empty()},
+                     {"problem", problem}});
+  co_return dump(Json{{"backups", std::move(lines)}});
+}
+
+Task<Result<std::string>> cancel_job(Json body, Node& node) {
+  CO_TRY_STATUS(co_await node.service<RemoteBackups>().cancel());
+  co_return co_await show_status(std::move(body), node);
+}
+
+Task<Result<std::string>> set_schedule(Json body, Node& node) {
+  CO_TRY(BackupTarget target, target_of(body));
+  CO_TRY(const auto every, count_of(body, "every_seconds"));
+  CO_TRY(const auto keep, count_of(body, "keep"));
+  CO_TRY_STATUS(
+      co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0), keep.value_or(0)));
+  co_return co_await show_status(std::move(body), node);
+}
+
+Task<Result<std::string>> remove_schedule(Json body, Node& node) {
+  CO_TRY(const BackupTarget target, target_of(body));
+  CO_TRY_STATUS(co_await node.service<RemoteBackups>().unschedule(target.store.url));
+  co_return co_await show_status(std::move(body), node);
+}
+
+using RemoteHandler = std::function<Task<Result<std::string>>(Json, Node&)>;
+
+Task<Response> respond(RemoteHandler handler, std::string text, Node& node) {
+  auto body = parse_body(text);
+  if (!body) co_return refuse(body.error());
+  if (node.find_service<RemoteBackups>() == nullptr) co_return refuse(503, "this node has no remote backups");
+  auto done = co_await handler(*std::move(body), node);
+  co_return answer(std::move(done));
+}
+
+RouteSpec at_destination(std::string_view method, std::string_view path, std::string_view help) {
+  return RouteSpec(method, path, Need::administrator, help)
+      .field("destination", "string", "An absolute path on the nodes, or `s3://BUCKET/PREFIX`. Required.")
+      .field("store", "object", kStoreFieldHelp)
+      .example(R"({"destination": "/mnt/usb/backups"})");
+}
+
+RouteSpec of_backup(std::string_view method, std::string_view path, std::string_view help) {
+  return at_destination(method, path, help)
+      .field("name", "string", "The backup. Required, except that a new one defaults to the current time.")
+      .example(R"({"destination": "/mnt/usb/backups", "name": "monday"})")
+      .returns(
+          "When the job has ended: `kind`, `name`, `destination`, `files`, `bytes`, `transferred_bytes`, `notes` and "
+          "`seconds`. A restore adds `restored`, `missing` and `kept`.");
+}
+
+}  // namespace
+
+void add_remote_backup_requests(Routes& routes, Node& node) {
+  const auto add = [&](const RouteSpec& spec, const RemoteHandler& handler) {
+    routes.add(spec, [handler, &node](const Request& request) { return respond(handler, request.body, node); });
+  };
+  const auto job = [](BackupKind kind) -> RemoteHandler {
+    return [kind](Json body, Node& at) { return run_job(std::move(body), at, kind); };
+  };
+  add(RouteSpec("GET", "/api/v1/remote-backups", Need::login, "Reports the ring's backup job and schedules.")
+          .returns(
+              "`running` (null, or `kind`, `name`, `destination`, `step`, `nodes` and this node's `percent`), `last` "
+              "(the previous job, with its `problem`) and `schedules`, each with `destination`, `every_seconds`, "
+              "`keep`, "
+              "`encrypted`, `last_backup`, `seconds_since_success`, `seconds_until_due`, `overdue` and `problem`."),
+      show_status);
+  add(of_backup("POST", "/api/v1/remote-backups", "Backs up the ring to a directory or an S3 bucket.")
+          .field("keyspace", "string", "Default: all keyspaces, with roles, grants and uplinks.")
+          .field("table", "string", "Requires `keyspace`. Default: all tables."),
+      job(BackupKind::backup));
+  add(of_backup("DELETE", "/api/v1/remote-backups", "Deletes a backup at a destination."), job(BackupKind::remove));
+  add(of_backup("POST", "/api/v1/remote-backups/verify", "Reads and checks every byte of a backup."),
+      job(BackupKind::verify));
+  add(of_backup("POST", "/api/v1/remote-backups/restore",
+                "Restores a backup on this ring, merging it with the current data.")
+          .field("keyspace", "string", "Default: all keyspaces, with roles, grants and uplinks.")
+          .field("table", "string", "Requires `keyspace`. Default: all tables.")
+          .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
+          .field("replace", "boolean", "Replace the current data instead of merging.")
+          .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")
+          .field("roles", "boolean", "If false, restore no roles or grants.")
+          .field("uplinks", "boolean", "If false, restore no uplinks."),
+      job(BackupKind::restore));
+  add(at_destination("POST", "/api/v1/remote-backups/list", "Lists the backups at a destination.")
+          .returns(
+              "`backups`, each with `name`, `taken_ms`, `nodes`, `files`, `bytes`, `full`, `complete`, `encrypted` and "
+              "`problem`."),
+      list_remote);
+  add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator, "Cancels the running job.")
+          .returns("The same as GET `/api/v1/remote-backups`."),
+      cancel_job);
+  add(at_destination("POST", "/api/v1/remote-backups/schedule", "Creates or changes the schedule of a destination.")
+          .field("every_seconds", "integer", "Time between backups. Required.")
+          .field("keep", "integer", "Number of complete backups to keep. Required.")
+          .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
+          .returns("The same as GET `/api/v1/remote-backups`."),
+      set_schedule);
+  add(at_destination("DELETE", "/api/v1/remote-backups/schedule",
+                     "Removes the schedule of a destination. Its backups stay.")
+          .returns("The same as GET `/api/v1/remote-backups`."),
+      remove_schedule);
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,222 @@
+// A server's text reaches a message only shortened and with control characters escaped.
+#include "net/client/stores.h"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+
+#include "core/base/utf8.h"
+#include "core/os/os_disk.h"
+#include "core/store/disk_store.h"
+#include "net/client/s3_protocol.h"
+
+namespace ringlet::client {
+namespace {
+
+constexpr size_t kErrorBodyBytesMax = size_t{64} << 10, kErrorTextBytesMax = 200, kListingBytesMax = size_t{2} << 20;
+constexpr int kListingPagesMax = 10'000;
+constexpr int64_t kClockSkewSecondsMax = 240;  // S3 allows 900, and some compatible servers 300
+
+using Response = std::unique_ptr<HttpResponse>;
+
+std::unexpected<Error> at(const std::string& where, const Error& error) {
+  return fail(error.code == Errc::protocol ? Errc::io : error.code, where + ": " + error.detail);
+}
+
+// The error for a response whose status is not 2xx.
+std::unexpected<Error> rejection(const std::string& where, HttpResponse& response) {
+  const int status = response.head().status;
+  const Bytes body = response.read_all(kErrorBodyBytesMax).value_or("");
+  const std::string code = xml_text(body, "Code");
+  if (status == 404 && code != "NoSuchBucket") return fail(Errc::not_found, where + " was not found");
+  std::string text = where + ": the server responded with HTTP status " + std::to_string(status);
+  if (!code.empty())
+    text += " (" + printable((code + ": " + xml_text(body, "Message")).substr(0, kErrorTextBytesMax)) + ")";
+  if (const std::string_view region = response.head().header("x-amz-bucket-region"); !region.empty() && status != 403)
+    text += "; the bucket is in the region " + printable(region.substr(0, kErrorTextBytesMax)) + " (--s3-region)";
+  if (status == 401 || status == 403) text += "; check the credentials (--credentials-file) and their permissions";
+  const bool passes = status == 408 || status == 429 || (status >= 500 && status != 501) || code == "RequestTimeout";
+  return fail(passes ? Errc::unavailable : Errc::io, text);
+}
+
+class BodyReader final : public ObjectReader {
+ public:
+  BodyReader(std::string where, Response response, uint64_t skip)
+      : where_(std::move(where)), response_(std::move(response)), skip_(skip) {}
+  Result<Bytes> read() override {
+    while (true) {
+      auto piece = response_->read();
+      if (!piece) return at(where_, piece.error());
+      const auto skipped = static_cast<size_t>(std::min<uint64_t>(skip_, piece->size()));
+      skip_ -= skipped;
+      if (piece->empty() || skipped < piece->size()) return std::move(piece->erase(0, skipped));
+    }
+  }
+
+ private:
+  const std::string where_;
+  const Response response_;
+  uint64_t skip_;  // for a server that ignores Range
+};
+
+// What web servers and S3 have in common.
+class HttpStore : public ObjectStore {
+ public:
+  HttpStore(const StoreAddress& address, const StoreUse& use)
+      : address_(address), http_(address.ca, {use.silent_seconds_max, use.cancelled}) {}
+
+  Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) final {
+    HttpRequest request{.url = url_of(name)};
+    if (offset > 0) request.headers.emplace_back("range", "bytes=" + std::to_string(offset) + "-");
+    TRY(Response response, call(name, request));
+    const bool is_partial = response->head().status == 206;
+    if (is_partial && !response->head().header("content-range").starts_with("bytes " + std::to_string(offset) + "-"))
+      return fail(Errc::io, where(name) + ": the server sent another range of the file than was requested");
+    return std::make_unique<BodyReader>(where(name), std::move(response), is_partial ? 0 : offset);
+  }
+
+  Status put(const std::string& name, uint64_t bytes, const Pieces& pieces) final {
+    TRY_STATUS(call(name, {.method = "PUT", .url = url_of(name), .body_bytes = bytes, .body = pieces}));
+    return {};
+  }
+
+ protected:
+  virtual Url url_of(const std::string& name) const = 0;
+  virtual Result<Response> send(const HttpRequest& request) = 0;
+
+  std::string where(const std::string& name) const { return address_.url + "/" + name; }
+  Result<Response> call(const std::string& name, const HttpRequest& request) {
+    auto response = send(request);
+    if (!response) return at(where(name), response.error());
+    if ((*response)->head().status / 100 != 2) return rejection(where(name), **response);
+    return response;
+  }
+
+  const StoreAddress address_;
+  HttpClient http_;
+};
+
+class WebStore final : public HttpStore {
+ public:
+  WebStore(const StoreAddress& address, const StoreUse& use, Url folder)
+      : HttpStore(address, use), folder_(std::move(folder)) {}
+
+  Status list(const std::string&, const Visitor&) override { return unsupported(); }
+  Status remove(const std::string&) override { return unsupported(); }
+
+ private:
+  Status unsupported() const {
+    return fail(Errc::config, address_.url +
+                                  " is a web server, which cannot list or remove files: use a directory, or " +
+                                  "s3://BUCKET/PREFIX with --s3-endpoint");
+  }
+  Url url_of(const std::string& name) const override {
+    Url url = folder_;
+    url.path += (url.path.ends_with('/') ? "" : "/") + percent_encoded(name, true);
+    return url;
+  }
+  Result<Response> send(const HttpRequest& plain) override {
+    HttpRequest request = plain;
+    if (!address_.user.empty()) request.authorization = basic_authorization(address_.user, address_.password);
+    if (!address_.token.empty()) request.authorization = "Bearer " + address_.token;
+    return request.body_bytes ? http_.send(request) : http_.send_and_follow(std::move(request));
+  }
+
+  const Url folder_;
+};
+
+class S3Store final : public HttpStore {
+ public:
+  S3Store(const StoreAddress& address, const StoreUse& use, S3Bucket bucket)
+      : HttpStore(address, use), bucket_(std::move(bucket)) {}
+
+  Status list(const std::string& folder, const Visitor& visit) override {
+    const std::string prefix = bucket_.prefix + folder + "/";
+    std::string page;
+    for (int pages = 0; pages < kListingPagesMax; ++pages) {
+      TRY(const S3Listing listing, list_page(folder, prefix, page));
+      for (const auto& [key, bytes] : listing.objects)
+        if (key.size() > prefix.size() && key.starts_with(prefix) && key.find('/', prefix.size()) == std::string::npos)
+          TRY_STATUS(visit(std::string_view(key).substr(prefix.size()), bytes));
+      if (listing.next_page.empty()) return {};
+      page = listing.next_page;
+    }
+    return fail(Errc::io, where(folder) + ": the server's listing does not end");
+  }
+
+  Status remove(const std::string& name) override {
+    const auto removed = call(name, {.method = "DELETE", .url = url_of(name)});
+    return removed || removed.error().code == Errc::not_found ? Status{} : fail(removed.error());
+  }
+
+ private:
+  Result<S3Listing> list_page(const std::string& folder, const std::string& prefix, const std::string& page) {
+    HttpRequest request{.url = bucket_.url};
+    if (request.url.path.size() > 1) request.url.path.pop_back();
+    request.url.query = (page.empty() ? "" : "continuation-token=" + percent_encoded(page, false) + "&") +
+                        "list-type=2&prefix=" + percent_encoded(prefix, false);
+    const auto response = call(folder, request);
+    if (!response && response.error().code == Errc::not_found)
+      return fail(Errc::io, address_.url + ": the server has no such bucket; check its name and --s3-endpoint");
+    if (!response) return fail(response.error());
+    const auto xml = (*response)->read_all(kListingBytesMax);
+    const auto listing = xml ? parse_s3_listing(*xml) : fail(xml.error());
+    return listing ? listing : at(where(folder), listing.error());
+  }
+
+  Url url_of(const std::string& name) const override {
+    Url url = bucket_.url;
+    url.path += percent_encoded(bucket_.prefix + name, true);
+    return url;
+  }
+
+  // A signature contains the time, and a gateway's clock may be wrong by decades. The server's Date header corrects it.
+  Result<Response> send(const HttpRequest& plain) override {
+    for (bool is_retry = false;; is_retry = true) {
+      HttpRequest request = plain;
+      const int64_t signed_at = std::time(nullptr) + skew_seconds_;
+      if (!address_.user.empty()) sign_s3_request(request, address_, bucket_.region, signed_at);
+      TRY(Response response, http_.send(request));
+      const int64_t now = std::time(nullptr);
+      const auto date = parse_http_date(response->head().header("date"));
+      if (!date || std::abs(*date - now - skew_seconds_) < kClockSkewSecondsMax) return response;
+      skew_seconds_ = *date - now;
+      if (response->head().status / 100 != 4 || is_retry) return response;
+      if (plain.body_bytes) return fail(Errc::unavailable, "this machine's clock differs from the server's");
+    }
+  }
+
+  const S3Bucket bucket_;
+  int64_t skew_seconds_ = 0;
+};
+
+Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& path, const StoreUse& use) {
+  if (!path.starts_with('/') || path.contains('\0'))
+    return fail(Errc::config, "the directory must be an absolute path, not '" + path + "'");
+  struct stat about{};
+  if (::stat(path.c_str(), &about) != 0 && !use.creates_directory)
+    return fail(Errc::io, "cannot open the directory " + path + ": " + std::strerror(errno));
+  if (about.st_mode != 0 && !S_ISDIR(about.st_mode)) return fail(Errc::config, path + " is not a directory");
+  TRY(auto disk, OsDisk::open(path, {.io_threads = 0}));
+  return std::make_unique<DiskStore>(std::move(disk));
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use) {
+  if (address.is_directory()) return open_directory(address.url, use);
+  if (address.is_s3()) {
+    TRY(S3Bucket bucket, s3_bucket_of(address));
+    return std::make_unique<S3Store>(address, use, std::move(bucket));
+  }
+  if (!address.url.starts_with("http"))
+    return fail(Errc::config, "'" + address.url +
+                                  "' is neither a directory nor a URL such as s3://BUCKET/PREFIX or https://HOST/PATH");
+  TRY(Url folder, parse_url(address.url + (address.query.empty() ? "" : "?" + address.query)));
+  return std::make_unique<WebStore>(address, use, std::move(folder));
+}
+
+}  // namespace ringlet::client

@@ -1,0 +1,12 @@
+// The real object stores: a directory of this machine, an S3 bucket, or a web server, which cannot list or remove files.
+//
+// Credentials come from the address alone: never from this process's environment or a metadata service.
+#pragma once
+
+#include "core/store/object_store.h"
+
+namespace ringlet::client {
+
+Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use);
+
+}  // namespace ringlet::client

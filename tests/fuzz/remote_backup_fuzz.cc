@@ -1,0 +1,44 @@
+// Any bytes as the records of remote backups and followed data sets. They are also wrapped as the head and body of a record with valid
+// checksums, or nothing behind those would be reached.
+#include <cstdint>
+
+#include "core/base/checksum.h"
+#include "core/base/must.h"
+#include "core/dataset/data_set_entries.h"
+#include "core/remote_backup/restore_mapping.h"
+#include "core/remote_backup/sealed_object.h"
+
+using namespace ringlet;
+
+namespace {
+
+Bytes record_of(BytesView magic, BytesView input) {
+  ByteReader in(input);
+  Bytes bytes(magic);
+  ByteWriter out(bytes);
+  out.little(uint32_t{1});
+  out.sized_bytes(in.sized_bytes());
+  out.little(hash64(bytes));
+  return bytes + seal_whole({}, bytes, in.rest(), Bytes(kSealedRandomBytes, '\0'));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const BytesView bytes(reinterpret_cast<const char*>(data), size);
+  MUST(!open_whole(Bytes(kBackupKeyBytes, 'k'), "fuzz", bytes));
+  (void)open_whole({}, "", bytes);
+  (void)decode_backup_head(bytes);
+  (void)decode_backup_part(record_of("RINGPART", bytes), {});
+  if (const auto manifest = decode_backup_manifest(record_of("RINGBACK", bytes), {})) {
+    MUST(!manifest->head.name.contains('/'));
+    std::vector<std::string> notes;
+    (void)plan_settings_restore(*manifest, {}, {}, {}, notes);
+  }
+  if (const auto job = decode_backup_job(bytes)) MUST(decode_backup_job(encode_backup_job(*job)));
+  if (const auto schedule = decode_backup_schedule(bytes)) (void)seconds_until_due(*schedule, {}, Timestamp{1});
+  (void)decode_backup_outcome(bytes);
+  (void)decode_schedule_ages(bytes);
+  (void)decode_follow(bytes);
+  return 0;
+}

@@ -1,0 +1,378 @@
+// Backups to a simulated disk and restores from it, while power fails, clocks jump and rings change size.
+#include <doctest/doctest.h>
+
+#include "core/remote_backup/remote_backups.h"
+#include "core/remote_backup/sealed_object.h"
+#include "core/store/disk_store.h"
+#include "tests/sim/cql_client.h"
+#include "tests/sim/ring_scene.h"
+
+namespace ringlet::sim {
+namespace {
+
+constexpr int64_t kBackupRows = 30;
+constexpr const char* kCountRows = "SELECT count(*) FROM k.t";
+
+BackupTarget usb_stick() { return {{.url = "/usb"}, Bytes(kBackupKeyBytes, 'k')}; }
+Table backed_up_table() { return table_of(1, "t", native_type(TypeKind::int_)); }
+std::string insert_row(int64_t k) { return "INSERT INTO k.t (k, v) VALUES (" + std::to_string(k) + ", 1)"; }
+
+void plug_in(NodeDriver& driver, Disk& store) {
+  driver.enable_services().open_store = [&store](const StoreAddress&,
+                                                 const StoreUse&) -> Result<std::unique_ptr<ObjectStore>> {
+    return std::make_unique<DiskStore>(store);
+  };
+}
+
+Task<void> let_pass(const Clock& clock, Duration time) {
+  co_await Executor::current()->sleep_until(clock.now() + time);
+}
+
+Task<Result<BackupOutcome>> run_backup_job(Node& node, BackupKind kind, std::string name, bool incomplete = false) {
+  BackupJob job{
+      .kind = kind, .target = usb_stick(), .request = {.snapshot = std::move(name), .incomplete = incomplete}};
+  CO_TRY(BackupOutcome outcome, co_await node.service<RemoteBackups>().run(std::move(job)));
+  if (!outcome.error.empty()) co_return fail(Errc::io, outcome.error);
+  co_return outcome;
+}
+
+Task<Status> job_status(Node& node, BackupKind kind, std::string name, bool incomplete = false) {
+  CO_TRY_STATUS(co_await run_backup_job(node, kind, std::move(name), incomplete));
+  co_return Status{};
+}
+
+// Reads every byte of every backup without a node, and returns the names of the complete ones.
+Task<std::vector<std::string>> verified_backups(Env& env, Disk& disk) {
+  DiskStore store(disk);
+  const BackupTarget target = usb_stick();
+  const std::atomic<bool> never{false};
+  TransferProgress progress;
+  BackupRepository repository({env, store, target, never, &progress});
+  const auto listed = co_await repository.list("");
+  MUST(listed);
+  std::vector<std::string> names;
+  for (const ListedBackup& backup : *listed) {
+    CHECK_EQ(backup.problem, "");
+    const BackupJob job{.request = {.snapshot = backup.head.name}, .backup = backup.head.id};
+    const auto verified = co_await repository.verify(job);
+    CHECK_EQ(verified ? "" : verified.error().detail, "");
+    if (backup.head.is_complete()) names.push_back(backup.head.name);
+  }
+  co_return names;
+}
+
+std::vector<std::string> stored_objects(Disk& store) {
+  std::vector<std::string> paths;
+  for (const std::string& node : store.list("nodes").value_or(std::vector<std::string>{})) {
+    const std::string folder = "nodes/" + node + "data";
+    for (const std::string& name : store.list(folder).value_or(std::vector<std::string>{}))
+      paths.push_back((folder + "/").append(name));
+  }
+  return paths;
+}
+
+// One node with a USB stick, which lose power together.
+struct BackupGateway {
+  explicit BackupGateway(SimWorld& its_world)
+      : world(its_world), store(world.scheduler, world.rng, {}), driver(world), client(world, driver) {
+    plug_in(driver, store);
+  }
+  RemoteBackups& backups() { return driver.node().service<RemoteBackups>(); }
+  std::string last_backup() { return backups().status().schedules.front().last_backup; }
+
+  Task<void> begin() {
+    const std::vector<Table> tables = {backed_up_table()};
+    require_ok(co_await driver.start(1));
+    require_ok(co_await driver.make(tables));
+    co_await insert(0, kBackupRows);
+  }
+  Task<void> insert(int64_t from, int64_t to) {
+    for (int64_t k = from; k < to; ++k) co_await client.must(insert_row(k));
+  }
+  Task<int64_t> rows() {
+    const auto counted = co_await client.run(kCountRows);
+    co_return counted ? numbers_in(*counted).front() : -1;
+  }
+  // The power fails at that change of either disk, counted from now.
+  void cut_at(uint64_t change) {
+    changes = 0;
+    store.on_operation = world.disk.on_operation = [this, change](DiskOp op) {
+      if (!changes_the_medium(op) || ++changes != change) return;
+      world.disk.crash();
+      store.crash();
+    };
+  }
+  Task<void> lose_power(uint64_t seed) {
+    store.on_operation = world.disk.on_operation = nullptr;
+    world.disk.crash();
+    store.crash();
+    (void)co_await driver.stop(world.clock.now());
+    world.restart(seed);
+    store.restart(seed);
+  }
+  Task<void> wait_until(std::function<bool()> holds) {
+    const Instant patience = world.clock.now() + seconds(120);
+    while (!world.disk.crashed() && !holds()) {
+      MUST(world.clock.now() < patience);
+      co_await let_pass(world.clock, millis(200));
+    }
+  }
+  Task<void> wait_until_idle() {
+    return wait_until([this] {
+      return !backups().status().running && world.disk.list("snapshots").value_or(std::vector<std::string>{}).empty();
+    });
+  }
+
+  SimWorld& world;
+  SimDisk store;
+  NodeDriver driver;
+  CqlClient client;
+  uint64_t changes = 0;
+};
+
+Task<void> cut_scheduled_backup(SimWorld& world, uint64_t cut, bool& was_cut) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  require_ok(co_await gateway.backups().schedule(usb_stick(), 10, 1));
+  const std::function<bool()> has_first = [&] { return gateway.last_backup().ends_with("-000001"); };
+  const std::function<bool()> has_second = [&] { return !gateway.last_backup().ends_with("-000001"); };
+  co_await gateway.wait_until(has_first);
+  co_await gateway.wait_until_idle();
+  co_await gateway.insert(kBackupRows, 2 * kBackupRows);
+  const Table table = backed_up_table();
+  require_ok(co_await gateway.driver.flush(table));
+  require_ok(co_await gateway.driver.compact(table));  // the first backup's file becomes garbage
+  gateway.cut_at(cut);
+  co_await gateway.wait_until(has_second);
+  co_await gateway.wait_until_idle();
+  was_cut = world.disk.crashed();
+  co_await gateway.lose_power(cut);
+  CHECK_FALSE((co_await verified_backups(world.env, gateway.store)).empty());
+
+  require_ok(co_await gateway.driver.start(1));
+  co_await gateway.wait_until(has_second);
+  co_await gateway.wait_until_idle();
+  const std::string last = gateway.last_backup();
+  CHECK(last.ends_with("-000002"));
+  require_ok(co_await gateway.backups().unschedule("/usb"));
+  CHECK_EQ(co_await verified_backups(world.env, gateway.store), std::vector{last});
+  co_await gateway.client.must("DROP TABLE k.t");
+  require_ok(co_await job_status(gateway.driver.node(), BackupKind::restore, last));
+  CHECK_EQ(co_await gateway.rows(), 2 * kBackupRows);
+  if (!was_cut) CHECK_EQ(stored_objects(gateway.store).size(), 1);
+  require_ok(co_await gateway.driver.stop());
+}
+
+Task<void> restore_in_background(Node& node) { (void)co_await job_status(node, BackupKind::restore, "monday"); }
+
+Task<void> cut_remote_restore(SimWorld& world, uint64_t cut, bool& was_cut) {
+  BackupGateway gateway(world);
+  gateway.driver.options().auto_snapshot_hours = 0;
+  co_await gateway.begin();
+  require_ok(co_await job_status(gateway.driver.node(), BackupKind::backup, "monday"));
+  co_await gateway.wait_until_idle();
+  co_await gateway.client.must("DROP TABLE k.t");
+  gateway.cut_at(cut);
+  TaskGroup request;
+  request.spawn(restore_in_background(gateway.driver.node()));
+  const std::function<bool()> has_returned = [&] { return request.running() == 0; };
+  co_await gateway.wait_until(has_returned);
+  was_cut = world.disk.crashed();
+  co_await gateway.lose_power(cut);
+  co_await request.join();
+  require_ok(co_await gateway.driver.start(1));
+  co_await gateway.wait_until_idle();
+  const auto last = gateway.backups().status().last;
+  MUST(last);
+  CHECK_EQ(last->error, "");
+  CHECK_EQ(co_await gateway.rows(),
+           last->kind == BackupKind::restore ? kBackupRows : -1);  // else it was never accepted
+  require_ok(co_await gateway.driver.stop());
+}
+
+void cut_at_every_change(Task<void> (*scenario)(SimWorld&, uint64_t, bool&)) {
+  uint64_t cut = 1;
+  for (bool was_cut = true; was_cut; ++cut) {
+    INFO("cut " << cut);
+    run_sim(1, [&](SimWorld& world) { return scenario(world, cut, was_cut); });
+  }
+  CHECK_GT(cut, 20);
+}
+
+Task<void> found_backed_up_ring(SimCluster& cluster, Disk& store, std::vector<Table> tables) {
+  for (size_t machine = 0; machine < cluster.size(); ++machine) plug_in(cluster.node(machine), store);
+  const bool has_table = !tables.empty();
+  co_await cluster.found(std::move(tables));
+  for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
+  if (cluster.size() > 1) co_await settle(cluster, cluster.size());
+  for (int64_t k = 0; has_table && k < kBackupRows; ++k)
+    MUST(co_await cluster.query(0, insert_row(k), Consistency::one));
+}
+
+Task<Status> back_up_monday(Node& node) { return job_status(node, BackupKind::backup, "monday"); }
+Task<Status> restore_monday(Node& node) { return job_status(node, BackupKind::restore, "monday"); }
+
+Task<void> back_up_ring(SimCluster& cluster, DiskState& image) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  std::vector<Table> tables = {backed_up_table()};
+  co_await found_backed_up_ring(cluster, store, std::move(tables));
+  require_ok(co_await cluster.ask(cluster.size() - 1, back_up_monday));
+  image = survivor_of(store.state(), 1, {});
+  co_await cluster.stop();
+}
+
+Task<void> restore_ring(SimCluster& cluster, const DiskState& image) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  store.crash();
+  store.restart(image);
+  co_await found_backed_up_ring(cluster, store, {});
+  require_ok(co_await cluster.ask(0, restore_monday));
+  for (size_t machine = 0; machine < cluster.size(); ++machine)
+    for (const Consistency level : {Consistency::one, Consistency::all}) {
+      const auto counted = co_await cluster.query(machine, kCountRows, level);
+      CHECK_EQ(counted ? std::to_string(numbers_in(*counted).front()) : counted.error().detail,
+               std::to_string(kBackupRows));
+    }
+  co_await cluster.stop();
+}
+
+// Every node uploads and prunes all the time, while machines lose power.
+Task<void> schedule_under_power_cuts(SimCluster& cluster, uint64_t seed) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  std::vector<Table> tables = {backed_up_table()};
+  co_await found_backed_up_ring(cluster, store, std::move(tables));
+  const Clock& clock = cluster.world(0).clock;
+  const auto schedule = [](Node& node) { return node.service<RemoteBackups>().schedule(usb_stick(), 2, 2); };
+  require_ok(co_await cluster.ask(0, schedule));
+  co_await let_pass(clock, seconds(10));
+  SeededRng dice(seed);
+  for (int64_t round = 0; round < 6; ++round) {
+    (void)co_await cluster.query(dice.below(3), insert_row(round));
+    co_await let_pass(clock, millis(static_cast<int64_t>(dice.below(3000))));
+    const size_t victim = dice.below(3);
+    co_await cluster.crash(victim);
+    co_await let_pass(clock, millis(static_cast<int64_t>(dice.below(9000))));
+    SimDisk frozen(cluster.scheduler, cluster.rng, {});
+    frozen.crash();
+    frozen.restart(survivor_of(store.state(), seed, {}));
+    CHECK_FALSE((co_await verified_backups(cluster.world(0).env, frozen)).empty());
+    co_await cluster.wake(victim, seed);
+  }
+  co_await let_pass(clock, seconds(30));
+  for (size_t machine = 0; machine < 3; ++machine)
+    CHECK(cluster.node(machine).node().service<RemoteBackups>().problems().empty());
+  co_await cluster.stop();
+  const size_t kept = (co_await verified_backups(cluster.world(0).env, store)).size();
+  CHECK((kept == 2 || kept == 3));  // it may have stopped just before pruning
+}
+
+Task<void> back_up_without_a_node(SimCluster& cluster) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  std::vector<Table> tables = {backed_up_table()};
+  co_await found_backed_up_ring(cluster, store, std::move(tables));
+  co_await cluster.crash(2);
+  co_await let_pass(cluster.world(0).clock, seconds(20));
+  const Status taken = co_await cluster.ask(0, back_up_monday);
+  CHECK((!taken && taken.error().detail.contains("it is incomplete: node " + cluster.world(2).net.address())));
+  co_await cluster.wake(2, 1);
+  co_await let_pass(cluster.world(0).clock, seconds(10));
+  const Status restored = co_await cluster.ask(1, restore_monday);
+  CHECK((!restored && restored.error().detail.contains("--incomplete")));
+  require_ok(co_await cluster.ask(1, back_up_monday));  // the same command completes it
+  CHECK_EQ((co_await verified_backups(cluster.world(0).env, store)).size(), 1);
+  co_await cluster.stop();
+}
+
+Task<void> repair_flipped_bit(SimWorld& world) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  Node& node = gateway.driver.node();
+  const auto first = co_await run_backup_job(node, BackupKind::backup, "monday");
+  const auto second = co_await run_backup_job(node, BackupKind::backup, "tuesday");
+  MUST(first && second);
+  CHECK_GT(first->counts.moved_bytes, 0);
+  CHECK_EQ(second->counts.moved_bytes, 0);
+  gateway.store.flip_bit(stored_objects(gateway.store).front(), 100, 1);
+  for (const BackupKind kind : {BackupKind::restore, BackupKind::verify}) {
+    const Status done = co_await job_status(node, kind, "monday");
+    CHECK((!done && done.error().detail.contains("authentication failed")));
+  }
+  require_ok(co_await job_status(node, BackupKind::backup, "wednesday"));
+  require_ok(co_await job_status(node, BackupKind::remove, "tuesday"));
+  CHECK_EQ((co_await verified_backups(world.env, gateway.store)).size(), 2);
+  require_ok(co_await gateway.driver.stop());
+}
+
+// The gateway runs for 40 of every 100 seconds that the schedule waits, and its clock is never right.
+Task<void> schedule_with_wrong_clock(SimWorld& world) {
+  BackupGateway gateway(world);
+  world.clock.set_synchronized(false);
+  co_await gateway.begin();
+  require_ok(co_await gateway.backups().schedule(usb_stick(), 100, 2));
+  for (int boot = 0; boot < 6; ++boot) {
+    co_await let_pass(world.clock, seconds(40));
+    require_ok(co_await gateway.driver.stop());
+    world.clock.jump_wall(seconds((boot % 2 == 0 ? 1 : -1) * int64_t{400} * 86400));
+    require_ok(co_await gateway.driver.start(1));
+  }
+  CHECK(gateway.last_backup().ends_with("-000003"));
+
+  gateway.store.plan({.kind = FaultKind::no_space, .for_good = true});
+  const std::function<bool()> fails = [&] { return !gateway.backups().problems().empty(); };
+  co_await gateway.wait_until(fails);
+  const auto verdict = co_await gateway.driver.node().service<HealthMonitor>().look();
+  CHECK((verdict && std::ranges::any_of(verdict->findings,
+                                        [](const Finding& f) { return f.code == std::string("backups_failing"); })));
+  gateway.store.clear_faults();
+  CHECK_EQ((co_await verified_backups(world.env, gateway.store)).size(), 2);
+  const std::function<bool()> works = [&] { return gateway.backups().problems().empty(); };
+  co_await gateway.wait_until(works);
+  require_ok(co_await gateway.driver.stop());
+}
+
+}  // namespace
+
+TEST_SUITE("remote_backup_sim") {
+  TEST_CASE(
+      "sim: a power cut at any step of a scheduled backup and its pruning leaves a good backup, and the job "
+      "continues") {
+    cut_at_every_change(cut_scheduled_backup);
+  }
+
+  TEST_CASE("sim: a restore from a store continues after a power cut at any step") {
+    cut_at_every_change(cut_remote_restore);
+  }
+
+  TEST_CASE("sim: every replica of a ring of another size has all rows when the restore returns") {
+    const std::pair<ClusterOptions, size_t> cases[] = {{{.machines = 3, .factor = 2}, 1},
+                                                       {{.machines = 1, .factor = 1}, 3},
+                                                       {{.machines = 1, .factor = 3}, 3},
+                                                       {{.machines = 3, .factor = 1}, 2}};
+    for (const auto& [source, machines] : cases) {
+      INFO(source.machines << " to " << machines << ", replication factor " << source.factor);
+      DiskState image;
+      run_cluster(1, source, [&image](SimCluster& cluster) { return back_up_ring(cluster, image); });
+      run_cluster(2, {.machines = machines}, [&image](SimCluster& cluster) { return restore_ring(cluster, image); });
+    }
+  }
+
+  TEST_CASE("sim: three nodes that upload and prune under power cuts never break a listed backup") {
+    for (const uint64_t seed : seeds(3))
+      run_cluster(seed, {}, [seed](SimCluster& cluster) { return schedule_under_power_cuts(cluster, seed); });
+  }
+
+  TEST_CASE("sim: a backup without a node is marked incomplete, and repeating it completes it") {
+    run_cluster(1, {}, back_up_without_a_node);
+  }
+
+  TEST_CASE("sim: unchanged files are not uploaded again, unless verification has found them corrupt") {
+    run_sim(1, repair_flipped_bit);
+  }
+
+  TEST_CASE(
+      "sim: a schedule keeps its pace through restarts and clock jumps, and a full destination is a health warning") {
+    run_sim(1, schedule_with_wrong_clock);
+  }
+}
+
+}  // namespace ringlet::sim
