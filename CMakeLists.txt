@@ -33,6 +33,7 @@ ringlet_folder(core/raft LINKS core/base core/env)
 ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft)
 ringlet_folder(core/access LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
 ringlet_folder(core/shard LINKS core/base core/env core/data core/storage)
+ringlet_folder(core/retention LINKS core/base core/env core/data core/local core/storage core/meta core/shard)
 ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
 ringlet_folder(core/cluster LINKS core/base core/env core/data core/local core/storage core/raft core/meta core/shard core/ring)
 ringlet_folder(core/query LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
@@ -45,7 +46,7 @@ ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/s
 ringlet_folder(core/membership LINKS core/base core/env core/data core/local core/raft core/meta core/access core/shard core/ring
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
-                               core/cluster core/query core/uplink core/recovery core/backup core/membership)
+                               core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
                                         core/cluster core/backup core/node thirdparty::sodium)
 ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
@@ -67,7 +68,7 @@ ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/da
                                    thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
-                               core/storage core/recovery core/membership core/node core/dataset core/rollup core/health
+                               core/storage core/retention core/recovery core/membership core/node core/dataset core/rollup core/health
                                core/store core/remote_backup net/loop net/transport net/http)
 
 embed_web(ringlet_net_admin)

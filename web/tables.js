@@ -5,7 +5,7 @@ import { copy, dialog } from "./dialog.js";
 import { openQuery } from "./query.js";
 import { pageRows, pages } from "./pages.js";
 import { schema } from "./schema.js";
-import { bytes, many, plural, quoted, short } from "./words.js";
+import { bytes, many, plural, quoted, short, span } from "./words.js";
 import { takeSnapshot } from "./backups.js";
 
 const high = 44, // px of a row
@@ -18,7 +18,24 @@ const columns = [
   ["In memory", "memory", (t) => bytes(t.memtable_bytes)],
   ["Files", "files", (t) => short(t.sstables)],
   ["Tombstones", "tombstones", (t) => short(t.tombstones)],
+  ["Oldest data", "age", (t) => ageOf(t) ?? "none"],
 ];
+/** @param {{oldest_write_ms: number | null}} t */
+const ageOf = (t) => (t.oldest_write_ms === null ? null : span(Date.now() - t.oldest_write_ms));
+/** @param {{max_bytes: number, max_age_seconds: number} | null} limits */
+const limitsOf = (limits) =>
+  [limits?.max_bytes && bytes(limits.max_bytes), limits?.max_age_seconds && span(limits.max_age_seconds * 1000)]
+    .filter(Boolean)
+    .join(" or ");
+/** @param {{free_bytes: number, days_until_full: number | null}} disk */
+function outlookOf(disk) {
+  const days = disk.days_until_full;
+  const outlook =
+    days === null
+      ? "the tables stop growing before it is full"
+      : `it is full in ${days < 1 ? "less than a day" : `about ${many(Math.round(days), "day")}`}`;
+  return `The disk has ${bytes(disk.free_bytes)} free. At the recent write rate, ${outlook}.`;
+}
 const classOf = (i) => (i === 0 ? "" : `figure${i > 1 ? " wide" : ""}`);
 const keyOf = (t) => `${quoted(t.keyspace)}.${quoted(t.table)}`;
 const toTable = (t) => "tables/" + encodeURIComponent(JSON.stringify([t.keyspace, t.table]));
@@ -44,6 +61,7 @@ export async function tablesView(path) {
   const sorted = { by: "size", backwards: false };
   const body = h("tbody"),
     count = h("p", { class: "quiet", role: "status" }),
+    outlook = h("p", { class: "quiet" }),
     box = h("div", { class: "scroll tall", tabindex: 0, role: "region", "aria-label": "Tables" });
   let rows = new Map(), // by their place; what was asked for so far
     found = 0,
@@ -80,6 +98,7 @@ export async function tablesView(path) {
     found = answer.found;
     most = answer.tables.reduce((greatest, t) => Math.max(greatest, sizeOf(t)), most);
     count.textContent = `${many(found, "table")}, ${bytes(answer.found_bytes)}`;
+    outlook.textContent = answer.disk ? outlookOf(answer.disk) : "";
   }
   async function again() {
     turn++;
@@ -122,6 +141,7 @@ export async function tablesView(path) {
       {},
       heading("Tables", null, mayCreate() && link("query/first", { class: "button" }, "Create a table")),
       h("div", { class: "tools" }, search, count),
+      outlook,
       box,
     ),
     ready: draw,
@@ -174,7 +194,9 @@ async function tableView(keyspace, name) {
     [bytes(table.memtable_bytes), "in memory, not yet flushed"],
     [short(table.rows_stored), `${plural(table.rows_stored, "row")} in files`],
     [short(table.tombstones), plural(table.tombstones, "tombstone")],
-  ];
+    [ageOf(table), "since the oldest write"],
+    [limitsOf(table.retention), "kept at most"],
+  ].filter(([figure]) => figure);
   const definition = async () => {
     const { rows: lines } = await ask("/api/v1/query", { text: `DESCRIBE TABLE ${key}` });
     const text = lines.map((line) => line.at(-1)).join("\n");

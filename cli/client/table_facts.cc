@@ -5,6 +5,7 @@
 #include <map>
 
 #include "core/data/identifier.h"
+#include "core/data/value.h"
 
 namespace ringlet::cli {
 namespace {
@@ -67,6 +68,23 @@ Result<TableFacts> facts_of(CqlClient& client, const TableName& name) {
       if (column.role == ColumnRole::static_column)
         column.role = ColumnRole::regular;  // shown so where storage is compact
   return facts;
+}
+
+std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name) {
+  const auto text = [](const std::string& value) { return to_literal(*native_type(TypeKind::text), value); };
+  const auto found =
+      rows_of(client.query("SELECT horizon, max_age_seconds, toUnixTimestamp(now()) FROM system_views.retention "
+                           "WHERE keyspace_name = " +
+                           text(name.keyspace) + " AND table_name = " + text(name.table)));
+  if (!found || found->rows.empty() || found->rows[0].size() != 3) return std::nullopt;
+  const auto number = [&](size_t column) -> std::optional<int64_t> {
+    const auto& cell = found->rows[0][column];
+    return cell && cell->size() == 8 ? std::optional(load_big<int64_t>(cell->data())) : std::nullopt;
+  };
+  Timestamp horizon{number(0).value_or(kNoTimestamp.raw)};
+  if (const auto max_age = number(1), now_ms = number(2); max_age && now_ms)
+    horizon = std::max(horizon, Timestamp{(*now_ms - *max_age * 1000) * 1000});
+  return horizon == kNoTimestamp ? std::nullopt : std::optional(horizon);
 }
 
 }  // namespace ringlet::cli

@@ -125,7 +125,8 @@ void add_restore(CommandLine& line) {
   auto* backups = command->add_flag("--with-backups", work->backups,
                                     "also restore the incremental backups made after the snapshot");
   command->add_flag("--incomplete", work->incomplete,
-                    "restore what is readable even if files are corrupt or backups are missing");
+                    "restore what is readable even if files are corrupt, backups are missing, or the table's retention "
+                    "removes the oldest rows");
   command
       ->add_flag("--undo-losses", work->undo_losses,
                  "with --with-backups: also restore data that TRUNCATE or DROP removed after the snapshot")

@@ -19,7 +19,7 @@ struct SstableWork {
   uint32_t connections = 4;
   uint16_t http_port = 8080;
   CqlFlags flags;
-  bool json = false;
+  bool json = false, incomplete = false;
 };
 
 int import_files(const SstableWork& work) {
@@ -28,6 +28,7 @@ int import_files(const SstableWork& work) {
   options.table = work.table;
   options.connections = work.connections;
   options.quiet = work.json;
+  options.incomplete = work.incomplete;
   auto target = target_of(work.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
@@ -137,6 +138,8 @@ void add_sstable(CommandLine& line) {
       ->type_name("DIR");
   command->add_option("--http-port", &work->http_port, "for export of KEYSPACE.TABLE: the node's HTTP port")
       ->type_name("PORT");
+  command->add_flag("--incomplete", work->incomplete,
+                    "for import: go ahead although the table's retention removes the oldest rows");
   command->add_option("--connections", &work->connections, "number of connections to the node")->between(1, 64);
   command->add_flag("--json", work->json, "print the summary as JSON");
   add_cql_flags(*command, work->flags);

@@ -1,4 +1,5 @@
 // ringlet tables: what each table holds.
+#include <cmath>
 #include <cstdio>
 
 #include "cli/client/text_table.h"
@@ -7,6 +8,8 @@
 #include "cli/commands/answer.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/data/retention_limits.h"
+#include "core/data/time_text.h"
 
 namespace ringlet::cli {
 namespace {
@@ -22,6 +25,37 @@ std::string one_decimal(double number) {
   return text;
 }
 
+// Older nodes send none of the fields below.
+std::string oldest_text(const Json& table) {
+  const auto oldest = table.find("oldest_write_ms");
+  if (oldest == table.end() || !oldest->is_number()) return "-";
+  const std::string text = timestamp_text(oldest->get<int64_t>());
+  return text.substr(0, text.rfind(':'));
+}
+
+std::string retention_text(const Json& table) {
+  const auto retention = table.find("retention");
+  if (retention == table.end() || !retention->is_object()) return "-";
+  std::string text;
+  for (const auto& [name, value] :
+       retention_option({retention->value("max_bytes", uint64_t{0}), retention->value("max_age_seconds", uint64_t{0})}))
+    text.insert(0, value + (text.empty() ? "" : ", "));
+  return text.empty() ? "-" : text;
+}
+
+void print_disk(const Json& json) {
+  const auto disk = json.find("disk");
+  if (disk == json.end() || !disk->is_object()) return;
+  const Json& days = disk->at("days_until_full");
+  const std::string outlook =
+      !days.is_number() ? "the tables stop growing before it is full"
+      : days.get<double>() < 1
+          ? "it is full in less than a day"
+          : "it is full in about " + counted(static_cast<uint64_t>(std::llround(days.get<double>())), "day");
+  std::printf("\nThe disk has %s free. At the recent write rate, %s.\n",
+              byte_size(disk->value("free_bytes", uint64_t{0})).c_str(), outlook.c_str());
+}
+
 std::vector<std::string> row_of(const Json& table) {
   const auto number = [&table](const char* name) { return table.value(name, uint64_t{0}); };
   return {printable(table.at("keyspace").get<std::string>()),
@@ -31,15 +65,19 @@ std::vector<std::string> row_of(const Json& table) {
           byte_size(number("sstable_bytes")),
           grouped(number("rows_stored")),
           grouped(number("tombstones")),
-          one_decimal(table.value("write_amplification", 1.0))};
+          one_decimal(table.value("write_amplification", 1.0)),
+          oldest_text(table),
+          retention_text(table)};
 }
 
 void print_tables(const Json& json) {
   std::vector<std::vector<std::string>> rows;
   for (const Json& table : json.at("tables")) rows.push_back(row_of(table));
-  const std::string text = text_table(
-      {"keyspace", "table", "memtable", "files", "on disk", "rows in files", "tombstones", "write amp."}, rows);
+  const std::string text = text_table({"keyspace", "table", "memtable", "files", "on disk", "rows in files",
+                                       "tombstones", "write amp.", "oldest write (UTC)", "retention"},
+                                      rows);
   std::fputs(text.c_str(), stdout);
+  print_disk(json);
 }
 
 void print_names(const Json& json) {

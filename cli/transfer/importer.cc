@@ -127,6 +127,12 @@ Status Importer::choose_start(CqlClient& client) {
   goes_on_ = kept && kept->is_of_same_import(mark_);
   refused_rows_.emplace(options_.errors_file, goes_on_ || options_.errors_file_goes_on);
   if (!goes_on_) return {};
+  const auto horizon = retention_horizon_of(client, table_);
+  if (horizon && kept->first_timestamp + static_cast<int64_t>(kept->rows) < horizon->raw)
+    return fail(Errc::invalid,
+                "this import began before the retention horizon of " + options_.table +
+                    ", so the rest of its rows would not be kept. Nothing was imported: use --restart to "
+                    "import the whole file with the current time");
   mark_ = *kept;
   next_row_ = mark_.rows;
   refused_ = mark_.refused;

@@ -12,12 +12,15 @@
 #include "cli/client/progress.h"
 #include "cli/client/table_facts.h"
 #include "cli/transfer/counter_writer.h"
+#include "core/base/numbers.h"
 #include "core/cassandra/data_stream.h"
 #include "core/cassandra/statements.h"
 #include "core/data/counter.h"
+#include "core/data/horizons.h"
 #include "core/data/identifier.h"
 #include "core/data/keys.h"
 #include "core/data/reconcile.h"
+#include "core/data/time_text.h"
 #include "core/data/value.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
@@ -66,6 +69,7 @@ class SstableImport {
   Result<SstableImportSummary> run() {
     TRY_STATUS(open_files());
     TRY_STATUS(look_at_target());
+    if (!options_.incomplete) TRY_STATUS(check_retention());
     const Status sent = table_->is_counter ? send_counters() : send_rows();
     progress_.clear();
     if (!sent)
@@ -195,6 +199,30 @@ class SstableImport {
       TRY_STATUS(take(fragment));
       if (fragment.kind == Fragment::Kind::row && ++summary_.rows % 256 == 0) show_progress();
     }
+  }
+
+  // Reads the files once more, but only for a table with retention.
+  Status check_retention() {
+    const auto horizon = retention_horizon_of(client_, {table_->keyspace, table_->name});
+    if (!horizon) return {};
+    uint64_t below = 0;
+    const Status read = each_fragment([&](const Fragment& fragment) -> Status {
+      below += fragment.kind == Fragment::Kind::row && is_below_horizon(fragment.row, *horizon) ? 1 : 0;
+      return {};
+    });
+    progress_.clear();
+    summary_.partitions = summary_.rows = 0;
+    TRY_STATUS(read);
+    if (below == 0) {
+      files_.clear();
+      disks_.clear();
+      total_bytes_ = 0;
+      return open_files();
+    }
+    return fail(Errc::invalid, "the retention of " + summary_.table + " would remove " + counted(below, "row") +
+                                   " of the files, written before " + timestamp_text(horizon->raw / 1000) +
+                                   ". Nothing was imported: use --incomplete to import only the newer rows, or import "
+                                   "into a table without retention");
   }
 
   void show_progress() {

@@ -16,6 +16,7 @@ struct SstableImportOptions {
   std::string table;                 // "ks.t"; "": what the first folder's path says
   uint32_t connections = 4, window = 256;
   bool quiet = false;
+  bool incomplete = false;  // import although the table's retention removes some of the rows
 };
 
 struct SstableImportSummary {

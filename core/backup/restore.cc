@@ -7,10 +7,12 @@
 
 #include "core/backup/auto_snapshots.h"
 #include "core/backup/backup_plan.h"
+#include "core/backup/expired_rows.h"
 #include "core/backup/hidden_rows.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
+#include "core/query/retention_rules.h"
 #include "core/storage/compaction/compaction_run.h"
 #include "core/storage/sstable/sstable_adopt.h"
 #include "core/storage/sstable/sstable_salvage.h"
@@ -30,6 +32,7 @@ Task<Result<RestoreReport>> Restore::run() {
   all_.work_->told.step = "check";
   const auto check = [&]() -> Task<Status> {
     CO_TRY_STATUS(co_await check_all());
+    if (!request_.incomplete) CO_TRY_STATUS(co_await refuse_expired());
     co_return make_room();
   };
   CO_TRY_STATUS(co_await run_on(env.asked, check));
@@ -69,7 +72,11 @@ Task<Status> Restore::plan() {
   const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
   const SchemaRef schema = parts_.catalog.schema();
   CO_TRY(targets_, plan_restore(snapshot_, request_, *schema, new_id));
-  CO_TRY_STATUS(restore_schema(snapshot_, targets_, *schema));
+  CO_TRY(const CatalogCommand command, restore_schema(snapshot_, targets_, *schema));
+  CO_TRY_STATUS(check_retention(command, parts_.catalog.format()));
+  for (const RestoreTarget& target : targets_)
+    horizons_.push_back(
+        horizon_of_target(target, *parts_.shards[ShardId{0}].horizons.current, parts_.env.clock.wall()));
   uint64_t bytes = 0;
   for (const RestoreTarget& target : targets_)
     for (const SnapshotFile& file : target.files) {
@@ -179,6 +186,21 @@ Status Restore::refuse_damage() const {
               first->damage +
                   (count == 1 ? "" : "; and " + counted(count - 1, "more file") + " cannot be read completely") +
                   ". Nothing was restored: use --incomplete to restore what is readable");
+}
+
+Task<Status> Restore::refuse_expired() {
+  for (size_t i = 0; i < targets_.size(); ++i) {
+    if (horizons_[i] == kNoTimestamp) continue;
+    uint64_t rows = 0;
+    for (const SnapshotFile& file : targets_[i].files) {
+      CO_TRY(const auto reader, SstableReader::open_at(parts_.env.disk, path_of(file), file.id));
+      CO_TRY(const uint64_t below,
+             co_await count_rows_below(*reader, horizons_[i], [this] { return all_.going_on(); }));
+      rows += below;
+    }
+    if (rows > 0) co_return fail(expired_rows_error(*targets_[i].to, rows, horizons_[i]));
+  }
+  co_return Status{};
 }
 
 Task<Status> Restore::check(const SnapshotFile& file) {

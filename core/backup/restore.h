@@ -42,6 +42,7 @@ class Restore {
   std::string path_of(const SnapshotFile& file) const;
   Task<Status> check_all();
   Status refuse_damage() const;
+  Task<Status> refuse_expired();
   Task<Status> check(const SnapshotFile& file);
   Status make_room() const;
   Task<Status> copy_all();
@@ -77,6 +78,7 @@ class Restore {
   std::string backups_;        // the folder that they lie in
   RestoreReport told_;
   std::vector<RestoreTarget> targets_;
+  std::vector<Timestamp> horizons_;  // of retention, by target
   std::vector<Copy> copies_;
   std::set<Uuid> made_by_;                  // the manifests of the snapshot's files
   bool backups_lack_ = false;               // something of what was asked for

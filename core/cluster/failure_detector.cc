@@ -7,7 +7,8 @@
 namespace ringlet {
 
 Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
-  Bytes greeting = encode_greeting(view_.known(), make_greeting(context_, *view_.ring()));
+  Bytes greeting =
+      horizons_.add_to_request(node, encode_greeting(view_.known(), make_greeting(context_, *view_.ring())));
   const auto bytes = co_await context_.env.net.call(node, Traffic::data, std::move(greeting),
                                                     context_.now() + millis(kPeerGreetingMillis));
   if (!bytes) {
@@ -20,6 +21,8 @@ Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
   if (!reply) co_return std::nullopt;
   if (const auto* refusal = std::get_if<Error>(&reply->body)) record_refusal(*refusal, reply->known.ring);
   view_.record_peer_versions(reply->known);
+  horizons_.record_reply(node, reply->retention);
+  if (horizons_.has_higher(reply->retention)) co_await horizons_.adopt(reply->retention);
   co_return reply->known;
 }
 

@@ -7,6 +7,7 @@
 // Used only on the shard's executor.
 #pragma once
 
+#include "core/cluster/rpc/horizon_exchange.h"
 #include "core/cluster/shard_view.h"
 #include "core/ring/peer_health.h"
 
@@ -14,7 +15,8 @@ namespace ringlet {
 
 class FailureDetector {
  public:
-  FailureDetector(ShardContext& context, ShardView& view) : context_(context), view_(view) {}
+  FailureDetector(ShardContext& context, ShardView& view, HorizonExchange& horizons)
+      : context_(context), view_(view), horizons_(horizons) {}
 
   const PeerHealth& health() const { return health_; }
 
@@ -38,6 +40,7 @@ class FailureDetector {
 
   ShardContext& context_;
   ShardView& view_;
+  HorizonExchange& horizons_;
   PeerHealth health_;
   bool probing_ = false;  // probe_silent_peers() is running
 };

@@ -259,9 +259,10 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   const bool one_more = needs_one_more(replicas, *placement, nodes, level, command);
   const std::span<const NodeIndex> joining = one_more ? nodes.joining : std::span<const NodeIndex>();
   bool digests = true;
-  NodeSet unwritable;      // asked no more, where the others are enough
-  size_t slow_rounds = 0;  // each doubles the patience with repairs
-  for (size_t rounds = 0; rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds; ++rounds) {
+  NodeSet unwritable;          // asked no more, where the others are enough
+  size_t outdated_rounds = 0;  // by the retention horizon
+  size_t slow_rounds = 0;      // each doubles the patience with repairs
+  for (size_t rounds = 0; rounds < kPeerReadRoundsMax + unwritable.count() + slow_rounds + outdated_rounds; ++rounds) {
     Quorum quorum = (one_more ? Quorum::of_write : Quorum::of_read)(level, *placement, nodes, replicas.data_center());
     const NodeSet alive = replicas.health().alive(placement->ring());
     CO_TRY_STATUS(quorum.check_alive(alive));
@@ -275,8 +276,14 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
           std::erase(owners, node);
           round->quorum.failed(node, Errc::io);
         }
+    const Timestamp horizon = replicas.horizon_of(command.table);
     co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow), digests, patience);
     if (round->quorum.verdict() != Quorum::Verdict::done) co_return too_few(*round);
+    if (replicas.horizon_of(command.table) != horizon && round->pages.size() > 1) {
+      if (replicas.now() >= deadline) break;
+      ++outdated_rounds;
+      continue;
+    }
     if (!round->digests.empty() && !all_agree(*round, *table, replicas.context().wall_seconds())) {
       digests = false;
       continue;

@@ -77,12 +77,16 @@ class Replicas {
   Instant now() const { return context_.now(); }
   TaskGroup& behind() { return context_.background; }
 
+  // Pages that were read while it rose may differ by rows that retention has cut, and must not be merged.
+  Timestamp horizon_of(const TableId& table) const { return context_.shard().horizons.current->of(table); }
+
  private:
   ShardContext context_;
   ShardView view_{context_};
-  FailureDetector detector_{context_, view_};
-  PeerClient peers_{context_, view_, detector_};
-  ReplicaService service_{context_, view_, *this};
+  HorizonExchange horizons_{context_};
+  FailureDetector detector_{context_, view_, horizons_};
+  PeerClient peers_{context_, view_, detector_, horizons_};
+  ReplicaService service_{context_, view_, horizons_, *this};
   BallotSource ballots_{context_};
   ReplicationLoad load_;
   RowTrips row_trips_{*this, context_.shards, context_.home};

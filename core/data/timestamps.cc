@@ -38,6 +38,8 @@ void rewrite(BytesView row, const Written& written, const Deleted& deleted, Byte
 
 }  // namespace
 
+Timestamp newest_timestamp_of_row(BytesView row) { return newest_in(row); }
+
 Timestamp newest_timestamp(const Mutation& mutation) {
   Timestamp newest = mutation.partition_deletion.at;
   for (const RangeWrite& range : mutation.ranges) newest = std::max(newest, range.deletion.at);

@@ -6,6 +6,7 @@
 namespace ringlet {
 
 Timestamp newest_timestamp(const Mutation& mutation);  // kNoTimestamp: it is empty
+Timestamp newest_timestamp_of_row(BytesView row);
 
 // What was stamped `from` is stamped `to` instead; so is, as far below, what a statement writes one microsecond below its own time
 // (deletions under what it writes). Other timestamps stay. No counters: their shards hold the time as well.

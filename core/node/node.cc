@@ -46,6 +46,7 @@ CompactionBudget& Node::compaction_budget() const { return *parts_->compaction_b
 FlashMeter& Node::flash() const { return *parts_->flash; }
 ClockMark& Node::clock_mark() const { return *parts_->clock_mark; }
 KnownDamage& Node::known_damage() const { return *parts_->known_damage; }
+RetentionHolds& Node::retention_holds() const { return parts_->retention_holds; }
 const LogReplayReport& Node::replay_report() const { return parts_->replay_report; }
 const StrayReport& Node::strays() const { return parts_->strays; }
 const RebuildReport& Node::rebuild_report() const { return parts_->rebuild_report; }

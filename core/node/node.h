@@ -30,6 +30,7 @@ class Membership;
 class MissedNode;
 class QueryProcessor;
 class Repairs;
+class RetentionHolds;
 class RingKeeper;
 class RingSnapshots;
 class Shards;
@@ -83,6 +84,7 @@ class Node {
   FlashMeter& flash() const;
   ClockMark& clock_mark() const;
   KnownDamage& known_damage() const;
+  RetentionHolds& retention_holds() const;
   const LogReplayReport& replay_report() const;
   const StrayReport& strays() const;
   const RebuildReport& rebuild_report() const;

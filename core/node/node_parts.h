@@ -27,6 +27,7 @@
 #include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
 #include "core/recovery/start_story.h"
+#include "core/retention/retention.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/uplink/uplinks.h"
 
@@ -54,6 +55,7 @@ struct NodeParts {
   Instant stop_deadline{};
   ShardTasks tasks;
   ClientEvents client_events;
+  RetentionHolds retention_holds;
 
   // Made by open_storage().
   std::unique_ptr<DirectoryLock> lock;
@@ -71,6 +73,7 @@ struct NodeParts {
 
   // Made by start_parts(). They are null in the shutdown that follows a failed open_storage().
   std::unique_ptr<Logins> logins;
+  std::unique_ptr<Retention> retention;
   std::unique_ptr<CatalogApplier> catalog_applier;
   std::unique_ptr<ForeignFiles> foreign_files;
   std::unique_ptr<Snapshots> snapshots;

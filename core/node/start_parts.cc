@@ -1,4 +1,5 @@
 // The second half of a start: creates the parts above storage, connects them, and starts them. list_services() has their order.
+#include "core/cluster/replicas.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
 #include "core/node/file_watch.h"
@@ -55,6 +56,30 @@ void make_flash_meter(NodeParts& node) {
                               [&node] { return node.foreign_files->written_bytes(); },
                               [&node] { return node.snapshots->written_bytes(); }};
   node.flash = std::make_unique<FlashMeter>(std::move(sources), node.options.flash_write_budget);
+}
+
+PeerClocks peer_clocks(NodeParts& node, bool was_in_ring) {
+  const Replicas* const replicas = node.coordinators.front()->replicas();
+  if (replicas == nullptr) return {.is_in_ring = was_in_ring || node.membership->entry().has_to_ask()};
+  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1};
+  for (const RingNode& peer : replicas->ring()->nodes()) {
+    const PeerState& state = replicas->health().state(peer.id);
+    if (peer.id == node.info.host_id || !state.report_is_fresh || state.is_silent) continue;
+    const Timestamp wall{state.report.wall_offset_us + node.env.clock.now().nanos / 1000};
+    clocks.latest = std::max(clocks.latest.value_or(wall), wall);
+  }
+  return clocks;
+}
+
+void make_retention(NodeParts& node, bool was_in_ring) {
+  node.retention = std::make_unique<Retention>(
+      Retention::Parts{.env = node.env,
+                       .local = *node.local,
+                       .shards = *node.shards,
+                       .holds = node.retention_holds,
+                       .purge_clock = node.clock_mark->purge_clock(),
+                       .newest_stamp = [&node] { return node.clock_mark->newest(); },
+                       .peer_clocks = [&node, was_in_ring] { return peer_clocks(node, was_in_ring); }});
 }
 
 Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {
@@ -188,6 +213,7 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
 
   services.add_steps(*node.uplinks, {.stop = [&node] { return node.uplinks->stop(); }});
   services.add_unowned(*node.clock_mark);
+  services.add_unowned(*node.retention);
   const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };
   services.add_steps(background_steps(node, *node.foreign_files, split_files));
   services.add_unowned(*node.auto_snapshots);
@@ -224,6 +250,7 @@ Task<Status> start_parts(NodeParts& node, OpenedStorage storage) {
   if (storage.is_in_ring) node.left_batches->wait_for_ring();
   make_snapshot_parts(node, storage.manifest.id);
   make_flash_meter(node);
+  make_retention(node, storage.is_in_ring);
   make_request_path(node);
   make_membership(node, std::move(storage.ring_entry));
 

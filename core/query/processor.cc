@@ -11,6 +11,7 @@
 #include "core/cluster/telemetry_placement.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
+#include "core/data/retention_limits.h"
 #include "core/query/authorization.h"
 #include "core/query/ddl/describe.h"
 #include "core/query/ddl/role_statements.h"
@@ -383,7 +384,9 @@ Task<Result<QueryResult>> Processor::truncate(const cql::Truncate& truncate, con
   CO_TRY_STATUS(refuse_read_only(*table));
   auto kept = co_await services_.before_loss(false, table->keyspace, table->name);
   if (!kept) co_return fail(Errc::truncate_failed, kept.error().detail);
-  const bool by_new_id = services_.coordinator.is_shared(table->id) || table->options.cdc;
+  // A retention horizon belongs to the ID, so the emptied table starts without one.
+  const bool by_new_id =
+      services_.coordinator.is_shared(table->id) || table->options.cdc || may_have_horizon(table->options);
   CO_TRY_STATUS(by_new_id ? co_await truncate_by_new_id(table) : co_await services_.coordinator.truncate(table->id));
   QueryResult done;
   if (!kept->empty()) done.warnings.push_back(*std::move(kept));

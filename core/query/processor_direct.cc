@@ -118,6 +118,7 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   if (mutation.stamp.raw > home().stamps.newest().raw + kClocksApartMicros &&
       !check_timestamp(mutation.stamp, services_.node, clock))
     return Direct::declined;
+  if (mutation.stamp < home().horizons.current->of(mutation.table)) return Direct::declined;
   waiter.kind = kind_of(*modify);
   TimedWrite* timing = timed ? new TimedWrite({waiter, client, entry->statement, counts, services_.troubles, clock},
                                               mutation.table, begun)

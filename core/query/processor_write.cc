@@ -10,6 +10,7 @@
 #include "core/query/guardrail_checks.h"
 #include "core/query/modify.h"
 #include "core/query/processor_impl.h"
+#include "core/query/retention_rules.h"
 #include "core/query/timestamp_bound.h"
 
 namespace ringlet {
@@ -78,6 +79,11 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   cql::WriteDefaults defaults = write_defaults(options, client, std::ranges::any_of(request.parts, stamped_by_node));
   CO_TRY(const Timestamp of_batch, cql::evaluate_timestamp(request.timestamp, defaults.timestamp, own));
   if (std::exchange(defaults.timestamp, of_batch) != of_batch) defaults.stamped_by = StampedBy::statement;
+  Timestamp horizon = kNoTimestamp;
+  for (const WriteRequest::Part& part : request.parts)
+    horizon = std::max(horizon, home().horizons.current->of(part.plan->table()->id));
+  if (horizon != kNoTimestamp && lift_above_horizon(defaults, horizon, home().stamps, services_.env.clock.wall()))
+    modify.client_default.reset();
   modify.now = defaults.now;
   // Given up when the shortest of the statements' times, or the batch's own, is over.
   RequestContext timed = context;
@@ -95,6 +101,7 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   const TableId table = request.parts.front().plan->table()->id;
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
+  CO_TRY_STATUS(check_retention(modify.writes, home().horizons, warnings));
   CO_TRY_STATUS(co_await check_disk_usage(modify, warnings));
   if (request.guardrails != nullptr)
     for (const cql::BoundModify& bound : modify.writes)

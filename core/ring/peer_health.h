@@ -22,6 +22,8 @@ struct PeerReport {
   bool is_full = false;  // its disk takes no writes
   bool serves_clients = false;
   bool holds_old_writes = true;
+  int64_t wall_offset_us =
+      0;  // its wall clock minus this node's monotonic clock, which a step of this node's clock leaves valid
 };
 
 struct PeerState {

@@ -11,6 +11,7 @@
 #include "core/data/shard_of.h"
 #include "core/shard/key_locks.h"
 #include "core/shard/request_counts.h"
+#include "core/shard/shard_horizons.h"
 #include "core/shard/stamps.h"
 #include "core/shard/write_order.h"
 #include "core/storage/engine.h"
@@ -32,6 +33,7 @@ struct Shard {
   Stamps stamps;
   WriteOrder order;                   // of writes to partitions that this shard owns
   RequestCounts requests;             // that arrived here
+  ShardHorizons horizons;             // of tables with retention
   SchemaRef schema;                   // the newest snapshot; requests keep the one they began with
   std::atomic<uint32_t> visitors{0};  // requests of other shards that are here or on their way: bounded
 };

@@ -11,6 +11,7 @@
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
 #include "core/storage/index/index_lookup.h"
+#include "core/storage/retention/cutter.h"
 #include "core/storage/truncation.h"
 
 namespace ringlet {
@@ -25,6 +26,7 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       index_builder_(std::make_unique<IndexBuilder>(*shard_, *files_, *jobs_)),
       maintenance_(std::make_unique<FileMaintenance>(*shard_, *files_, *jobs_, *throttle_, *compactor_)),
       reclaimer_(std::make_unique<SpaceReclaimer>(*shard_, *flusher_, *compactor_)),
+      cutter_(std::make_unique<Cutter>(*shard_, *files_, *jobs_, *throttle_, *flusher_, *compactor_)),
       large_rows_bits_(shard_->large_rows_bits),
       scan_turns_(shard_->options.read_bytes / 2),
       partition_turns_(shard_->options.read_bytes / 2) {}
@@ -39,6 +41,7 @@ void Engine::create_table(TableRef table) {
   const TableId id = table->id;
   const StoreRef store = std::make_shared<TableStore>(std::move(table), shard_->cache);
   shard_->tables.emplace(id, store);
+  cutter_->configure(*store);
   // A table and its change log come in either order.
   if (is_change_log(id)) {
     store->stream = change_stream(shard_->manifest, shard_->id, shard_->shard_count);
@@ -60,6 +63,7 @@ void Engine::alter_table(TableRef table) {
     });
     store->table = std::move(table);
     store->configure();
+    cutter_->configure(*store);
     if (!store->index) store->index_files.by_data_file.clear();
     // What is in memory has no entries for a new index: on flash it gets some. And a memtable indexes by the types that it began with.
     if (store->index && (!before || has_new_fields || before->entries()->name != store->index->entries()->name)) {
@@ -236,6 +240,7 @@ std::map<TableId, TableCounts> Engine::table_counts() const {
     counts.memtable_partitions = store->active->partitions();
     counts.sstables = store->files->size();
     counts.damaged_sstables = store->damaged_files().size();
+    store->count_ages(counts, shard_->env.clock.wall());
     for (const auto& file : *store->files) {
       counts.sstable_bytes += file->statistics().file_bytes;
       counts.sstable_partitions += file->statistics().partitions;

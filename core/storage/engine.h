@@ -39,6 +39,7 @@
 namespace ringlet {
 
 class Compactor;
+class Cutter;
 class Engine;
 class FileMaintenance;
 class FileStore;
@@ -109,7 +110,8 @@ class Engine {
   Task<Result<FileWorkReport>> work_on_files(TableId table, FileWork what, std::optional<std::vector<TokenSpan>> owned);
   // Puts back what somebody has deleted under the node, until `stopping`, which outlives it.
   Task<void> look_after_files(const std::atomic<bool>& stopping);
-  void cancel_work(TableId table);  // compact() and work_on_files() end at their next step: Errc::cancelled
+  Cutter& cutter() { return *cutter_; }  // retention (retention/cutter.h)
+  void cancel_work(TableId table);       // compact() and work_on_files() end at their next step: Errc::cancelled
 
   // --- files that others write or link: snapshots, restores, data sets (engine_files.cc) -------------------------------
   Result<std::shared_ptr<SstableReader>> open_file(const TableId& table, FileId id);  // blocks; from any thread
@@ -192,6 +194,8 @@ class Engine {
   Task<void> write_loop();
   void finish(WriteGroup& group, const Status& status);
   void make_visible(TableStore& store, BytesView encoded, Token token);
+  void add_sources(EngineRead& read, TableStore& store, const ReadRange& range);
+  void add_split_sources(EngineRead& read, const TableStore& store, const ReadRange& range);
   uint32_t find_in_files(const Files& files, const ReadRange& range);
   uint32_t scan_files(const Files& files, const ReadRange& range);
   void unpin(Sequence at);
@@ -207,6 +211,7 @@ class Engine {
   const std::unique_ptr<IndexBuilder> index_builder_;
   const std::unique_ptr<FileMaintenance> maintenance_;
   const std::unique_ptr<SpaceReclaimer> reclaimer_;
+  const std::unique_ptr<Cutter> cutter_;
 
   const std::atomic<uint64_t>& large_rows_bits_;  // in *shard_
   Sequence last_{0};

@@ -20,6 +20,11 @@ void add_up(TableCounts& sum, const TableCounts& one) {
   sum.bytes_flushed += one.bytes_flushed;
   sum.bytes_compacted_in += one.bytes_compacted_in;
   sum.bytes_compacted += one.bytes_compacted;
+  sum.index_bytes += one.index_bytes;
+  sum.week_bytes += one.week_bytes;
+  sum.oldest_write = std::min(sum.oldest_write, one.oldest_write);
+  sum.rows_cut += one.rows_cut;
+  sum.rows_evicted += one.rows_evicted;
 }
 
 void add_up(EngineCounts& sum, const EngineCounts& one) {

@@ -8,6 +8,7 @@
 #include "core/data/shard_of.h"
 #include "core/storage/engine.h"
 #include "core/storage/index/index_lookup.h"
+#include "core/storage/retention/cut_stream.h"
 #include "core/storage/shard_store.h"
 #include "core/storage/stream/merge_stream.h"
 
@@ -76,31 +77,65 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
     return read;
   }
   sources_.clear();
-  if (auto stream = store->active->stream(range, last_)) {
-    read->active_ = store->active;
-    sources_.push_back(std::move(stream));
-  }
-  for (const auto& memtable : store->frozen) {
-    auto stream = memtable->stream(range, last_);
-    if (!stream) continue;
-    read->frozen_.push_back(memtable);
-    sources_.push_back(std::move(stream));
-  }
-  const size_t memtables = sources_.size();
   read->files_ = store->files;
-  const uint32_t in_range = range.one_partition ? find_in_files(store->by_token.near(range.first_prefix), range)
-                                                : scan_files(*store->files, range);
-  if (range.counts != nullptr) [[unlikely]] {
-    range.counts->memtables += static_cast<uint32_t>(memtables);
-    range.counts->sstables += in_range;
-    range.counts->out_of_range += static_cast<uint32_t>(store->files->size()) - in_range;
-  }
-  if (in_range > 1 && store->compaction.read_credits.add(in_range, sources_.size() - memtables))
-    request_plan_for_reads(*shard_, *store);
+  if (store->retention.is_split) [[unlikely]]
+    add_split_sources(*read, *store, range);
+  else
+    add_sources(*read, *store, range);
   read->stream_ = merge_all(sources_, range.reversed);
+  if (store->retention.horizon != kNoTimestamp)
+    read->stream_ = above_horizon(std::move(read->stream_), store->retention.horizon, range);
   if (keeps_rows) read->stream_ = store->rows->keep_from(std::move(read->stream_), range);
   hide();
   return read;
+}
+
+// Adds a stream to sources_ for each memtable and file that may hold something of the range.
+void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& range) {
+  if (auto stream = store.active->stream(range, last_)) {
+    read.active_ = store.active;
+    sources_.push_back(std::move(stream));
+  }
+  for (const auto& memtable : store.frozen) {
+    auto stream = memtable->stream(range, last_);
+    if (!stream) continue;
+    read.frozen_.push_back(memtable);
+    sources_.push_back(std::move(stream));
+  }
+  const size_t memtables = sources_.size();
+  const uint32_t in_range = range.one_partition ? find_in_files(store.by_token.near(range.first_prefix), range)
+                                                : scan_files(*store.files, range);
+  if (range.counts != nullptr) [[unlikely]] {
+    range.counts->memtables += static_cast<uint32_t>(memtables);
+    range.counts->sstables += in_range;
+    range.counts->out_of_range += static_cast<uint32_t>(store.files->size()) - in_range;
+  }
+  if (in_range > 1 && store.compaction.read_credits.add(in_range, sources_.size() - memtables))
+    request_plan_for_reads(*shard_, store);
+}
+
+// While a cut is pending (retention/table_retention.h): one stream for all earlier sources, with the horizon applied, and one for each
+// later source.
+void Engine::add_split_sources(EngineRead& read, const TableStore& store, const ReadRange& range) {
+  const TableRetention& retention = store.retention;
+  const auto add = [&](bool later) {
+    for (const auto& memtable : store.frozen) {
+      if (retention.is_earlier(*memtable) == later) continue;
+      read.frozen_.push_back(memtable);
+      if (auto stream = memtable->stream(range, last_)) sources_.push_back(std::move(stream));
+    }
+    Files files = range.one_partition ? store.by_token.near(range.first_prefix) : *store.files;
+    std::erase_if(files, [&](const auto& file) { return retention.files.at(file->id()).is_later != later; });
+    const uint32_t in_range = range.one_partition ? find_in_files(files, range) : scan_files(files, range);
+    if (range.counts != nullptr) range.counts->sstables += in_range;
+  };
+  add(false);
+  auto earlier = above_horizon(merge_all(sources_, range.reversed), retention.horizon, range);
+  sources_.clear();
+  sources_.push_back(std::move(earlier));
+  add(true);
+  read.active_ = store.active;
+  if (auto stream = store.active->stream(range, last_)) sources_.push_back(std::move(stream));
 }
 
 // Adds a stream to sources_ for each file that may hold the partition. Returns how many files their statistics do not

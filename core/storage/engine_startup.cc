@@ -11,6 +11,7 @@
 #include "core/storage/flusher.h"
 #include "core/storage/index/index_builder.h"
 #include "core/storage/log/flushed_positions.h"
+#include "core/storage/retention/cutter.h"
 #include "core/storage/sstable/sstable_unreadable.h"
 
 namespace ringlet {
@@ -137,6 +138,7 @@ void Engine::run(CommitLog& log, Uuid manifest) {
   background.spawn(pin_loop(*shard_));
   background.spawn(index_builder_->run());
   background.spawn(reclaimer_->run());
+  background.spawn(cutter_->run());
   if (!shard_->options.compaction) return;
   background.spawn(compactor_->loop(Compactor::Lane::any));
   background.spawn(compactor_->loop(Compactor::Lane::small));

@@ -79,6 +79,7 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
     make_visible(*store, encoded, mutation.token);
     if (store->feed != nullptr) [[unlikely]]
       store->feed->written(store->table, encoded, {});
+    flusher_->keep_to_slice(*store);
     flusher_->relieve_memory();
     waiter.written({});
     return {};
@@ -138,6 +139,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     if (store.change_log) [[unlikely]]
       shard_->active_bytes +=
           log_change(store, logged.record, logged.end, shard_->env.clock.wall(), last_, newest_pin());
+    flusher_->keep_to_slice(store);
     write.waiter->written({});
   }
   flusher_->relieve_memory();

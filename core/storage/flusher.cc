@@ -19,7 +19,7 @@ Task<void> free_gradually(std::shared_ptr<Memtable> memtable) {
 }
 
 bool is_flush_due(const TableStore& store) {
-  return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty();
+  return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty() && !store.retention.holds_flushes();
 }
 
 }  // namespace
@@ -72,6 +72,16 @@ Instant Flusher::freeze_periodic() {
       due_at = now + period;
     }
     next = std::min(next, due_at);
+  }
+  return next;
+}
+
+Instant Flusher::end_holds() {
+  Instant next = kNever;
+  for (const auto& [id, store] : shard_.tables) {
+    Instant& until = store->retention.flushes_held_until;
+    if (until != kNever && until <= shard_.env.clock.now()) until = kNever;
+    next = std::min(next, until);
   }
   return next;
 }
@@ -154,7 +164,7 @@ Task<Status> Flusher::flush_replayed() {
 
 Task<void> Flusher::run() {
   while (!shard_.stopping) {
-    Instant wake_at = freeze_periodic();
+    Instant wake_at = std::min(freeze_periodic(), end_holds());
     if (shard_.is_disk_full()) {
       shard_.disk_full.notify_all();
       co_await shard_.look_for_space();
@@ -254,6 +264,9 @@ Task<Status> Flusher::commit(StoreRef store) {
   if (store->feed != nullptr) store->feed->flushed(store->table, *written.file);
   store->flushed_through = std::max(store->flushed_through, through);
   store->replace_files({}, {written.file});
+  const uint64_t index_bytes = written.index_file ? written.index_file->statistics().file_bytes : 0;
+  store->retention.flushed(memtable, written.file->id(), written.file->statistics().file_bytes + index_bytes,
+                           shard_.env.clock.now());
   if (written.index_file) {
     store->index_files.assign(written.file->id(), memtable.values()->table(), {written.index_file});
     shard_.counts.flush_bytes += written.index_file->statistics().file_bytes;

@@ -37,12 +37,20 @@ class Flusher {
     if (is_under_pressure()) [[unlikely]]
       flush_largest();
   }
+  // Flushes the memtable of a table with retention once it fills a slice (retention/slice_plan.h).
+  void keep_to_slice(TableStore& store) {
+    if (store.retention.memtable_bytes_max != SIZE_MAX && store.active->bytes() >= store.retention.memtable_bytes_max) {
+      freeze(store);
+      request(store);
+    }
+  }
   Task<Status> wait_for_room(const RequestContext& context);
 
  private:
   bool is_under_pressure() const { return shard_.active_bytes >= shard_.options.memtable_bytes / 2; }
   void flush_largest();
   Instant freeze_periodic();  // by memtable_flush_period_in_ms; returns when the next table is due
+  Instant end_holds();        // of flushes that have waited long enough for retention; returns when the next one ends
   void record_outcome(TableStore& store, const Status& flushed);
   Task<Status> flush_oldest(StoreRef store);
   Task<Result<WrittenFlush>> write(StoreRef store, const Memtable& memtable);

@@ -26,6 +26,8 @@ void TableStore::set_files(Files all) {
   for (const auto& file : all) {
     const SstableStatistics& s = file->statistics();
     row_bytes = std::max<size_t>(row_bytes, s.data_bytes / std::max<uint64_t>(s.rows + s.static_rows, 1));
+    // The statistics change when an unreadable file is opened again.
+    retention.files[file->id()].needs_cut &= s.min_timestamp < retention.horizon;
   }
   files = std::make_shared<const Files>(std::move(all));
 }
@@ -40,6 +42,7 @@ void TableStore::replace_files(const std::vector<FileId>& removed, const Files& 
     index_files.by_data_file.erase(id);
     compaction.purged_at.erase(id);
   }
+  retention.files_replaced(removed, added);
   set_files(std::move(all));
 }
 
@@ -65,6 +68,27 @@ size_t TableStore::memtable_bytes() const {
   size_t bytes = active->bytes();
   for (const auto& memtable : frozen) bytes += memtable->bytes();
   return bytes;
+}
+
+// A file's bytes are taken as spread evenly over its timestamps.
+void TableStore::count_ages(TableCounts& into, Timestamp now) const {
+  constexpr double kWeekMicros = 7 * 86400e6;
+  Timestamp oldest = active->min_timestamp();
+  for (const auto& memtable : frozen) oldest = std::min(oldest, memtable->min_timestamp());
+  double week_bytes = 0;
+  for (const auto& file : *files) {
+    const SstableStatistics& s = file->statistics();
+    if (damaged.contains(file->id())) continue;
+    oldest = std::min(oldest, s.min_timestamp);
+    const auto newest = static_cast<double>(s.max_timestamp.raw);
+    const double span = newest - static_cast<double>(std::max(s.min_timestamp, retention.horizon).raw);
+    const double in_week = newest - (static_cast<double>(now.raw) - kWeekMicros);
+    week_bytes += static_cast<double>(s.file_bytes) * std::clamp(in_week / std::max(span, 1.0), 0.0, 1.0);
+  }
+  into.oldest_write = std::max(oldest, retention.horizon);
+  into.week_bytes = static_cast<uint64_t>(week_bytes);
+  into.index_bytes = 0;
+  for (const auto& entries : index_files.open) into.index_bytes += entries->file->statistics().file_bytes;
 }
 
 size_t TableStore::row_bytes_at_most() const {

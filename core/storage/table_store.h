@@ -14,6 +14,7 @@
 #include "core/storage/engine_counts.h"
 #include "core/storage/index/index_files.h"
 #include "core/storage/memtable/memtable.h"
+#include "core/storage/retention/table_retention.h"
 #include "core/storage/row_cache.h"
 #include "core/storage/sstable/files_by_token.h"
 #include "core/storage/stream/hidden_columns.h"
@@ -63,6 +64,7 @@ struct TableStore {
   size_t memtable_bytes() const;
   // An upper bound on the size of any row. Pieces below kLargeBlockBytes count only after a compaction has joined them.
   size_t row_bytes_at_most() const;
+  void count_ages(TableCounts& into, Timestamp now) const;  // sets oldest_write, week_bytes and index_bytes
   std::string name() const { return table->keyspace + "." + table->name; }
 
   bool admits_jobs() const { return !dropped && lock.admits_jobs(); }
@@ -91,6 +93,7 @@ struct TableStore {
   FlushState flush;
   CompactionState compaction;
   IndexFiles index_files;
+  TableRetention retention;
   std::set<FileId> damaged;     // unreadable files, excluded from compactions until a scrub or a successful verify
   std::set<FileId> lost;        // files that another process deleted and that are not rewritten yet
   size_t unmeasured_bytes = 0;  // written since a row was last measured (engine_large_rows.cc)

@@ -1,5 +1,6 @@
 // Every metric that the node exports. Names and labels are a public interface: add to them, but never rename or remove one.
 #include "net/admin/metric_table.h"
+#include "core/data/retention_limits.h"
 #include "core/node/flash_meter.h"
 #include "core/recovery/clock_mark.h"
 #include "core/storage/sstable/stray_files.h"
@@ -93,6 +94,11 @@ constexpr Metric kNode[] = {
     {"ringlet_disk_total_bytes", "gauge", "", "Size of the data directory's file system, excluding reserved blocks.",
      [](Samples& m) {
        if (m.report.disk) m.add(m.report.disk->total_bytes);
+     }},
+    {"ringlet_disk_seconds_until_full", "gauge", "",
+     "Estimated time until the disk is full, at the recent write rate. Absent if the tables stop growing before.",
+     [](Samples& m) {
+       if (const auto& days = m.report.days_until_full) m.add(static_cast<uint64_t>(*days * 86400));
      }},
     {"ringlet_disk_free_bytes", "gauge", "", "Disk space available to the node.",
      [](Samples& m) {
@@ -236,6 +242,15 @@ constexpr Metric kShards[] = {
      [](Samples& m) { m.per_shard([](const auto& s) { return s.engine.cache.pins_refused; }); }},
 };
 
+uint64_t seconds_since_1970(Timestamp at) { return at.raw < 0 ? 0 : static_cast<uint64_t>(at.raw / 1000000); }
+
+bool is_retained(const TableReport& t) { return may_have_horizon(t.table->options); }
+
+void per_retained_table(Samples& m, uint64_t (*get)(const TableReport&)) {
+  for (const TableReport& t : m.report.tables)
+    if (is_retained(t)) m.add(get(t), {t.table->keyspace, t.table->name});
+}
+
 constexpr Metric kTables[] = {
     {"ringlet_table_memtable_bytes", "gauge", "keyspace table", "Memory used by the table's memtables.",
      [](Samples& m) { m.per_table([](const auto& t) { return t.counts.memtable_bytes; }); }},
@@ -257,6 +272,34 @@ constexpr Metric kTables[] = {
      [](Samples& m) { m.per_table([](const auto& t) { return t.counts.bytes_compacted; }); }},
     {"ringlet_table_tombstones", "gauge", "keyspace table", "Tombstones in the table's sstables.",
      [](Samples& m) { m.per_table([](const auto& t) { return t.counts.tombstones; }); }},
+    {"ringlet_table_index_bytes", "gauge", "keyspace table", "Size of the table's index files.",
+     [](Samples& m) { m.per_table([](const auto& t) { return t.counts.index_bytes; }); }},
+    {"ringlet_table_oldest_write_seconds", "gauge", "keyspace table",
+     "Oldest write timestamp that the table keeps, in seconds since 1970. Absent for an empty table.",
+     [](Samples& m) {
+       for (const TableReport& t : m.report.tables)
+         if (t.counts.oldest_write.raw != INT64_MAX)
+           m.add(seconds_since_1970(t.counts.oldest_write), {t.table->keyspace, t.table->name});
+     }},
+};
+
+constexpr Metric kRetention[] = {
+    {"ringlet_retention_max_bytes", "gauge", "keyspace table", "The table's max_bytes, or 0 if it has none.",
+     [](Samples& m) {
+       per_retained_table(m, [](const TableReport& t) { return retention_limits(t.table->options).max_bytes; });
+     }},
+    {"ringlet_retention_horizon_seconds", "gauge", "keyspace table",
+     "Rows last written before this time are gone, in seconds since 1970. 0 while there is no horizon.",
+     [](Samples& m) { per_retained_table(m, [](const TableReport& t) { return seconds_since_1970(t.horizon); }); }},
+    {"ringlet_retention_removed_rows_total", "counter", "keyspace table",
+     "Rows below the horizon that were removed from sstables. A row counts in each sstable that had it.",
+     [](Samples& m) { per_retained_table(m, [](const TableReport& t) { return t.counts.rows_cut; }); }},
+    {"ringlet_retention_evicted_rows_total", "counter", "keyspace table",
+     "Rows removed in order of arrival, because their timestamps are equal or in the future. Check the writers.",
+     [](Samples& m) { per_retained_table(m, [](const TableReport& t) { return t.counts.rows_evicted; }); }},
+    {"ringlet_retention_writes_below_horizon_total", "counter", "keyspace table",
+     "Statements that this node coordinated with a timestamp below the horizon.",
+     [](Samples& m) { per_retained_table(m, [](const TableReport& t) { return t.writes_below_horizon; }); }},
 };
 
 constexpr MetricSection kSections[] = {
@@ -275,6 +318,8 @@ constexpr MetricSection kSections[] = {
      [](const NodeReport& report) { return !report.rollups.empty(); }},
     {"Shards", kShards},
     {"Tables", kTables},
+    {"Retention", kRetention, "Present only for tables that have, or have had, retention.",
+     [](const NodeReport& report) { return std::ranges::any_of(report.tables, is_retained); }},
 };
 
 }  // namespace

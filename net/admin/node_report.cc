@@ -4,22 +4,43 @@
 #include "core/env/run_on.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/flash_meter.h"
+#include "core/retention/disk_forecast.h"
+#include "core/retention/retention_hold.h"
 
 namespace ringlet::http {
 namespace {
 
-std::vector<TableReport> table_reports(const Schema& schema, const std::vector<ShardReport>& shards) {
+std::vector<TableReport> table_reports(const Schema& schema, const std::vector<ShardReport>& shards,
+                                       const RetentionHolds& holds) {
   std::vector<TableReport> reports;
   for (const auto& [name, keyspace] : schema.keyspaces)
     for (const auto& [table_name, table] : keyspace->tables) {
-      TableReport report{table, {}};
+      TableReport report{table, {}, holds.horizon(table->id)};
       for (const ShardReport& shard : shards) {
         const auto found = shard.tables.find(table->id);
         if (found != shard.tables.end()) add_up(report.counts, found->second);
+        const auto late = shard.writes_below_horizon.find(table->id);
+        if (late != shard.writes_below_horizon.end()) report.writes_below_horizon += late->second;
       }
       reports.push_back(std::move(report));
     }
   return reports;
+}
+
+// Until its first flush, a table counts by the size of its memtables.
+std::optional<double> forecast(const NodeReport& report, Timestamp now) {
+  if (!report.disk) return std::nullopt;
+  std::vector<TableGrowth> tables;
+  for (const TableReport& t : report.tables) {
+    const TableCounts& c = t.counts;
+    if (c.oldest_write.raw == INT64_MAX) continue;
+    const double recent_share = static_cast<double>(c.week_bytes) / static_cast<double>(c.sstable_bytes + 1);
+    const uint64_t recent =
+        c.sstables == 0 ? c.memtable_bytes
+                        : c.week_bytes + static_cast<uint64_t>(recent_share * static_cast<double>(c.index_bytes));
+    tables.push_back(table_growth(*t.table, c.sstable_bytes + c.index_bytes, recent, c.oldest_write, now));
+  }
+  return days_until_full(tables, report.disk_full ? 0 : report.disk->free_bytes);
 }
 
 RingReport ring_report(const Ring& ring, const RingKeeper& keeper, const NodeId& own) {
@@ -55,12 +76,13 @@ Task<Result<NodeReport>> Reporter::report() {
   report.cql = co_await cql_();
   auto ask = [&report](Shard& shard) -> Task<Status> {
     Engine& engine = shard.engine;
-    report.shards.push_back({engine.counts(), engine.memtable_bytes(), engine.table_counts(), engine.tasks()});
+    report.shards.push_back(
+        {engine.counts(), engine.memtable_bytes(), engine.table_counts(), engine.tasks(), shard.horizons.writes_below});
     report.statements.merge(shard.requests.statements.settled());
     co_return Status{};
   };
   CO_TRY_STATUS(co_await node_.shards().run_on_all(ask));
-  report.tables = table_reports(*node_.catalog().schema(), report.shards);
+  report.tables = table_reports(*node_.catalog().schema(), report.shards, node_.retention_holds());
   CO_TRY(report.health, co_await health_.look());
   report.log = node_.log().counts();
   report.written = node_.flash().written(report.engine());
@@ -78,6 +100,7 @@ Task<Result<NodeReport>> Reporter::report() {
     report.disk = node_.env().disk.space();
   };
   co_await run_on(node_.env().local, read_host);
+  report.days_until_full = forecast(report, node_.env().clock.wall());
   co_return report;
 }
 

@@ -24,11 +24,14 @@ struct ShardReport {
   size_t memtable_bytes = 0;
   std::map<TableId, TableCounts> tables;
   std::vector<StorageTask> tasks;
+  std::map<TableId, uint64_t> writes_below_horizon;
 };
 
 struct TableReport {
   TableRef table;
-  TableCounts counts;  // summed over shards
+  TableCounts counts;                // summed over shards
+  Timestamp horizon = kNoTimestamp;  // of its retention
+  uint64_t writes_below_horizon = 0;
 };
 
 struct RingReport {
@@ -51,7 +54,8 @@ struct NodeReport {
   std::vector<Uplinks::Line> uplinks;
   std::vector<RollupStatus> rollups;
   Result<DiskSpace> disk;
-  bool disk_full = false;  // writes are refused
+  std::optional<double> days_until_full;  // nullopt: the tables stop growing before
+  bool disk_full = false;                 // writes are refused
   HostReading host;
   CqlCounts cql;
   Duration uptime;

@@ -6,6 +6,7 @@
 
 #include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/data/retention_limits.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {
@@ -26,7 +27,27 @@ Json counts_json(const TableCounts& c) {
           {"bytes_flushed", c.bytes_flushed},
           {"bytes_compacted_in", c.bytes_compacted_in},
           {"bytes_compacted", c.bytes_compacted},
-          {"write_amplification", c.write_amplification()}};
+          {"write_amplification", c.write_amplification()},
+          {"index_bytes", c.index_bytes},
+          {"oldest_write_ms", c.oldest_write.raw == INT64_MAX ? Json() : Json(c.oldest_write.raw / 1000)}};
+}
+
+// Null for a table that has never had retention. A limit of 0 is none.
+Json retention_json(const TableReport& t) {
+  if (!may_have_horizon(t.table->options)) return {};
+  const RetentionLimits limits = retention_limits(t.table->options);
+  return {{"max_bytes", limits.max_bytes},
+          {"max_age_seconds", limits.max_age_seconds},
+          {"horizon", t.horizon == kNoTimestamp ? Json() : Json(t.horizon.raw)},
+          {"rows_removed", t.counts.rows_cut},
+          {"rows_evicted", t.counts.rows_evicted},
+          {"writes_below_horizon", t.writes_below_horizon}};
+}
+
+Json disk_outlook_json(const NodeReport& report) {
+  if (!report.disk) return {};
+  return {{"free_bytes", report.disk->free_bytes},
+          {"days_until_full", report.days_until_full ? Json(*report.days_until_full) : Json()}};
 }
 
 struct Wish {
@@ -41,7 +62,8 @@ constexpr std::pair<std::string_view, Measure> kMeasures[] = {
     {"rows", [](const TableCounts& c) { return c.rows; }},
     {"tombstones", [](const TableCounts& c) { return c.tombstones; }},
     {"files", [](const TableCounts& c) { return c.sstables; }},
-    {"memory", [](const TableCounts& c) { return c.memtable_bytes; }}};
+    {"memory", [](const TableCounts& c) { return c.memtable_bytes; }},
+    {"age", [](const TableCounts& c) { return uint64_t{INT64_MAX} - static_cast<uint64_t>(c.oldest_write.raw); }}};
 
 Result<Wish> wish_of(const Request& request) {
   Wish wish;
@@ -49,7 +71,7 @@ Result<Wish> wish_of(const Request& request) {
   wish.sort = request.parameter("sort").value_or("name");
   if (wish.sort != "name" &&
       std::ranges::none_of(kMeasures, [&](const auto& known) { return known.first == wish.sort; }))
-    return fail(Errc::invalid, "'sort' must be name, size, rows, tombstones, files or memory");
+    return fail(Errc::invalid, "'sort' must be name, size, rows, tombstones, files, memory or age");
   wish.backwards = request.parameter("backwards") == "1";
   TRY(wish.from, number_of(request, "from", 0));
   TRY(wish.count, number_of(request, "count", SIZE_MAX));
@@ -77,9 +99,13 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
   for (const TableReport* t : std::span(found).subspan(from, count)) {
     Json json = {{"keyspace", t->table->keyspace}, {"table", t->table->name}, {"id", to_string(t->table->id)}};
     json.update(counts_json(t->counts));
+    json["retention"] = retention_json(*t);
     tables.push_back(std::move(json));
   }
-  return dump(Json{{"tables", std::move(tables)}, {"found", found.size()}, {"found_bytes", bytes}});
+  return dump(Json{{"tables", std::move(tables)},
+                   {"found", found.size()},
+                   {"found_bytes", bytes},
+                   {"disk", disk_outlook_json(report)}});
 }
 
 Task<Response> show_tables(const Request& request, Reporter& reporter) {
@@ -96,15 +122,18 @@ void add_table_requests(Routes& routes, Reporter& reporter) {
   routes.add(
       RouteSpec("GET", "/api/v1/tables", Need::login, "Lists the tables with this node's statistics for each.")
           .parameter("find", "string", "Only tables whose KEYSPACE.TABLE contains this text, ignoring case.")
-          .parameter("sort", "string",
-                     "`name` (the default), or largest first by `size`, `rows`, `tombstones`, `files` or `memory`.")
+          .parameter(
+              "sort", "string",
+              "`name` (the default), or largest first by `size`, `rows`, `tombstones`, `files`, `memory` or `age`.")
           .parameter("backwards", "integer", "1 reverses the order.")
           .parameter("from", "integer", "Number of tables to skip.")
           .parameter("count", "integer", "Maximum number of tables.")
           .exposed_for(Exposure::monitoring)
           .returns("`tables`, each with `keyspace`, `table`, `id`, `memtable_bytes`, `sstables`, `sstable_bytes`, "
-                   "`rows_stored`, `tombstones`, `write_amplification` and further counters; `found` and `found_bytes` "
-                   "cover all matching tables."),
+                   "`rows_stored`, `tombstones`, `write_amplification`, `oldest_write_ms`, `retention` and further "
+                   "counters; `found` and `found_bytes` "
+                   "cover all matching tables; `disk` has `free_bytes` and `days_until_full`, which is null if the "
+                   "tables stop growing before."),
       [&reporter](const Request& request) { return show_tables(request, reporter); });
 }
 

@@ -3,7 +3,8 @@
 set(RINGLET_SMALL_FOLDERS core/compression core/lake core/parquet net/http)
 set(RINGLET_SMALLEST_FOLDERS
     cli net/admin net/client core/access core/backup core/cassandra core/cql/syntax core/dataset core/health core/local core/membership core/meta
-    core/migrate core/node core/query/ddl core/query/system core/raft core/recovery core/remote_backup core/rollup core/store core/services core/uplink)
+    core/migrate core/node core/query/ddl core/query/system core/raft core/recovery core/remote_backup core/retention core/rollup
+    core/store core/services core/uplink)
 
 function(ringlet_optimise level)
   list(TRANSFORM ARGN REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc")

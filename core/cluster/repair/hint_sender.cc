@@ -70,6 +70,8 @@ Task<bool> HintSender::send(NodeId node, std::vector<Hint> hints) {
 Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
   PlacementRef placement = replicas_.placement_of(mutation.table);
   if (!placement) co_return;  // the table is gone
+  remove_values_below(mutation, replicas_.horizon_of(mutation.table));
+  if (mutation.empty()) co_return;
   if (PLANTED(hint_sent_as_new))
     move_timestamps(mutation, newest_timestamp(mutation),
                     Timestamp{replicas_.context().wall_seconds().raw * 1'000'000});

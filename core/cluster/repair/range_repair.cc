@@ -11,6 +11,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint32_t kRowsAtOnce = 4096;
+constexpr int kOutdatedPagesMax = 16;  // in a row
 
 Instant deadline_of_step(const Replicas& replicas) { return replicas.now() + seconds(kPeerSecondsMax); }
 
@@ -52,9 +53,16 @@ Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placem
   done.differed = true;
   command.digest = false;
   command.rows_max = kRowsAtOnce;
-  for (;;) {
+  for (int outdated_pages = 0;;) {
     CO_TRY_STATUS(may_go_on());
+    const Timestamp horizon = replicas.horizon_of(table);
     CO_TRY(auto answers, co_await ask_all(replicas, *placement, nodes, command));
+    if (replicas.horizon_of(table) != horizon) {
+      if (++outdated_pages > kOutdatedPagesMax)
+        co_return fail(Errc::overloaded, "retention removes the table's rows faster than repair can compare them");
+      continue;
+    }
+    outdated_pages = 0;
     std::vector<ReplicaPage> pages;
     for (ReplicaAnswer& answer : answers) {
       pages.push_back(std::get<ReplicaPage>(std::move(answer)));

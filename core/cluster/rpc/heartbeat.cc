@@ -64,12 +64,14 @@ Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId
 }
 
 PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
-  const PeerReport report{.clock_ahead_s = to_seconds(welcome.wall).raw - context.wall_seconds().raw,
-                          .thousandths = welcome.thousandths,
-                          .disk = welcome.disk,
-                          .is_full = welcome.is_full,
-                          .serves_clients = welcome.serves_clients,
-                          .holds_old_writes = welcome.holds_old_writes};
+  const PeerReport report{
+      .clock_ahead_s = to_seconds(welcome.wall).raw - context.wall_seconds().raw,
+      .thousandths = welcome.thousandths,
+      .disk = welcome.disk,
+      .is_full = welcome.is_full,
+      .serves_clients = welcome.serves_clients,
+      .holds_old_writes = welcome.holds_old_writes,
+      .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
   record_peer_stamp(context, welcome.newest);
   check_generation(context, welcome.lacking);
   return report;

@@ -358,7 +358,19 @@ Bytes encode_refusal(const KnownVersions& known, const Error& error) {
   return message(Kind::refused, known, [&](ByteWriter& out) { write_refusal(error, out); });
 }
 
-Result<PeerMessage> decode_message(BytesView bytes) {
+Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them) {
+  Bytes bytes(kChecksumBytes, '\0');
+  bytes.reserve(16 + (lists_them ? horizons.encoded().size() : 0) + message.size());
+  ByteWriter out(bytes);
+  out.u8(kHorizonEnvelopeTag);
+  out.little(horizons.digest());
+  lists_them ? out.bytes(horizons.encoded()) : encode_horizons({}, out);
+  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kHorizonEnvelopeTag));
+  out.bytes(message);
+  return bytes;
+}
+
+static Result<PeerMessage> decode_bare_message(BytesView bytes) {
   ByteReader in(bytes);
   const auto checksum = in.little<uint32_t>();
   const BytesView checked = in.rest();
@@ -451,6 +463,21 @@ Result<PeerMessage> decode_message(BytesView bytes) {
       return malformed("unknown message type");
   }
   if (in.bad() || !in.done()) return malformed("wrong length for its type");
+  return message;
+}
+
+Result<PeerMessage> decode_message(BytesView bytes) {
+  if (bytes.size() <= kChecksumBytes || static_cast<uint8_t>(bytes[kChecksumBytes]) != kHorizonEnvelopeTag)
+    return decode_bare_message(bytes);
+  ByteReader in(bytes);
+  const auto checksum = in.little<uint32_t>();
+  in.u8();
+  HorizonNote note{.digest = in.little<uint64_t>()};
+  TRY(note.horizons, decode_horizons(in));
+  const BytesView envelope = bytes.substr(kChecksumBytes, bytes.size() - kChecksumBytes - in.left());
+  if (checksum != checksum32(envelope, kHorizonEnvelopeTag)) return malformed("checksum mismatch");
+  TRY(PeerMessage message, decode_bare_message(in.rest()));
+  message.retention = std::move(note);
   return message;
 }
 

@@ -28,12 +28,17 @@
 //               signed vint timestamp as of `late`
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
+//
+// A sender that has retention horizons, which exist from format version 2 on, puts an envelope before the message: u32 checksum of the rest
+// of the envelope (seeded with its tag), u8 tag 0x30, 8 bytes digest of its horizons, little-endian, then the horizons (core/data/horizons.h),
+// or an empty list if the receiver has them.
 #pragma once
 
 #include <variant>
 
 #include "core/cluster/paxos/paxos.h"
 #include "core/cluster/replica_page.h"
+#include "core/data/horizons.h"
 #include "core/data/mutation.h"
 #include "core/meta/ring.h"
 #include "core/ring/consistency.h"
@@ -43,6 +48,7 @@
 namespace ringlet {
 
 inline constexpr uint8_t kMessageVersion = 4;
+inline constexpr uint8_t kHorizonEnvelopeTag = 0x30;
 
 struct CountCommand {
   uint64_t id = 0;  // counted once, however often it comes
@@ -90,11 +96,16 @@ struct Writes {
 struct WritesTaken {
   std::vector<WriteRemark> remarks;
 };
+struct HorizonNote {
+  uint64_t digest = 0;  // 0: the sender has no horizons
+  HorizonMap horizons{};
+};
 struct PeerMessage {
   KnownVersions known;
   std::variant<Mutation, PageCommand, Done, ReplicaPage, Error, Greeting, PageDigest, CountCommand, BatchBegun,
                BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome, RowsAsked, RowsTold, Writes, WritesTaken>
       body;
+  HorizonNote retention{};
 };
 
 Bytes encode_write(const KnownVersions& known, const Mutation& mutation);
@@ -115,6 +126,8 @@ Bytes encode_owing(const KnownVersions& known);
 Bytes encode_digest(const KnownVersions& known, PageDigest digest);
 Bytes encode_page(const KnownVersions& known, const ReplicaPage& page, bool reversed);
 Bytes encode_refusal(const KnownVersions& known, const Error& error);  // without its payload
+
+Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them);
 
 Result<PeerMessage> decode_message(BytesView bytes);  // Errc::corrupt
 

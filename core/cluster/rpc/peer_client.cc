@@ -13,6 +13,7 @@ Task<Result<PeerMessage>> PeerClient::exchange(const RingNode& node, Bytes reque
   size_t& in_flight = in_flight_[id];
   if (in_flight >= kPeerRequestsMax) co_return fail(Errc::overloaded, "too many requests in flight to " + node.address);
   const RingVersion sent_under = view_.ring()->version();
+  request = horizons_.add_to_request(id, std::move(request));
   ++in_flight;
   auto bytes = co_await context_.env.net.call(id, traffic, std::move(request), deadline);
   MUST(in_flight > 0);
@@ -31,6 +32,8 @@ Task<Result<PeerMessage>> PeerClient::exchange(const RingNode& node, Bytes reque
     co_return fail(std::move(*refusal));
   }
   view_.record_peer_schema(reply.known.schema);
+  horizons_.record_reply(id, reply.retention);
+  if (horizons_.has_higher(reply.retention)) co_await horizons_.adopt(reply.retention);
   co_return reply;
 }
 

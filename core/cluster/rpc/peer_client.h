@@ -52,8 +52,8 @@ class [[nodiscard]] PeerCall {
 
 class PeerClient {
  public:
-  PeerClient(ShardContext& context, ShardView& view, FailureDetector& detector)
-      : context_(context), view_(view), detector_(detector) {}
+  PeerClient(ShardContext& context, ShardView& view, FailureDetector& detector, HorizonExchange& horizons)
+      : context_(context), view_(view), detector_(detector), horizons_(horizons) {}
 
   // Sends an encoded request (messages.h). Await the result at once: `co_await peers.call<Done>(node, encode_owing(known), deadline)`.
   // Errc::stale_ring means that the peer has a newer ring. A peer that is behind this node gives Errc::timeout.
@@ -71,6 +71,7 @@ class PeerClient {
   ShardContext& context_;
   ShardView& view_;
   FailureDetector& detector_;
+  HorizonExchange& horizons_;
   std::map<NodeId, size_t> in_flight_;  // entries are never erased: a request refers to its own while it waits
   Speculation speculation_;
 };

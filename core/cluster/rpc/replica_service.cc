@@ -51,11 +51,15 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
   if (context_.member.is_too_old)
     co_return refuse({Errc::unavailable, "this node's data directory is an outdated copy", {}});
   KnownVersions sender = message->known;
+  const HorizonNote& retention = message->retention;
+  // A heartbeat must not wait for the disk, so only its sender adopts horizons.
   if (auto* greeting = std::get_if<Greeting>(&message->body))
-    co_return co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring);
+    co_return horizons_.add_to_reply(
+        retention, co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring));
 
   if (PLANTED(older_schema_is_good_enough)) sender.schema = std::min(sender.schema, view_.known().schema);
   if (view_.is_behind(sender)) co_await view_.catch_up(sender, request.deadline);
+  if (horizons_.has_higher(retention)) co_await horizons_.adopt(retention);
   if (!needs_same_ring(*message)) sender.ring = view_.known().ring;
   if (const Status same = view_.check_versions(sender); !same) co_return refuse(same.error());
 
@@ -65,7 +69,7 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
   if (!reply) co_return refuse(reply.error());
   if (const Status same = on_ring_change ? view_.check_ring_unchanged(sender.ring, *on_ring_change) : Status{}; !same)
     co_return encode_refusal({RingVersion{context_.member.newest_ring.load()}, view_.known().schema}, same.error());
-  co_return *std::move(reply);
+  co_return horizons_.add_to_reply(retention, *std::move(reply));
 }
 
 Task<Result<Bytes>> ReplicaService::dispatch(PeerMessage& message, const RequestContext& request) {

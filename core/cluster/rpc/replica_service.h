@@ -9,6 +9,7 @@
 #pragma once
 
 #include "core/cluster/replica.h"
+#include "core/cluster/rpc/horizon_exchange.h"
 #include "core/cluster/shard_view.h"
 
 namespace ringlet {
@@ -21,8 +22,8 @@ using ReplicaAnswer = std::variant<ReplicaPage, PageDigest>;
 class ReplicaService {
  public:
   // The service needs `replicas` for counter updates only: the replica that applies one also replicates the result.
-  ReplicaService(ShardContext& context, ShardView& view, Replicas& replicas)
-      : context_(context), view_(view), replicas_(replicas), replica_(context.shards) {}
+  ReplicaService(ShardContext& context, ShardView& view, HorizonExchange& horizons, Replicas& replicas)
+      : context_(context), view_(view), horizons_(horizons), replicas_(replicas), replica_(context.shards) {}
 
   Task<Bytes> respond(PeerRequest request);
 
@@ -50,6 +51,7 @@ class ReplicaService {
 
   ShardContext& context_;
   ShardView& view_;
+  HorizonExchange& horizons_;
   Replicas& replicas_;
   Replica replica_;
 };

@@ -3,6 +3,7 @@
 
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
+#include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/query/ddl/compact_storage.h"
 #include "core/query/ddl/describe.h"
@@ -120,6 +121,8 @@ std::vector<std::string> option_texts(const TableOptions& options) {
   // Options that Cassandra does not have are shown only where they differ from the default.
   if (!options.tombstone_gc.empty()) texts.push_back("tombstone_gc = " + map_text(options.tombstone_gc));
   if (options.in_memory) texts.push_back("in_memory = true");
+  if (const RetentionLimits limits = retention_limits(options); limits.any())
+    texts.push_back("retention = " + map_text(retention_option(limits)));
   return texts;
 }
 

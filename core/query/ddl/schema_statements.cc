@@ -8,6 +8,7 @@
 #include "core/data/change_log.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/guardrail_checks.h"
+#include "core/query/retention_rules.h"
 #include "core/query/system/system_tables.h"
 
 namespace ringlet {
@@ -220,6 +221,7 @@ Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, 
     const SchemaRef schema = home.schema;
     CO_TRY(auto planned, plan_schema_statement(statement, *schema, planning));
     if (!planned) co_return QueryResult{};
+    CO_TRY_STATUS(check_retention(planned->command, catalog.format()));
     auto done = co_await catalog.propose(std::move(planned->command));
     if (done) co_return QueryResult{std::move(planned->change), std::move(planned->warnings)};
     // propose() waits its turn, so the change that was faster is in force here by now.

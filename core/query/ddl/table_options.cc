@@ -8,6 +8,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/data/change_log.h"
+#include "core/data/retention_limits.h"
 #include "core/query/ddl/scylla_options.h"
 #include "core/storage/compaction/compaction_options.h"
 
@@ -210,6 +211,11 @@ Status take_maps(StatementProperties& properties, TableOptions& options, std::ve
   TRY(auto tombstones, properties.map("tombstone_gc"));
   if (tombstones) {
     TRY(options.tombstone_gc, stored_tombstone_gc(std::move(*tombstones)));
+  }
+  TRY(const auto retention, properties.map("retention"));
+  if (retention) {
+    TRY(const RetentionLimits limits, parse_retention(*retention));
+    set_retention_limits(options, limits);
   }
   return {};
 }

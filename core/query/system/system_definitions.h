@@ -148,6 +148,8 @@ inline constexpr const char* kSystemTables[] = {
     "PRIMARY KEY ((keyspace_name, table_name)))",
     "CREATE TABLE system_views.max_sstable_size (keyspace_name text, table_name text, mebibytes bigint, "
     "PRIMARY KEY ((keyspace_name, table_name)))",
+    "CREATE TABLE system_views.retention (keyspace_name text, table_name text, horizon bigint, max_age_seconds bigint, "
+    "max_bytes bigint, oldest_write timestamp, writes_below_horizon bigint, PRIMARY KEY ((keyspace_name, table_name)))",
     "CREATE TABLE system_views.local_read_latency (keyspace_name text, table_name text, count bigint, max_ms double, "
     "p50th_ms double, p99th_ms double, per_second double, PRIMARY KEY ((keyspace_name, table_name)))",
     "CREATE TABLE system_views.local_scan_latency (keyspace_name text, table_name text, count bigint, max_ms double, "

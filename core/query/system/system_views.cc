@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/cql/syntax/hide_passwords.h"
+#include "core/data/retention_limits.h"
 #include "core/meta/ring.h"
 #include "core/query/prepared.h"
 #include "core/ring/consistency.h"
@@ -116,6 +117,21 @@ void add_read_sizes(SystemRows& rows, const Table& table, const TableTimes& of, 
             {"p99th", number(sizes.quantile(0.99))}});
 }
 
+void add_retention(SystemRows& rows, const Table& table, const TableCounts& of_table, const NodeCounts& counts) {
+  if (!may_have_horizon(table.options)) return;
+  const RetentionLimits limits = retention_limits(table.options);
+  const Timestamp horizon = counts.horizons->of(table.id), oldest = of_table.oldest_write;
+  const auto late = counts.writes_below_horizon.find(table.id);
+  const auto only_if = [](bool is_set, Bytes value) { return is_set ? std::optional(std::move(value)) : std::nullopt; };
+  rows.add({{"keyspace_name", table.keyspace},
+            {"table_name", table.name},
+            {"horizon", only_if(horizon != kNoTimestamp, bigint_bytes(horizon.raw))},
+            {"max_age_seconds", only_if(limits.max_age_seconds != 0, count_bytes(limits.max_age_seconds))},
+            {"max_bytes", only_if(limits.max_bytes != 0, count_bytes(limits.max_bytes))},
+            {"oldest_write", only_if(oldest.raw != INT64_MAX, timestamp_bytes(oldest))},
+            {"writes_below_horizon", count_bytes(late == counts.writes_below_horizon.end() ? 0 : late->second)}});
+}
+
 void add_table_counts(SystemRows& rows, const Table& table, const TableCounts& counts) {
   rows.add({{"keyspace_name", table.keyspace},
             {"table_name", table.name},
@@ -147,6 +163,8 @@ Task<Status> gather_counts(const SystemState& state, NodeCounts& out) {
     for (const auto& [id, times] : shard.requests.tables) add_up(out.times[id], times);
     for (const auto& [id, counts] : shard.engine.table_counts()) add_up(out.tables[id], counts);
     add_up(out.engine, shard.engine.counts());
+    out.horizons = shard.horizons.current;
+    for (const auto& [id, writes] : shard.horizons.writes_below) out.writes_below_horizon[id] += writes;
     if (shard.id == ShardId{0}) {
       out.prepared_texts = state.prepared.all().size();
       out.evicted_texts = state.prepared.evicted();
@@ -157,8 +175,9 @@ Task<Status> gather_counts(const SystemState& state, NodeCounts& out) {
 }
 
 bool is_counted(const Table& view) {
-  constexpr std::string_view kViews[] = {"thread_pools", "cql_metrics",      "caches",        "ringlet_tables",
-                                         "disk_usage",   "max_sstable_size", "rows_per_read", "tombstones_per_read"};
+  constexpr std::string_view kViews[] = {"thread_pools",   "cql_metrics",         "caches",
+                                         "ringlet_tables", "disk_usage",          "max_sstable_size",
+                                         "rows_per_read",  "tombstones_per_read", "retention"};
   return view.keyspace == "system_views" &&
          (timed_kind(view.name).has_value() || std::ranges::find(kViews, view.name) != std::end(kViews));
 }
@@ -184,6 +203,8 @@ void add_counted_rows(SystemRows& rows, const Schema& schema, const SystemState&
       add_read_sizes(rows, *table, times, times.tombstones_read);
     else if (view.name == "ringlet_tables")
       add_table_counts(rows, *table, table_counts);
+    else if (view.name == "retention")
+      add_retention(rows, *table, table_counts, counts);
     else if (view.name == "disk_usage")
       add_mebibytes(rows, *table, table_counts.sstable_bytes);
     else if (view.name == "max_sstable_size")

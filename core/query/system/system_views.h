@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "core/data/horizons.h"
 #include "core/query/system/system_rows.h"
 #include "core/query/system/system_tables.h"
 #include "core/storage/engine.h"
@@ -14,6 +15,8 @@ struct NodeCounts {
   uint64_t regular = 0, prepared = 0, running = 0;
   std::map<TableId, TableTimes> times;
   std::map<TableId, TableCounts> tables;
+  HorizonsRef horizons;
+  std::map<TableId, uint64_t> writes_below_horizon;
   EngineCounts engine;
   uint64_t prepared_texts = 0, evicted_texts = 0;
 };

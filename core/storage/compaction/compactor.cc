@@ -6,6 +6,7 @@
 #include "core/env/run_on.h"
 #include "core/storage/change_log_plan.h"
 #include "core/storage/compaction/plan_inputs.h"
+#include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
 namespace {
@@ -129,6 +130,7 @@ Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
   }
   if (!job) {
     if (lane == Lane::small || is_change_log(store->table->id)) co_return false;
+    if (store->retention.limits.any() || is_cutting(*store)) co_return false;
     co_return co_await compact_for_reads(store, options, context);
   }
   if (shard_.budget->allowance().bounded && is_piled_up(cost_of(*job))) ++shard_.counts.compactions_pressed;
@@ -153,6 +155,7 @@ std::optional<CompactionJob> Compactor::plan_next(TableStore& store, const Compa
   std::vector<CompactionJob> jobs = is_change_log(store.table->id)
                                         ? plan_for_change_log(store, files, shard_.shard_count, context.now)
                                         : plan_compaction(files, options, context);
+  keep_to_slices(shard_, store, files, options, context, jobs);
   const FlashAllowance allowance = shard_.budget->allowance();
   const auto is_over_budget = [&](const CompactionJob& job) {
     return writes(job) && !may_begin(cost_of(job), allowance);
@@ -235,7 +238,10 @@ Task<Status> Compactor::compact_all(TableLock& lock) {
     const PlanContext context = plan_context(shard_, *store);
     std::vector<PlanFile> files = plan_files(shard_, *store);
     std::erase_if(files, [&owned](const PlanFile& file) { return !owned.contains(file.id); });
-    for (const CompactionJob& job : plan_major_compaction(files, options, context)) {
+    const std::vector<CompactionJob> jobs = store->retention.limits.any()
+                                                ? plan_major_of_slices(shard_, *store, files, context)
+                                                : plan_major_compaction(files, options, context);
+    for (const CompactionJob& job : jobs) {
       const size_t damaged_before = store->damaged.size();
       JobOptions how;
       how.waited_for = true;

@@ -48,6 +48,8 @@ class Compactor {
   Task<Status> run_exclusively(TableId table, ExclusiveWork work);
   // `context` is the one that the job was planned with.
   Task<Status> run(StoreRef store, const CompactionJob& job, const PlanContext& context, JobOptions options);
+  // Replaces files in the manifest and in the table. REQUIRES: the caller has claimed `removed`.
+  Task<Status> commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added);
 
  private:
   Task<void> take_turn(Lane lane);
@@ -64,7 +66,6 @@ class Compactor {
   Task<Result<CompactionWork>> prepare_work(const TableStore& store, const CompactionJob& job,
                                             const PlanContext& context);
   Task<Status> quarantine(TableId table, FileId damaged);
-  Task<Status> commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added);
 
   ShardStore& shard_;
   FileStore& files_;

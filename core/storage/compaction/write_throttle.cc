@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/storage/compaction/plan_inputs.h"
+#include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
 namespace {
@@ -24,7 +25,11 @@ size_t backlog_files(const ShardStore& shard, const TableStore& store) {
   std::vector<PlanFile> files = plan_files(shard, store);
   for (PlanFile& file : files)
     if (store.lock.is_claimed(file.id)) file.busy = false;  // the inputs of running jobs are backlog too
-  return backlog_of(files, *options, plan_context(shard, store));
+  const PlanContext context = plan_context(shard, store);
+  if (!store.retention.limits.any() && !is_cutting(store)) return backlog_of(files, *options, context);
+  std::vector<CompactionJob> merge;
+  keep_to_slices(shard, store, files, *options, context, merge);
+  return merge.empty() ? 0 : merge.front().inputs.size();
 }
 
 }  // namespace

@@ -1,0 +1,20 @@
+// Finds the rows of a restore that retention would remove as soon as they arrive.
+#pragma once
+
+#include <functional>
+
+#include "core/backup/restore_plan.h"
+#include "core/data/horizons.h"
+#include "core/storage/sstable/sstable.h"
+
+namespace ringlet {
+
+// The horizon that the target has, or that its max_age will give it. kNoTimestamp: neither.
+Timestamp horizon_of_target(const RestoreTarget& target, const Horizons& horizons, Timestamp now);
+
+// Reads the file unless its statistics rule such rows out. Blocks. An error of `going_on` ends the work.
+Task<Result<uint64_t>> count_rows_below(SstableReader& file, Timestamp horizon, std::function<Status()> going_on);
+
+Error expired_rows_error(const Table& table, uint64_t rows, Timestamp horizon);
+
+}  // namespace ringlet

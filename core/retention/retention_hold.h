@@ -1,0 +1,59 @@
+// RetentionHold: how a reader that lags behind the writers, such as a roll-up, keeps retention from removing rows that it still needs.
+//
+// Always holds
+//   - max_age never raises this node's horizon above a hold; max_bytes and other nodes do, and the hold is then told
+//   - all calls are made on shard 0's executor, and none waits
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "core/base/types.h"
+#include "core/base/uuid.h"
+
+namespace ringlet {
+
+class RetentionHold {
+ public:
+  static constexpr Timestamp kNothingNeeded{INT64_MAX};
+
+  // The oldest write timestamp that the holder still has to read from the table.
+  virtual Timestamp needed_from(const TableId& table) const = 0;
+  // The horizon has risen above needed_from(), so rows that the holder needed may be gone.
+  virtual void overtaken(const TableId& table, Timestamp horizon) = 0;
+
+ protected:
+  ~RetentionHold() = default;
+};
+
+class RetentionHolds {
+ public:
+  void add(RetentionHold& hold) { holds_.push_back(&hold); }
+  void remove(RetentionHold& hold) { std::erase(holds_, &hold); }  // before the hold is destroyed
+
+  // Rows whose newest write is older than this are gone. It rises before they do. kNoTimestamp: the table has no horizon.
+  Timestamp horizon(const TableId& table) const {
+    const auto found = horizons_.find(table);
+    return found == horizons_.end() ? kNoTimestamp : found->second;
+  }
+
+  // The rest is for Retention.
+  Timestamp needed_from(const TableId& table) const {
+    Timestamp oldest = RetentionHold::kNothingNeeded;
+    for (const RetentionHold* hold : holds_) oldest = std::min(oldest, hold->needed_from(table));
+    return oldest;
+  }
+  void raise(const TableId& table, Timestamp horizon) {
+    horizons_[table] = horizon;
+    for (RetentionHold* hold : holds_)
+      if (hold->needed_from(table) < horizon) hold->overtaken(table, horizon);
+  }
+  void forget(const TableId& table) { horizons_.erase(table); }
+
+ private:
+  std::vector<RetentionHold*> holds_;
+  std::map<TableId, Timestamp> horizons_;
+};
+
+}  // namespace ringlet

@@ -1,0 +1,160 @@
+// A cut starts a new output file whenever one has reached its size, so that later cuts need room for one slice only.
+#include "core/storage/retention/cut_run.h"
+
+#include <algorithm>
+
+#include "core/base/must.h"
+#include "core/data/timestamps.h"
+#include "core/storage/compaction/compaction_input.h"
+#include "core/storage/stream/merge_stream.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint64_t kCutStepBytes = 256u << 10;  // between two yields
+constexpr uint64_t kSampleStepFragments = 4096;
+
+class Cut {
+ public:
+  Cut(Disk& disk, const Clock& clock, CutWork work)
+      : disk_(disk), clock_(clock), work_(std::move(work)), pause_(clock, work_.pause) {}
+  Cut(const Cut&) = delete;
+  ~Cut() {
+    writer_.reset();
+    for (const FileId id : unclaimed_) (void)disk_.remove(sstable_path(work_.table->id, id));
+  }
+
+  Task<Result<CutResult>> run() {
+    CO_TRY_STATUS(open());
+    for (bool more = true; more;) {
+      CO_TRY_STATUS(pause_.going_on());
+      CO_TRY(more, step());
+      co_await pause_.wait(clock_.now());
+    }
+    CO_TRY_STATUS(finish_output());
+    result_.outputs = std::exchange(unclaimed_, {});
+    co_return std::move(result_);
+  }
+
+ private:
+  Status open() {
+    const TableId& table = work_.table->id;
+    TRY(CompactionInputs inputs, open_inputs(disk_, table, work_.inputs, everything_, work_.damaged));
+    TRY(CompactionInputs others, open_inputs(disk_, table, work_.witness_files, everything_, work_.damaged));
+    for (const Memtable* memtable : work_.witness_memtables)
+      others.runs.push_back(memtable->stream(everything_, Sequence{UINT64_MAX}));
+    result_.bytes_read = inputs.file_bytes;
+    if (work_.progress != nullptr) work_.progress->bytes_total = inputs.data_bytes;
+    // A tombstone that goes must first have been applied to the rows beside it.
+    auto merged = inputs.runs.size() == 1 ? apply_own_deletions(std::move(inputs.runs.front()), false)
+                                          : merge_streams(std::move(inputs.runs), false);
+    kept_ =
+        cut_stream(std::move(merged), merge_streams(std::move(others.runs), false), work_.rule, result_.rows_removed);
+    return {};
+  }
+
+  // Returns false after the last fragment.
+  Result<bool> step() {
+    Fragment fragment;
+    for (uint64_t bytes = 0; bytes < kCutStepBytes;) {
+      TRY(const Step step, kept_->next(fragment));
+      if (step != Step::fragment) return step == Step::blocked;
+      const uint64_t size = fragment.position.size() + fragment.row.size() + 8;
+      bytes += size;
+      if (work_.progress != nullptr) work_.progress->bytes_done += size;
+      TRY_STATUS(write(fragment));
+    }
+    return true;
+  }
+
+  Status write(const Fragment& fragment) {
+    const bool begins_partition = fragment.kind == Fragment::Kind::partition;
+    const bool may_end_file = begins_partition || (fragment.kind == Fragment::Kind::row && !is_in_range_);
+    if (writer_ && may_end_file && writer_->bytes() >= work_.output_bytes && next_id_ < work_.output_ids.size())
+      TRY_STATUS(finish_output());
+    if (!writer_) {
+      TRY_STATUS(begin_output());
+      if (!begins_partition) TRY_STATUS(writer_->add({.kind = Fragment::Kind::partition, .prefix = prefix_}));
+    }
+    if (begins_partition) prefix_ = fragment.prefix;
+    if (fragment.kind == Fragment::Kind::marker) is_in_range_ = !fragment.after.none();
+    return writer_->add(fragment);
+  }
+
+  Status begin_output() {
+    MUST(next_id_ < work_.output_ids.size());
+    work_.output.id = work_.output_ids[next_id_++];
+    work_.output.compacted_from = work_.inputs;
+    TRY(writer_, SstableWriter::create(disk_, work_.table, work_.output));
+    return {};
+  }
+
+  Status finish_output() {
+    if (!writer_) return {};
+    TRY(const SstableStatistics statistics, writer_->finish());
+    writer_.reset();
+    unclaimed_.push_back(work_.output.id);
+    result_.bytes_written += statistics.file_bytes;
+    if (work_.progress != nullptr) work_.progress->bytes_written = result_.bytes_written;
+    return {};
+  }
+
+  Disk& disk_;
+  const Clock& clock_;
+  CutWork work_;
+  CompactionPause pause_;
+  const ReadRange everything_;
+  CutResult result_;
+  std::unique_ptr<FragmentStream> kept_;
+  std::unique_ptr<SstableWriter> writer_;
+  std::vector<FileId> unclaimed_;  // finished outputs, until run() hands them over
+  size_t next_id_ = 0;
+  Bytes prefix_;
+  bool is_in_range_ = false;  // a range tombstone is open
+};
+
+Timestamp newest_timestamp_of(const Fragment& fragment) {
+  if (fragment.kind == Fragment::Kind::partition) return fragment.deletion.at;
+  if (fragment.kind == Fragment::Kind::marker) return std::max(fragment.before.at, fragment.after.at);
+  return newest_timestamp_of_row(fragment.row);
+}
+
+}  // namespace
+
+Task<Result<CutResult>> run_cut(Disk& disk, const Clock& clock, CutWork work) {
+  Cut cut(disk, clock, std::move(work));
+  co_return co_await cut.run();
+}
+
+// Takes one fragment of each stride. Its place in the stride follows the golden ratio, so that partitions of equal length do not all
+// show the same row.
+Task<Result<AgeSamples>> sample_ages(Disk& disk, const Clock& clock, TableId table, FileId file, size_t count,
+                                     CompactionPause::Options options) {
+  CO_TRY(const auto reader, SstableReader::open(disk, table, file, SstableAccess::background, nullptr));
+  const SstableStatistics& s = reader->statistics();
+  const uint64_t stride = std::max<uint64_t>((s.rows + s.static_rows + s.markers + s.partition_deletions) / count, 1);
+  const ReadRange everything;
+  const auto stream = reader->stream(everything);
+  CompactionPause pause(clock, options);
+  AgeSamples samples;
+  uint64_t sampled_bytes = 0;
+  for (uint64_t seen = 0;;) {
+    Fragment fragment;
+    CO_TRY(const Step step, stream->next(fragment));
+    if (step == Step::end) break;
+    if (step == Step::blocked || (fragment.kind == Fragment::Kind::partition && fragment.deletion.none())) continue;
+    const uint64_t phase = (seen / stride * 0x9E3779B97F4A7C15u) >> 48;
+    if (seen % stride == (phase * stride) >> 16) {
+      samples.push_back({newest_timestamp_of(fragment), fragment.position.size() + fragment.row.size() + 8});
+      sampled_bytes += samples.back().bytes;
+    }
+    if (++seen % kSampleStepFragments != 0) continue;
+    CO_TRY_STATUS(pause.going_on());
+    co_await pause.wait(clock.now());
+  }
+  const double scale = static_cast<double>(s.file_bytes) / static_cast<double>(std::max<uint64_t>(sampled_bytes, 1));
+  for (AgeSample& sample : samples) sample.bytes = static_cast<uint64_t>(static_cast<double>(sample.bytes) * scale);
+  co_return samples;
+}
+
+}  // namespace ringlet

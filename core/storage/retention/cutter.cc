@@ -1,0 +1,367 @@
+// Both loops sleep on ShardStore::job_ended, because every change of a table's files ends a job.
+#include "core/storage/retention/cutter.h"
+
+#include <algorithm>
+
+#include "core/base/planted.h"
+#include "core/storage/compaction/compactor.h"
+#include "core/storage/flusher.h"
+#include "core/storage/retention/cut_run.h"
+#include "core/storage/retention/slice_inputs.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kCutRetryAfter = seconds(10);
+constexpr uint64_t kCutOutputBytesMax = 256u << 20;
+constexpr uint64_t kCutOutputsMax = 64;
+constexpr size_t kSampledFilesMax = 256;  // in one call; the rest count by their statistics
+
+bool has_partition_level_data(const SstableStatistics& s) {
+  return s.static_rows + s.partition_deletions + s.markers > 0;
+}
+
+// Whether `other` may have a row that keeps something of `input`.
+bool may_witness(const SstableStatistics& other, const SstableStatistics& input) {
+  if (other.last_prefix < input.first_prefix || input.last_prefix < other.first_prefix) return false;
+  return has_partition_level_data(input) ||
+         (other.first_position <= input.last_position && input.first_position <= other.last_position);
+}
+
+const SstableStatistics& statistics_of(const TableStore& store, FileId id) {
+  const auto found = std::ranges::find(*store.files, id, [](const auto& file) { return file->id(); });
+  MUST(found != store.files->end());
+  return (*found)->statistics();
+}
+
+// Nothing of such a file can be read, and all of it is past the horizon.
+std::vector<FileId> damaged_below_horizon(const TableStore& store) {
+  std::vector<FileId> ids;
+  for (const auto& file : *store.files)
+    if (store.damaged.contains(file->id()) && file->statistics().max_timestamp < store.retention.horizon)
+      ids.push_back(file->id());
+  return ids;
+}
+
+}  // namespace
+
+// --- what the node asks -------------------------------------------------------------------------------------------------
+
+void Cutter::configure(TableStore& store) {
+  TableRetention& retention = store.retention;
+  retention.limits = retention_limits(store.table->options);
+  const uint64_t slice_bytes = slice_bounds(retention.limits, shard_.shard_count).bytes;
+  retention.memtable_bytes_max = static_cast<size_t>(std::min<uint64_t>(slice_bytes, SIZE_MAX));
+  if (retention.limits.max_bytes == 0) {
+    retention.eviction.reset();
+    retention.room_bytes = INT64_MAX;
+  }
+  flusher_.keep_to_slice(store);
+}
+
+void Cutter::set_horizon(const TableId& table, Timestamp horizon, bool is_synced) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store || horizon < store->retention.horizon) return;
+  TableRetention& retention = store->retention;
+  if (horizon == retention.horizon) {
+    if (is_synced && !std::exchange(retention.is_synced, true)) shard_.job_ended.notify_all();
+    return;
+  }
+  retention.horizon = horizon;
+  retention.is_synced = is_synced;
+  retention.is_split = store->active->min_timestamp() < horizon;
+  for (const auto& memtable : store->frozen) retention.is_split |= memtable->min_timestamp() < horizon;
+  for (const auto& file : *store->files) {
+    RetainedFile& state = retention.files.at(file->id());
+    state.is_later = false;
+    state.needs_cut = file->statistics().min_timestamp < horizon;
+    retention.is_split |= state.needs_cut;
+  }
+  retention.earlier_memtables.clear();
+  if (!retention.is_split) return;
+  flusher_.freeze(*store);
+  if (!store->frozen.empty()) flusher_.request(*store);
+  retention.earlier_memtables.assign(store->frozen.begin(), store->frozen.end());
+  store->rows->clear();
+  throttle_.files_changed(*store, FileChange::imported);
+  shard_.job_ended.notify_all();
+}
+
+void Cutter::evict(const TableId& table, const Eviction& eviction) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store || eviction.bytes == 0) return;
+  store->retention.eviction = eviction;
+  flusher_.freeze(*store);  // only frozen memtables can be witnesses
+  if (!store->frozen.empty()) flusher_.request(*store);
+  shard_.job_ended.notify_all();
+}
+
+void Cutter::grant_room(const TableId& table, std::optional<int64_t> bytes) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) return;
+  TableRetention& retention = store->retention;
+  retention.room_bytes = bytes.value_or(INT64_MAX);
+  if (retention.room_bytes <= 0 || !retention.holds_flushes()) return;
+  retention.flushes_held_until = kNever;
+  shard_.flush_wanted.notify_all();
+}
+
+RetainedUsage Cutter::usage(const TableId& table) const {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) return {};
+  RetainedUsage usage{.is_cutting = is_cutting(*store)};
+  for (const SliceFile& file : slice_files(shard_, *store, Timestamp{INT64_MAX})) usage.bytes += file.bytes;
+  for (const auto& file : *store->files) {
+    usage.bytes_on_disk += file->statistics().file_bytes;
+    usage.is_cutting |= shard_.is_foreign(*file);  // it cannot be cut until it has been split
+  }
+  for (const auto& index : store->index_files.open) usage.bytes_on_disk += index->file->statistics().file_bytes;
+  return usage;
+}
+
+Task<AgeSamples> Cutter::ages(TableId table, Timestamp now) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) co_return AgeSamples{};
+  for (size_t sampled = 0;; ++sampled) {
+    SliceContext context = slice_context(shard_, *store);
+    context.now = now;
+    const SliceFiles files = slice_files(shard_, *store, now);
+    const bool may_read = sampled < kSampledFilesMax && !store->dropped && !shard_.stopping;
+    AgeSamples all;
+    const SliceFile* unknown = nullptr;
+    for (size_t i = 0; i < files.size() && unknown == nullptr; ++i) {
+      const SliceFile& file = files[i];
+      const AgeSamples& known = store->retention.files.at(file.id).ages;
+      const double with_indexes =
+          static_cast<double>(file.bytes) / static_cast<double>(statistics_of(*store, file.id).file_bytes + 1);
+      for (const AgeSample& sample : known)
+        all.push_back({sample.at, static_cast<uint64_t>(static_cast<double>(sample.bytes) * with_indexes)});
+      if (!known.empty() || store->damaged.contains(file.id)) continue;
+      if (may_read && !has_one_age(files, i, context))
+        unknown = &file;
+      else
+        all.push_back({file.newest, file.bytes});
+    }
+    if (unknown == nullptr) co_return all;
+    const auto count = static_cast<size_t>(std::clamp<uint64_t>(unknown->bytes / context.bounds.bytes * 16, 32, 16384));
+    const AgeSamples by_statistics{{unknown->newest, statistics_of(*store, unknown->id).file_bytes}};
+    const CompactionPause::Options pause{.budget = shard_.budget.get(), .small = true};
+    Executor& home = *Executor::current();
+    co_await shard_.env.background.hop();
+    auto read = co_await sample_ages(shard_.env.disk, shard_.env.clock, table, unknown->id, count, pause);
+    co_await home.hop();
+    if (const auto state = store->retention.files.find(unknown->id); state != store->retention.files.end())
+      state->second.ages = read && !read->empty() ? *std::move(read) : by_statistics;
+  }
+}
+
+uint64_t Cutter::files_fingerprint() const {
+  uint64_t sum = 0;
+  const auto mix = [&sum](uint64_t number) { sum = (sum ^ number) * 0x9E3779B97F4A7C15u + 1; };
+  for (const auto& [id, store] : shard_.tables) {
+    if (store->retention.limits.max_bytes == 0) continue;
+    for (const auto& file : *store->files) mix(file->id().raw);
+    mix(2 * store->index_files.open.size() + (is_cutting(*store) ? 1 : 0));
+  }
+  return sum;
+}
+
+Task<bool> Cutter::wait_for_change() {
+  shard_.must_be_home();
+  while (!waits_ended_ && !shard_.stopping) {
+    const uint64_t now = files_fingerprint();
+    if (std::exchange(reported_fingerprint_, now) != now) co_return true;
+    co_await shard_.job_ended.wait();
+  }
+  co_return false;
+}
+
+void Cutter::end_waits() {
+  shard_.must_be_home();
+  waits_ended_ = true;
+  for (const auto& [id, store] : shard_.tables) grant_room(id, std::nullopt);
+  shard_.job_ended.notify_all();
+}
+
+// --- cutting ------------------------------------------------------------------------------------------------------------
+
+Task<void> Cutter::run() {
+  TableId last{};
+  while (!shard_.stopping) {
+    Instant wake_at = kNever;
+    StoreRef first, next;
+    for (const auto& [id, store] : shard_.tables) {
+      if (store->retention.horizon == kNoTimestamp && !store->retention.eviction) continue;
+      end_split_if_done(*store);
+      if (store->retention.retry_at > shard_.env.clock.now()) {
+        wake_at = std::min(wake_at, store->retention.retry_at);
+      } else if (is_due(*store)) {
+        if (!first) first = store;
+        if (!next && id > last) next = store;
+      }
+    }
+    if (!next) next = first;
+    if (!next) {
+      co_await shard_.job_ended.wait_until(wake_at);
+      continue;
+    }
+    last = next->table->id;
+    record_outcome(*next, co_await cut_next(next));
+  }
+}
+
+void Cutter::end_split_if_done(TableStore& store) {
+  TableRetention& retention = store.retention;
+  if (!retention.is_split) return;
+  for (const auto& memtable : store.frozen)
+    if (memtable->min_timestamp() < retention.horizon && retention.is_earlier(*memtable)) return;
+  for (const auto& [id, file] : retention.files)
+    if (file.needs_cut && !file.is_later && !store.damaged.contains(id)) return;
+  retention.is_split = false;
+  retention.earlier_memtables.clear();
+  for (auto& [id, file] : retention.files) file.is_later = false;
+  throttle_.files_changed(store, FileChange::imported);
+  shard_.request_compaction(store);
+  shard_.job_ended.notify_all();
+}
+
+bool Cutter::is_due(const TableStore& store) const {
+  const TableRetention& retention = store.retention;
+  if (!store.admits_jobs() || store.lock.has_jobs() || !retention.is_synced) return false;
+  if (!store.damaged.empty() && !damaged_below_horizon(store).empty()) return true;
+  if (!is_cutting(store)) return false;
+  const SliceContext context = slice_context(shard_, store);
+  return !plan_cut(slice_files(shard_, store, context.now), context).empty() ||
+         (retention.eviction && !retention.is_split);
+}
+
+Task<Status> Cutter::cut_next(StoreRef store) {
+  if (std::vector<FileId> damaged = damaged_below_horizon(*store); !damaged.empty()) {
+    const RunningJob job(jobs_, store, damaged);
+    co_return co_await compactor_.commit(store, std::move(damaged), {});
+  }
+  const SliceContext context = slice_context(shard_, *store);
+  std::vector<FileId> inputs = plan_cut(slice_files(shard_, *store, context.now), context);
+  if (inputs.empty()) co_return co_await evict_next(store);
+  const CutRule rule{.kept = {.first = context.horizon}, .horizon = context.horizon};
+  CO_TRY(const uint64_t removed, co_await rewrite(store, std::move(inputs), rule));
+  store->counts.rows_cut += removed;
+  co_return Status{};
+}
+
+// The request is spent even if the eviction fails: the node measures again and makes a new one.
+Task<Status> Cutter::evict_next(StoreRef store) {
+  MUST(store->retention.eviction.has_value());
+  const Eviction eviction = store->retention.eviction.value_or(Eviction{});
+  SliceContext context = slice_context(shard_, *store);
+  context.now = std::min(context.now, eviction.keep_through);
+  CutRule rule{.kept = {eviction.keep_from, eviction.keep_through}, .horizon = context.horizon};
+  EvictionPlan plan = plan_eviction(slice_files(shard_, *store, context.now), rule.kept, eviction.bytes, context);
+  // If earlier evictions had to keep everything that is left to evict, the limit comes before whole rows.
+  const auto was_evicted = [&](FileId id) { return store->retention.files.at(id).was_evicted; };
+  if (std::ranges::all_of(plan.files, was_evicted)) rule.horizon = Timestamp{INT64_MAX};
+  Result<uint64_t> removed = 0;
+  if (!plan.files.empty()) {
+    uint64_t rows = 0;
+    for (const FileId id : plan.files) rows += statistics_of(*store, id).rows;
+    if (plan.share < 1) rule.rows_removed_max = static_cast<uint64_t>(static_cast<double>(rows) * plan.share) + 1;
+    removed = co_await rewrite(store, std::move(plan.files), rule);
+  }
+  store->retention.eviction.reset();
+  if (!removed) co_return fail(std::move(removed).error());
+  store->counts.rows_evicted += *removed;
+  co_return Status{};
+}
+
+void Cutter::add_witnesses(const TableStore& store, CutWork& work,
+                           std::vector<std::shared_ptr<const void>>& pinned) const {
+  const TableRetention& retention = store.retention;
+  const bool takes_later = !retention.is_split || PLANTED(later_write_keeps_cut_row);
+  for (const auto& memtable : store.frozen) {
+    if (memtable->max_timestamp() < retention.horizon || !(takes_later || retention.is_earlier(*memtable))) continue;
+    work.witness_memtables.push_back(memtable.get());
+    pinned.push_back(memtable);
+  }
+  std::vector<const SstableStatistics*> inputs;
+  for (const FileId id : work.inputs) inputs.push_back(&statistics_of(store, id));
+  for (const auto& file : *store.files) {
+    const FileId id = file->id();
+    const SstableStatistics& s = file->statistics();
+    if (s.max_timestamp < retention.horizon || store.damaged.contains(id)) continue;
+    if (std::ranges::find(work.inputs, id) != work.inputs.end()) continue;
+    if (!takes_later && retention.files.at(id).is_later) continue;
+    if (std::ranges::any_of(inputs, [&](const SstableStatistics* input) { return may_witness(s, *input); }))
+      work.witness_files.push_back(id);
+  }
+}
+
+Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> inputs, CutRule rule) {
+  MUST(store->retention.is_synced);
+  std::ranges::sort(inputs);
+  RunningJob job(jobs_, store, inputs);
+  job.show("retention");
+  const TableId table = store->table->id;
+  std::vector<FileId> damaged;
+  std::vector<std::shared_ptr<const void>> pinned;
+  CutWork work{.table = store->table, .inputs = inputs, .rule = rule, .output = files_.output_options(store->table)};
+  add_witnesses(*store, work, pinned);
+  work.output.level = 1;
+  work.output_bytes = std::min(slice_context(shard_, *store).bounds.bytes, kCutOutputBytesMax);
+  work.pause = {.budget = shard_.budget.get(), .cancelled = &store->lock.cancelled(), .small = true};
+  work.progress = &job.progress;
+  work.damaged = &damaged;
+  uint64_t input_bytes = 0;
+  for (const FileId id : inputs) input_bytes += statistics_of(*store, id).file_bytes;
+  CO_TRY_STATUS(co_await files_.remove_uncommitted());
+  for (uint64_t n = std::clamp<uint64_t>(input_bytes / work.output_bytes, 1, kCutOutputsMax); n > 0; --n) {
+    CO_TRY(work.output_ids.emplace_back(), co_await files_.next_id());
+  }
+
+  Executor& home = *Executor::current();
+  co_await shard_.env.background.hop();
+  auto cut = co_await run_cut(shard_.env.disk, shard_.env.clock, std::move(work));
+  Result<TableStore::Files> outputs;
+  if (cut) outputs = files_.open_written(table, cut->outputs);
+  co_await home.hop();
+  if (!cut) {
+    for (const FileId id : damaged) shard_.mark_damaged(*store, id, cut.error());
+    co_return fail(std::move(cut).error());
+  }
+  shard_.budget->spend(static_cast<int64_t>(cut->bytes_written));
+  shard_.counts.compaction_written_bytes += cut->bytes_written;
+  store->counts.bytes_compacted += cut->bytes_written;
+  if (!outputs) co_return fail(std::move(outputs).error());
+  CO_TRY_STATUS(co_await compactor_.commit(store, inputs, *std::move(outputs)));
+
+  const bool is_eviction = rule.kept != KeptRange{.first = rule.horizon};
+  for (const FileId id : cut->outputs) {
+    RetainedFile& state = store->retention.files.at(id);
+    if (rule.horizon == store->retention.horizon) state.needs_cut = false;
+    state.was_evicted = is_eviction && cut->rows_removed < rule.rows_removed_max;
+    // On a full disk the outputs would get no index files of their own, and would keep those of the inputs for good.
+    if (shard_.is_disk_full()) store->index_files.by_data_file.erase(id);
+  }
+  store->rows->clear();
+  job.record_success(cut->bytes_read, cut->bytes_written);
+  co_return cut->rows_removed;
+}
+
+void Cutter::record_outcome(TableStore& store, const Status& done) {
+  TableRetention& retention = store.retention;
+  const bool has_failed = !done && done.error().code != Errc::cancelled;
+  if (has_failed && !retention.is_failing)
+    shard_.env.log.warning("retention", "cannot remove old rows from the files of " + store.name() + ": " +
+                                            done.error().detail + ". They stay hidden, and the removal is retried");
+  retention.is_failing = has_failed;
+  if (!done) retention.retry_at = shard_.env.clock.now() + (has_failed ? kCutRetryAfter : millis(100));
+  end_split_if_done(store);
+  shard_.request_compaction(store);
+  shard_.job_ended.notify_all();
+}
+
+}  // namespace ringlet

@@ -1,0 +1,99 @@
+// A file's size includes its index files, since the limit does.
+#include "core/storage/retention/slice_inputs.h"
+
+#include <algorithm>
+
+namespace ringlet {
+namespace {
+
+// nullopt if the file has only inherited the index files of its inputs, which also cover rows that are gone.
+std::optional<uint64_t> own_index_bytes(const TableStore& store, FileId file) {
+  const auto found = store.index_files.by_data_file.find(file);
+  if (found == store.index_files.by_data_file.end()) return std::nullopt;
+  uint64_t bytes = 0;
+  for (const auto& index : found->second) {
+    if (index->file->compacted_from().front() != file) return std::nullopt;
+    bytes += index->file->statistics().file_bytes;
+  }
+  return bytes;
+}
+
+double index_bytes_per_data_byte(const TableStore& store) {
+  uint64_t index_bytes = 0, data_bytes = 1;
+  for (const auto& file : *store.files) {
+    const auto own = own_index_bytes(store, file->id());
+    index_bytes += own.value_or(0);
+    data_bytes += own ? file->statistics().file_bytes : 0;
+  }
+  return static_cast<double>(index_bytes) / static_cast<double>(data_bytes);
+}
+
+SliceFiles free_slices(const ShardStore& shard, const TableStore& store, const std::vector<PlanFile>& files,
+                       Timestamp now) {
+  SliceFiles slices = slice_files(shard, store, now);
+  for (SliceFile& slice : slices) {
+    const auto found = std::ranges::find(files, slice.id, &PlanFile::id);
+    slice.is_idle = found != files.end() && !found->busy && !found->damaged;
+  }
+  return slices;
+}
+
+}  // namespace
+
+SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
+  return {.bounds = slice_bounds(store.retention.limits, shard.shard_count),
+          .horizon = store.retention.horizon,
+          .now = shard.env.clock.wall()};
+}
+
+SliceFiles slice_files(const ShardStore& shard, const TableStore& store, Timestamp now) {
+  const double index_share = store.index ? index_bytes_per_data_byte(store) : 0;
+  SliceFiles slices;
+  for (const auto& file : *store.files) {
+    const SstableStatistics& s = file->statistics();
+    const RetainedFile& state = store.retention.files.at(file->id());
+    const auto estimate = static_cast<uint64_t>(static_cast<double>(s.file_bytes) * index_share);
+    const uint64_t bytes = s.file_bytes + own_index_bytes(store, file->id()).value_or(estimate);
+    const bool is_foreign = shard.is_foreign(*file);  // every shard lists such a file
+    slices.push_back(
+        {.id = file->id(),
+         .bytes = is_foreign ? bytes / shard.shard_count : bytes,
+         .oldest = s.min_timestamp,
+         .newest = s.max_timestamp,
+         .arrival = state.arrival,
+         .is_idle = !is_foreign && !state.is_later && !store.damaged.contains(file->id()),
+         .is_carried = !state.needs_cut && (state.was_evicted || s.min_timestamp < store.retention.horizon)});
+  }
+  sort_slices(slices, now);
+  return slices;
+}
+
+bool is_cutting(const TableStore& store) {
+  const TableRetention& retention = store.retention;
+  if (retention.is_split || retention.eviction) return true;
+  if (retention.horizon == kNoTimestamp) return false;
+  return std::ranges::any_of(
+      retention.files, [&](const auto& file) { return file.second.needs_cut && !store.damaged.contains(file.first); });
+}
+
+void keep_to_slices(const ShardStore& shard, const TableStore& store, const std::vector<PlanFile>& files,
+                    const CompactionOptions& options, const PlanContext& context, std::vector<CompactionJob>& jobs) {
+  if (is_cutting(store)) return jobs.clear();
+  if (!store.retention.limits.any() || !options.enabled) return;
+  std::erase_if(jobs, [](const CompactionJob& job) { return job.kind == CompactionJob::Kind::merge; });
+  SliceContext slices = slice_context(shard, store);
+  slices.files_max = context.merge_files_max;
+  slices.bounds.bytes = std::min(slices.bounds.bytes, context.merge_bytes_max);
+  // The caller runs the first job and then plans again, so a merge may share files with the others.
+  if (auto merge = plan_slice_merge(free_slices(shard, store, files, slices.now), slices))
+    jobs.push_back(*std::move(merge));
+}
+
+std::vector<CompactionJob> plan_major_of_slices(const ShardStore& shard, const TableStore& store,
+                                                const std::vector<PlanFile>& files, const PlanContext& context) {
+  SliceContext slices = slice_context(shard, store);
+  slices.files_max = context.merge_files_max;
+  return plan_major_slices(free_slices(shard, store, files, slices.now), slices);
+}
+
+}  // namespace ringlet

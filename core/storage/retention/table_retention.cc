@@ -1,0 +1,38 @@
+// Keeps the state of each file through flushes and compactions.
+#include "core/storage/retention/table_retention.h"
+
+#include <algorithm>
+
+namespace ringlet {
+
+static constexpr Duration kFlushHoldMax = millis(500);  // well below a client's timeout
+
+void TableRetention::files_replaced(const std::vector<FileId>& removed, const Files& added) {
+  RetainedFile merged{.is_later = is_split, .needs_cut = removed.empty()};
+  for (const FileId id : removed) {
+    const auto input = files.extract(id);
+    if (!input) continue;
+    merged.arrival = std::max(merged.arrival, input.mapped().arrival);
+    merged.is_later &= input.mapped().is_later;
+    merged.needs_cut |= input.mapped().needs_cut;
+  }
+  for (const auto& file : added) {
+    RetainedFile& state = files[file->id()] = merged;
+    if (state.arrival != 0) continue;
+    const std::vector<FileId>& inputs = file->compacted_from();
+    state.arrival = inputs.empty() ? file->id().raw : std::ranges::max(inputs).raw;
+  }
+}
+
+void TableRetention::flushed(const Memtable& memtable, FileId file, uint64_t bytes, Instant now) {
+  if (is_earlier(memtable)) files[file].is_later = false;
+  if (room_bytes == INT64_MAX) return;
+  room_bytes -= static_cast<int64_t>(bytes);
+  if (room_bytes <= 0 && !is_failing) flushes_held_until = now + kFlushHoldMax;
+}
+
+bool TableRetention::is_earlier(const Memtable& memtable) const {
+  return std::ranges::any_of(earlier_memtables, [&](const auto& one) { return one.lock().get() == &memtable; });
+}
+
+}  // namespace ringlet

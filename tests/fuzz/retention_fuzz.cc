@@ -1,0 +1,27 @@
+// Any bytes as the stored retention record, as the envelope of a peer's message, and as the values of the table option.
+#include <cstdint>
+
+#include "core/base/must.h"
+#include "core/cluster/rpc/messages.h"
+#include "core/data/retention_limits.h"
+#include "core/retention/retention_record.h"
+
+using namespace ringlet;
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const Bytes bytes(reinterpret_cast<const char*>(data), size);
+  if (const auto record = decode_retention_record(bytes)) {
+    const auto again = decode_retention_record(encode_retention_record(*record));
+    MUST(again && *again == *record);
+    const auto message = decode_message(with_horizons(encode_done({}), Horizons(record->horizons), true));
+    MUST(message && message->retention.horizons == record->horizons);
+  }
+  (void)decode_message(Bytes(4, '\0') + static_cast<char>(kHorizonEnvelopeTag) + bytes);
+  for (const char* key : {"max_bytes", "max_age"}) {
+    const auto limits = parse_retention({{key, bytes}});
+    if (!limits) continue;
+    const auto again = parse_retention(retention_option(*limits));
+    MUST(again && *again == *limits);
+  }
+  return 0;
+}
