@@ -1,4 +1,4 @@
-// Where this node's rows flow on to, and how far each uplink is. `ringlet uplink` makes and removes them.
+// Where the ring's rows flow on to, and how far each uplink is. `ringlet uplink` makes and removes them.
 import { button, h, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { bytes, many, when } from "./words.js";
@@ -11,14 +11,14 @@ function waiting(u) {
 }
 function never(u) {
   const told = [];
-  if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written from ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} dropped from the backlog`);
+  if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written from ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} dropped from the backlog${u.expired_rows > 0 ? `, ${u.expired_rows} of them expired` : ""}`);
   if (u.refused_rows > 0) told.push(`${many(u.refused_rows, "row")} rejected by the target`);
-  return told.length > 0 && `${told.join("; ")}. They were not deleted here.`;
+  return told.length > 0 && `${told.join("; ")}. The target lacks them.`;
 }
 
 export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
-  const ringNote = h("p", { class: "quiet" }, "An uplink sends only the rows of its own node. In a ring, add it on every node.");
+  const ringNote = h("p", { class: "quiet" }, "Until the upgrade is finalized, an uplink sends only the rows of its own node. Add it on every node.");
   const part = h("section", { class: "uplinks" }, h("h2", {}, "Uplinks"), list, ringNote);
   let ticks = 0;
   const change = (u, what) => async () => {
@@ -27,6 +27,7 @@ export async function uplinksPart() {
   };
   const line = (u) => {
     const lost = never(u);
+    const silent = (u.nodes ?? []).filter((node) => !node.responds).map((node) => node.address);
     return h(
       "li",
       {},
@@ -37,10 +38,12 @@ export async function uplinksPart() {
         h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.to[0].host}. ${many(u.sent_rows, "row")} sent since the node started; ${waiting(u)}.`)),
         u.trouble && h("p", { class: "failed" }, prose(u.trouble)),
         lost && h("p", { class: "failed" }, lost),
+        silent.length > 0 && h("p", { class: "quiet" }, say(`Not counted, because they did not respond: ${silent.join(", ")}.`)),
       ),
       h(
         "div",
         { class: "actions" },
+        mayManage() && u.failing_rows > 0 && button(`Give up ${many(u.failing_rows, "failing row")}`, change(u, { skip: true }), "plain"),
         mayManage() && lost && button("Acknowledge", change(u, { noted: true })),
         mayManage() && (u.state === "paused" ? button("Resume", change(u, { paused: false })) : button("Pause", change(u, { paused: true }), "plain")),
       ),
@@ -48,7 +51,7 @@ export async function uplinksPart() {
   };
   async function show() {
     const { uplinks, in_ring } = await ask("/api/v1/uplinks");
-    ringNote.hidden = !in_ring;
+    ringNote.hidden = !in_ring || uplinks.every((u) => u.scope === "ring");
     part.hidden = uplinks.length === 0;
     list.replaceChildren(...uplinks.map(line));
   }

@@ -1,5 +1,10 @@
 // ringlet uplink: tables whose writes flow on to a larger Cassandra, ScyllaDB or Ringlet.
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
 #include <cstdio>
+#include <optional>
 
 #include "cli/client/text_table.h"
 #include "cli/command.h"
@@ -17,19 +22,22 @@
 namespace ringlet::cli {
 namespace {
 
+using Given = std::optional<std::string>;  // for `set`, an empty value clears the setting
+
 struct UplinkWork {
   AdminOptions admin;
-  std::string action = "status", name, to, tables, columns, where, user, password_file, authority_file, keep_bytes,
-              rate;
-  bool tls = false;
+  std::string action = "status", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
+  Given columns, where, user, authority_file, certificate_file;
+  bool tls = false, no_tls = false, creates_tables = false, copies = false;
   uint32_t keep_days = 0;
 };
 
 // KEYSPACE.TABLE, or KEYSPACE.TABLE=KEYSPACE.TABLE where it is called otherwise there.
-Result<Json> table_json(const std::string& text, const Json& columns, const std::string& where) {
+Result<Json> table_json(const std::string& text, const Json& filters) {
   const size_t equals = text.find('=');
   const auto [keyspace, table] = split_name(text.substr(0, equals));
-  Json json = {{"keyspace", keyspace}, {"table", table}, {"columns", columns}, {"where", where}};
+  Json json = {{"keyspace", keyspace}, {"table", table}};
+  json.update(filters);
   bool whole = !keyspace.empty() && !table.empty();
   if (equals != std::string::npos) {
     const auto [to_keyspace, to_table] = split_name(text.substr(equals + 1));
@@ -42,24 +50,48 @@ Result<Json> table_json(const std::string& text, const Json& columns, const std:
   return json;
 }
 
-Result<std::string> body_of_new(const UplinkWork& work) {
-  Json body = {
-      {"name", work.name}, {"to", Json::array()}, {"tables", Json::array()}, {"user", work.user}, {"tls", work.tls}};
+// An empty CA file must not pass for "no CA", which would mean no TLS.
+Result<std::string> read_pem(const std::string& path, const std::string& flag) {
+  if (path.empty()) return std::string();
+  auto text = read_whole_file(path);
+  if (!text) return fail(text.error().code, flag + ": " + text.error().detail);
+  if (!text->contains("-----BEGIN ")) return fail(Errc::config, flag + ": " + path + " is not in PEM format");
+  return text;
+}
+
+Status add_credentials(const UplinkWork& work, Json& body) {
+  if (work.user) body["user"] = *work.user;
+  if (!work.password_file.empty()) {
+    TRY(body["password"], read_password_file(work.password_file));
+  }
+  if (work.tls || work.no_tls) body["tls"] = work.tls;
+  if (work.no_tls) body["authority"] = body["certificate"] = body["key"] = "";
+  if (work.authority_file) {
+    TRY(body["authority"], read_pem(*work.authority_file, "--to-ca"));
+  }
+  if (work.certificate_file) {
+    TRY(body["certificate"], read_pem(*work.certificate_file, "--to-cert"));
+    TRY(body["key"], read_pem(work.key_file.empty() ? *work.certificate_file : work.key_file, "--to-key"));
+  }
+  return {};
+}
+
+// Only the settings that were given.
+Result<Json> settings_json(const UplinkWork& work) {
+  Json body = Json::object(), filters = Json::object();
   for (const std::string& address : split_list(work.to)) {
     TRY(const HostPort at, parse_host_port(address));
     body["to"].push_back({{"host", at.host}, {"port", at.port.value_or(9042)}});
   }
-  const Json columns = split_list(work.columns);
+  if (work.columns) filters["columns"] = split_list(*work.columns);
+  if (work.where) filters["where"] = *work.where;
+  if (work.tables.empty()) body.update(filters);
   for (const std::string& table : split_list(work.tables)) {
-    TRY(Json json, table_json(table, columns, work.where));
+    TRY(Json json, table_json(table, filters));
     body["tables"].push_back(std::move(json));
   }
-  if (!work.password_file.empty()) {
-    TRY(body["password"], read_password_file(work.password_file));
-  }
-  if (!work.authority_file.empty()) {
-    TRY(body["authority"], read_whole_file(work.authority_file));
-  }
+  TRY_STATUS(add_credentials(work, body));
+  if (!work.consistency.empty()) body["consistency"] = work.consistency;
   if (!work.keep_bytes.empty()) {
     TRY(body["keep_bytes"], parse_size(work.keep_bytes));
   }
@@ -67,7 +99,61 @@ Result<std::string> body_of_new(const UplinkWork& work) {
     TRY(body["bytes_per_second"], parse_rate(work.rate));
   }
   if (work.keep_days > 0) body["keep_seconds"] = uint64_t{work.keep_days} * 86400;
-  return body.dump();
+  return body;
+}
+
+Result<std::string> post(const UplinkWork& work, Json body) {
+  body["name"] = work.name;
+  return ask_admin(work.admin.address, "POST", "/api/v1/uplinks",
+                   body.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
+Result<Json> post_for_json(const UplinkWork& work, Json body) {
+  TRY(const std::string text, post(work, std::move(body)));
+  Json json = Json::parse(text, nullptr, false);
+  if (!json.is_object()) return fail(Errc::protocol, "the node's response is not a JSON object");
+  return json;
+}
+
+// The `field` of each checked table whose `key` has this value, separated by commas.
+std::string tables_where(const Json& response, const char* key, const Json& value, const char* field) {
+  std::string names;
+  for (const Json& check : response.value("checks", Json::array()))
+    if (check.is_object() && check.value(key, Json()) == value && check.value(field, Json()).is_string())
+      names += (names.empty() ? "" : ", ") + printable(check[field].get<std::string>());
+  return names;
+}
+
+// False without asking unless a person is at the terminal.
+bool operator_agrees(const UplinkWork& work, const std::string& question) {
+  if (work.admin.json || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1) return false;
+  std::printf("%s [y/N] ", question.c_str());
+  (void)std::fflush(stdout);
+  std::array<char, 64> line{};
+  return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
+}
+
+// add, set and check: the request, and then what it shows to be missing.
+Result<std::string> set_up(const UplinkWork& work) {
+  TRY(Json body, settings_json(work));
+  if (work.action != "add") body[work.action == "set" ? "change" : "check"] = true;
+  if (work.creates_tables) body["create_tables"] = true;
+  TRY(Json response, post_for_json(work, std::move(body)));
+  const std::string missing = tables_where(response, "result", "missing", "to_table");
+  if (!work.creates_tables && !missing.empty() &&
+      operator_agrees(work, "The target has no table " + missing + ". Create it?")) {
+    TRY(const Json created, post_for_json(work, {{"check", true}, {"create_tables", true}}));
+    response.update(created);
+  }
+  const bool is_new = response.value("existed", Json()) == false;
+  const std::string filled = is_new ? tables_where(response, "has_rows", true, "table") : "";
+  if (work.copies ||
+      (!filled.empty() && operator_agrees(work, "There are older rows in " + filled + ". Send them too?"))) {
+    TRY(const Json copied, post_for_json(work, {{"copy", true}}));
+    response.update(copied);
+    response["copied"] = true;
+  }
+  return response.dump();
 }
 
 Result<std::string> ask(const UplinkWork& work) {
@@ -75,39 +161,78 @@ Result<std::string> ask(const UplinkWork& work) {
   if (work.action == "status") return ask_admin(to, "GET", "/api/v1/uplinks");
   if (work.action == "refused") return ask_admin(to, "GET", "/api/v1/uplinks/refused?name=" + work.name);
   if (work.action == "remove") return ask_admin(to, "DELETE", "/api/v1/uplinks", Json{{"name", work.name}}.dump());
-  if (work.action == "add") {
-    TRY(const std::string body, body_of_new(work));
-    return ask_admin(to, "POST", "/api/v1/uplinks", body);
-  }
-  Json body = {{"name", work.name}};
-  if (work.action == "noted" || work.action == "copy")
-    body[work.action] = true;
-  else
-    body["paused"] = work.action == "pause";
-  return ask_admin(to, "POST", "/api/v1/uplinks", body.dump());
+  if (work.action == "add" || work.action == "set" || work.action == "check") return set_up(work);
+  if (work.action == "pause" || work.action == "resume") return post(work, {{"paused", work.action == "pause"}});
+  return post(work, {{work.action, true}});
 }
 
-void print_uplinks(const Json& json) {
+void add_check_sentences(const std::string& name, const Json& json, std::vector<std::string>& sentences) {
+  if (json.value("settings_differ", false))
+    sentences.push_back(name + " already exists, and keeps its own login and limits; `ringlet uplink set " + name +
+                        "` changes them");
+  else if (json.value("existed", false))
+    sentences.push_back(name + " already exists");
+  for (const Json& check : json.value("checks", Json::array())) {
+    const auto text = [&check](const char* of) { return printable(check.at(of).get<std::string>()); };
+    const std::string result = text("result"), table = text("to_table");
+    if (result == "unreachable") {
+      sentences.push_back("the target was not reached, so rows will wait until it is: " + text("detail"));
+      break;
+    }
+    if (result == "missing")
+      sentences.push_back(table + " is missing on the target: " + text("detail") +
+                          ". Rows will wait until it exists; `ringlet uplink check " + name +
+                          " --create-table` creates it");
+    else if (result == "different")
+      sentences.push_back(table + " differs on the target: " + text("detail"));
+    else
+      sentences.push_back(table + (result == "created" ? " was created on the target" : " matches on the target"));
+  }
+  const std::string filled = tables_where(json, "has_rows", true, "table");
+  if (!filled.empty() && !json.value("existed", true) && !json.value("copied", false))
+    sentences.push_back("the rows already in " + filled + " are not sent; `ringlet uplink copy " + name +
+                        "` sends them");
+}
+
+void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::string>& sentences) {
+  const std::string name = printable(one.at("name").get<std::string>());
+  if (one.contains("trouble")) sentences.push_back(name + ": " + printable(one["trouble"].get<std::string>()));
+  if (one.value("failing_rows", uint64_t{0}) > 0)
+    sentences.push_back(name + ": `ringlet uplink refused " + name +
+                        "` lists the failing rows, and `ringlet uplink skip " + name + "` gives them up");
+  if (one.contains("lost_from_ms")) {
+    const auto expired = one.value("expired_rows", uint64_t{0});
+    sentences.push_back(name + ": lost " + counted(one.at("lost_rows").get<uint64_t>(), "row") + " written from " +
+                        utc_time(one["lost_from_ms"].get<int64_t>()) + " to " +
+                        utc_time(one["lost_to_ms"].get<int64_t>()) +
+                        (expired > 0 ? ", of which " + grouped(expired) + " expired while waiting" : "") +
+                        "; `ringlet uplink noted " + name + "` clears this notice");
+  }
+  for (const Json& node : one.value("nodes", Json::array()))
+    if (!node.at("responds").get<bool>())
+      sentences.push_back(name + ": node " + printable(node.at("address").get<std::string>()) +
+                          " did not respond, so its backlog and losses are not counted");
+  if (is_in_ring && one.value("scope", "node") == "node")
+    sentences.push_back(name +
+                        " sends only the rows stored on its own node until the ring's upgrade is finalized: add and "
+                        "monitor it on every node");
+}
+
+void print_uplinks(const UplinkWork& work, const Json& json) {
   const Json& all = json.at("uplinks");
   if (all.empty()) std::puts("there are no uplinks");
   std::vector<std::vector<std::string>> rows;
   std::vector<std::string> sentences;
-  for (const Json& one : all) {
-    const std::string name = printable(one.at("name").get<std::string>());
+  add_check_sentences(printable(work.name), json, sentences);
+  for (Json one : all) {
     const auto count = [&one](const char* of) { return one.at(of).get<uint64_t>(); };
-    rows.push_back({name, one.at("state").get<std::string>(), grouped(count("waiting_rows")),
-                    byte_size(count("waiting_bytes")), grouped(count("sent_rows")), grouped(count("refused_rows")),
-                    grouped(count("lost_rows"))});
-    if (one.contains("trouble")) sentences.push_back(name + ": " + printable(one["trouble"].get<std::string>()));
-    if (one.contains("lost_from_ms"))
-      sentences.push_back(name + ": lost " + counted(count("lost_rows"), "row") + " written from " +
-                          utc_time(one["lost_from_ms"].get<int64_t>()) + " to " +
-                          utc_time(one["lost_to_ms"].get<int64_t>()) + "; `ringlet uplink noted " + name +
-                          "` clears this notice");
+    rows.push_back({printable(one.at("name").get<std::string>()), printable(one.at("state").get<std::string>()),
+                    grouped(count("waiting_rows")), byte_size(count("waiting_bytes")), grouped(count("sent_rows")),
+                    grouped(count("refused_rows")), grouped(count("lost_rows"))});
+    if (json.contains("checks") && one.at("name") == work.name && count("waiting_rows") == 0)
+      one.erase("trouble");  // said already
+    add_uplink_sentences(one, json.value("in_ring", false), sentences);
   }
-  if (!rows.empty() && json.value("in_ring", false))
-    sentences.emplace_back(
-        "an uplink sends only the rows stored on its own node: in a ring, add and monitor it on every node");
   if (!rows.empty())
     std::fputs(text_table({"uplink", "state", "waiting rows", "bytes", "sent", "rejected", "lost"}, rows).c_str(),
                stdout);
@@ -125,11 +250,32 @@ Status check(const UplinkWork& work) {
   if (work.name.empty() && work.action != "status") return fail(Errc::config, "the uplink's name is required");
   if (is_new && (work.to.empty() || work.tables.empty()))
     return fail(Errc::config, "add requires --to HOST:PORT and --table KEYSPACE.TABLE");
-  if (!is_new && !(work.to + work.tables + work.columns + work.where).empty())
-    return fail(Errc::config,
-                "--to, --table, --columns and --where can only be used with add: to change them, remove the uplink and "
-                "add it again");
+  const bool has_destination = !(work.to + work.tables).empty() || work.columns || work.where;
+  const bool has_new_setting = work.certificate_file || !work.consistency.empty() || work.no_tls;
+  if (!is_new && work.action != "set" && (has_destination || has_new_setting))
+    return fail(Errc::config, "an uplink's settings can only be given with add or set");
+  if ((work.creates_tables || work.copies) && !is_new && work.action != "set" && work.action != "check")
+    return fail(Errc::config, "--create-table and --copy can only be used with add, set or check");
+  if (!work.key_file.empty() && !work.certificate_file) return fail(Errc::config, "--to-key requires --to-cert");
+  if (work.no_tls && (work.tls || work.authority_file || work.certificate_file))
+    return fail(Errc::config, "--to-no-tls cannot be combined with --to-tls, --to-ca or --to-cert");
   return {};
+}
+
+// `check` is for scripts, too. `add` and `set` have stored their settings, whatever the target says.
+int run(const UplinkWork& work) {
+  const Result<std::string> answer = ask(work);
+  const auto print = [&work](const Json& json) {
+    work.action == "refused" ? print_refused(json) : print_uplinks(work, json);
+  };
+  const int code = print_answer(answer, work.admin.json, print);
+  if (code != kDone || work.action != "check") return code;
+  const Json json = Json::parse(*answer, nullptr, false);
+  for (const char* result : {"missing", "different", "unreachable"})
+    if (const std::string tables = tables_where(json, "result", result, "to_table"); !tables.empty())
+      return print_answer(fail(Errc::invalid, "the check of the target failed for " + tables + ": " + result), false,
+                          print);
+  return kDone;
 }
 
 }  // namespace
@@ -140,58 +286,81 @@ void add_uplink(CommandLine& line) {
   command
       ->add_option(
           "action", &work->action,
-          "status: list the uplinks; add: forward all future writes to the target; copy: also send the rows already "
+          "status: list the uplinks; add: forward all future writes to the target; set: change the given settings and "
+          "keep "
+          "the backlog; check: connect to the target and compare its tables; copy: also send the rows already "
           "stored; pause, resume: stop or continue sending; remove: delete the uplink and its backlog; refused: list "
-          "rows that the target rejected; noted: clear the record of rejected and lost rows")
+          "rows that the target rejected or keeps failing; skip: give up the rows that keep failing; noted: clear the "
+          "record of rejected and lost rows")
       ->preset("status")
-      ->one_of({"status", "add", "copy", "pause", "resume", "remove", "refused", "noted"});
+      ->one_of({"status", "add", "set", "check", "copy", "pause", "resume", "remove", "refused", "skip", "noted"});
   command->add_option("name", &work->name, "name of the uplink")->type_name("NAME");
-  command->add_option("--to", &work->to, "for add: comma-separated nodes of the target cluster")
+  command->add_option("--to", &work->to, "for add and set: comma-separated nodes of the target cluster")
       ->type_name("HOST:PORT");
   command
       ->add_option("--table", &work->tables,
-                   "for add: comma-separated tables; use KS.T=KS2.T2 if the target table has a different name")
+                   "for add and set: comma-separated tables; use KS.T=KS2.T2 if the target table has a different name")
       ->type_name("KEYSPACE.TABLE");
   command
       ->add_option("--columns", &work->columns,
-                   "for add: comma-separated columns to send in addition to the primary key (default: all)")
+                   "for add and set: comma-separated columns to send in addition to the primary key (default: all)")
       ->type_name("COLUMN");
   command
-      ->add_option("--where", &work->where,
-                   "for add: send only partitions that match a condition on the partition key, such as \"site = 'x' "
-                   "AND sensor IN (1, 2)\"")
+      ->add_option(
+          "--where", &work->where,
+          "for add and set: send only partitions that match a condition on the partition key, such as \"site = 'x' "
+          "AND sensor IN (1, 2)\"")
       ->type_name("CONDITION");
-  command->add_option("--to-user", &work->user, "for add: role for the target cluster")->type_name("NAME");
-  command->add_option("--to-password-file", &work->password_file, "for add: file containing that role's password")
+  command->add_option("--to-user", &work->user, "for add and set: role for the target cluster")->type_name("NAME");
+  command
+      ->add_option("--to-password-file", &work->password_file, "for add and set: file containing that role's password")
       ->type_name("FILE");
   command->add_flag("--to-tls", work->tls,
-                    "for add: use TLS and verify the target with the node's system CA certificates");
+                    "for add and set: use TLS and verify the target with the node's system CA certificates");
   command
       ->add_option("--to-ca", &work->authority_file,
-                   "for add: use TLS and trust only the CA certificate in this PEM file")
+                   "for add and set: use TLS and trust only the CA certificate in this PEM file")
+      ->type_name("FILE");
+  command->add_flag("--to-no-tls", work->no_tls, "for set: stop using TLS");
+  command
+      ->add_option("--to-cert", &work->certificate_file,
+                   "for add and set: use TLS and present the client certificate in this PEM file")
+      ->type_name("FILE");
+  command->add_option("--to-key", &work->key_file, "for add and set: its private key (default: the certificate's file)")
       ->type_name("FILE");
   command
-      ->add_option("--keep-bytes", &work->keep_bytes,
-                   "for add: size limit of the backlog; beyond it the oldest rows are dropped and counted as lost")
-      ->type_name("SIZE")
-      ->preset("1G");
+      ->add_option("--to-consistency", &work->consistency,
+                   "for add and set: consistency level of the writes to the target")
+      ->type_name("LEVEL")
+      ->preset("LOCAL_QUORUM");
+  command->add_flag("--create-table", work->creates_tables,
+                    "for add, set and check: create the tables that the target lacks");
+  command->add_flag("--copy", work->copies, "for add, set and check: also send the rows already stored");
   command
       ->add_option(
-          "--keep-days", &work->keep_days,
-          "for add: age limit of the backlog, counted while the node runs; older rows are dropped and counted as lost")
+          "--keep-bytes", &work->keep_bytes,
+          "for add and set: size limit of each node's backlog; beyond it the oldest rows are dropped and counted "
+          "as lost (default: 1G, or a quarter of the disk if that is less)")
+      ->type_name("SIZE");
+  command
+      ->add_option("--keep-days", &work->keep_days,
+                   "for add and set: age limit of the backlog, counted while the node runs; older rows are dropped and "
+                   "counted as lost")
       ->type_name("DAYS")
       ->preset("10");
-  command->add_option("--rate", &work->rate, "for add: limit on the bytes sent per second")->type_name("SIZE");
+  command
+      ->add_option("--rate", &work->rate,
+                   "for add and set: limit on the bytes that each node sends per second; 0 for none")
+      ->type_name("SIZE");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet uplink add cloud --to db.example.com --to-tls --to-user gateway7 --to-password-file pw --table "
         "telemetry.readings",
         "forward every reading to the cluster whenever the network is up"},
+       {"ringlet uplink set cloud --to-ca cloud-ca.pem", "correct a setting without losing the backlog"},
        {"ringlet uplink", "show pending, sent and lost rows"}});
   command->checks([work] { return check(*work); });
-  command->runs([work] {
-    return print_answer(ask(*work), work->admin.json, work->action == "refused" ? print_refused : print_uplinks);
-  });
+  command->runs([work] { return run(*work); });
 }
 
 }  // namespace ringlet::cli

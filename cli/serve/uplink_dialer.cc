@@ -9,8 +9,15 @@ namespace ringlet::cli {
 
 // Without an authority of its own a target is known by those that this system trusts.
 static Result<std::shared_ptr<const TlsContext>> trust(const UplinkSettings& settings) {
-  if (settings.authority.empty()) return client_context({.wanted = true});
-  return TlsContext::make(TlsContext::Client{settings.authority, {}});
+  TlsContext::Client client{settings.authority, {settings.certificate, settings.key}};
+  if (client.authority.empty()) {
+    auto roots = system_roots();
+    if (!roots) return fail(Errc::config, roots.error().detail + "; or name the target's CA with --to-ca");
+    client.authority = *std::move(roots);
+  }
+  auto context = TlsContext::make(client);
+  if (!context && !settings.authority.empty()) context.error().detail += " (check --to-ca)";
+  return context;
 }
 
 UplinkDialer uplink_dialer(Machine& machine, const Uuid& host_id) {

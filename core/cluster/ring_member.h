@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <vector>
 
 #include "core/base/ring_limits.h"
@@ -16,6 +17,9 @@
 #include "core/ring/node_info.h"
 
 namespace ringlet {
+
+// Is awaited before streaming or repair writes these to a node, on the executor of the caller. They outlive the call.
+using CopyObserver = std::function<Task<void>(NodeId to, const std::vector<Mutation>& mutations)>;
 
 struct RingMember {
   RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve)
@@ -32,6 +36,7 @@ struct RingMember {
   PeerPlaces places;
   Hints hints;
   Generations generations;
+  CopyObserver before_copy;  // set before the node takes part; may be empty
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};

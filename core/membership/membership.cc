@@ -56,6 +56,7 @@ Task<Status> Membership::take_part(RingRef ring) {
     const PaxosMedium paxos{&parts_.purge_clock, parts_.periodic_log};
     peers_ = std::make_unique<Peers>(parts_.env, parts_.shards, parts_.coordinators, parts_.catalog, parts_.local,
                                      parts_.snapshots, parts_.versions, parts_.services, parts_.info, paxos);
+    peers_->observe_copies(parts_.before_copy);
     if (was_in_ring && !parts_.stopped_cleanly) peers_->suspect_missed_writes();
   }
   CO_TRY_STATUS(co_await peers_->take_part(std::move(ring)));

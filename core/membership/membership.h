@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/cluster/coordinator.h"
+#include "core/cluster/ring_member.h"
 #include "core/env/service.h"
 #include "core/env/task_group.h"
 #include "core/membership/ring_entry.h"
@@ -57,6 +58,7 @@ class Membership final : public Service {
     std::string seed_address;  // where to look for the ring if no known peer responds; may be empty
     bool is_new_node, stopped_cleanly;
     RingListener on_ring_event;
+    CopyObserver before_copy;
   };
   Membership(Parts parts, RingEntry entry);
   ~Membership() override;

@@ -37,6 +37,7 @@ class Peers final : public PeerService {
         cleanups_(env, local, catalog, shards, snapshots, member_),
         watch_(env.clock, seconds(1), [this] { return watch(); }) {}
 
+  void observe_copies(CopyObserver observer) { member_.before_copy = std::move(observer); }
   Task<Status> take_part(RingRef ring);  // or in a newer version of it. REQUIRES: this node is in it
   // The last run did not end in order: hints that were not on the medium yet are lost, and writes that the node's own copy had not taken.
   void suspect_missed_writes();

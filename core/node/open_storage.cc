@@ -183,8 +183,9 @@ Status open_tables(NodeParts& node, const ManifestState& manifest) {
 // These parts must see the writes and flushes of the replay, so they are opened before it.
 Task<Status> open_observers(NodeParts& node, const ManifestState& manifest) {
   const SchemaRef schema = node.catalog->schema();
-  node.uplinks = std::make_unique<Uplinks>(node.env, *node.local, *node.shards, node.options.memory_bytes);
-  CO_TRY_STATUS(co_await node.uplinks->open(schema));
+  node.uplinks = std::make_unique<Uplinks>(node.env, *node.local, *node.catalog, *node.shards, node.info.host_id,
+                                           node.options.memory_bytes);
+  CO_TRY_STATUS(co_await node.uplinks->open());
   node.known_damage = std::make_unique<KnownDamage>(node.env, *node.local);
   CO_TRY_STATUS(co_await node.known_damage->load(*node.shards));
   co_return co_await node.backups->open(manifest, schema, node.shards->count(), node.options.incremental_backups);

@@ -135,7 +135,11 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .seed_address = asked.empty() ? entry.through : asked,
                           .is_new_node = node.start_facts.is_new,
                           .stopped_cleanly = node.start_facts.ended_in_order,
-                          .on_ring_event = [&node](const RingEvent& event) { node.client_events.announce(event); }};
+                          .on_ring_event = [&node](const RingEvent& event) { node.client_events.announce(event); },
+                          .before_copy =
+                              [&node](NodeId to, const std::vector<Mutation>& mutations) {
+                                return node.uplinks->before_copy(to, mutations);
+                              }};
   node.membership = std::make_unique<Membership>(std::move(parts), std::move(entry));
   node.catalog->on_change(
       [&node](CatalogState before, CatalogState after) {
@@ -211,7 +215,7 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps({.stop = [&node] { return stop_peers(node); }, .join = [&node] { return join_peers(node); }});
   services.add_steps({.stop = [&node] { return node.catalog->stop(); }});
 
-  services.add_steps(*node.uplinks, {.stop = [&node] { return node.uplinks->stop(); }});
+  services.add_unowned(*node.uplinks);
   services.add_unowned(*node.clock_mark);
   services.add_unowned(*node.retention);
   const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };

@@ -1,6 +1,7 @@
 // How a feed gets to its table, and how flushed files get their second names.
 #include "core/storage/change_feed.h"
 
+#include "core/env/link_or_copy.h"
 #include "core/storage/table_store.h"
 
 namespace ringlet {
@@ -18,7 +19,7 @@ Status link_flushed_file(Disk& disk, const std::vector<std::string>& folders, co
     TRY_STATUS(disk.make_directory(folder));
     for (size_t slash = 0; slash != std::string::npos; slash = folder.find('/', slash + 1))
       TRY_STATUS(disk.sync_directory(folder.substr(0, slash)));
-    const Status linked = disk.link(path, folder + path.substr(path.rfind('/')));
+    const Status linked = link_or_copy(disk, path, folder + path.substr(path.rfind('/')));
     if (!linked && linked.error().code != Errc::exists) return linked;
     TRY_STATUS(disk.sync_directory(folder));
   }

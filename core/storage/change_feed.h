@@ -12,14 +12,18 @@
 
 namespace ringlet {
 
+class Memtable;
+
 class ChangeFeed {
  public:
   // `mutation`: its body (core/data/logged_mutation.h), gone after the call. `end`: of its record; none where the table is not logged.
-  virtual void written(const TableRef& table, BytesView mutation, LogPosition end) = 0;
+  // `memtable` only identifies the writes that will end up in one file.
+  virtual void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) = 0;
   // A memtable becomes a file now. Returns the folders that shall have a second name for it, on the medium before the manifest hears of
   // the file. Where that fails the flush goes on, and no link is there.
-  virtual std::vector<std::string> begin_flush(const TableRef& table) = 0;
-  virtual void flushed(const TableRef& table, const SstableReader& file) = 0;  // and committed
+  virtual std::vector<std::string> begin_flush(const TableRef& table, const Memtable* memtable) = 0;
+  virtual void flushed(const TableRef& table, const Memtable* memtable,
+                       const SstableReader& file) = 0;  // and committed
 
  protected:
   ~ChangeFeed() = default;
@@ -29,7 +33,7 @@ class ChangeFeed {
 // Errc::not_found: there is no such table.
 Task<Status> set_change_feed(Engine& engine, TableId table, ChangeFeed* feed);
 
-// Second names in these folders, which are made where they are missing, on the medium when this returns. Blocks.
+// Second names, or copies on a file system without hard links, in these folders, which are made where they are missing, on the medium when this returns. Blocks.
 Status link_flushed_file(Disk& disk, const std::vector<std::string>& folders, const TableId& table, FileId id);
 
 }  // namespace ringlet

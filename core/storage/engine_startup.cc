@@ -109,7 +109,7 @@ Status Engine::replay(Mutation mutation, LogPosition end, uint64_t bytes) {
     Bytes encoded;
     ByteWriter out(encoded);
     encode_mutation_body(mutation, out);
-    if (store->feed != nullptr) store->feed->written(store->table, encoded, end);
+    if (store->feed != nullptr) store->feed->written(store->table, store->active.get(), encoded, end);
     if (store->change_log)
       shard_->active_bytes += log_change(*store, encoded, end, shard_->env.clock.wall(), last_, Sequence{0});
   }

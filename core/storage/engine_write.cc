@@ -78,7 +78,7 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
     encode_mutation_body(mutation, out);
     make_visible(*store, encoded, mutation.token);
     if (store->feed != nullptr) [[unlikely]]
-      store->feed->written(store->table, encoded, {});
+      store->feed->written(store->table, store->active.get(), encoded, {});
     flusher_->keep_to_slice(*store);
     flusher_->relieve_memory();
     waiter.written({});
@@ -135,7 +135,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     make_visible(store, logged.record, write.token);
     store.active->use_log(logged.end, logged.record.size());
     if (store.feed != nullptr) [[unlikely]]
-      store.feed->written(store.table, logged.record, logged.end);
+      store.feed->written(store.table, store.active.get(), logged.record, logged.end);
     if (store.change_log) [[unlikely]]
       shard_->active_bytes +=
           log_change(store, logged.record, logged.end, shard_->env.clock.wall(), last_, newest_pin());

@@ -227,7 +227,8 @@ Task<Result<WrittenFlush>> Flusher::write(StoreRef store, const Memtable& memtab
   if (entries != nullptr) {
     CO_TRY(entries_id, co_await files_.next_id());
   }
-  const auto link_into = store->feed != nullptr ? store->feed->begin_flush(table) : std::vector<std::string>{};
+  const auto link_into =
+      store->feed != nullptr ? store->feed->begin_flush(table, &memtable) : std::vector<std::string>{};
   co_await shard_.env.background.hop();
   WrittenFlush written;
   auto file = files_.write(memtable, table, id);
@@ -261,7 +262,7 @@ Task<Status> Flusher::commit(StoreRef store) {
   // Nothing suspends from here on, so reads switch from the memtable to the file in one step.
   MUST(store->frozen.front().get() == &memtable);
   store->flush.written = {};
-  if (store->feed != nullptr) store->feed->flushed(store->table, *written.file);
+  if (store->feed != nullptr) store->feed->flushed(store->table, &memtable, *written.file);
   store->flushed_through = std::max(store->flushed_through, through);
   store->replace_files({}, {written.file});
   const uint64_t index_bytes = written.index_file ? written.index_file->statistics().file_bytes : 0;

@@ -27,7 +27,8 @@ const cql::ColumnRelation* answerable(const cql::Relation& relation) {
 
 }  // namespace
 
-Result<KeyFilter> KeyFilter::make(const Table& table, const std::string& where) {
+Result<KeyFilter> KeyFilter::make(const Table& table, const std::string& where,
+                                  const std::vector<std::string>& key_names) {
   KeyFilter filter;
   if (where.empty()) return filter;
   TRY(const cql::ParsedStatement parsed, cql::parse_statement("SELECT * FROM t WHERE " + where));
@@ -36,7 +37,10 @@ Result<KeyFilter> KeyFilter::make(const Table& table, const std::string& where) 
   for (const cql::Relation& each : select->where) {
     const cql::ColumnRelation* relation = answerable(each);
     if (relation == nullptr) return misunderstood(where);
-    const auto column = std::ranges::find(table.partition_key, relation->target.column, &Column::name);
+    auto column = std::ranges::find(table.partition_key, relation->target.column, &Column::name);
+    if (column == table.partition_key.end() && key_names.size() == table.partition_key.size())
+      column =
+          table.partition_key.begin() + (std::ranges::find(key_names, relation->target.column) - key_names.begin());
     if (column == table.partition_key.end()) return misunderstood(where);
     Test test{column->position, {}};
     for (const cql::Term& term : relation->operand.terms) {

@@ -13,7 +13,9 @@ class KeyFilter {
  public:
   KeyFilter() = default;  // takes all
   // `where`: what stands behind WHERE; empty: all. Errc::invalid says what is wrong with it.
-  static Result<KeyFilter> make(const Table& table, const std::string& where);
+  // `key_names`: what the partition key's columns were called when `where` was written; empty if that is unknown.
+  static Result<KeyFilter> make(const Table& table, const std::string& where,
+                                const std::vector<std::string>& key_names = {});
   bool takes(const Table& table, BytesView partition_key) const;
 
  private:

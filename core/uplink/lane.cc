@@ -1,4 +1,4 @@
-// Which writes are told by memory, and which by files.
+// Decides which writes are sent from memory and which from files, and counts them.
 #include "core/uplink/lane.h"
 
 #include <algorithm>
@@ -8,92 +8,177 @@
 
 namespace ringlet {
 
-static constexpr size_t kChangeBytes = 96;  // that a write takes beside its own
+static constexpr size_t kChangeBytes = 160;  // that a write takes besides its mutation
 
-void UplinkLane::written(const TableRef& table, BytesView mutation, LogPosition end) {
-  const bool is_known = end != LogPosition{} && end <= cursor_;
-  if (is_known || !is_open_) return;
-  if (near_bytes_ + mutation.size() + kChangeBytes > near_bytes_max_) return close();
-  near_bytes_ += mutation.size() + kChangeBytes;
-  near_.push_back({table, Bytes(mutation), end});
-  if (PLANTED(uplink_cursor_ahead)) cursor_ = std::max(cursor_, end);
+std::map<UplinkLane::Number, UplinkLane::Part>::iterator UplinkLane::part_of(const Memtable* memtable) {
+  MUST(memtable != nullptr);
+  for (auto at = parts_.end(); at != parts_.begin();)
+    if ((--at)->second.memtable == memtable) return at;
+  return parts_.end();
 }
 
-void UplinkLane::close() {
-  is_open_ = is_complete_ = false;
-  ++openings_;
+UplinkLane::Part* UplinkLane::part(Number number) {
+  const auto found = parts_.find(number);
+  return found == parts_.end() ? nullptr : &found->second;
 }
 
-uint64_t UplinkLane::open() {
-  is_open_ = true;
-  return ++openings_;
-}
-
-void UplinkLane::covered(uint64_t opening) {
-  if (opening != openings_) return;
-  is_complete_ = true;
-  cursor_ = std::max(cursor_, acknowledged_);
-}
-
-void UplinkLane::acknowledge(size_t writes) {
-  MUST(writes <= near_.size());
-  for (; writes > 0; --writes) {
-    acknowledged_ = std::max(acknowledged_, near_.front().end);
-    near_bytes_ -= near_.front().mutation.size() + kChangeBytes;
-    near_.pop_front();
-    ++told_;
+void UplinkLane::written(const Write& write) {
+  if (write.end != LogPosition{} && write.end <= replayed_) return;
+  const LogPosition before = std::exchange(newest_, std::max(newest_, write.end));
+  if (write.rows.rows == 0) return;
+  auto at = part_of(write.memtable);
+  if (at == parts_.end()) at = parts_.emplace(++last_number_, Part{.memtable = write.memtable}).first;
+  Part& part = at->second;
+  part.file.table = write.table->id;
+  const size_t bytes = write.mutation.size() + kChangeBytes;
+  if (!part.has_spilled && near_bytes_ + bytes <= near_bytes_max_) {
+    near_bytes_ += bytes;
+    ++part.in_near;
+    near_.emplace(++last_number_,
+                  Change{write.table, Bytes(write.mutation), write.token, write.rows, write.at, at->first, before});
+    return;
   }
-  if (is_complete_) cursor_ = std::max(cursor_, acknowledged_);
+  if (!std::exchange(part.has_spilled, true)) part.before = before;
+  part.file.owed.rows.add(write.rows);
+  part.file.bytes += write.mutation.size();
 }
 
-void UplinkLane::give_up_near() {
-  for (WaitingFile& file : files_)
-    if (file.near_until > told_) file.near_until = kNeeded;
-  if (is_flushing_ && flushing_until_ > told_) flushing_until_ = kNeeded;
-  near_.clear();
-  near_bytes_ = 0;
-  close();
+bool UplinkLane::begin_flush(const Memtable* memtable) {
+  const auto at = part_of(memtable);
+  if (at != parts_.end()) at->second.is_flushing = true;
+  return at != parts_.end();
 }
 
-bool UplinkLane::begin_flush() {
-  is_flushing_ = !is_complete_ || !near_.empty();
-  flushing_until_ = is_complete_ ? told_ + near_.size() : kNeeded;
-  return is_flushing_;
+bool UplinkLane::flushed(const Memtable* memtable, const WaitingFile& file, Instant now) {
+  const auto at = part_of(memtable);
+  if (at == parts_.end()) return false;
+  Part& part = at->second;
+  UplinkLosses spilled = part.file.owed.rows;
+  spilled.rows = std::min(spilled.rows, file.owed.rows.rows);  // several writes to one row are one row now
+  part.file = file;
+  part.file.owed = {.rows = spilled, .from = spilled.first};
+  part.memtable = nullptr;
+  part.flushed_at = now;
+  return true;
 }
 
-void UplinkLane::flushed(WaitingFile file) {
-  if (!std::exchange(is_flushing_, false)) return;
-  file.near_until = flushing_until_;
-  files_.push_back(file);
+void UplinkLane::add(const WaitingFile& file, Instant now) {
+  std::erase_if(parts_, [&](const auto& one) { return one.second.is_file() && one.second.file.key() == file.key(); });
+  const uint64_t position = file.owed.position;
+  parts_.emplace(
+      ++last_number_,
+      Part{.file = file, .has_spilled = true, .flushed_at = now, .own_position = position, .read_position = position});
 }
 
-void UplinkLane::add(WaitingFile file) {
-  file.near_until = kNeeded;
-  files_.push_back(file);
+std::map<UplinkLane::Number, UplinkLane::Change>::iterator UplinkLane::erase(
+    std::map<Number, Change>::iterator change) {
+  near_bytes_ -= change->second.mutation.size() + kChangeBytes;
+  Part& part = parts_.at(change->second.part);
+  MUST(part.in_near > 0);
+  if (--part.in_near == 0 && !part.has_spilled && !part.is_flushing && !part.is_file())
+    parts_.erase(change->second.part);
+  return near_.erase(change);
 }
 
-const UplinkLane::WaitingFile* UplinkLane::next_file() const {
-  const WaitingFile* copy = nullptr;
-  for (const WaitingFile& file : files_) {
-    if (!file.is_needed()) continue;
-    if (!file.is_copy) return &file;
-    if (copy == nullptr) copy = &file;
+void UplinkLane::settle_near(Number change, uint64_t rows) {
+  const auto at = near_.find(change);
+  if (at == near_.end()) return;  // it was given up meanwhile
+  MUST(rows <= at->second.rows.rows);
+  at->second.rows.rows -= rows;
+  if (at->second.rows.rows == 0) erase(at);
+}
+
+void UplinkLane::settle_file(Number number) {
+  Part& part = parts_.at(number);
+  MUST(part.is_file());
+  part.has_spilled = false;
+  part.file.owed = {.from = Timestamp{INT64_MAX}};
+}
+
+void UplinkLane::rewind() {
+  for (auto& [number, change] : near_) change.is_taken = false;
+  for (auto& [number, part] : parts_) {
+    part.stage = Stage::waiting;
+    part.own_position = part.read_position = part.file.owed.position;
+    part.file.owed.is_counted = false;
   }
-  return copy;
 }
 
-void UplinkLane::sent(WaitingFile file) {
-  std::erase_if(files_, [&](const WaitingFile& one) { return one.id == file.id && one.is_copy == file.is_copy; });
+UplinkLosses UplinkLane::give_up(Number number) {
+  MUST(parts_.at(number).is_file());
+  UplinkLosses lost = parts_.at(number).file.owed.rows;
+  for (auto at = near_.begin(); at != near_.end();) {
+    if (at->second.part != number) {
+      ++at;
+      continue;
+    }
+    lost.add(at->second.rows);
+    at = erase(at);
+  }
+  parts_.erase(number);
+  return lost;
 }
 
-std::vector<UplinkLane::WaitingFile> UplinkLane::take_unneeded() {
+UplinkLosses UplinkLane::forget_spilled(Number number) {
+  Part& part = parts_.at(number);
+  const UplinkLosses lost = std::exchange(part.file.owed.rows, {});
+  part.has_spilled = part.is_flushing = false;
+  part.file.bytes = 0;
+  if (part.in_near == 0) parts_.erase(number);
+  return lost;
+}
+
+std::vector<WaitingFile> UplinkLane::take_unneeded() {
   std::vector<WaitingFile> taken;
-  const auto told = [this](const WaitingFile& file) {
-    return !file.is_needed() && (PLANTED(uplink_forgets_early) || file.near_until <= told_);
-  };
-  std::ranges::copy_if(files_, std::back_inserter(taken), told);
-  std::erase_if(files_, told);
+  for (auto at = parts_.begin(); at != parts_.end();) {
+    const Part& part = at->second;
+    const bool is_unneeded = part.is_unneeded();
+    if (is_unneeded || (part.is_file() && !part.has_spilled && PLANTED(uplink_forgets_early)))
+      taken.push_back(part.file);
+    at = is_unneeded ? parts_.erase(at) : std::next(at);
+  }
   return taken;
+}
+
+LogPosition UplinkLane::cursor() const {
+  LogPosition cursor = newest_;
+  if (PLANTED(uplink_cursor_ahead)) return cursor;
+  for (const auto& [number, part] : parts_)
+    if (!part.is_file() && part.has_spilled) cursor = std::min(cursor, part.before);
+  for (const auto& [number, change] : near_)
+    if (!parts_.at(change.part).is_file()) return std::min(cursor, change.before);
+  return cursor;
+}
+
+UplinkFileProgress UplinkLane::progress_of(Number number) const {
+  const Part& part = parts_.at(number);
+  UplinkFileProgress owed = part.file.owed;
+  owed.is_counted = owed.is_counted && part.read_position == 0 && part.in_near == 0;
+  if (part.in_near == 0) return owed;
+  owed.position = 0;
+  for (const auto& [each, change] : near_) {
+    if (change.part != number) continue;
+    owed.rows.add(change.rows);
+    owed.from = std::min(owed.from, change.rows.first);
+  }
+  return owed;
+}
+
+UplinkLosses UplinkLane::waiting() const {
+  UplinkLosses rows;
+  for (const auto& [number, change] : near_) rows.add(change.rows);
+  for (const auto& [number, part] : parts_) rows.add(part.file.owed.rows);
+  return rows;
+}
+
+uint64_t UplinkLane::waiting_bytes() const {
+  uint64_t bytes = near_bytes_ - near_.size() * kChangeBytes;
+  for (const auto& [number, part] : parts_) bytes += part.has_spilled ? part.file.bytes : 0;
+  return bytes;
+}
+
+bool UplinkLane::is_empty() const {
+  return near_.empty() && std::ranges::none_of(parts_, [](const auto& one) { return one.second.has_spilled; });
 }
 
 }  // namespace ringlet

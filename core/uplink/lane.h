@@ -1,79 +1,114 @@
-// UplinkLane: what one shard still owes an uplink of one table's writes. Bookkeeping alone: it neither waits nor sends.
+// UplinkLane: what one shard still owes an uplink of one table's writes. It only keeps the books: it neither waits nor sends.
 //
-//   near    the newest writes, in memory, in the order of the log: sent as they come
-//   files   links to the files of memtables that were not acknowledged whole: what near could not hold, or an earlier run has left
+//   near    copies of the newest writes, as many as fit into the lane's memory
+//   parts   one for each memtable with writes that are owed; after the flush, a link to its sstable
+//
+// A write that does not fit into near spills: from then on its part is sent from the sstable, and later writes to that memtable spill too.
 //
 // Always holds
-//   - each write since the uplink was made is acknowledged, or in near, or in one of the files, or in a memtable whose file will be one
-//   - the cursor passes no write that is neither acknowledged nor in a file
-//   - near takes no more than it may: then it is closed, what it holds is still sent, and files tell the rest
+//   - each write since the uplink was added is settled, counted as lost, in near, or in a part that has spilled
+//   - a part with writes in near keeps its file, which is all that a crash leaves of them
+//   - the cursor passes no write that is neither settled nor in a file
 #pragma once
 
-#include <deque>
+#include <map>
+#include <optional>
 #include <vector>
 
+#include "core/env/clock.h"
 #include "core/storage/log/commit_log.h"
 #include "core/uplink/records.h"
 
 namespace ringlet {
 
+class Memtable;
+
+struct WaitingFile {
+  TableId table;
+  FileId id;
+  uint64_t bytes = 0;
+  UplinkFileProgress owed = {};
+  bool is_copy = false;  // it holds rows from before the uplink, and waits for as long as it takes
+  Seconds first_expiry{INT64_MAX};
+  UplinkFileKey key() const { return {id, is_copy}; }
+};
+
 class UplinkLane {
  public:
+  using Number = uint64_t;  // of a change or a part; rises, and is never 0
+  struct Write {
+    TableRef table;
+    const Memtable* memtable = nullptr;  // only compared
+    BytesView mutation;
+    LogPosition end;
+    Token token;
+    UplinkLosses rows;  // those that the uplink takes
+    Instant at;
+  };
   struct Change {
     TableRef table;
-    Bytes mutation;  // its body
-    LogPosition end;
+    Bytes mutation;
+    Token token;
+    UplinkLosses rows;  // that are not settled yet
+    Instant arrived;
+    Number part = 0;
+    LogPosition before;     // the cursor up to this write
+    bool is_taken = false;  // by the sender
   };
-  struct WaitingFile {
-    TableId table;
-    FileId id;
-    uint64_t bytes = 0;
-    UplinkLosses rows;        // that would be lost with it
-    uint64_t near_until = 0;  // once near has told so many writes, nobody needs the file
-    bool is_copy = false;     // of what was there before the uplink: it waits for as long as it takes
-    bool is_needed() const { return near_until == kNeeded; }
+  // In a ring a file is read twice: first for the rows that this node is to send, and later for all that no node has a receipt for.
+  enum class Stage : uint8_t { waiting, own_rows_read, own_rows_sent, all_read };
+  struct Part {
+    const Memtable* memtable = nullptr;  // null once it is a file
+    WaitingFile file;                    // before that, only `table`, `bytes` and `owed` of the spilled writes
+    size_t in_near = 0;
+    bool has_spilled = false, is_flushing = false;
+    LogPosition before;  // the cursor up to the first spilled write
+    Instant flushed_at;
+    Stage stage = Stage::waiting;
+    uint64_t own_position = 0, read_position = 0;  // where the first and the second reading continue
+    bool is_file() const { return memtable == nullptr; }
+    bool is_unneeded() const { return is_file() && !has_spilled && in_near == 0; }
   };
-  static constexpr uint64_t kNeeded = UINT64_MAX;  // near does not tell all that is in it
 
-  // `cursor`: of an earlier run; replayed writes up to there are passed over.
-  UplinkLane(size_t near_bytes_max, LogPosition cursor) : near_bytes_max_(near_bytes_max), cursor_(cursor) {}
+  // `cursor`: of an earlier run; replayed writes up to there are skipped.
+  UplinkLane(size_t near_bytes_max, LogPosition cursor)
+      : near_bytes_max_(near_bytes_max), newest_(cursor), replayed_(cursor) {}
+  void limit_near(size_t bytes) { near_bytes_max_ = bytes; }
 
   // --- what happens to the table (core/storage/change_feed.h) ---------------------------------------------------------
-  void written(const TableRef& table, BytesView mutation, LogPosition end);
-  bool begin_flush();  // false: all of the memtable is acknowledged, its file is not needed
-  void flushed(WaitingFile file);
-  void add(WaitingFile file);  // that an earlier run has left, or a copy
+  void written(const Write& write);
+  bool begin_flush(const Memtable* memtable);  // false: nothing of the memtable is owed, so its file needs no link
+  bool flushed(const Memtable* memtable, const WaitingFile& file, Instant now);  // the same
+  void add(const WaitingFile& file, Instant now);  // left by an earlier run, or a copy; replaces the same file
 
   // --- sending --------------------------------------------------------------------------------------------------------
-  const std::deque<Change>& near() const { return near_; }
-  void acknowledge(size_t writes);       // the first ones of near
-  void give_up_near();                   // the target takes nothing of this table now: files tell it later
-  const WaitingFile* next_file() const;  // the oldest that is needed, copies last; null: there is none
-  void sent(WaitingFile file);
-  std::vector<WaitingFile> take_unneeded();  // their links can go
+  std::map<Number, Change>& near() { return near_; }
+  const std::map<Number, Change>& near() const { return near_; }
+  const std::map<Number, Part>& parts() const { return parts_; }
+  Part* part(Number number);  // null: it was given up
+  void settle_near(Number change, uint64_t rows);
+  void settle_file(Number part);             // all of its spilled rows
+  void rewind();                             // a new sender starts with what is not settled
+  UplinkLosses give_up(Number part);         // returns its rows, those in near included
+  UplinkLosses forget_spilled(Number part);  // its memtable was discarded
+  std::vector<WaitingFile> take_unneeded();  // their links can be removed
 
-  // Near is complete once everything that was written before it was opened is in a file: open(), flush the table, covered().
-  bool is_open() const { return is_open_; }
-  bool is_complete() const { return is_complete_; }
-  uint64_t open();
-  void covered(uint64_t opening);
-
-  LogPosition cursor() const { return cursor_; }
-  const std::vector<WaitingFile>& files() const { return files_; }
+  LogPosition cursor() const;
+  UplinkFileProgress progress_of(Number part) const;  // what a later run has to send of the file
+  UplinkLosses waiting() const;
+  uint64_t waiting_bytes() const;
+  bool is_empty() const;
 
  private:
-  void close();
+  std::map<Number, Part>::iterator part_of(const Memtable* memtable);
+  std::map<Number, Change>::iterator erase(std::map<Number, Change>::iterator change);
 
-  const size_t near_bytes_max_;
-  std::deque<Change> near_;
-  size_t near_bytes_ = 0;
-  uint64_t told_ = 0;  // writes that near has had and that are acknowledged
-  bool is_open_ = true, is_complete_ = true;
-  uint64_t openings_ = 0;
-  LogPosition cursor_, acknowledged_;
-  uint64_t flushing_until_ = 0;  // of the memtable that becomes a file now
-  bool is_flushing_ = false;
-  std::vector<WaitingFile> files_;  // oldest first
+  size_t near_bytes_max_, near_bytes_ = 0;
+  std::map<Number, Change> near_;
+  std::map<Number, Part> parts_;
+  Number last_number_ = 0;
+  LogPosition newest_;
+  const LogPosition replayed_;
 };
 
 }  // namespace ringlet

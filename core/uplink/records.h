@@ -1,14 +1,20 @@
-// What a node remembers of its uplinks in metadata.db: what a person asked for, and how far each shard has come.
+// The stored records of uplinks: their settings, in the catalog or, before format version 2, in metadata.db; and in metadata.db, which of
+// the ring's uplinks this node has a backlog for and how far each shard has come. records.cc describes the bytes.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "core/meta/format_version.h"
 #include "core/storage/log/commit_log.h"
 #include "core/uplink/route.h"
 
 namespace ringlet {
+
+inline constexpr FormatVersion kRingUplinksFormat{2};
+inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
+inline constexpr uint16_t kUplinkConsistency = 6;  // LOCAL_QUORUM in the CQL protocol
 
 struct UplinkTable {
   std::string keyspace, table;  // here
@@ -31,10 +37,19 @@ struct UplinkSettings {
   bool tls = false;
   std::string authority;  // PEM of who may have signed the target's certificate; none: whoever it is
   std::vector<UplinkTable> tables;
-  uint64_t keep_bytes = uint64_t{1} << 30;     // of files that wait: the oldest of more are lost
+  uint64_t keep_bytes = kUplinkKeepBytes;      // of files that wait: the oldest of more are lost
   int64_t keep_seconds = int64_t{10} * 86400;  // those that have waited for longer are
   uint64_t bytes_per_second = 0;               // to the target; 0: no bound
   bool paused = false;
+
+  // Only a catalog entry stores the rest.
+  uint64_t id = 0;               // distinguishes the uplink from an earlier one of its name; 0: it belongs to one node
+  std::string certificate, key;  // PEM of the client certificate; empty: none is presented
+  uint16_t consistency = kUplinkConsistency;
+  bool is_keep_bytes_explicit = false;  // matters only if it equals the default
+  uint64_t copies = 0;                  // how often `uplink copy` was requested
+
+  bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
 };
 
@@ -43,8 +58,20 @@ struct UplinkLosses {
   uint64_t rows = 0;
   Timestamp first{INT64_MAX}, last{INT64_MIN};  // written between
   void add(const UplinkLosses& more);
+  void encode(ByteWriter& out) const;
+  static UplinkLosses decode(ByteReader& in);
   friend bool operator==(const UplinkLosses&, const UplinkLosses&) = default;
 };
+
+// What a shard still has to send of one file.
+struct UplinkFileProgress {
+  UplinkLosses rows;          // that would be lost with the file
+  Timestamp from{INT64_MIN};  // rows whose newest timestamp is lower were acknowledged
+  uint64_t position = 0;      // and so were this many at the start of the file
+  bool is_counted = false;    // `rows` is exactly the number of the others
+  friend bool operator==(const UplinkFileProgress&, const UplinkFileProgress&) = default;
+};
+using UplinkFileKey = std::pair<FileId, bool>;  // true: the file is part of a copy
 
 // Of one shard. All that it has logged of a table up to the cursor has been acknowledged, or is in a file that waits.
 struct UplinkProgress {
@@ -53,11 +80,34 @@ struct UplinkProgress {
   UplinkLosses losses;
   uint64_t refused_rows = 0;
   std::map<FileId, uint64_t> waited_seconds;  // of each file, while the node ran: no clock can be wrong about that
+  // Stored from format version 2 on.
+  uint64_t expired_rows = 0;  // among the losses
+  std::map<UplinkFileKey, UplinkFileProgress> files;
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 
+// One of the ring's uplinks on this node.
+struct UplinkMark {
+  uint64_t id = 0;
+  std::string
+      store;  // names its folder and its progress: the uplink's name, unless that was taken or changed in a migration
+  uint64_t copies = 0;  // how many of UplinkSettings::copies this node has queued
+  friend bool operator==(const UplinkMark&, const UplinkMark&) = default;
+};
+
 inline constexpr const char* kUplinksSetting = "uplinks";  // of metadata.db
+inline constexpr const char* kUplinkMarksSetting = "uplink-marks";
+inline constexpr std::string_view kUplinkEntryPrefix = "uplink/";  // of the catalog's entries
 std::string progress_setting(const std::string& uplink, ShardId shard);
+
+// Gives each filter that lacks them the present names of its table's partition key.
+void note_key_names(UplinkSettings& settings, const Schema& schema);
+bool is_uplink_name(std::string_view name);  // safe as the name of a folder
+
+Bytes encode_uplink_entry(const UplinkSettings& settings);
+Result<UplinkSettings> decode_uplink_entry(BytesView bytes);
+Bytes encode_marks(const std::vector<UplinkMark>& marks);
+Result<std::vector<UplinkMark>> decode_marks(BytesView bytes);
 
 Bytes encode_uplinks(const std::vector<UplinkSettings>& all);
 Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes);
@@ -65,7 +115,7 @@ Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes);
 // more or fewer, nobody is ahead of the one that was least far.
 std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, uint16_t shards);
 
-Bytes encode_progress(const UplinkProgress& progress);
+Bytes encode_progress(const UplinkProgress& progress, FormatVersion format);
 Result<UplinkProgress> decode_progress(BytesView bytes);
 
 }  // namespace ringlet

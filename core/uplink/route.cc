@@ -3,13 +3,11 @@
 
 #include <algorithm>
 
-#include "core/base/murmur3.h"
 #include "core/cql/expr/plan_context.h"
 #include "core/cql/plan/modify_plan.h"
 #include "core/cql/syntax/parser.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
-#include "core/data/mutation.h"
 #include "core/data/value.h"
 
 namespace ringlet {
@@ -25,7 +23,7 @@ static Status check_table(const Table& table) {
 
 Status check_route(const Table& table, const UplinkRoute& route) {
   TRY_STATUS(check_table(table));
-  TRY_STATUS(KeyFilter::make(table, route.where));
+  TRY_STATUS(KeyFilter::make(table, route.where, route.key_names));
   for (const std::string& wanted : route.columns)
     if (table.find(wanted) == nullptr)
       return fail(Errc::invalid, table.keyspace + "." + table.name + " has no column " + wanted);
@@ -34,7 +32,7 @@ Status check_route(const Table& table, const UplinkRoute& route) {
 
 Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route) {
   TRY_STATUS(check_table(*table));
-  TRY(KeyFilter filter, KeyFilter::make(*table, route.where));
+  TRY(KeyFilter filter, KeyFilter::make(*table, route.where, route.key_names));
   auto there = std::make_shared<Table>(*table);
   there->keyspace = route.keyspace;
   there->name = route.table;
@@ -54,34 +52,35 @@ RouteTeller::RouteTeller(TableRef here, TableRef there, KeyFilter filter)
   statements_.keep_expired();
 }
 
-Status RouteTeller::add(const Fragment& fragment, Seconds now, std::vector<cassandra::Statement>& out) {
-  if (fragment.kind == Fragment::Kind::partition) {
-    TRY(PartitionPrefix key, read_partition_prefix(fragment.prefix));
-    partition_key_ = std::move(key.partition_key);
-    is_taken_ = filter_.takes(*here_, partition_key_);
-  }
-  if (!is_taken_) return {};
-  Bytes shown;
-  if (fragment.row.empty() || !hide_columns(fragment.row, hidden_, shown)) return statements_.add(fragment, now, out);
-  Fragment without = fragment;
-  without.row = shown;
-  return shown.empty() ? Status{} : statements_.add(without, now, out);
+bool RouteTeller::takes_columns_of(const RowChange& change) const {
+  if (change.row.empty()) return true;
+  RowReader row(change.row);
+  if (!row.liveness().none() || !row.deletion().none()) return true;
+  const Table& there = *table_there();
+  for (const ComplexDeletion& emptied : row.complex_deletions())
+    if (there.find(emptied.column) != nullptr) return true;
+  for (CellView cell; row.next(cell);)
+    if (there.find(cell.column) != nullptr) return true;
+  return false;
 }
 
-Status RouteTeller::add_mutation(BytesView body, Seconds now, std::vector<cassandra::Statement>& out) {
-  using Kind = Fragment::Kind;
-  MutationReader mutation(body);
+Status RouteTeller::add(const RowChange& change, Seconds now, std::vector<cassandra::Statement>& out) {
+  using Kind = RowChange::Kind;
   Bytes prefix;
-  append_partition_prefix(token_of(mutation.partition_key), mutation.partition_key, prefix);
-  TRY_STATUS(add({.prefix = prefix, .deletion = mutation.partition_deletion}, now, out));
-  if (!mutation.static_row.empty()) TRY_STATUS(add({.kind = Kind::static_row, .row = mutation.static_row}, now, out));
-  for (RangeWrite range; mutation.next_range(range);) {
-    TRY_STATUS(add({.kind = Kind::marker, .position = range.start, .after = range.deletion}, now, out));
-    TRY_STATUS(add({.kind = Kind::marker, .position = range.end, .before = range.deletion}, now, out));
+  append_partition_prefix(change.token, change.partition_key, prefix);
+  const Deletion of_partition = change.kind == Kind::partition_deletion ? change.deletion : Deletion{};
+  TRY_STATUS(statements_.add({.prefix = prefix, .deletion = of_partition}, now, out));
+  if (change.kind == Kind::partition_deletion) return {};
+  if (change.kind == Kind::range_deletion) {
+    constexpr auto kMarker = Fragment::Kind::marker;
+    TRY_STATUS(statements_.add({.kind = kMarker, .position = change.position, .after = change.deletion}, now, out));
+    return statements_.add({.kind = kMarker, .position = change.end, .before = change.deletion}, now, out);
   }
-  for (BytesView position, row; mutation.next_row(position, row);)
-    TRY_STATUS(add({.kind = Kind::row, .position = position, .row = row}, now, out));
-  return {};
+  Bytes shown;
+  const BytesView row = hide_columns(change.row, hidden_, shown) ? BytesView(shown) : change.row;
+  if (row.empty()) return {};
+  const auto kind = change.kind == Kind::static_row ? Fragment::Kind::static_row : Fragment::Kind::row;
+  return statements_.add({.kind = kind, .position = change.position, .row = row}, now, out);
 }
 
 // Planned like a client's statement: the plan knows the types of its markers.

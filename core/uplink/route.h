@@ -8,13 +8,15 @@
 #include "core/cassandra/statements.h"
 #include "core/data/reconcile.h"
 #include "core/uplink/key_filter.h"
+#include "core/uplink/row_change.h"
 
 namespace ringlet {
 
 struct UplinkRoute {
-  std::string keyspace, table;       // there
-  std::vector<std::string> columns;  // beside those of the key; none: all
-  std::string where = {};            // of which partitions (key_filter.h); empty: all
+  std::string keyspace, table;              // there
+  std::vector<std::string> columns;         // beside those of the key; none: all
+  std::string where = {};                   // of which partitions (key_filter.h); empty: all
+  std::vector<std::string> key_names = {};  // of the partition key when `where` was given: the filter survives a rename
   friend bool operator==(const UplinkRoute&, const UplinkRoute&) = default;
 };
 
@@ -29,11 +31,11 @@ class RouteTeller {
 
   const TableRef& table() const { return here_; }
   const TableRef& table_there() const { return statements_.table(); }
-  const Bytes& partition_key() const { return partition_key_; }  // of what was added last
 
-  // A partition's fragments in their order, or a mutation's body.
-  Status add(const Fragment& fragment, Seconds now, std::vector<cassandra::Statement>& out);
-  Status add_mutation(BytesView body, Seconds now, std::vector<cassandra::Statement>& out);
+  bool takes_partition(BytesView partition_key) const { return filter_.takes(*here_, partition_key); }
+  bool takes_columns_of(const RowChange& change) const;  // false if it only touches columns that are not sent
+  // Appends the statements of one change. REQUIRES: takes_partition().
+  Status add(const RowChange& change, Seconds now, std::vector<cassandra::Statement>& out);
 
  private:
   RouteTeller(TableRef here, TableRef there, KeyFilter filter);
@@ -42,8 +44,6 @@ class RouteTeller {
   KeyFilter filter_;
   std::vector<HiddenColumn> hidden_;  // of columns that were dropped
   cassandra::Statements statements_;
-  Bytes partition_key_;
-  bool is_taken_ = false;  // the partition
 };
 
 // The types of its values; none where the table has changed since. `table`: that its text names.

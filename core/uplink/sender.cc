@@ -1,490 +1,420 @@
-// The rounds of an uplink: what waits is made into batches, these are sent until each has an answer, and then forgotten here.
+// The sender's loop, and its exchanges with the target and the other nodes.
 #include "core/uplink/sender.h"
 
 #include <algorithm>
+#include <numeric>
+#include <set>
 
 #include "core/base/numbers.h"
+#include "core/base/planted.h"
+#include "core/data/keys.h"
+#include "core/data/value.h"
 #include "core/env/run_on.h"
+#include "core/uplink/messages.h"
 
 namespace ringlet {
 namespace {
 
-constexpr std::string_view kComponent = "uplink";
-constexpr Duration kLookEvery = seconds(10);  // at files that are too old, while nothing else happens
-constexpr Duration kSpaceEvery = seconds(2);  // the same, while the link is down
-constexpr size_t kWindowLeast = 64u << 10, kWindowMost = 1u << 20;  // bytes on their way at a time
-// Read at a time, also where nothing of them is wanted: others need the executor.
-constexpr size_t kFilePiecesMax = 10'000;
-constexpr Duration kPatienceLeast = seconds(1), kPatienceMost = seconds(60);
+constexpr Duration kDialAfterLeast = seconds(1), kDialAfterMost = seconds(60);
 constexpr Duration kAnswerWithin = seconds(20);
-constexpr int64_t kBytesPerSecondLeast = 8u << 10;      // on the worst link that still counts as one
-constexpr Duration kBlocked = seconds(60);              // until a table is tried again that the target did not take
-constexpr Duration kCoverEvery = seconds(30);           // a table is flushed at most so often for the sake of an uplink
-constexpr uint64_t kStoreBytes = 1u << 20;              // what a crash makes us send again at most,
-constexpr Duration kStoreEvery = seconds(300);          // or what came in so long
-constexpr Duration kStoreWaitingEvery = seconds(3600);  // how long files have waited
+constexpr int64_t kBytesPerSecondLeast = 8u << 10;  // on the worst link that still counts as one
+constexpr Duration kBlocked = seconds(60);          // until a table is tried again that the target did not take
+constexpr Duration kPollLeast = millis(250), kPollMost = seconds(30);
+constexpr Duration kIdleIsFailing = seconds(120);
+constexpr size_t kPartitionTextMax = 200;
 
-enum class Verdict : uint8_t { applied, again, refused, not_this_table };
+Outbox::Selection all_rows_of(const Outbox& outbox) {
+  Outbox::Selection all(outbox.rows().size());
+  std::iota(all.begin(), all.end(), size_t{0});
+  return all;
+}
 
-Verdict judge(const std::optional<Status>& answer) {
-  if (!answer) return Verdict::again;
-  if (*answer) return Verdict::applied;
-  switch (answer->error().code) {
-    case Errc::invalid:
-      return Verdict::refused;
-    case Errc::config:
-    case Errc::unauthorized:
-      return Verdict::not_this_table;
-    default:
-      return Verdict::again;
+// The reason comes from the target, and must stay inside the comment.
+std::string as_statements(const UplinkRow& row, const char* remark) {
+  std::string why = row.why, text;
+  std::ranges::replace_if(why, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+  for (const cassandra::Statement& statement : row.statements)
+    text += to_text(statement, row.table) + ";  -- " + remark + why + "\n";
+  return text;
+}
+
+std::string partition_text(const UplinkRow& row) {
+  const std::vector<BytesView> values = split_partition_key(*row.table, row.partition_key);
+  std::string text;
+  for (size_t i = 0; i < values.size(); ++i) {
+    const Column& column = row.table->partition_key[i];
+    const std::string value = to_literal(*column.type, values[i]);
+    text += (i == 0 ? "" : " AND ") + column.name + " = " + (value.size() > kPartitionTextMax ? "..." : value);
   }
+  return text;
 }
 
 }  // namespace
 
-void UplinkReport::add(const UplinkReport& more) {
-  waiting_rows += more.waiting_rows;
-  waiting_bytes += more.waiting_bytes;
-  waiting_files += more.waiting_files;
-  oldest = std::min(oldest, more.oldest);
-  sent_rows += more.sent_rows;
-  sent_bytes += more.sent_bytes;
-  refused_rows += more.refused_rows;
-  losses.add(more.losses);
-  if (!host_id) host_id = more.host_id;
-  is_complete = is_complete && more.is_complete;
-  if (trouble.empty()) trouble = more.trouble;
-  trouble_since = std::min(trouble_since, more.trouble_since);
-}
-
-UplinkSender::UplinkSender(const Parts& parts, std::shared_ptr<const UplinkSettings> settings,
-                           const UplinkProgress& progress)
-    : parts_(parts),
-      settings_(std::move(settings)),
-      progress_(progress),
-      window_bytes_(kWindowLeast),
-      patience_(kPatienceLeast),
-      dice_(parts.env.rng.stream("uplink " + settings_->name)),
-      stored_at_(parts.env.clock.now()),
-      counted_at_(stored_at_) {
-  for (const UplinkTable& table : settings_->tables) {
-    const auto cursor = progress.cursors.find(table.name());
-    tables_.push_back(std::make_unique<OfTable>(
-        table, UplinkLane(parts.near_bytes / settings_->tables.size(),
-                          cursor == progress.cursors.end() ? LogPosition{} : cursor->second)));
+bool UplinkSender::Trouble::set(std::string text, const Clock& clock) {
+  if (why.empty()) {
+    since = clock.now();
+    since_wall = clock.wall();
   }
+  const bool is_news = why != text;
+  why = std::move(text);
+  return is_news;
 }
 
-void UplinkSender::change(std::shared_ptr<const UplinkSettings> settings) {
-  settings_ = std::move(settings);
-  for (const auto& of : tables_) of->blocked_until = {};  // somebody may have made there what was missing
-  stopped_.notify_all();                                  // whoever waits for better times looks again
-  wake();
-}
-
-void UplinkSender::add(const LeftFile& left) {
-  for (const auto& of : tables_)
-    if (of->wanted.keyspace == left.keyspace && of->wanted.table == left.table) of->lane.add(left.file);
-}
-
-UplinkLane* UplinkSender::lane_of(const Table& table) {
-  for (const auto& of : tables_) {
-    if (of->wanted.table != table.name || of->wanted.keyspace != table.keyspace) continue;
-    of->table = table.id;
-    return &of->lane;
+UplinkSender::UplinkSender(std::shared_ptr<UplinkBacklog> backlog, std::unique_ptr<UplinkTarget> target)
+    : backlog_(std::move(backlog)),
+      target_(std::move(target)),
+      backoff_(kDialAfterLeast),
+      rng_(backlog_->here().env.rng.stream("uplink " + settings().name)) {
+  for (const UplinkBacklog::TableLane& of : backlog_->tables()) {
+    lanes_.push_back(std::make_unique<Lane>(of, uint64_t{1} << (lanes_.size() % 64), Outbox(backlog_->tables().size()),
+                                            Duties(backlog_->here().self)));
+    lanes_.back()->is_checked = backlog_->here().shard.id.raw != 0;  // one shard checks for all
   }
-  return nullptr;
+  backlog_->on_work([this] { wake(); });
 }
 
-// --- rounds -----------------------------------------------------------------------------------------------------------
-
-bool UplinkSender::Round::is_empty() const {
-  return batches.empty() && !ends_file && std::ranges::all_of(near, [](size_t writes) { return writes == 0; });
-}
-
-bool UplinkSender::has_work() const {
-  return !settings_->paused && std::ranges::any_of(tables_, [this](const auto& of) {
-    return can_send(*of) && (!of->lane.near().empty() || of->lane.next_file() != nullptr);
-  });
-}
-
-Task<void> UplinkSender::run(std::unique_ptr<UplinkTarget> target) {
-  target_ = std::move(target);
-  while (!stopping_) {
-    co_await look_after_files();
-    complete_near();
-    if (stopping_) break;
-    if (!has_work()) {
-      note_success();
-      co_await wanted_.wait_until(parts_.env.clock.now() + kLookEvery);
-      continue;
-    }
-    const Instant began = parts_.env.clock.now();
-    Round round = co_await next_round();
-    const size_t bytes = round.bytes;
-    if (!co_await deliver(round)) {
-      file_.reset();  // it is read again from its beginning
-      continue;
-    }
-    co_await finish(round);
-    co_await store_when_due();
-    if (const uint64_t rate = settings_->bytes_per_second; rate > 0 && !stopping_)
-      co_await stopped_.wait_until(began +
-                                   millis(static_cast<int64_t>(uint64_t{1000} * parts_.shard_count * bytes / rate)));
-  }
-  co_await behind_.join();
-  target_.reset();
+void UplinkSender::wake() {
+  is_woken_ = true;
+  if (woken_.has_waiters()) woken_.notify_all();
 }
 
 void UplinkSender::stop() {
-  stopping_ = true;
-  if (target_) target_->stop();
+  if (std::exchange(is_stopping_, true)) return;
+  backlog_->on_work({});
+  target_->stop();
   stopped_.notify_all();
-  wanted_.notify_all();
-}
-
-// The newest writes come first, and leave room for old ones, so that neither waits for all of the other.
-Task<UplinkSender::Round> UplinkSender::next_round() {
-  Round round;
-  round.near.resize(tables_.size());
-  first_ = (first_ + 1) % tables_.size();
-  BatchBuilder builder;
-  const bool has_file = file_ != nullptr || co_await open_next_file();
-  co_await add_near(round, builder, has_file ? window_bytes_ / 4 : window_bytes_);
-  if (has_file) co_await add_from_file(round, builder, window_bytes_);
-  round.bytes = builder.bytes();
-  round.batches = builder.take();
-  co_return round;
-}
-
-Task<void> UplinkSender::add_near(Round& round, BatchBuilder& builder, size_t bytes) {
-  Executor& home = *Executor::current();
-  for (size_t turn = 0; turn < tables_.size(); ++turn) {
-    const size_t lane = (first_ + turn) % tables_.size();
-    OfTable& of = *tables_[lane];
-    size_t& taken = round.near[lane];
-    while (can_send(of) && taken < of.lane.near().size() && builder.bytes() < bytes) {
-      const UplinkLane::Change& change = of.lane.near()[taken++];
-      std::vector<cassandra::Statement> statements;
-      if (const Status told = tell(of, change, to_seconds(parts_.env.clock.wall()), statements); !told) {
-        block(lane, told.error().detail, round);
-        break;
-      }
-      builder.add(lane, *of.teller, std::move(statements));
-      co_await home.yield_if_due();
-    }
-  }
-}
-
-// An error: the table was made anew, and as one of which nothing can be told.
-Status UplinkSender::tell(OfTable& of, const UplinkLane::Change& change, Seconds now,
-                          std::vector<cassandra::Statement>& out) {
-  if (!of.teller || of.teller->table() != change.table) {
-    TRY(RouteTeller teller, RouteTeller::make(change.table, of.wanted.route));
-    of.teller.emplace(std::move(teller));
-  }
-  return of.teller->add_mutation(change.mutation, now, out);
-}
-
-Task<bool> UplinkSender::open_next_file() {
-  for (size_t turn = 0; turn < tables_.size(); ++turn) {
-    file_lane_ = (first_ + turn) % tables_.size();
-    OfTable& of = *tables_[file_lane_];
-    while (can_send(of) && of.lane.next_file() != nullptr) {
-      reading_ = *of.lane.next_file();
-      const auto open = [&] {
-        return UplinkFile::open(parts_.env.disk, uplink_file_path(settings_->name, reading_), reading_.id,
-                                of.wanted.route);
-      };
-      auto opened = co_await run_on(parts_.env.background, open);
-      if (opened) {
-        file_ = *std::move(opened);
-        co_return true;
-      }
-      if (opened.error().code == Errc::io) {  // the disk may answer later
-        of.blocked_until = parts_.env.clock.now() + kBlocked;
-        of.trouble = opened.error().detail;
-        break;
-      }
-      lose(reading_, opened.error().detail);
-      of.lane.sent(reading_);
-      co_await remove_files({reading_});
-    }
-  }
-  co_return false;
-}
-
-Task<void> UplinkSender::add_from_file(Round& round, BatchBuilder& builder, size_t bytes) {
-  const Seconds now = to_seconds(parts_.env.clock.wall());
-  Status read;
-  const auto read_pieces = [&] {
-    for (size_t pieces = 0; !round.ends_file && builder.bytes() < bytes && pieces < kFilePiecesMax; ++pieces) {
-      std::vector<cassandra::Statement> statements;
-      const Result<bool> more = file_->next(now, statements);
-      if (!more) read = fail(more.error());
-      round.ends_file = !more || !*more;
-      builder.add(file_lane_, file_->teller(), std::move(statements));
-    }
-  };
-  co_await run_on(parts_.env.background, read_pieces);
-  if (!read) lose(reading_, read.error().detail);
-}
-
-// Sends until each batch is applied or refused, whatever the link does.
-Task<bool> UplinkSender::deliver(Round& round) {
-  std::vector<UplinkBatch> left = std::move(round.batches);
-  while (!left.empty()) {
-    if (stopping_ || settings_->paused) co_return false;
-    int64_t bytes = 0;
-    for (UplinkBatch& batch : left) {
-      bytes += static_cast<int64_t>(batch.bytes);
-      batch.answer.reset();
-      for (cassandra::Statement& statement : batch.statements) statement.renew(to_seconds(parts_.env.clock.wall()));
-    }
-    const Instant deadline = parts_.env.clock.now() + kAnswerWithin + seconds(bytes / kBytesPerSecondLeast);
-    const Status link = co_await target_->send(left, deadline);
-    std::string trouble = link ? "" : link.error().detail;
-    left = co_await settle(std::move(left), round, trouble);
-    if (trouble.empty() || stopping_) continue;
-    co_await wait_for_better(std::move(trouble));
-  }
-  window_bytes_ = std::min(kWindowMost, window_bytes_ * 2);
-  note_success();
-  co_return true;
-}
-
-// Or there is nothing to send, and so nothing in the way.
-void UplinkSender::note_success() {
-  patience_ = kPatienceLeast;
-  trouble_.clear();
-  trouble_since_ = Timestamp{INT64_MAX};
-}
-
-// Returns what has to be sent again.
-Task<std::vector<UplinkBatch>> UplinkSender::settle(std::vector<UplinkBatch> sent, Round& round, std::string& trouble) {
-  std::vector<UplinkBatch> left;
-  for (UplinkBatch& batch : sent) {
-    switch (judge(batch.answer)) {
-      case Verdict::applied:
-        sent_rows_ += batch.statements.size();
-        sent_bytes_ += batch.bytes;
-        unstored_bytes_ += batch.bytes;
-        if (can_send(*tables_[batch.lane])) tables_[batch.lane]->trouble.clear();
-        break;
-      case Verdict::again:
-        if (batch.answer && trouble.empty()) trouble = batch.answer->error().detail;
-        left.push_back(std::move(batch));
-        break;
-      case Verdict::refused:
-        if (batch.statements.size() == 1) {
-          co_await refuse(std::move(batch));
-        } else {
-          auto [first, second] = halves(std::move(batch));
-          left.push_back(std::move(first));
-          left.push_back(std::move(second));
-        }
-        break;
-      case Verdict::not_this_table:
-        block(batch.lane, batch.answer->error().detail, round);
-        break;
-    }
-  }
-  std::erase_if(left, [this](const UplinkBatch& batch) { return !can_send(*tables_[batch.lane]); });
-  co_return left;
-}
-
-// What near holds of the table is told by files, once the target takes it.
-void UplinkSender::block(size_t lane, const std::string& why, Round& round) {
-  OfTable& of = *tables_[lane];
-  if (!can_send(of)) return;
-  if (of.trouble != why)
-    parts_.env.log.warning(
-        kComponent, settings_->name + " cannot send " + of.wanted.name() + ": " + why + ". It is retried every minute");
-  of.trouble = why;
-  of.blocked_until = parts_.env.clock.now() + kBlocked;
-  of.lane.give_up_near();
-  round.near[lane] = 0;
-  if (file_ && file_lane_ == lane) {
-    file_.reset();
-    round.ends_file = false;
-  }
-}
-
-// A row that nobody will take: kept for people to look at, as a statement that can be run again.
-Task<void> UplinkSender::refuse(UplinkBatch batch) {
-  const std::string& why = batch.answer->error().detail;
-  const Bytes line = to_text(batch.statements.front(), batch.table) + ";  -- " + why + "\n";
-  if (progress_.refused_rows++ == 0)
-    parts_.env.log.warning(kComponent, settings_->name + ": the target rejected a row, and may reject others: " + why +
-                                           ". `ringlet uplink refused " + settings_->name + "` shows them");
-  const auto keep = [&] { (void)keep_refused(parts_.env.disk, settings_->name, parts_.shard, line); };
-  co_await run_on(parts_.env.background, keep);
-}
-
-Task<void> UplinkSender::wait_for_better(std::string trouble) {
-  const Clock& clock = parts_.env.clock;
-  if (trouble_.empty()) trouble_since_ = clock.wall();
-  trouble_ = std::move(trouble);
-  window_bytes_ = std::max(kWindowLeast, window_bytes_ / 2);
-  const auto jitter = static_cast<int64_t>(dice_->below(static_cast<uint64_t>(patience_.nanos / 2)));
-  const Instant until = clock.now() + patience_ + Duration{jitter};
-  patience_ = std::min(kPatienceMost, Duration{patience_.nanos * 2});
-  // What waits has its bounds, however long this lasts, and on a full disk writers need its space.
-  for (bool woken = false; !woken && !stopping_ && clock.now() < until;) {
-    woken = co_await stopped_.wait_until(std::min(until, clock.now() + kSpaceEvery));
-    co_await look_after_files();
-  }
-}
-
-Task<void> UplinkSender::finish(const Round& round) {
-  for (size_t lane = 0; lane < tables_.size(); ++lane) tables_[lane]->lane.acknowledge(round.near[lane]);
-  if (!round.ends_file) co_return;
-  file_.reset();
-  tables_[file_lane_]->lane.sent(reading_);
-  co_await remove_files({reading_});
-}
-
-// --- what near could not hold -----------------------------------------------------------------------------------------
-
-// Where near had to give up, it takes new writes again once there is room; and once what it missed is in files, it is all that counts.
-void UplinkSender::complete_near() {
-  const Instant now = parts_.env.clock.now();
-  for (size_t lane = 0; lane < tables_.size(); ++lane) {
-    OfTable& of = *tables_[lane];
-    if (of.lane.is_complete() || !can_send(of) || settings_->paused || !trouble_.empty()) continue;
-    if (!of.lane.is_open() && of.lane.near().empty()) of.lane.open();
-    if (!of.lane.is_open() || now < of.cover_at) continue;
-    of.cover_at = now + kCoverEvery;
-    behind_.spawn(cover(lane, of.lane.open()));
-  }
-}
-
-Task<void> UplinkSender::cover(size_t lane, uint64_t opening) {
-  OfTable& of = *tables_[lane];
-  const Status flushed = co_await parts_.engine.flush(of.table);
-  if (flushed || flushed.error().code == Errc::not_found) of.lane.covered(opening);
   wake();
 }
 
-// --- files ------------------------------------------------------------------------------------------------------------
-
-Task<void> UplinkSender::look_after_files() {
-  count_waiting_time();
-  std::vector<UplinkLane::WaitingFile> gone = take_beyond_bounds();
-  for (const auto& of : tables_)
-    for (UplinkLane::WaitingFile& file : of->lane.take_unneeded()) gone.push_back(file);
-  co_await store_when_due();  // a power cut must not forget what is lost
-  if (!gone.empty()) co_await remove_files(std::move(gone));
+void UplinkSender::retry_now() {
+  dial_at_ = {};
+  for (const auto& lane : lanes_) {
+    lane->blocked_until = lane->check_at = lane->poll_at = lane->read_at = {};
+    lane->outbox.retry_now();
+  }
+  wake();
 }
 
-void UplinkSender::count_waiting_time() {
-  const int64_t elapsed = (parts_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
-  if (elapsed == 0) return;
-  counted_at_ = counted_at_ + seconds(elapsed);
-  const auto before = std::exchange(progress_.waited_seconds, {});
-  for (const auto& of : tables_)
-    for (const UplinkLane::WaitingFile& file : of->lane.files()) {
-      const auto known = before.find(file.id);
-      if (!file.is_copy)
-        progress_.waited_seconds[file.id] = known == before.end() ? 0 : known->second + static_cast<uint64_t>(elapsed);
-    }
+void UplinkSender::skip_failing_rows() {
+  for (const auto& lane : lanes_) lane->wants_skip = true;
+  wake();
 }
 
-// On a full disk what waits goes bit by bit: writers come first. A file that near tells cannot be given up, so it does not count against
-// keep_bytes either: it would push out all newer ones.
-std::vector<UplinkLane::WaitingFile> UplinkSender::take_beyond_bounds() {
-  const bool is_full = parts_.local.reserve().full();
-  const auto counts = [is_full](const UplinkLane::WaitingFile& file) {
-    return is_full || (!file.is_copy && file.is_needed());
-  };
-  uint64_t bytes = 0;
-  for (const auto& of : tables_)
-    for (const UplinkLane::WaitingFile& file : of->lane.files()) bytes += counts(file) ? file.bytes : 0;
-  const uint64_t most = is_full ? bytes / 2 : settings_->keep_bytes / parts_.shard_count;
-  std::vector<UplinkLane::WaitingFile> taken;
-  while (true) {
-    OfTable* with_oldest = nullptr;
-    for (const auto& of : tables_) {
-      const UplinkLane::WaitingFile* next = of->lane.next_file();
-      if (next != nullptr && counts(*next) && (with_oldest == nullptr || next->id < with_oldest->lane.next_file()->id))
-        with_oldest = of.get();
-    }
-    if (with_oldest == nullptr) return taken;
-    const UplinkLane::WaitingFile oldest = *with_oldest->lane.next_file();
-    const auto waited = progress_.waited_seconds.find(oldest.id);
-    const bool is_old = !oldest.is_copy && waited != progress_.waited_seconds.end() &&
-                        waited->second > static_cast<uint64_t>(settings_->keep_seconds);
-    if (bytes <= most && !is_old) return taken;
-    lose(oldest, is_old    ? "the maximum age was exceeded"
-                 : is_full ? "the disk is full"
-                           : "the queue exceeded its size limit");
-    if (file_ && reading_.id == oldest.id && reading_.is_copy == oldest.is_copy) file_.reset();
-    with_oldest->lane.sent(oldest);
-    bytes -= oldest.bytes;
-    taken.push_back(oldest);
+// --- the loop ---------------------------------------------------------------------------------------------------------
+
+Task<void> UplinkSender::run() {
+  while (!is_stopping_) {
+    is_woken_ = false;
+    const Instant next = co_await step();
+    if (is_woken_ || next <= clock().now())
+      co_await Executor::current()->yield();
+    else
+      co_await woken_.wait_until(next);
   }
 }
 
-void UplinkSender::lose(const UplinkLane::WaitingFile& file, const std::string& why) {
-  progress_.losses.add(file.rows);
-  unstored_bytes_ = kStoreBytes;
-  parts_.env.log.warning(kComponent, settings_->name + " dropped " + counted(file.rows.rows, "row") +
-                                         " from its queue without sending: " + why);
-}
-
-Task<void> UplinkSender::remove_files(std::vector<UplinkLane::WaitingFile> files) {
-  const auto unlink = [&] {
-    for (const UplinkLane::WaitingFile& file : files)  // what comes back after a power cut is sent again
-      (void)parts_.env.disk.remove(uplink_file_path(settings_->name, file));
-  };
-  co_await run_on(parts_.env.background, unlink);
-}
-
-// --- how far it is ----------------------------------------------------------------------------------------------------
-
-Task<void> UplinkSender::store_when_due() {
-  const Duration since = parts_.env.clock.now() - stored_at_;
-  const bool is_late = (unstored_bytes_ > 0 && since >= kStoreEvery) ||
-                       (!progress_.waited_seconds.empty() && since >= kStoreWaitingEvery);
-  if (unstored_bytes_ >= kStoreBytes || is_late) (void)co_await store();
-}
-
-Task<Status> UplinkSender::store() {
-  for (const auto& of : tables_) progress_.cursors[of->wanted.name()] = of->lane.cursor();
-  progress_.shard_count = parts_.shard_count;
-  unstored_bytes_ = 0;
-  stored_at_ = parts_.env.clock.now();
-  return parts_.local.set_setting(progress_setting(settings_->name, parts_.shard), encode_progress(progress_));
-}
-
-UplinkReport UplinkSender::report() const {
-  UplinkReport report{.sent_rows = sent_rows_,
-                      .sent_bytes = sent_bytes_,
-                      .refused_rows = progress_.refused_rows,
-                      .losses = progress_.losses,
-                      .trouble = trouble_,
-                      .trouble_since = trouble_since_};
-  if (target_) report.host_id = target_->host_id();
-  for (const auto& of : tables_) {
-    report.is_complete = report.is_complete && of->lane.is_complete();
-    report.waiting_rows += of->lane.near().size();
-    for (const UplinkLane::Change& change : of->lane.near()) report.waiting_bytes += change.mutation.size();
-    for (const UplinkLane::WaitingFile& file : of->lane.files()) {
-      ++report.waiting_files;
-      report.oldest = std::min(report.oldest, file.rows.first);
-      if (!file.is_needed()) continue;  // counted with near
-      report.waiting_rows += file.rows.rows;
-      report.waiting_bytes += file.bytes;
-    }
-    if (report.trouble.empty() && !of->trouble.empty())
-      report.trouble = of->wanted.name() + ": " + of->trouble + " (retried every minute)";
+// Gives each table one turn, and returns when there is more to do. A table that breaks the connection is the last one the next time.
+Task<Instant> UplinkSender::step() {
+  Instant next = kNever;
+  for (size_t i = 0; i < lanes_.size() && !is_stopping_; ++i) {
+    const Instant dial_at = dial_at_;
+    turn_ = (turn_ + 1) % lanes_.size();
+    const Instant due = co_await serve(*lanes_[turn_]);
+    next = std::min(next, due);
+    if (dial_at_ != dial_at) co_return clock().now();
   }
-  return report;
+  if (link_.why.empty() || is_stopping_ || settings().paused) co_return next;
+  if (clock().now() < dial_at_ || next <= clock().now()) co_return std::min(next, dial_at_);
+  if (co_await connect()) link_ = {};  // nothing was due, so only the connection can show that the trouble is over
+  co_return clock().now();
 }
 
-void UplinkSender::forget_losses() {
-  progress_.losses = {};
-  progress_.refused_rows = 0;
+Task<Instant> UplinkSender::serve(Lane& lane) {
+  const Instant now = clock().now();
+  follow_outbox(lane);
+  if (std::exchange(lane.wants_skip, false)) {
+    Outbox::Selection failed = all_rows_of(lane.outbox);
+    std::erase_if(failed, [&lane](size_t i) { return lane.outbox.rows()[i].state != UplinkRow::State::failed; });
+    Outbox::Outcome skipped{.refused = lane.outbox.take(failed)};
+    co_await finish(lane, std::move(skipped));
+    co_return now;
+  }
+  if (settings().paused) co_return kNever;
+  const Instant check_at = is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at);
+  if (now >= check_at) {
+    co_await check(lane);
+    co_return now;
+  }
+  if (lane.of->lane.is_empty()) {
+    lane.blocked = {};
+    co_return check_at;
+  }
+
+  const Instant send_at = std::max(dial_at_, lane.blocked_until);
+  const bool can_send = now >= send_at;
+  const PlacementRef placement = backlog_->placement_of(*lane.of);
+  if (!can_send && !placement) co_return std::min(send_at, check_at);
+  if (placement && now >= lane.poll_at) {
+    Outbox::Selection unsendable = can_send ? Outbox::Selection{} : all_rows_of(lane.outbox);
+    co_await ask_peers(lane, placement, std::move(unsendable));
+    if (is_stopping_) co_return now;
+  }
+  const Instant cover_at =
+      can_send && link_.why.empty() && lane.blocked.why.empty() ? backlog_->cover(lane.of) : kNever;
+  take_near(lane, placement.get());
+  const bool has_read = co_await read_file(lane, placement);
+  if (is_stopping_) co_return now;
+
+  Outbox::Selection selection = can_send ? lane.outbox.select(now) : Outbox::Selection{};
+  if (selection.empty() && has_read) co_return now;
+  if (selection.empty()) {
+    const Instant due =
+        can_send && now >= lane.blocked_until ? lane.outbox.retry_at() : std::max(send_at, lane.blocked_until);
+    co_return std::min({due, check_at, cover_at, placement ? lane.poll_at : kNever});
+  }
+  if (placement) {
+    std::set<uint64_t> asked;
+    for (const size_t i : selection) asked.insert(lane.outbox.rows()[i].hash);
+    co_await ask_peers(lane, placement, std::move(selection));
+    selection = lane.outbox.select(now);
+    std::erase_if(selection, [&](size_t i) { return !asked.contains(lane.outbox.rows()[i].hash); });
+  }
+  if (!is_stopping_ && !selection.empty()) co_await deliver(lane, std::move(selection));
+  co_return now;
+}
+
+// --- the target -------------------------------------------------------------------------------------------------------
+
+Task<bool> UplinkSender::connect() {
+  const Status connected = co_await target_->connect();
+  if (!connected) note_link_failure(connected.error());
+  co_return connected.has_value() && !is_stopping_;
+}
+
+void UplinkSender::note_link_failure(const Error& error) {
+  link_.set(error.detail, clock());
+  dial_at_ =
+      clock().now() + backoff_ + Duration{static_cast<int64_t>(rng_->below(static_cast<uint64_t>(backoff_.nanos / 2)))};
+  backoff_ = std::min(kDialAfterMost, Duration{backoff_.nanos * 2});
+}
+
+bool UplinkSender::is_checked(const Lane& lane) const {
+  return lane.is_checked || (backlog_->shared().accepted_tables & lane.bit) != 0;
+}
+
+// A table that differs is not blocked: rows that use only the columns it has are accepted.
+Task<void> UplinkSender::check(Lane& lane) {
+  if (!co_await connect()) co_return;
+  Status fits;
+  if (const TableRef table = backlog_->definition_of(*lane.of)) {
+    const auto teller = RouteTeller::make(table, lane.of->wanted.route);
+    if (teller)
+      fits = co_await target_->check(teller->table_there());
+    else
+      fits = fail(Errc::config, teller.error().detail);
+  }
+  if (!fits && fits.error().code != Errc::not_found && fits.error().code != Errc::config) {
+    note_link_failure(fits.error());
+    co_return;
+  }
+  link_ = {};
+  backoff_ = kDialAfterLeast;
+  lane.is_checked = fits.has_value();
+  lane.check_at = clock().now() + kBlocked;
+  if (!fits) lane.mismatch.set(fits.error().detail, clock());
+}
+
+void UplinkSender::block(Lane& lane, const std::string& why) {
+  lane.blocked_until = clock().now() + kBlocked;
+  if (lane.blocked.set(why, clock()))
+    backlog_->here().env.log.warning("uplink", settings().name + " cannot send " + lane.of->wanted.name() + ": " + why +
+                                                   ". It is retried every minute");
+}
+
+Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
+  if (!co_await connect()) co_return;
+  const Instant began = clock().now();
+  Outbox::Exchange exchange = lane.outbox.prepare(selection, began, to_seconds(clock().wall()));
+  int64_t bytes = 0;
+  for (const UplinkBatch& batch : exchange.batches) bytes += static_cast<int64_t>(batch.bytes);
+  Status link = co_await target_->send(exchange.batches, began + kAnswerWithin + seconds(bytes / kBytesPerSecondLeast));
+  if (is_stopping_) co_return;
+  uint64_t answered_bytes = 0;
+  for (const UplinkBatch& batch : exchange.batches) answered_bytes += batch.answer ? batch.bytes : 0;
+  if (answered_bytes > 0) {
+    link_ = {};
+    backoff_ = kDialAfterLeast;
+  } else if (link) {
+    link = fail(Errc::io, "the target answered none of the requests");
+  }
+  if (!link) note_link_failure(link.error());
+
+  Outbox::Outcome outcome = lane.outbox.settle(exchange, link, clock().now());
+  if (!outcome.sent.empty()) backlog_->shared().accepted_tables |= lane.bit;
+  if (outcome.table_error)
+    block(lane, outcome.table_error->detail);
+  else if (answered_bytes > 0)
+    lane.blocked = {};
+  co_await finish(lane, std::move(outcome));
+  if (const uint64_t rate = settings().bytes_per_second; rate > 0 && !is_stopping_)
+    co_await stopped_.wait_until(
+        began + millis(static_cast<int64_t>(uint64_t{1000} * backlog_->here().shard_count * answered_bytes / rate)));
+}
+
+// The receipts come first: a peer that sees this node idle takes a row without a receipt for one that this node never had.
+Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
+  std::vector<Receipt> receipts;
+  if (backlog_->placement_of(*lane.of))
+    for (const std::vector<UplinkRow>* rows : {&outcome.sent, &outcome.refused})
+      for (const UplinkRow& row : *rows) {
+        receipts.push_back({row.hash, row.token, row.times.newest});
+        if (row.change != 0) finishing_since_ = std::min(finishing_since_, row.arrived);
+      }
+  if (!outcome.refused.empty()) co_await set_aside(outcome.refused);
+  if (is_stopping_) co_return;
+  const Seconds now = to_seconds(clock().wall());
+  for (const UplinkRow& row : outcome.sent) {
+    if (row.times.expires > now)
+      backlog_->note_sent(row.bytes);
+    else if (!row.is_copy)
+      backlog_->note_expired(row.times);
+  }
+  co_await backlog_->shared().receipts.add(std::move(receipts));
+  finishing_since_ = kNever;
+  if (is_stopping_) co_return;
+  settle(lane, outcome.sent);
+  settle(lane, outcome.refused);
+  follow_outbox(lane);
+}
+
+// Rows that the target will never take are kept for people to look at, as statements that can be run again.
+Task<void> UplinkSender::set_aside(const std::vector<UplinkRow>& rows) {
+  Env& env = backlog_->here().env;
+  for (const UplinkRow& row : rows)
+    if (backlog_->note_refused())
+      env.log.warning("uplink", settings().name + ": the target rejected a row, and may reject others: " + row.why +
+                                    ". `ringlet uplink refused " + settings().name + "` shows them");
+  const auto keep = [&] {
+    std::vector<std::string> lines;
+    lines.reserve(rows.size());
+    for (const UplinkRow& row : rows) lines.push_back(as_statements(row, ""));
+    (void)keep_refused(env.disk, backlog_->shared().store, backlog_->here().shard.id, lines);
+  };
+  co_await run_on(env.background, keep);
+}
+
+// --- the other nodes --------------------------------------------------------------------------------------------------
+
+// Settles the selected rows that some node has a receipt for.
+Task<void> UplinkSender::ask_peers(Lane& lane, PlacementRef placement, Outbox::Selection selection) {
+  UplinkShard& here = backlog_->here();
+  UplinkQuestion question{.uplink = settings().id, .table = lane.of->wanted.name()};
+  for (const size_t i : selection) {
+    const UplinkRow& row = lane.outbox.rows()[i];
+    question.receipts.hashes.push_back(row.hash);
+    question.receipts.bounds.add(row.token, row.times.newest);
+    question.receipts.is_deep |= row.change == 0;
+  }
+  const Instant asked = clock().now();
+  std::vector<NodeId> nodes;
+  for (const RingNode& node : placement->ring().nodes())
+    if (node.id != here.self && may_have_backlog(node) && lane.duties.is_worth_asking(node.id, asked))
+      nodes.push_back(node.id);
+  std::vector<bool> found = co_await backlog_->shared().receipts.find(question.receipts, here.self);
+  const auto answers = co_await ask_about_uplink(here.env, nodes, encode_uplink_question(question));
+  if (is_stopping_) co_return;
+
+  bool have_peers_advanced = false;
+  for (size_t n = 0; n < nodes.size(); ++n) {
+    const std::optional<UplinkAnswer>& answer = answers[n];
+    if (!answer) {
+      lane.duties.missed(nodes[n], clock().now());
+      continue;
+    }
+    have_peers_advanced |= lane.duties.heard(nodes[n], answer->status, asked, is_failing(lane));
+    if (answer->found.size() != found.size()) continue;
+    for (size_t i = 0; i < found.size(); ++i) found[i] = found[i] || answer->found[i];
+  }
+  Outbox::Selection confirmed;
+  for (size_t i = 0; i < found.size(); ++i) {
+    const UplinkRow& row = lane.outbox.rows()[selection[i]];
+    if (found[i] || (PLANTED(uplink_trusts_first_replica) && lane.duties.sender_of(*placement, row.token)))
+      confirmed.push_back(selection[i]);
+  }
+  settle(lane, lane.outbox.take(confirmed));
+  follow_outbox(lane);
+  if (const DutyStatus own = duty_status(*lane.of);
+      have_peers_advanced && own.near_age == Duration{} && own.spilled.rows == 0 && !own.is_copying)
+    lane.of->progress_at = clock().now();  // waiting for a peer that works is no stall
+  const Duration pause = std::clamp(Duration{(clock().now() - lane.of->progress_at).nanos / 4}, kPollLeast, kPollMost);
+  lane.poll_at = confirmed.empty() || !is_failing(lane) ? clock().now() + pause : clock().now();
+}
+
+bool UplinkSender::is_failing(const Lane& lane) const {
+  return !link_.why.empty() || !lane.blocked.why.empty() ||
+         (lane.outbox.failed_rows() > 0 && !lane.outbox.is_passing_failed_rows());
+}
+
+DutyStatus UplinkSender::duty_status(const UplinkBacklog::OfTable& of) const {
+  const auto found = std::ranges::find(lanes_, &of, [](const auto& one) { return one->of.get(); });
+  MUST(found != lanes_.end());
+  const Lane& lane = **found;
+  const Instant now = clock().now();
+  DutyStatus status = backlog_->duty_status(of);
+  status.is_failing = is_failing(lane) || (!of.lane.is_empty() && now - of.progress_at > kIdleIsFailing);
+  // A row that fails while others pass is left to the other replicas, too, or it would hold up all of their rows.
+  const bool is_passing = lane.outbox.is_passing_failed_rows();
+  Instant oldest = std::min(now, finishing_since_);
+  for (const UplinkRow& row : lane.outbox.rows())
+    if (row.change != 0 && !(is_passing && row.state == UplinkRow::State::failed))
+      oldest = std::min(oldest, row.arrived);
+  const PlacementRef placement = backlog_->placement_of(of);
+  for (const auto& [number, change] : of.lane.near()) {
+    if (change.arrived >= oldest) break;
+    if (!change.is_taken && !(placement && lane.duties.sender_of(*placement, change.token))) oldest = change.arrived;
+  }
+  status.near_age = now - oldest;
+  return status;
+}
+
+// --- for people -------------------------------------------------------------------------------------------------------
+
+void UplinkSender::add_to(UplinkReport& report) const {
+  const auto add = [&](const Trouble& trouble, std::string text, bool needs_operator, std::string row = "") {
+    UplinkReport more{.trouble = std::move(text), .failing_row = std::move(row), .needs_operator = needs_operator};
+    if (!needs_operator) more.trouble_since = trouble.since_wall;
+    more.stalled_seconds = static_cast<uint64_t>((clock().now() - trouble.since).nanos / seconds(1).nanos);
+    report.add(more);
+  };
+  report.host_id = target_->host_id();
+  if (!link_.why.empty()) add(link_, link_.why, false);
+  for (const auto& lane : lanes_) {
+    const std::string table = lane->of->wanted.name() + ": ";
+    const size_t failed = lane->outbox.failed_rows();
+    report.is_checked = report.is_checked && is_checked(*lane);
+    report.failing_rows += failed;
+    if (!link_.why.empty()) continue;  // the rest may be out of date
+    const Trouble& of_table = lane->blocked.why.empty() && !is_checked(*lane) ? lane->mismatch : lane->blocked;
+    if (!of_table.why.empty()) {
+      add(of_table, table + of_table.why + " (retried every minute)", true);
+    } else if (const UplinkRow* row = lane->outbox.worst_row(); row != nullptr && !lane->failing.why.empty()) {
+      const bool is_passing = lane->outbox.is_passing_failed_rows();
+      add(lane->failing,
+          table + "the target " + (is_passing ? "accepts other rows but rejects " : "rejects ") +
+              counted(failed, "row") + ", which will be retried: " + row->why,
+          false, partition_text(*row));
+    }
+  }
+}
+
+std::string UplinkSender::failing_rows() const {
+  std::string text;
+  for (const auto& lane : lanes_)
+    for (const UplinkRow& row : lane->outbox.rows())
+      if (row.state == UplinkRow::State::failed && text.size() + row.bytes < kUplinkRefusedBytesMax)
+        text += as_statements(row, "still retried: ");
+  return text;
 }
 
 }  // namespace ringlet

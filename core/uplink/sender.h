@@ -1,131 +1,90 @@
-// UplinkSender: brings what one shard's tables have got to an uplink's target, again and again until it is acknowledged.
+// UplinkSender: takes one shard's backlog to the uplink's target, table by table, until each row is settled.
 //
-//   written() -> lane: near -> batches -> target -> acknowledged, forgotten
-//   flushed() -> lane: files -> batches, beside the newest writes -> acknowledged, unlinked
+//   backlog: near, files -> outbox -> receipts of the ring's nodes -> target -> receipt, and settled in the backlog
 //
 // Always holds
-//   - writers wait for nothing here: what is too much for memory is read from files, what is too much for the disk is lost, and counted
-//   - a row that the target refuses is set aside, and the others go on; of a table that it does not take, nothing is sent until it does
-//   - the target is asked again after 1 s, doubling to 60 s; the first success ends that
-// Everything on the shard's executor, but for files, which are read and removed on the background executor.
+//   - a row is settled only when the target has acknowledged it, a node has a receipt for it, or it was set aside and counted
+//   - an exchange holds rows of one table, so a table that fails does not stop the others
+//   - the target is dialed again after 1 s, doubling to 60 s; the first success ends that
+//   - after stop() it does not touch the backlog, so the next sender can start while this one still waits for its connection
+// Everything runs on the shard's executor, except that files are read and written on the background executor.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "core/env/event.h"
-#include "core/env/task_group.h"
-#include "core/local/local_store.h"
-#include "core/storage/engine.h"
-#include "core/uplink/batches.h"
-#include "core/uplink/lane.h"
-#include "core/uplink/uplink_file.h"
+#include "core/uplink/backlog.h"
+#include "core/uplink/outbox.h"
 
 namespace ringlet {
 
-// Of one shard, or of several together.
-struct UplinkReport {
-  uint64_t waiting_rows = 0, waiting_bytes = 0, waiting_files = 0;  // rows: in memory a write counts as one
-  Timestamp oldest{INT64_MAX};                                      // of the writes that wait in files
-  uint64_t sent_rows = 0, sent_bytes = 0;                           // since the start; a row: a statement
-  uint64_t refused_rows = 0;
-  UplinkLosses losses;
-  std::optional<Uuid> host_id;  // of the target's node that answered last
-  bool is_complete = true;      // else there are writes that are in no file yet, and not in memory for the uplink
-  std::string trouble;          // why something does not get through; empty: nothing is in its way
-  Timestamp trouble_since{INT64_MAX};
-  void add(const UplinkReport& more);
-};
-
 class UplinkSender {
  public:
-  struct Parts {
-    Env& env;
-    LocalStore& local;
-    Engine& engine;
-    ShardId shard;
-    uint16_t shard_count;
-    size_t near_bytes;  // for the newest writes of all its tables
-  };
-  UplinkSender(const Parts& parts, std::shared_ptr<const UplinkSettings> settings, const UplinkProgress& progress);
+  UplinkSender(std::shared_ptr<UplinkBacklog> backlog, std::unique_ptr<UplinkTarget> target);
 
-  const UplinkSettings& settings() const { return *settings_; }
-  void change(std::shared_ptr<const UplinkSettings> settings);  // of the same uplink, with the same tables
-  void add(const LeftFile& left);                               // that waits for it
-
-  // --- what happens to the tables: null where the uplink has no part in one -------------------------------------------
-  UplinkLane* lane_of(const Table& table);
-  void wake() {
-    if (wanted_.has_waiters()) wanted_.notify_all();
-  }
-
-  Task<void> run(std::unique_ptr<UplinkTarget> target);  // until stop()
+  Task<void> run();  // until stop()
   void stop();
-  Task<Status> store();  // how far it is
-  UplinkReport report() const;
-  void forget_losses();
+  void retry_now();
+  void skip_failing_rows();  // sets them aside
+
+  void add_to(UplinkReport& report) const;
+  DutyStatus duty_status(const UplinkBacklog::OfTable& of) const;
+  std::string failing_rows() const;  // as statements
 
  private:
-  struct OfTable {
-    UplinkTable wanted;
-    UplinkLane lane;
-    TableId table{};                      // as it was written last
-    std::optional<RouteTeller> teller{};  // of the newest writes
-    std::string trouble;                  // the target does not take this table
-    Instant blocked_until{}, cover_at{};  // nothing is sent of it; it is flushed no sooner, so that near is complete
+  struct Trouble {
+    std::string why;  // empty: there is none
+    Instant since;
+    Timestamp since_wall;
+    bool set(std::string text, const Clock& clock);  // true if it is news
   };
-  struct Round {
-    std::vector<UplinkBatch> batches;
-    std::vector<size_t> near;  // writes of each lane that are in them
-    bool ends_file = false;    // the file that is read ends with them
-    size_t bytes = 0;
-    bool is_empty() const;
+  struct Lane {
+    UplinkBacklog::TableLane of;
+    uint64_t bit;  // in UplinkShared::accepted_tables
+    Outbox outbox;
+    Duties duties;
+    std::optional<RouteTeller> teller{};  // of near
+    Trouble blocked{}, mismatch{}, failing{};
+    Instant blocked_until{}, check_at{}, poll_at{}, read_at{}, others_at{};
+    bool is_checked = false, wants_skip = false;
   };
 
-  bool can_send(const OfTable& of) const { return of.blocked_until <= parts_.env.clock.now(); }
-  bool has_work() const;
-  Task<Round> next_round();
-  Task<void> add_near(Round& round, BatchBuilder& builder, size_t bytes);
-  static Status tell(OfTable& of, const UplinkLane::Change& change, Seconds now,
-                     std::vector<cassandra::Statement>& out);
-  Task<bool> open_next_file();
-  Task<void> add_from_file(Round& round, BatchBuilder& builder, size_t bytes);
-  Task<bool> deliver(Round& round);  // false: it was ended before all was acknowledged
-  Task<std::vector<UplinkBatch>> settle(std::vector<UplinkBatch> sent, Round& round, std::string& trouble);
-  Task<void> refuse(UplinkBatch batch);
-  void block(size_t lane, const std::string& why, Round& round);
-  Task<void> wait_for_better(std::string trouble);
-  void note_success();
-  Task<void> finish(const Round& round);
-  void complete_near();
-  Task<void> cover(size_t lane, uint64_t opening);
-  Task<void> look_after_files();
-  void count_waiting_time();
-  std::vector<UplinkLane::WaitingFile> take_beyond_bounds();
-  Task<void> remove_files(std::vector<UplinkLane::WaitingFile> files);
-  void lose(const UplinkLane::WaitingFile& file, const std::string& why);
-  Task<void> store_when_due();
+  const Clock& clock() const { return backlog_->here().env.clock; }
+  const UplinkSettings& settings() const { return backlog_->settings(); }
+  void wake();
+  Task<Instant> step();
+  Task<Instant> serve(Lane& lane);
+  bool is_checked(const Lane& lane) const;
+  bool is_failing(const Lane& lane) const;
+  Task<bool> connect();
+  void note_link_failure(const Error& error);
+  Task<void> check(Lane& lane);
+  void block(Lane& lane, const std::string& why);
+  Task<void> deliver(Lane& lane, Outbox::Selection selection);
+  Task<void> ask_peers(Lane& lane, PlacementRef placement, Outbox::Selection selection);
+  Task<void> finish(Lane& lane, Outbox::Outcome outcome);
+  Task<void> set_aside(const std::vector<UplinkRow>& rows);
 
-  const Parts parts_;
-  std::shared_ptr<const UplinkSettings> settings_;
-  std::vector<std::unique_ptr<OfTable>> tables_;
-  size_t first_ = 0;  // of tables_: each has its turn
-  UplinkProgress progress_;
-  std::unique_ptr<UplinkTarget> target_;
-  std::unique_ptr<UplinkFile> file_;  // that is being read; null: none is
-  size_t file_lane_ = 0;
-  UplinkLane::WaitingFile reading_;
-  size_t window_bytes_;
-  Duration patience_;
-  const std::unique_ptr<Rng> dice_;
-  uint64_t sent_rows_ = 0, sent_bytes_ = 0, unstored_bytes_ = 0;
-  Instant stored_at_, counted_at_;
-  std::string trouble_;
-  Timestamp trouble_since_{INT64_MAX};
-  bool stopping_ = false;
-  Event wanted_, stopped_;
-  TaskGroup behind_;
+  // sender_intake.cc
+  void take_near(Lane& lane, const Placement* placement);
+  Status take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room);
+  UplinkBacklog::Reading next_reading(const Lane& lane, const Placement* placement) const;
+  Task<bool> read_file(Lane& lane, PlacementRef placement);
+  void settle(Lane& lane, const std::vector<UplinkRow>& rows);
+  void follow_outbox(Lane& lane);
+
+  const std::shared_ptr<UplinkBacklog> backlog_;
+  const std::unique_ptr<UplinkTarget> target_;
+  std::vector<std::unique_ptr<Lane>> lanes_;
+  size_t turn_ = 0;
+  Trouble link_;
+  Instant dial_at_;
+  Instant finishing_since_ = kNever;  // arrival of the oldest row that has left its outbox and has no receipt yet
+  Duration backoff_;
+  const std::unique_ptr<Rng> rng_;
+  bool is_stopping_ = false, is_woken_ = false;
+  Event woken_, stopped_;
 };
 
 }  // namespace ringlet

@@ -16,19 +16,22 @@ namespace ringlet {
 struct UplinkBatch {
   std::vector<cassandra::Statement> statements;
   size_t bytes = 0;
-  size_t lane = 0;  // whose they are: the sender's affair
-  TableRef table;   // there
-  // nullopt: nobody knows whether it was applied. Errc::invalid: the target refuses these rows; Errc::config: all of this table.
+  TableRef table;  // there
+  // nullopt: nobody knows whether it was applied. outbox.h says what each error means.
   std::optional<Status> answer;
 };
 
-// On its shard's executor.
+// On its shard's executor. An error of the connection closes it, and connect() must be called again.
 class UplinkTarget {
  public:
-  virtual ~UplinkTarget() = default;  // REQUIRES: nothing is being sent
-  // Connects where it must, sends all and waits for the answers. An error: the link's; what was answered before counts.
+  virtual ~UplinkTarget() = default;   // REQUIRES: nothing is being sent
+  virtual Task<Status> connect() = 0;  // does nothing if it is connected
+  // Sends all or the first of the batches and waits for the answers. An error is the connection's; what was answered before counts.
   virtual Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) = 0;
-  virtual void stop() = 0;                                              // ends what is under way, and whatever comes
+  // Errc::not_found: the target has no such table. Errc::config: its key, columns or types differ. Other errors are the connection's.
+  virtual Task<Status> check(TableRef table) = 0;
+  virtual Task<Status> create(TableRef table) = 0;  // with its keyspace and types, as far as they are missing
+  virtual void stop() = 0;                          // ends what is under way, and whatever comes
   virtual std::optional<Uuid> host_id() const { return std::nullopt; }  // of the node that answered last
 };
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/must.h"
 #include "core/env/read_file.h"
 #include "core/env/remove_tree.h"
 #include "core/storage/change_feed.h"
@@ -16,21 +17,24 @@ std::string uplink_folder(const std::string& uplink) { return std::string(kUplin
 std::string uplink_table_folder(const std::string& uplink, const TableId& table, bool is_copy) {
   return uplink_folder(uplink) + "/" + std::string(is_copy ? kCopy : "") + to_string(table);
 }
-std::string uplink_file_path(const std::string& uplink, const UplinkLane::WaitingFile& file) {
+std::string uplink_file_path(const std::string& uplink, const WaitingFile& file) {
   const std::string path = sstable_path(file.table, file.id);
   return uplink_table_folder(uplink, file.table, file.is_copy) + path.substr(path.rfind('/'));
 }
 
-UplinkLane::WaitingFile waiting_file(const TableId& table, const SstableReader& file) {
+WaitingFile waiting_file(const TableId& table, const SstableReader& file) {
   const SstableStatistics& statistics = file.statistics();
   const uint64_t deletions = statistics.partition_deletions + (statistics.markers + 1) / 2;  // count as a row each
+  const uint64_t rows = statistics.rows + statistics.static_rows + deletions;
   return {table,
           file.id(),
           statistics.file_bytes,
-          {statistics.rows + statistics.static_rows + deletions, statistics.min_timestamp, statistics.max_timestamp}};
+          {.rows = {rows, statistics.min_timestamp, statistics.max_timestamp}},
+          false,
+          statistics.min_expiry};
 }
 
-static Result<LeftFile> read_left_file(Disk& disk, const std::string& uplink, UplinkLane::WaitingFile file) {
+static Result<LeftFile> read_left_file(Disk& disk, const std::string& uplink, WaitingFile file) {
   TRY(const auto reader, SstableReader::open_at(disk, uplink_file_path(uplink, file), file.id));
   TRY(const TableRef definition, reader->dictionary());
   const bool is_copy = file.is_copy;
@@ -65,7 +69,7 @@ Result<std::vector<LeftFile>> find_left_files(Disk& disk, const std::string& upl
   return found;
 }
 
-Result<UplinkLane::WaitingFile> copy_file(Disk& disk, const std::string& uplink, const TableId& table, FileId id) {
+Result<WaitingFile> copy_file(Disk& disk, const std::string& uplink, const TableId& table, FileId id) {
   TRY_STATUS(link_flushed_file(disk, {uplink_table_folder(uplink, table, true)}, table, id));
   TRY(const LeftFile linked, read_left_file(disk, uplink, {.table = table, .id = id, .is_copy = true}));
   return linked.file;
@@ -89,13 +93,16 @@ static Result<std::vector<std::string>> refused_files(Disk& disk, const std::str
   return names;
 }
 
-Status keep_refused(Disk& disk, const std::string& uplink, ShardId shard, BytesView line) {
+Status keep_refused(Disk& disk, const std::string& uplink, ShardId shard, const std::vector<std::string>& rows) {
   TRY_STATUS(disk.make_directory(uplink_folder(uplink)));
   const std::string path = uplink_folder(uplink) + "/" + std::string(kRefused) + std::to_string(shard.raw);
   TRY(const auto file, disk.open(path, OpenMode::create_or_open));
   TRY(const uint64_t end, file->size_now());
-  if (end + line.size() > kUplinkRefusedBytesMax) return {};
-  TRY_STATUS(file->write_now(end, line));
+  Bytes kept;
+  for (const std::string& row : rows)
+    if (end + kept.size() + row.size() <= kUplinkRefusedBytesMax) kept += row;
+  if (kept.empty()) return {};
+  TRY_STATUS(file->write_now(end, kept));
   return file->sync_now();
 }
 
@@ -117,19 +124,32 @@ Status remove_refused(Disk& disk, const std::string& uplink) {
 
 // --- reading ----------------------------------------------------------------------------------------------------------
 
-Result<std::unique_ptr<UplinkFile>> UplinkFile::open(Disk& disk, const std::string& path, FileId id,
-                                                     const UplinkRoute& route) {
-  TRY(auto reader, SstableReader::open_at(disk, path, id));
-  TRY(TableRef table, reader->dictionary());
+Result<std::unique_ptr<UplinkFile>> UplinkFile::open(Disk& disk, const std::string& uplink, const WaitingFile& file,
+                                                     const UplinkRoute& route, const TableRef& current) {
+  TRY(auto reader, SstableReader::open_at(disk, uplink_file_path(uplink, file), file.id));
+  TRY(TableRef table, current && current->id == file.table ? Result<TableRef>(current) : reader->dictionary());
   TRY(RouteTeller teller, RouteTeller::make(std::move(table), route));
-  return std::unique_ptr<UplinkFile>(new UplinkFile(std::move(reader), std::move(teller)));
+  return std::unique_ptr<UplinkFile>(new UplinkFile(std::move(reader), std::move(teller), file.owed));
 }
 
-Result<bool> UplinkFile::next(Seconds now, std::vector<cassandra::Statement>& out) {
-  Fragment fragment;
-  TRY(const Step step, stream_->next(fragment));
-  if (step == Step::fragment) TRY_STATUS(teller_.add(fragment, now, out));  // only readers of shards are ever blocked
-  return step != Step::end;
+Result<bool> UplinkFile::read(const Take& take) {
+  constexpr size_t kFragmentsMax = 10'000;  // others need the executor, too
+  for (size_t i = 0; i < kFragmentsMax; ++i) {
+    Fragment fragment;
+    TRY(const Step step, stream_->next(fragment));
+    if (step == Step::end) return false;
+    MUST(step == Step::fragment);  // only readers of shards are ever blocked
+    TRY(const std::optional<RowChange> change, changes_.add(fragment));
+    if (fragment.kind == Fragment::Kind::partition)
+      takes_partition_ = teller_.takes_partition(changes_.partition_key());
+    if (!change) continue;
+    bool wants_more = true;
+    if (position_ >= owed_.position && takes_partition_ && teller_.takes_columns_of(*change))
+      if (const RowTimes times = times_of(*change); times.newest >= owed_.from) wants_more = take(*change, times);
+    ++position_;
+    if (!wants_more) break;
+  }
+  return true;
 }
 
 }  // namespace ringlet

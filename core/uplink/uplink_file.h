@@ -2,6 +2,7 @@
 // to what the table had before. Everything here blocks its thread: for the background executor, and for the start.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,43 +17,52 @@ inline constexpr std::string_view kUplinksFolder = "uplinks";
 
 std::string uplink_folder(const std::string& uplink);
 std::string uplink_table_folder(const std::string& uplink, const TableId& table, bool is_copy = false);
-std::string uplink_file_path(const std::string& uplink, const UplinkLane::WaitingFile& file);
+std::string uplink_file_path(const std::string& uplink, const WaitingFile& file);
 
-UplinkLane::WaitingFile waiting_file(const TableId& table, const SstableReader& file);
+WaitingFile waiting_file(const TableId& table, const SstableReader& file);
 
 // What earlier runs have left for the uplink, oldest first, each with its table as it was then. Files that cannot be read are told in
 // `damaged`, and passed over.
 struct LeftFile {
-  UplinkLane::WaitingFile file;
+  WaitingFile file;
   std::string keyspace, table;
 };
 Result<std::vector<LeftFile>> find_left_files(Disk& disk, const std::string& uplink, std::vector<std::string>& damaged);
 Status remove_uplink_folder(Disk& disk, const std::string& uplink);
 // Links a file that the table has now.
-Result<UplinkLane::WaitingFile> copy_file(Disk& disk, const std::string& uplink, const TableId& table, FileId id);
+Result<WaitingFile> copy_file(Disk& disk, const std::string& uplink, const TableId& table, FileId id);
 
 // Rows that the target refuses, as statements: a file for each shard, `uplinks/NAME/refused-SHARD`.
 inline constexpr size_t kUplinkRefusedBytesMax = 256u << 10;  // of each: later ones are only counted
-Status keep_refused(Disk& disk, const std::string& uplink, ShardId shard, BytesView line);
+Status keep_refused(Disk& disk, const std::string& uplink, ShardId shard, const std::vector<std::string>& rows);
 Result<Bytes> read_refused(Disk& disk, const std::string& uplink);
 Status remove_refused(Disk& disk, const std::string& uplink);
 
-// Reads such a file as statements for the other table.
+// Reads the changes that a file still owes to the target.
 class UplinkFile {
  public:
-  static Result<std::unique_ptr<UplinkFile>> open(Disk& disk, const std::string& path, FileId id,
-                                                  const UplinkRoute& route);
-  Result<bool> next(Seconds now, std::vector<cassandra::Statement>& out);  // adds the next piece's; false: that was all
-  const RouteTeller& teller() const { return teller_; }
+  // `current`: the table's present definition, which is used if the file belongs to it, so that renamed columns have their new names.
+  static Result<std::unique_ptr<UplinkFile>> open(Disk& disk, const std::string& uplink, const WaitingFile& file,
+                                                  const UplinkRoute& route, const TableRef& current);
+
+  // Passes owed changes to `take` until that returns false or a bounded part of the file was read. Returns false at the end of the file.
+  using Take = std::function<bool(const RowChange& change, const RowTimes& times)>;
+  Result<bool> read(const Take& take);
+  uint64_t position() const { return position_; }  // changes before the current one, owed or not
+  RouteTeller& teller() { return teller_; }
 
  private:
-  UplinkFile(std::shared_ptr<SstableReader> reader, RouteTeller teller)
-      : reader_(std::move(reader)), teller_(std::move(teller)), stream_(reader_->stream(everything_)) {}
+  UplinkFile(std::shared_ptr<SstableReader> reader, RouteTeller teller, const UplinkFileProgress& owed)
+      : reader_(std::move(reader)), teller_(std::move(teller)), owed_(owed), stream_(reader_->stream(everything_)) {}
 
   const std::shared_ptr<SstableReader> reader_;
   RouteTeller teller_;
+  const UplinkFileProgress owed_;
   const ReadRange everything_;
   const std::unique_ptr<FragmentStream> stream_;
+  FragmentChanges changes_;
+  bool takes_partition_ = false;
+  uint64_t position_ = 0;
 };
 
 }  // namespace ringlet

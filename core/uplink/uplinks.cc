@@ -1,151 +1,145 @@
-// Makes, changes and ends uplinks on every shard.
+// Starts and stops the uplinks, and makes what runs on the shards follow the catalog.
 #include "core/uplink/uplinks.h"
 
 #include <algorithm>
 
-#include "core/env/remove_tree.h"
+#include "core/base/numbers.h"
 #include "core/env/run_on.h"
+#include "core/uplink/migration.h"
+#include "core/uplink/uplinks_shard.h"
 
 namespace ringlet {
+namespace {
 
-using Visit = std::function<Task<void>(Shard&)>;  // one type for all: each would bring its own code
-static constexpr size_t kNearBytesLeast = 64u << 10, kNearBytesMost = 1u << 20;  // of each uplink in each shard
+constexpr size_t kNearBytesLeast = 64u << 10, kNearBytesMost = 1u << 20;  // of each uplink in each shard
+constexpr uint64_t kDiskShare = 4;      // the default backlog takes at most this part of the disk
+constexpr uint64_t kReceiptsShare = 8;  // and receipts this part of the backlog's limit
+constexpr Duration kRetryWorkAfter = seconds(5);
 
-// The uplinks in one shard, as the feed of its tables.
-class Uplinks::OfShard final : public ChangeFeed {
- public:
-  struct One {
-    std::unique_ptr<UplinkSender> sender;
-    std::unique_ptr<TaskGroup> running;
-  };
-  std::vector<One> all;
+// Whether a sender can go on with the new settings: these members are read each time they are needed.
+bool keeps_sender(UplinkSettings before, const UplinkSettings& after) {
+  before.name = after.name;
+  before.id = after.id;
+  before.paused = after.paused;
+  before.copies = after.copies;
+  before.keep_bytes = after.keep_bytes;
+  before.is_keep_bytes_explicit = after.is_keep_bytes_explicit;
+  before.keep_seconds = after.keep_seconds;
+  return before == after;
+}
 
-  bool wants(const Table& table) const {
-    return std::ranges::any_of(all, [&](const One& one) { return one.sender->lane_of(table) != nullptr; });
-  }
-  void begin(One& one, const UplinkDialer& dialer, ShardId shard) {
-    one.running->spawn(one.sender->run(dialer(one.sender->settings(), shard)));
-  }
-  Task<void> end(One& one) {
-    one.sender->stop();
-    return one.running->join();
-  }
+}  // namespace
 
-  void written(const TableRef& table, BytesView mutation, LogPosition end) override {
-    for (const One& one : all)
-      if (UplinkLane* lane = one.sender->lane_of(*table)) {
-        lane->written(table, mutation, end);
-        one.sender->wake();
-      }
-  }
-  std::vector<std::string> begin_flush(const TableRef& table) override {
-    std::vector<std::string> folders;
-    for (const One& one : all)
-      if (UplinkLane* lane = one.sender->lane_of(*table); lane != nullptr && lane->begin_flush())
-        folders.push_back(uplink_table_folder(one.sender->settings().name, table->id));
-    return folders;
-  }
-  void flushed(const TableRef& table, const SstableReader& file) override {
-    for (const One& one : all)
-      if (UplinkLane* lane = one.sender->lane_of(*table)) {
-        lane->flushed(waiting_file(table->id, file));
-        one.sender->wake();
-      }
-  }
-};
-
-Uplinks::Uplinks(Env& env, LocalStore& local, Shards& shards, size_t memory_bytes)
+Uplinks::Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const NodeId& self, size_t memory_bytes)
     : env_(env),
       local_(local),
+      catalog_(catalog),
       shards_(shards),
-      near_bytes_(std::clamp(memory_bytes / 256, kNearBytesLeast, kNearBytesMost)) {
-  for (uint16_t s = 0; s < shards.count(); ++s) of_shards_.push_back(std::make_unique<OfShard>());
+      self_(self),
+      background_(env.clock, PeriodicTask::kOnDemand, [this] { return work_in_background(); }) {
+  const size_t near_bytes = std::clamp(memory_bytes / 256, kNearBytesLeast, kNearBytesMost);
+  for (uint16_t s = 0; s < shards.count(); ++s)
+    of_shards_.push_back(std::make_unique<OfShard>(
+        UplinkShard{env, local, catalog, shards[ShardId{s}], shards.count(), near_bytes, self}));
 }
 
 Uplinks::~Uplinks() = default;
 
-const char* Uplinks::Line::state() const {
-  if (settings->paused) return "paused";
-  if (!report.trouble.empty()) return "waiting";
-  return report.waiting_rows == 0 && report.is_complete ? "up to date" : "sending";
-}
-
 // --- start and stop -----------------------------------------------------------------------------------------------------
 
-Task<Status> Uplinks::open(SchemaRef schema) {
-  CO_TRY(const auto stored, co_await local_.setting(kUplinksSetting));
-  if (!stored || stored->empty()) co_return Status{};
-  CO_TRY(const auto settings, decode_uplinks(*stored));
-  for (const UplinkSettings& one : settings) {
-    all_.push_back(std::make_shared<const UplinkSettings>(one));
-    CO_TRY(auto senders, co_await make_senders(all_.back()));
-    for (uint16_t s = 0; s < shards_.count(); ++s)  // no shard runs yet
-      CO_TRY_STATUS(co_await give_to_shard(shards_[ShardId{s}], std::move(senders[s]), *schema));
+Task<Status> Uplinks::open() {
+  CO_TRY(const auto stored_marks, co_await local_.setting(kUplinkMarksSetting));
+  CO_TRY(const auto stored_local, co_await local_.setting(kUplinksSetting));
+  saved_marks_ = stored_marks.value_or(encode_marks({}));
+  saved_local_ = stored_local.value_or(Bytes()).empty() ? encode_uplinks({}) : *stored_local;
+  CO_TRY(const std::vector<UplinkMark> marks, decode_marks(saved_marks_));
+  CO_TRY(std::vector<UplinkSettings> of_node, decode_uplinks(saved_local_));
+  for (const auto& [name, bytes] : entries_under(*catalog_.entries(), kUplinkEntryPrefix))
+    if (const auto entry = decode_uplink_entry(bytes); !entry)
+      env_.log.error("uplink", "the uplink " + name + " cannot run: " + entry.error().detail);
+
+  const std::vector<UplinkSettings> of_ring = entries();
+  for (const UplinkMark& mark : marks) {
+    const auto entry = std::ranges::find(of_ring, mark.id, &UplinkSettings::id);
+    if (entry == of_ring.end())
+      orphans_.push_back(mark);
+    else
+      all_.push_back(std::make_shared<Running>(std::make_shared<const UplinkSettings>(*entry),
+                                               std::make_shared<UplinkShared>(env_, mark.store), mark.copies));
   }
+  for (UplinkSettings& settings : of_node) {
+    if (std::ranges::count(marks, settings.name, &UplinkMark::store) > 0) continue;  // it has migrated
+    note_key_names(settings, *catalog_.schema());
+    const auto shared = std::make_shared<UplinkShared>(env_, settings.name);
+    all_.push_back(std::make_shared<Running>(std::make_shared<const UplinkSettings>(std::move(settings)), shared));
+  }
+  for (const RunningRef& uplink : all_) CO_TRY_STATUS(co_await attach(uplink));
+  (void)co_await follow_catalog();  // start() tries again
   co_return Status{};
 }
 
-Task<Result<std::vector<std::unique_ptr<UplinkSender>>>> Uplinks::make_senders(SettingsRef settings) {
-  std::vector<UplinkProgress> left;
-  std::optional<uint16_t> shards_before;  // as the first record tells
-  for (uint16_t s = 0; s < shards_before.value_or(shards_.count()); ++s) {
-    CO_TRY(const auto stored, co_await local_.setting(progress_setting(settings->name, ShardId{s})));
-    left.emplace_back();  // a shard that has stored nothing yet begins with the log
-    if (!stored || stored->empty()) continue;
-    CO_TRY(left.back(), decode_progress(*stored));
-    if (!shards_before) shards_before = left.back().shard_count;
-  }
-  const std::vector<UplinkProgress> progress = spread_progress(std::move(left), shards_.count());
-  std::vector<std::unique_ptr<UplinkSender>> senders;
-  for (uint16_t s = 0; s < shards_.count(); ++s)
-    senders.push_back(std::make_unique<UplinkSender>(
-        UplinkSender::Parts{env_, local_, shards_[ShardId{s}].engine, ShardId{s}, shards_.count(), near_bytes_},
-        settings, progress[s]));
-  std::vector<std::string> damaged;
-  const auto find_left = [&] { return find_left_files(env_.disk, settings->name, damaged); };
-  const auto files = co_await run_on(env_.background, find_left);
-  for (const std::string& why : damaged)
-    env_.log.error("uplink", "a queue file of " + settings->name + " is unusable: " + why);
-  CO_TRY_STATUS(files ? Status{} : fail(files.error()));
-  for (const LeftFile& file : *files) senders[file.file.id.raw % senders.size()]->add(file);
-  co_return senders;
-}
-
-// On that shard, or before it runs.
-Task<Status> Uplinks::give_to_shard(Shard& shard, std::unique_ptr<UplinkSender> sender, const Schema& schema) {
-  OfShard& here = *of_shards_[shard.id.raw];
-  const SettingsRef settings = find(sender->settings().name);
-  here.all.push_back({std::move(sender), std::make_unique<TaskGroup>()});
-  for (const UplinkTable& wanted : settings->tables)
-    if (const TableRef table = schema.table(wanted.keyspace, wanted.table))
-      CO_TRY_STATUS(co_await set_change_feed(shard.engine, table->id, &here));
+Task<Status> Uplinks::start() {
+  is_started_ = true;
+  ShardVisit run = [this](Shard& shard) -> Task<void> {
+    for (const OfShard::One& one : of_shards_[shard.id.raw]->all) one.backlog->start();
+    co_return;
+  };
+  co_await shards_.visit_all(run);
+  background_.start(PeriodicTask::FirstRun::now);
   co_return Status{};
 }
 
 Task<void> Uplinks::begin(UplinkDialer dialer) {
-  dialer_ = std::move(dialer);
-  Visit start = [this](Shard& shard) -> Task<void> {
-    for (OfShard::One& one : of_shards_[shard.id.raw]->all) of_shards_[shard.id.raw]->begin(one, dialer_, shard.id);
+  co_await applying_.acquire();
+  if (!is_stopping_) dialer_ = std::move(dialer);
+  ShardVisit dial = [this](Shard& shard) -> Task<void> {
+    OfShard& here = *of_shards_[shard.id.raw];
+    for (OfShard::One& one : here.all) {
+      if (one.had_sender) one.backlog->change(std::make_shared<const UplinkSettings>(one.backlog->settings()), true);
+      here.replace_sender(one, dialer_);
+    }
     co_return;
   };
-  co_await shards_.visit_all(start);
+  co_await shards_.visit_all(dial);
+  applying_.release();
 }
 
 Task<void> Uplinks::stop() {
-  co_await one_at_a_time_.acquire();
-  Visit end = [this](Shard& shard) -> Task<void> {
-    for (OfShard::One& one : of_shards_[shard.id.raw]->all) co_await of_shards_[shard.id.raw]->end(one);
+  is_stopping_ = true;
+  background_.stop();
+  for (UplinkTarget* target : checking_) target->stop();
+  co_await applying_.acquire();
+  dialer_ = {};
+  ShardVisit hang_up = [this](Shard& shard) -> Task<void> {
+    OfShard& here = *of_shards_[shard.id.raw];
+    for (OfShard::One& one : here.all) here.replace_sender(one, {});
+    co_return;
+  };
+  co_await shards_.visit_all(hang_up);
+  applying_.release();
+}
+
+Task<Status> Uplinks::join() {
+  co_await background_.join();
+  co_await applying_.acquire();
+  is_started_ = false;
+  ShardVisit end = [this](Shard& shard) -> Task<void> {
+    OfShard& here = *of_shards_[shard.id.raw];
+    co_await here.senders.join();
+    for (const OfShard::One& one : here.all) co_await one.backlog->stop();
   };
   co_await shards_.visit_all(end);
-  dialer_ = {};
-  one_at_a_time_.release();
+  applying_.release();
+  co_return Status{};
 }
 
 Task<Status> Uplinks::store() {
   Status stored;
-  for (const auto& here : of_shards_)
-    for (const OfShard::One& one : here->all)
-      if (Status done = co_await one.sender->store(); !done && stored) stored = std::move(done);
+  ShardVisit store_all = [&](Shard& shard) -> Task<void> {
+    for (const OfShard::One& one : of_shards_[shard.id.raw]->all)
+      if (Status done = co_await one.backlog->store(); !done && stored) stored = std::move(done);
+  };
+  co_await shards_.visit_all(store_all);
   co_return stored;
 }
 
@@ -154,218 +148,244 @@ Task<void> Uplinks::table_made(Shard& shard, TableRef table) {
   if (here.wants(*table)) (void)co_await set_change_feed(shard.engine, table->id, &here);
 }
 
-// --- changes ------------------------------------------------------------------------------------------------------------
+// --- following the catalog ----------------------------------------------------------------------------------------------
 
-Uplinks::SettingsRef Uplinks::find(const std::string& name) const {
-  const auto found = std::ranges::find(all_, name, [](const SettingsRef& one) { return one->name; });
-  return found == all_.end() ? nullptr : *found;
+Task<void> Uplinks::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  if (before.entries == after.entries && before.ring == after.ring && before.format == after.format) co_return;
+  (void)co_await follow_catalog();
+  background_.wake();  // which also tries again what has failed
 }
 
-Task<Status> Uplinks::remember(std::vector<SettingsRef> all) {
-  std::vector<UplinkSettings> settings;
-  for (const SettingsRef& one : all) settings.push_back(*one);
-  CO_TRY_STATUS(co_await local_.set_setting(kUplinksSetting, encode_uplinks(settings)));
-  all_ = std::move(all);
+Task<void> Uplinks::work_in_background() {
+  Status done = co_await follow_catalog();
+  if (done) done = co_await queue_copies();
+  co_await changing_.acquire();
+  const Status migrated = co_await migrate();
+  changing_.release();
+  if (!done || !migrated) background_.run_by(env_.clock.now() + kRetryWorkAfter);
+}
+
+std::vector<UplinkSettings> Uplinks::entries() const {
+  std::vector<UplinkSettings> all;
+  for (const auto& [name, bytes] : entries_under(*catalog_.entries(), kUplinkEntryPrefix))
+    if (auto entry = decode_uplink_entry(bytes)) all.push_back(*std::move(entry));
+  return all;
+}
+
+UplinkSettings Uplinks::entry_for(const Running& local, const std::vector<UplinkSettings>& entries) const {
+  std::set<uint64_t> taken;
+  for (const RunningRef& uplink : all_) taken.insert(uplink->settings->id);
+  return migrated_entry(*local.settings, entries, taken);
+}
+
+Uplinks::RunningRef Uplinks::find(uint64_t id) const {
+  const auto found = std::ranges::find(all_, id, [](const RunningRef& one) { return one->settings->id; });
+  return found == all_.end() || id == 0 ? nullptr : *found;
+}
+
+Result<Uplinks::RunningRef> Uplinks::find(const std::string& name) const {
+  for (const RunningRef& uplink : all_)
+    if (uplink->settings->name == name) return uplink;
+  return fail(Errc::not_found, "there is no uplink " + name);
+}
+
+Task<Status> Uplinks::follow_catalog() {
+  co_await applying_.acquire();
+  Status followed = co_await follow_catalog_locked();
+  applying_.release();
+  co_return followed;
+}
+
+// Goes on after an error: an uplink must see the writes even when the disk is too full to note that it exists.
+Task<Status> Uplinks::follow_catalog_locked() {
+  Status status;
+  const auto note = [&status](Status done) {
+    if (status) status = std::move(done);
+  };
+  if (RingRef ring = co_await catalog_.ring(); ring != ring_) {
+    ring_ = std::move(ring);
+    ShardVisit tell = [this](Shard& shard) -> Task<void> {
+      of_shards_[shard.id.raw]->here.ring.set(ring_);
+      co_return;
+    };
+    co_await shards_.visit_all(tell);
+  }
+  const std::vector<UplinkSettings> of_ring = entries();
+  std::set<uint64_t> awaited;  // entries that an uplink of this node will become, once they have its limits
+  for (const RunningRef& uplink : std::vector(all_)) {
+    const SettingsRef before = uplink->settings;
+    const UplinkSettings wanted = before->id == 0 ? entry_for(*uplink, of_ring) : *before;
+    const auto entry = std::ranges::find(of_ring, wanted.id, &UplinkSettings::id);
+    if (before->id == 0 && (entry == of_ring.end() || *entry != wanted)) {
+      awaited.insert(wanted.id);
+    } else if (entry == of_ring.end()) {
+      orphans_.push_back({before->id, uplink->shared->store});
+      co_await detach(uplink);
+    } else if (*entry != *before) {
+      if (before->id == 0) uplink->copies = 0;
+      co_await apply(uplink, *entry);
+    }
+  }
+  if (!orphans_.empty()) note(co_await save());
+  while (status && !orphans_.empty()) {
+    note(co_await erase_store(orphans_.back().store));
+    if (status) orphans_.pop_back();
+  }
+  note(co_await save());
+  for (const UplinkSettings& entry : of_ring) {
+    if (find(entry.id) || awaited.contains(entry.id)) continue;
+    const auto has_name = [&entry](const RunningRef& other) { return other->shared->store == entry.name; };
+    const bool is_taken = !status || std::ranges::any_of(all_, has_name);
+    const auto uplink = std::make_shared<Running>(
+        std::make_shared<const UplinkSettings>(entry),
+        std::make_shared<UplinkShared>(env_, is_taken ? entry.name + "." + std::to_string(entry.id) : entry.name));
+    const Status attached = co_await attach(uplink);
+    if (attached)
+      all_.push_back(uplink);
+    else
+      env_.log.error("uplink",
+                     "the uplink " + entry.name + " cannot start and will be retried: " + attached.error().detail);
+    note(attached);
+  }
+  note(co_await save());
+  co_return status;
+}
+
+// The marks come first: until the node's own record is gone, a mark says that it has migrated.
+Task<Status> Uplinks::save() {
+  std::vector<UplinkMark> marks = orphans_;
+  std::vector<UplinkSettings> of_node;
+  for (const RunningRef& uplink : all_) {
+    if (uplink->settings->id == 0)
+      of_node.push_back(*uplink->settings);
+    else
+      marks.push_back({uplink->settings->id, uplink->shared->store, uplink->copies});
+  }
+  if (Bytes bytes = encode_marks(marks); bytes != saved_marks_) {
+    CO_TRY_STATUS(co_await local_.set_setting(kUplinkMarksSetting, bytes));
+    saved_marks_ = std::move(bytes);
+  }
+  if (Bytes bytes = encode_uplinks(of_node); bytes != saved_local_) {
+    CO_TRY_STATUS(co_await local_.set_setting(kUplinksSetting, bytes));
+    saved_local_ = std::move(bytes);
+  }
   co_return Status{};
 }
 
-static bool is_plain_name(const std::string& name) {
-  const auto plain = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
-  };
-  return !name.empty() && name.size() <= 48 && std::ranges::all_of(name, plain);
-}
+// --- one uplink on all shards -------------------------------------------------------------------------------------------
 
-static Status check(const UplinkSettings& settings, const Schema& schema) {
-  if (!is_plain_name(settings.name))
-    return fail(Errc::invalid, "an uplink name may contain only letters, digits, - and _, and at most 48 characters");
-  if (settings.to.empty()) return fail(Errc::invalid, "an uplink needs an address to send to");
-  if (settings.tables.empty() || settings.tables.size() > kUplinkTablesMax)
-    return fail(Errc::invalid, "an uplink must have 1 to " + std::to_string(kUplinkTablesMax) + " tables");
-  for (const UplinkTable& wanted : settings.tables) {
-    const TableRef table = schema.table(wanted.keyspace, wanted.table);
-    if (!table) return fail(Errc::invalid, "there is no table " + wanted.name());
-    TRY_STATUS(check_route(*table, wanted.route));
+Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs(RunningRef uplink) {
+  const std::string& store = uplink->shared->store;
+  std::vector<UplinkProgress> left;
+  std::optional<uint16_t> shards_before;  // as the first record tells
+  std::map<UplinkFileKey, UplinkFileProgress> recorded;
+  for (uint16_t s = 0; s < shards_before.value_or(shards_.count()); ++s) {
+    CO_TRY(const auto stored, co_await local_.setting(progress_setting(store, ShardId{s})));
+    left.emplace_back();  // a shard that has stored nothing yet begins with the log
+    if (!stored || stored->empty()) continue;
+    CO_TRY(left.back(), decode_progress(*stored));
+    if (!shards_before) shards_before = left.back().shard_count;
+    recorded.merge(left.back().files);
   }
-  return {};
+  std::vector<UplinkProgress> progress = spread_progress(std::move(left), shards_.count());
+
+  std::vector<std::string> damaged;
+  const auto find_left = [&] { return find_left_files(env_.disk, store, damaged); };
+  CO_TRY(std::vector<LeftFile> files, co_await run_on(env_.background, find_left));
+  for (const std::string& why : damaged)
+    env_.log.error("uplink", "a queue file of " + uplink->settings->name + " is unusable: " + why);
+  for (LeftFile& file : files) {
+    if (auto known = recorded.extract(file.file.key())) file.file.owed = known.mapped();
+    if (const TableRef table = catalog_.schema()->table(file.file.table)) {
+      file.keyspace = table->keyspace;
+      file.table = table->name;
+    }
+  }
+  UplinkLosses missing;
+  for (const auto& [key, owed] : recorded) missing.add(owed.rows);
+  if (missing.rows > 0) {
+    progress.front().losses.add(missing);
+    env_.log.warning("uplink", uplink->settings->name + " has lost " + counted(missing.rows, "row") +
+                                   ": files of its queue are missing or unusable");
+  }
+
+  std::vector<std::shared_ptr<UplinkBacklog>> backlogs;
+  for (uint16_t s = 0; s < shards_.count(); ++s)
+    backlogs.push_back(
+        std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, uplink->settings, progress[s]));
+  for (const LeftFile& file : files) backlogs[file.file.id.raw % backlogs.size()]->add(file);
+  co_return backlogs;
 }
 
-Task<Status> Uplinks::add(UplinkSettings settings, SchemaRef schema) {
-  co_await one_at_a_time_.acquire();
-  const Status added = co_await add_here(std::move(settings), std::move(schema));
-  one_at_a_time_.release();
-  co_return added;
-}
-
-Task<Status> Uplinks::add_here(UplinkSettings settings, SchemaRef schema) {
-  CO_TRY_STATUS(check(settings, *schema));
-  if (find(settings.name)) co_return fail(Errc::already_exists, "the uplink " + settings.name + " already exists");
-  if (all_.size() >= kUplinksMax)
-    co_return fail(Errc::invalid,
-                   "a node can have at most " + std::to_string(kUplinksMax) + " uplinks: remove one first");
-  std::vector<SettingsRef> all = all_;
-  all.push_back(std::make_shared<const UplinkSettings>(std::move(settings)));
-  const SettingsRef made = all.back();
-  CO_TRY_STATUS(co_await remember(std::move(all)));
-  CO_TRY(auto senders, co_await make_senders(made));
-  Status given;
-  Visit give = [&](Shard& shard) -> Task<void> {
-    const Status done = co_await give_to_shard(shard, std::move(senders[shard.id.raw]), *schema);
-    if (!done && given) given = done;
+Task<Status> Uplinks::attach(RunningRef uplink) {
+  CO_TRY(const auto backlogs, co_await load_backlogs(uplink));
+  co_await set_limits(uplink);
+  ShardVisit give = [&](Shard& shard) -> Task<void> {
     OfShard& here = *of_shards_[shard.id.raw];
-    if (dialer_) here.begin(here.all.back(), dialer_, shard.id);
+    here.all.push_back({backlogs[shard.id.raw], nullptr});
+    if (is_started_) here.all.back().backlog->start();
+    here.replace_sender(here.all.back(), dialer_);
+    co_await here.update_feeds(uplink->settings->tables);
   };
   co_await shards_.visit_all(give);
-  co_return given;
-}
-
-Task<Status> Uplinks::change(std::string name, std::function<void(UplinkSettings&)> how) {
-  std::vector<SettingsRef> all = all_;
-  const auto old = std::ranges::find(all, name, [](const SettingsRef& one) { return one->name; });
-  if (old == all.end()) co_return fail(Errc::not_found, "there is no uplink " + name);
-  UplinkSettings settings = **old;
-  how(settings);
-  const auto changed = std::make_shared<const UplinkSettings>(std::move(settings));
-  *old = changed;
-  CO_TRY_STATUS(co_await remember(std::move(all)));
-  Visit tell = [&](Shard& shard) -> Task<void> {
-    for (OfShard::One& one : of_shards_[shard.id.raw]->all)
-      if (one.sender->settings().name == name) one.sender->change(changed);
-    co_return;
-  };
-  co_await shards_.visit_all(tell);
   co_return Status{};
 }
 
-Task<Status> Uplinks::pause(std::string name, bool paused) {
-  co_await one_at_a_time_.acquire();
-  auto how = [paused](UplinkSettings& settings) { settings.paused = paused; };
-  const Status changed = co_await change(std::move(name), how);
-  one_at_a_time_.release();
-  co_return changed;
+Task<void> Uplinks::set_limits(RunningRef uplink) {
+  uint64_t bytes = uplink->settings->keep_bytes;
+  const auto measure = [this] { return env_.disk.space(); };
+  if (uplink->settings->has_default_keep_bytes())
+    if (const auto space = co_await run_on(env_.background, measure); space && space->total_bytes > 0)
+      bytes = std::min(bytes, space->total_bytes / kDiskShare);
+  uplink->shared->keep_bytes = bytes;
+  uplink->shared->receipts.limit(bytes / kReceiptsShare);
 }
 
-Task<Status> Uplinks::remove(std::string name) {
-  co_await one_at_a_time_.acquire();
-  const Status removed = co_await remove_here(std::move(name));
-  one_at_a_time_.release();
-  co_return removed;
-}
-
-Task<Status> Uplinks::remove_here(std::string name) {
-  const SettingsRef gone = find(name);
-  if (!gone) co_return fail(Errc::not_found, "there is no uplink " + name);
-  std::vector<SettingsRef> all = all_;
-  std::erase(all, gone);
-  CO_TRY_STATUS(co_await remember(std::move(all)));
-  Visit end = [&](Shard& shard) -> Task<void> {
+Task<void> Uplinks::apply(RunningRef uplink, UplinkSettings settings) {
+  const SettingsRef after = std::make_shared<const UplinkSettings>(std::move(settings));
+  const SettingsRef before = std::exchange(uplink->settings, after);
+  const bool replaces_sender = !keeps_sender(*before, *after);
+  if (replaces_sender) uplink->shared->accepted_tables = 0;
+  co_await set_limits(uplink);
+  ShardVisit tell = [&](Shard& shard) -> Task<void> {
     OfShard& here = *of_shards_[shard.id.raw];
-    const auto at =
-        std::ranges::find(here.all, name, [](const OfShard::One& one) { return one.sender->settings().name; });
-    if (at == here.all.end()) co_return;
-    OfShard::One one = std::move(*at);
-    here.all.erase(at);
-    for (const UplinkTable& wanted : gone->tables)
-      if (const TableRef table = shard.schema->table(wanted.keyspace, wanted.table); table && !here.wants(*table))
-        (void)co_await set_change_feed(shard.engine, table->id, nullptr);
-    co_await here.end(one);
+    OfShard::One* const one = here.find(*uplink);
+    MUST(one != nullptr);
+    one->backlog->change(after, replaces_sender);
+    if (!replaces_sender) {
+      if (one->sender) one->sender->retry_now();
+      co_return;
+    }
+    here.replace_sender(*one, dialer_);
+    co_await here.update_feeds(before->tables);
+    co_await here.update_feeds(after->tables);
+  };
+  co_await shards_.visit_all(tell);
+}
+
+Task<void> Uplinks::detach(RunningRef uplink) {
+  std::erase(all_, uplink);
+  ShardVisit end = [&](Shard& shard) -> Task<void> {
+    OfShard& here = *of_shards_[shard.id.raw];
+    OfShard::One* const one = here.find(*uplink);
+    MUST(one != nullptr);
+    here.replace_sender(*one, {});
+    const std::shared_ptr<UplinkBacklog> backlog = one->backlog;
+    here.all.erase(here.all.begin() + (one - here.all.data()));
+    co_await here.update_feeds(uplink->settings->tables);
+    co_await backlog->stop();
   };
   co_await shards_.visit_all(end);
+  co_await uplink->shared->receipts.close();
+}
+
+// The files go first, because their space may be needed for the rest.
+Task<Status> Uplinks::erase_store(std::string store) {
+  const auto remove_folder = [&] { return remove_uplink_folder(env_.disk, store); };
+  CO_TRY_STATUS(co_await run_on(env_.background, remove_folder));
   for (uint16_t s = 0; s < shards_.count(); ++s)
-    CO_TRY_STATUS(co_await local_.set_setting(progress_setting(name, ShardId{s}), {}));
-  const auto remove_folder = [&] { return remove_uplink_folder(env_.disk, name); };
-  co_return co_await run_on(env_.background, remove_folder);
-}
-
-Task<Status> Uplinks::copy(std::string name) {
-  co_await one_at_a_time_.acquire();
-  const SettingsRef settings = find(name);
-  Status copied = settings ? Status{} : fail(Errc::not_found, "there is no uplink " + name);
-  Visit link = [&](Shard& shard) -> Task<void> {
-    for (OfShard::One& one : of_shards_[shard.id.raw]->all)
-      for (const UplinkTable& wanted : settings->tables) {
-        const TableRef table = shard.schema->table(wanted.keyspace, wanted.table);
-        if (one.sender->settings().name != name || !table || !copied) continue;
-        shard.engine.keep_names();
-        copied = co_await copy_table(shard, *one.sender, table);
-        shard.engine.let_names_go();
-      }
-  };
-  if (copied) co_await shards_.visit_all(link);
-  one_at_a_time_.release();
-  co_return copied;
-}
-
-// A file of several shards is the business of one.
-Task<Status> Uplinks::copy_table(Shard& shard, UplinkSender& sender, TableRef table) {
-  CO_TRY(const auto files, co_await shard.engine.flushed_files(table->id));
-  Status copied;
-  std::vector<UplinkLane::WaitingFile> links;
-  co_await env_.background.hop();
-  for (const ManifestFile& file : files) {
-    if (file.shard_count != shards_.count() && file.id.raw % shards_.count() != shard.id.raw) continue;
-    auto linked = copy_file(env_.disk, sender.settings().name, table->id, file.id);
-    if (linked)
-      links.push_back(*linked);
-    else if (copied)
-      copied = fail(linked.error());
-  }
-  co_await shard.executor.hop();
-  for (const UplinkLane::WaitingFile& file : links) sender.add({file, table->keyspace, table->name});
-  sender.wake();
-  co_return copied;
-}
-
-Task<Status> Uplinks::forget_losses(std::string name) {
-  if (!find(name)) co_return fail(Errc::not_found, "there is no uplink " + name);
-  Status stored;
-  Visit forget = [&](Shard& shard) -> Task<void> {
-    for (OfShard::One& one : of_shards_[shard.id.raw]->all) {
-      if (one.sender->settings().name != name || !stored) continue;
-      one.sender->forget_losses();
-      stored = co_await one.sender->store();
-    }
-  };
-  co_await one_at_a_time_.acquire();  // remove() takes senders away
-  co_await shards_.visit_all(forget);
-  one_at_a_time_.release();
-  CO_TRY_STATUS(stored);
-  const auto remove_rows = [&] { return remove_refused(env_.disk, name); };
-  co_return co_await run_on(env_.background, remove_rows);
-}
-
-Task<Result<Bytes>> Uplinks::refused(std::string name) {
-  if (!find(name)) co_return fail(Errc::not_found, "there is no uplink " + name);
-  const auto read = [&] { return read_refused(env_.disk, name); };
-  co_return co_await run_on(env_.background, read);
-}
-
-Task<Result<std::vector<Uplinks::Line>>> Uplinks::report() {
-  std::vector<Line> lines;
-  for (const SettingsRef& one : all_) lines.push_back({one, {}});
-  Visit ask = [&](Shard& shard) -> Task<void> {
-    for (const OfShard::One& one : of_shards_[shard.id.raw]->all)
-      for (Line& line : lines)
-        if (line.settings->name == one.sender->settings().name) line.report.add(one.sender->report());
-    co_return;
-  };
-  co_await shards_.visit_all(ask);
-  co_return lines;
-}
-
-Task<Result<std::vector<UplinkOfNode>>> Uplinks::for_views() {
-  const auto ask = [&] { return report(); };
-  const auto lines = co_await run_on(*env_.shards.front(), ask);
-  if (!lines) co_return fail(lines.error());
-  std::vector<UplinkOfNode> all;
-  for (const Line& line : *lines) {
-    const UplinkReport& of = line.report;
-    std::map<std::string, std::string> tables;
-    for (const UplinkTable& table : line.settings->tables) tables[table.name()] = table.name_there();
-    all.push_back({line.settings->name, line.state(), of.trouble, of.host_id, std::move(tables), of.waiting_rows,
-                   of.waiting_bytes, of.oldest, of.sent_rows, of.refused_rows, of.losses.rows});
-  }
-  co_return all;
+    CO_TRY_STATUS(co_await local_.set_setting(progress_setting(store, ShardId{s}), {}));
+  co_return Status{};
 }
 
 }  // namespace ringlet

@@ -1,19 +1,52 @@
-// One request changes one thing: paused, copy, noted, whichever comes first in this order; without any of them it makes an uplink.
+// One request changes one thing: paused, copy, change, check, skip, noted, whichever comes first in this order; without any of them it makes an uplink.
 #include "net/admin/uplink_requests.h"
 
+#include <algorithm>
+
+#include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/env/run_on.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/transport/tls_context.h"
 
 namespace ringlet::http {
 namespace {
 
 using Json = JsonBody;
 
+struct Level {
+  const char* name;
+  uint16_t code;  // of the CQL protocol
+};
+// ANY is missing because the target would acknowledge a row that only a hint holds.
+constexpr Level kLevels[] = {{"ONE", 1}, {"TWO", 2},          {"THREE", 3},       {"QUORUM", 4},
+                             {"ALL", 5}, {"LOCAL_QUORUM", 6}, {"EACH_QUORUM", 7}, {"LOCAL_ONE", 10}};
+constexpr const char* kFindings[] = {"ok", "created", "missing", "different", "unreachable"};
+
+void add_counts(const UplinkReport& report, Json& json) {
+  json["waiting_rows"] = report.waiting_rows;
+  json["waiting_bytes"] = report.waiting_bytes;
+  json["waiting_files"] = report.waiting_files;
+  json["failing_rows"] = report.failing_rows;
+  json["sent_rows"] = report.sent_rows;
+  json["sent_bytes"] = report.sent_bytes;
+  json["refused_rows"] = report.refused_rows;
+  json["lost_rows"] = report.losses.rows;
+  json["expired_rows"] = report.expired_rows;
+  if (report.oldest.raw != INT64_MAX) json["waiting_since_ms"] = report.oldest.raw / 1000;
+  if (report.losses.rows > 0) {
+    json["lost_from_ms"] = report.losses.first.raw / 1000;
+    json["lost_to_ms"] = report.losses.last.raw / 1000;
+  }
+  if (const std::string why = report.trouble.empty() ? report.stall(false) : report.trouble_with_row(); !why.empty())
+    json["trouble"] = why;
+  if (report.trouble_since.raw != INT64_MAX) json["trouble_since_ms"] = report.trouble_since.raw / 1000;
+}
+
 Json uplink_json(const Uplinks::Line& line) {
   const UplinkSettings& settings = *line.settings;
-  const UplinkReport& report = line.report;
   Json to = Json::array(), tables = Json::array();
   for (const UplinkHost& host : settings.to) to.push_back({{"host", host.host}, {"port", host.port}});
   for (const UplinkTable& table : settings.tables)
@@ -23,36 +56,35 @@ Json uplink_json(const Uplinks::Line& line) {
                       {"to_table", table.route.table},
                       {"columns", table.route.columns},
                       {"where", table.route.where}});
+  const Level* const level = std::ranges::find(kLevels, settings.consistency, &Level::code);
   Json json = {{"name", settings.name},
                {"state", line.state()},
+               {"scope", settings.id == 0 ? "node" : "ring"},
                {"to", std::move(to)},
                {"tls", settings.tls},
+               {"client_certificate", !settings.certificate.empty()},
+               {"consistency", level == std::end(kLevels) ? "" : level->name},
                {"tables", std::move(tables)},
-               {"waiting_rows", report.waiting_rows},
-               {"waiting_bytes", report.waiting_bytes},
-               {"waiting_files", report.waiting_files},
-               {"sent_rows", report.sent_rows},
-               {"sent_bytes", report.sent_bytes},
-               {"refused_rows", report.refused_rows},
-               {"lost_rows", report.losses.rows},
-               {"keep_bytes", settings.keep_bytes},
+               {"keep_bytes", line.report.keep_bytes},
                {"keep_seconds", settings.keep_seconds},
                {"bytes_per_second", settings.bytes_per_second}};
-  if (report.oldest.raw != INT64_MAX) json["waiting_since_ms"] = report.oldest.raw / 1000;
-  if (report.losses.rows > 0) {
-    json["lost_from_ms"] = report.losses.first.raw / 1000;
-    json["lost_to_ms"] = report.losses.last.raw / 1000;
+  add_counts(line.report, json);
+  if (settings.paused && line.report.trouble.empty()) json.erase("trouble");  // waiting is no stall then
+  for (const Uplinks::NodeLine& node : line.nodes) {
+    Json one = {{"address", node.address}, {"responds", node.report.has_value()}};
+    if (node.report) add_counts(*node.report, one);
+    json["nodes"].push_back(std::move(one));
   }
-  if (!report.trouble.empty()) json["trouble"] = report.trouble;
-  if (report.trouble_since.raw != INT64_MAX) json["trouble_since_ms"] = report.trouble_since.raw / 1000;
   return json;
 }
 
-Task<Result<std::string>> list_uplinks(Node& node) {
-  CO_TRY(const auto lines, co_await node.uplinks().report());
-  Json all = Json::array();
-  for (const Uplinks::Line& line : lines) all.push_back(uplink_json(line));
-  co_return dump(Json{{"uplinks", std::move(all)}, {"in_ring", !node.is_alone()}});
+// `json`: what the response contains besides the list.
+Task<Result<std::string>> list_uplinks(Node& node, Json json = Json::object()) {
+  CO_TRY(const auto lines, co_await node.uplinks().ring_report());
+  json["uplinks"] = Json::array();
+  for (const Uplinks::Line& line : lines) json["uplinks"].push_back(uplink_json(line));
+  json["in_ring"] = !node.is_alone();
+  co_return dump(json);
 }
 
 Result<UplinkHost> host_of(const Json& json) {
@@ -66,67 +98,152 @@ Result<UplinkHost> host_of(const Json& json) {
   return host;
 }
 
-Result<UplinkTable> table_of(const Json& json) {
+Status read_filters(const Json& json, UplinkRoute& route) {
+  if (json.contains("where")) {
+    TRY(route.where, string_of(json, "where"));
+    route.key_names.clear();
+  }
+  if (!json.contains("columns")) return {};
+  route.columns.clear();
+  for (const Json& column : json["columns"]) {
+    if (!column.is_string()) return fail(Errc::invalid, "\"columns\" must be a list of column names");
+    route.columns.push_back(column.get<std::string>());
+  }
+  return {};
+}
+
+// A table that is among `before` keeps the filters that the request does not mention.
+Result<UplinkTable> table_of(const Json& json, const std::vector<UplinkTable>& before) {
   UplinkTable table;
   if (!json.is_object())
     return fail(Errc::invalid, "each entry of \"tables\" must be {\"keyspace\": ..., \"table\": ...}");
   TRY(table.keyspace, string_of(json, "keyspace"));
   TRY(table.table, string_of(json, "table"));
+  if (const auto known = std::ranges::find(before, table.name(), &UplinkTable::name); known != before.end())
+    table.route = known->route;
   TRY(table.route.keyspace, string_of(json, "to_keyspace"));
   TRY(table.route.table, string_of(json, "to_table"));
   if (table.route.keyspace.empty()) table.route.keyspace = table.keyspace;
   if (table.route.table.empty()) table.route.table = table.table;
-  TRY(table.route.where, string_of(json, "where"));
-  const Json columns = json.value("columns", Json::array());
-  for (const Json& column : columns) {
-    if (!column.is_string()) return fail(Errc::invalid, "\"columns\" must be a list of column names");
-    table.route.columns.push_back(column.get<std::string>());
-  }
+  TRY_STATUS(read_filters(json, table.route));
   return table;
 }
 
-Result<UplinkSettings> settings_of(const Json& json) {
-  UplinkSettings settings;
-  TRY(settings.name, string_of(json, "name"));
+Status read_connection(const Json& json, UplinkSettings& settings) {
+  if (json.contains("to")) settings.to.clear();
   for (const Json& host : json.value("to", Json::array())) {
     TRY(UplinkHost one, host_of(host));
     settings.to.push_back(std::move(one));
   }
-  for (const Json& table : json.value("tables", Json::array())) {
-    TRY(UplinkTable one, table_of(table));
-    settings.tables.push_back(std::move(one));
+  const std::pair<const char*, std::string*> texts[] = {{"user", &settings.user},
+                                                        {"password", &settings.password},
+                                                        {"authority", &settings.authority},
+                                                        {"certificate", &settings.certificate},
+                                                        {"key", &settings.key}};
+  for (const auto& [name, text] : texts) {
+    if (!json.contains(name)) continue;
+    TRY(*text, string_of(json, name));
   }
-  TRY(settings.user, string_of(json, "user"));
-  TRY(settings.password, string_of(json, "password"));
-  TRY(settings.authority, string_of(json, "authority"));
+  if (settings.certificate.empty() != settings.key.empty())
+    return fail(Errc::invalid, "a client certificate needs both \"certificate\" and \"key\"");
   TRY(const auto tls, flag_of(json, "tls"));
-  settings.tls = tls.value_or(false) || !settings.authority.empty();
+  settings.tls = tls.value_or(settings.tls) || !settings.authority.empty() || !settings.certificate.empty();
+  TRY(const std::string consistency, string_of(json, "consistency"));
+  if (consistency.empty()) return {};
+  for (const Level& level : kLevels) {
+    if (upper_case(consistency) != level.name) continue;
+    settings.consistency = level.code;
+    return {};
+  }
+  return fail(Errc::invalid,
+              "the consistency level must be ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM");
+}
+
+// Changes the settings that the request mentions.
+Status read_settings(const Json& json, UplinkSettings& settings) {
+  TRY_STATUS(read_connection(json, settings));
+  if (json.contains("tables")) {
+    const std::vector<UplinkTable> before = std::exchange(settings.tables, {});
+    for (const Json& table : json["tables"]) {
+      TRY(UplinkTable one, table_of(table, before));
+      settings.tables.push_back(std::move(one));
+    }
+  }
+  for (UplinkTable& table : settings.tables) TRY_STATUS(read_filters(json, table.route));
   TRY(const auto keep_bytes, count_of(json, "keep_bytes"));
   TRY(const auto keep_seconds, count_of(json, "keep_seconds"));
   TRY(const auto rate, count_of(json, "bytes_per_second"));
   settings.keep_bytes = keep_bytes.value_or(settings.keep_bytes);
-  settings.bytes_per_second = rate.value_or(0);
+  settings.is_keep_bytes_explicit |= keep_bytes.has_value();
+  settings.bytes_per_second = rate.value_or(settings.bytes_per_second);
   if (keep_seconds) settings.keep_seconds = static_cast<int64_t>(std::min<uint64_t>(*keep_seconds, INT32_MAX));
-  return settings;
+  return {};
+}
+
+// Blocks for some milliseconds.
+Status check_client_certificate(const Json& json) {
+  TlsContext::Client client;
+  TRY(client.own.certificate, string_of(json, "certificate"));
+  TRY(client.own.key, string_of(json, "key"));
+  if (client.own.certificate.empty() && client.own.key.empty()) return {};
+  const auto context = TlsContext::make(client);
+  if (context) return {};
+  return fail(Errc::invalid, "the client certificate and its key cannot be used: " + context.error().detail);
+}
+
+Task<Result<Json>> check_target(Uplinks& uplinks, std::string name, bool creates) {
+  CO_TRY(const auto checks, co_await uplinks.check(std::move(name), creates));
+  Json all = Json::array();
+  for (const Uplinks::TableCheck& check : checks)
+    all.push_back({{"table", check.table.name()},
+                   {"to_table", check.table.name_there()},
+                   {"result", kFindings[static_cast<size_t>(check.finding)]},
+                   {"detail", check.detail},
+                   {"has_rows", check.has_rows}});
+  co_return all;
 }
 
 Task<Result<std::string>> change_uplink(std::string body, Node& node) {
   CO_TRY(const Json json, parse_body(body));
-  CO_TRY(std::string name, string_of(json, "name"));
+  CO_TRY(const std::string name, string_of(json, "name"));
   CO_TRY(const auto paused, flag_of(json, "paused"));
-  CO_TRY(const auto noted, flag_of(json, "noted"));
-  CO_TRY(const auto copies, flag_of(json, "copy"));
+  for (const char* flag : {"copy", "change", "check", "skip", "noted", "create_tables"})
+    CO_TRY_STATUS(flag_of(json, flag));
+  const auto wants = [&json](const char* flag) { return flag_of(json, flag)->value_or(false); };
+  const auto check_certificate = [&json] { return check_client_certificate(json); };
+  if (json.contains("certificate") || json.contains("key"))
+    CO_TRY_STATUS(co_await run_on(node.env().asked, check_certificate));
+
+  Uplinks& uplinks = node.uplinks();
+  Json more = Json::object();
+  bool checks = false;
   if (paused) {
-    CO_TRY_STATUS(co_await node.uplinks().pause(std::move(name), *paused));
-  } else if (copies.value_or(false)) {
-    CO_TRY_STATUS(co_await node.uplinks().copy(std::move(name)));
-  } else if (noted.value_or(false)) {
-    CO_TRY_STATUS(co_await node.uplinks().forget_losses(std::move(name)));
+    CO_TRY_STATUS(co_await uplinks.pause(name, *paused));
+  } else if (wants("copy")) {
+    CO_TRY_STATUS(co_await uplinks.copy(name));
+  } else if (wants("change")) {
+    const Uplinks::Edit edit = [&json](UplinkSettings& settings) { return read_settings(json, settings); };
+    CO_TRY_STATUS(co_await uplinks.change(name, edit));
+    checks = true;
+  } else if (wants("check")) {
+    checks = true;
+  } else if (wants("skip")) {
+    CO_TRY_STATUS(co_await uplinks.skip(name));
+  } else if (wants("noted")) {
+    CO_TRY_STATUS(co_await uplinks.forget_losses(name));
   } else {
-    CO_TRY(UplinkSettings settings, settings_of(json));
-    CO_TRY_STATUS(co_await node.uplinks().add(std::move(settings), node.catalog().schema()));
+    UplinkSettings settings{.name = name};
+    CO_TRY_STATUS(read_settings(json, settings));
+    CO_TRY(const Uplinks::Added added, co_await uplinks.add(std::move(settings)));
+    more["existed"] = added != Uplinks::Added::created;
+    more["settings_differ"] = added == Uplinks::Added::exists_with_other_settings;
+    checks = true;
   }
-  co_return co_await list_uplinks(node);
+  if (checks) {
+    CO_TRY(Json found, co_await check_target(uplinks, name, wants("create_tables")));
+    more["checks"] = std::move(found);
+  }
+  co_return co_await list_uplinks(node, std::move(more));
 }
 
 Task<Result<std::string>> remove_uplink(std::string body, Node& node) {
@@ -146,15 +263,17 @@ Task<Response> answered(Task<Result<std::string>> work) { co_return answer(co_aw
 }  // namespace
 
 void add_uplink_requests(Routes& routes, Node& node) {
-  routes.add(RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists this node's uplinks. Passwords are not shown.")
-                 .returns("`in_ring` and `uplinks`, each with its settings, `state` (`up to date`, `sending`, "
-                          "`waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `sent_rows`, `sent_bytes`, "
-                          "`refused_rows`, `lost_rows` and, after an error, `trouble`."),
-             [&node](const Request&) { return answered(list_uplinks(node)); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
+          .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
+                   "date`, `sending`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `failing_rows`, "
+                   "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows` and, after an error, "
+                   "`trouble`. In a ring these are totals, and `nodes` has each node's own."),
+      [&node](const Request&) { return answered(list_uplinks(node)); });
   routes.add(
       RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
-                "Creates an uplink. With `paused`, `copy` or `noted`, changes an existing one instead; only the first "
-                "of these three applies.")
+                "Creates an uplink and checks its target; repeating that succeeds. With `paused`, `copy`, `change`, "
+                "`check`, `skip` or `noted`, acts on an existing one instead; only the first of these applies.")
           .field("name", "string", "Name of the uplink. Required.")
           .field("to", "list of objects", "Nodes of the target, each with `host` and `port` (default: 9042).")
           .field("tables", "list of objects",
@@ -163,15 +282,27 @@ void add_uplink_requests(Routes& routes, Node& node) {
           .field("password", "string", "Its password.")
           .field("tls", "boolean", "Use TLS.")
           .field("authority", "string", "CA certificate to trust, in PEM. Implies `tls`.")
-          .field("keep_bytes", "integer", "Size limit of the backlog. Default: 1 GiB.")
+          .field("certificate", "string", "Client certificate, in PEM. Implies `tls`.")
+          .field("key", "string", "Its private key, in PEM.")
+          .field("consistency", "string", "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
+          .field("columns", "list of strings", "Replaces `columns` of every table.")
+          .field("where", "string", "Replaces `where` of every table.")
+          .field("create_tables", "boolean", "When the target is checked, create the tables that it lacks.")
+          .field("keep_bytes", "integer",
+                 "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
           .field("keep_seconds", "integer", "Age limit of the backlog. Default: 10 days.")
           .field("bytes_per_second", "integer", "Limit on the send rate. Default: 0, no limit.")
           .field("paused", "boolean", "Pause or resume the uplink.")
           .field("copy", "boolean", "Also send the rows that are already stored.")
+          .field("change", "boolean", "Change the settings that the request contains, and keep the backlog.")
+          .field("check", "boolean", "Connect to the target and compare its tables.")
+          .field("skip", "boolean", "Set aside the rows that keep failing, as rejected.")
           .field("noted", "boolean", "Clear the record of rejected and lost rows.")
           .example(
               R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
-          .returns("The same as GET."),
+          .returns("The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
+                   "`different` or `unreachable`), `detail` and `has_rows`. A request to create an uplink adds "
+                   "`existed` and `settings_differ`."),
       [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
   routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")
                  .field("name", "string", "Name of the uplink. Required.")
@@ -179,7 +310,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
                  .returns("The same as GET."),
              [&node](const Request& request) { return answered(remove_uplink(request.body, node)); });
   routes.add(
-      RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator, "Returns the rows that the target rejected.")
+      RouteSpec("GET", "/api/v1/uplinks/refused", Need::administrator,
+                "Returns the rows that the target rejected or keeps failing.")
           .parameter("name", "string", "Name of the uplink. Required.")
           .returns("`refused`: the rows as CQL statements, in one string."),
       [&node](const Request& request) { return answered(show_refused(request.parameter("name").value_or(""), node)); });

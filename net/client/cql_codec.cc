@@ -17,6 +17,8 @@ enum Op : uint8_t {
   kStartup = 1,
   kReady = 2,
   kAuthenticate = 3,
+  kOptions = 5,
+  kSupported = 6,
   kQuery = 7,
   kResult = 8,
   kPrepare = 9,
@@ -248,7 +250,21 @@ void skip_extras(uint8_t flags, ByteReader& in, CqlAnswer& answer) {
   }
 }
 
+std::vector<std::string> compressions_of(ByteReader& in) {
+  std::vector<std::string> names;
+  for (auto options = in.big<uint16_t>(); options > 0 && !in.bad(); --options) {
+    const bool is_wanted = text_of(in) == "COMPRESSION";
+    for (auto values = in.big<uint16_t>(); values > 0 && !in.bad(); --values)
+      if (std::string value = text_of(in); is_wanted) names.push_back(std::move(value));
+  }
+  return names;
+}
+
 }  // namespace
+
+void append_options(int16_t stream, Bytes& out) {
+  message(kOptions, stream, out, [](ByteWriter&) {});
+}
 
 void append_startup(int16_t stream, Bytes& out, Packing packing, ClockOf clock) {
   message(kStartup, stream, out, [packing, clock](ByteWriter& body) {
@@ -349,6 +365,8 @@ Result<CqlAnswer> decode_answer(BytesView message) {
   } else if (opcode == kReady || opcode == kAuthSuccess) {
     answer.body = CqlReady{};
     if (opcode == kAuthSuccess) bytes_of(in);
+  } else if (opcode == kSupported) {
+    answer.compressions = compressions_of(in);
   } else if (opcode == kAuthenticate) {
     answer.body = CqlAuthenticate{text_of(in)};
   } else {

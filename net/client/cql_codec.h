@@ -53,9 +53,11 @@ struct CqlAnswer {
   std::variant<CqlVoid, CqlRows, CqlSetKeyspace, CqlSchemaChange, CqlPrepared, CqlReady, CqlAuthenticate, CqlError>
       body;
   std::vector<std::string> warnings;
-  std::optional<Uuid> trace;  // of a request that asked to be traced
+  std::optional<Uuid> trace;                   // of a request that asked to be traced
+  std::vector<std::string> compressions = {};  // in the response to OPTIONS, whose body is CqlVoid
 };
 
+inline constexpr int32_t kCqlUnavailable = 0x1000, kCqlBootstrapping = 0x1002;
 inline constexpr int32_t kCqlOverloaded = 0x1001, kCqlWriteTimeout = 0x1100, kCqlReadTimeout = 0x1200,
                          kCqlSyntax = 0x2000, kCqlUnauthorized = 0x2100, kCqlInvalid = 0x2200, kCqlConfig = 0x2300,
                          kCqlUnprepared = 0x2500;
@@ -72,6 +74,7 @@ using CqlValues = std::vector<std::optional<Bytes>>;  // nullopt is null
 
 enum class Packing : uint8_t { none, lz4 };
 enum class ClockOf : uint8_t { client, node };  // that the connection's default timestamps come from
+void append_options(int16_t stream, Bytes& out);
 void append_startup(int16_t stream, Bytes& out, Packing packing = Packing::none, ClockOf clock = ClockOf::client);
 void append_auth_response(int16_t stream, std::string_view user, std::string_view password, Bytes& out);
 void append_query(int16_t stream, std::string_view text, const CqlOptions& options, Bytes& out);

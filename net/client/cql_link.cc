@@ -1,5 +1,7 @@
-// STARTUP, login, and rounds of requests. A deadline that passes ends the stream, and is Errc::timeout.
+// OPTIONS, STARTUP, login, and rounds of requests. A deadline that passes ends the stream, and is Errc::timeout.
 #include "net/client/cql_link.h"
+
+#include <algorithm>
 
 #include "net/transport/peer_deadline.h"
 
@@ -17,7 +19,12 @@ Task<Result<std::unique_ptr<CqlLink>>> CqlLink::open(const Clock& clock, std::un
 Task<Status> CqlLink::greet(const std::string& user, const std::string& password, Instant deadline) {
   std::optional<CqlAnswer> answer;
   Bytes request;
-  append_startup(0, request, Packing::lz4);
+  append_options(0, request);
+  CO_TRY_STATUS(co_await ask(request, {&answer, 1}, deadline));
+  compresses_ = std::ranges::count(answer->compressions, std::string("lz4")) > 0;
+  answer.reset();
+  request.clear();
+  append_startup(0, request, compresses_ ? Packing::lz4 : Packing::none);
   CO_TRY_STATUS(co_await ask(request, {&answer, 1}, deadline));
   if (std::holds_alternative<CqlAuthenticate>(answer->body)) {
     answer.reset();

@@ -22,6 +22,7 @@ class CqlLink {
   // `requests`: frames, of the streams 0, 1, and so on, one for each of `answers`. An error: the link is of no use any more; what has
   // come before is there.
   Task<Status> ask(BytesView requests, std::span<std::optional<CqlAnswer>> answers, Instant deadline);
+  bool compresses() const { return compresses_; }  // the other side offers LZ4, so requests may use it
   void stop() { stream_->stop(); }
 
  private:
@@ -32,6 +33,7 @@ class CqlLink {
   const Clock& clock_;
   const std::unique_ptr<Stream> stream_;
   Bytes received_;
+  bool compresses_ = false;
 };
 
 }  // namespace ringlet::client

@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/must.h"
+#include "core/data/value.h"
+#include "core/uplink/target_schema.h"
 #include "net/client/circle.h"
 #include "net/client/type_match.h"
 #include "net/transport/tcp.h"
@@ -15,7 +18,7 @@ constexpr Duration kConnectWithin = seconds(15);
 constexpr Duration kSilence = seconds(8);  // a stop may have to wait for as long
 constexpr size_t kPreparedMax = 1024;      // of a connection: then it begins anew
 constexpr size_t kBatchesAtOnce = 512;     // the others wait for the next call
-constexpr uint16_t kLocalQuorum = 6;
+constexpr Duration kSchemaWithin = seconds(30);
 constexpr const char* kTargetReports = "the target reports: ";
 
 // What became of a batch, in the words of UplinkBatch::answer.
@@ -32,10 +35,28 @@ Status meaning_of(const CqlAnswer& answer) {
       return fail(Errc::config, why);
     case kCqlUnprepared:
       return fail(Errc::unprepared, why);
-    default:
+    case kCqlOverloaded:
+    case kCqlUnavailable:
+    case kCqlBootstrapping:
       return fail(Errc::overloaded, why);
+    case kCqlWriteTimeout:
+      return fail(Errc::timeout, why);
+    default:
+      return fail(Errc::io, why);
   }
 }
+
+// Names the flags that help.
+Error with_remedy(Error error, const UplinkSettings& settings) {
+  if (error.code == Errc::unauthorized)
+    error.detail += settings.authority.empty()
+                        ? " (name the target's CA with --to-ca, or a client certificate with --to-cert and --to-key)"
+                        : " (check --to-ca, and --to-cert and --to-key if the target requires a client certificate)";
+  if (error.code == Errc::bad_credentials) error.detail += " (check --to-user and --to-password-file)";
+  return error;
+}
+
+std::string text_literal(const std::string& text) { return to_literal(*native_type(TypeKind::text), text); }
 
 Status check_types(const CqlPrepared& there, const cassandra::Statement& statement, const TableRef& table) {
   const std::vector<TypeRef> here = marker_types(statement, table);
@@ -52,7 +73,7 @@ void CqlUplink::stop() {
 }
 
 Task<Status> CqlUplink::send(std::vector<UplinkBatch>& batches, Instant deadline) {
-  if (!link_) CO_TRY_STATUS(co_await connect());
+  MUST(link_ != nullptr);
   Refusals refusals;
   Status sent = co_await prepare(batches, deadline, refusals);
   if (sent) sent = co_await send_prepared(batches, deadline, refusals);
@@ -60,33 +81,98 @@ Task<Status> CqlUplink::send(std::vector<UplinkBatch>& batches, Instant deadline
     return batch.answer && !*batch.answer && batch.answer->error().code == Errc::unprepared;
   });
   if (has_forgotten || prepared_.size() > kPreparedMax) prepared_.clear();
-  if (!sent) {
-    link_.reset();
-    host_ = (host_ + 1) % settings_.to.size();
-  }
+  if (!sent) hang_up();
   co_return sent;
 }
 
+void CqlUplink::hang_up() {
+  link_.reset();
+  host_ = (host_ + 1) % settings_.to.size();
+}
+
+// Tries each host once, and returns the first one's error.
 Task<Status> CqlUplink::connect() {
-  if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
+  Status first;
+  for (size_t tried = 0; !link_ && tried < settings_.to.size(); ++tried) {
+    if (stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
+    const Status connected = co_await connect_to(settings_.to[host_]);
+    if (connected) break;
+    if (first) first = fail(with_remedy(connected.error(), settings_));
+    hang_up();
+  }
+  co_return link_ ? Status{} : first;
+}
+
+Task<Status> CqlUplink::connect_to(const UplinkHost& host) {
   const Clock& clock = means_.loop.clock();
   const Instant deadline = clock.now() + kConnectWithin;
-  auto stream = co_await dial(settings_.to[host_], deadline);
-  auto link = stream ? co_await CqlLink::open(clock, *std::move(stream), settings_.user, settings_.password, deadline)
-                     : fail(stream.error());
-  if (!link) {
-    host_ = (host_ + 1) % settings_.to.size();
-    co_return fail(link.error());
-  }
-  link_ = *std::move(link);
+  CO_TRY(auto stream, co_await dial(host, deadline));
+  CO_TRY(link_, co_await CqlLink::open(clock, std::move(stream), settings_.user, settings_.password, deadline));
   prepared_.clear();
   if (stopped_) link_->stop();
-  Status open = co_await look_for_circle(deadline);
-  if (!open) {
-    link_.reset();
-    host_ = (host_ + 1) % settings_.to.size();
+  co_return co_await look_for_circle(deadline);
+}
+
+Task<Result<CqlAnswer>> CqlUplink::query(std::string text) {
+  MUST(link_ != nullptr);
+  Bytes request;
+  append_query(0, text, {}, request);
+  std::optional<CqlAnswer> answer;
+  const Status asked = co_await link_->ask(request, {&answer, 1}, means_.loop.clock().now() + kSchemaWithin);
+  if (asked) co_return *std::move(answer);
+  hang_up();
+  co_return fail(asked.error());
+}
+
+Task<Status> CqlUplink::check(TableRef table) {
+  MUST(link_ != nullptr);
+  std::vector<UplinkBatch> probes(1);
+  probes.front().statements = probe_statements(*table);
+  probes.front().table = table;
+  prepared_.clear();  // the table may have changed since
+  Refusals refusals;
+  if (const Status asked = co_await prepare(probes, means_.loop.clock().now() + kSchemaWithin, refusals); !asked) {
+    hang_up();
+    co_return asked;
   }
-  co_return open;
+  const std::string* const refused = first_unprepared(probes.front());
+  if (refused == nullptr) co_return Status{};
+  Error error = refusals.at(*refused);
+  if (error.code != Errc::config) co_return fail(error);
+  if (refused->starts_with("DELETE")) co_return fail(Errc::config, "the primary key differs: " + error.detail);
+  CO_TRY(const CqlAnswer listed,
+         co_await query("SELECT table_name FROM system_schema.tables WHERE keyspace_name = " +
+                        text_literal(table->keyspace) + " AND table_name = " + text_literal(table->name)));
+  if (const auto* rows = std::get_if<CqlRows>(&listed.body); rows != nullptr && rows->rows.empty())
+    error.code = Errc::not_found;
+  co_return fail(error);
+}
+
+// The keyspace is only created if it is missing, because a role that may create tables may not be allowed to create keyspaces.
+Task<Status> CqlUplink::create(TableRef table) {
+  const auto rows_of = [](const CqlAnswer& answer) {
+    const auto* rows = std::get_if<CqlRows>(&answer.body);
+    return rows != nullptr ? rows->rows : std::vector<CqlValues>{};
+  };
+  std::vector<std::string> statements = create_table_statements(*table);
+  CO_TRY(const CqlAnswer keyspace,
+         co_await query("SELECT keyspace_name FROM system_schema.keyspaces WHERE keyspace_name = " +
+                        text_literal(table->keyspace)));
+  if (rows_of(keyspace).empty()) {
+    CO_TRY(const CqlAnswer local, co_await query("SELECT data_center FROM system.local"));
+    CO_TRY(const CqlAnswer peers, co_await query("SELECT data_center FROM system.peers"));
+    const std::vector<CqlValues> own = rows_of(local);
+    if (own.empty() || own.front().size() != 1)
+      co_return fail(Errc::config, "it does not name its data center: create the keyspace there first");
+    const auto others = static_cast<size_t>(std::ranges::count(rows_of(peers), own.front()));
+    statements.insert(statements.begin(),
+                      create_keyspace_statement(*table, own.front().front().value_or(""), others + 1));
+  }
+  for (const std::string& statement : statements) {
+    CO_TRY(const CqlAnswer answer, co_await query(statement));
+    CO_TRY_STATUS(meaning_of(answer));
+  }
+  co_return Status{};
 }
 
 Task<Status> CqlUplink::look_for_circle(Instant deadline) {
@@ -174,8 +260,8 @@ Task<Status> CqlUplink::send_prepared(std::vector<UplinkBatch>& batches, Instant
     for (const cassandra::Statement& statement : batch.statements)
       parts.push_back({prepared_.at(statement.text), statement.values});
     const size_t begin = requests.size();
-    append_unlogged_batch(static_cast<int16_t>(sent.size()), parts, kLocalQuorum, requests);
-    compress_request(requests, begin);
+    append_unlogged_batch(static_cast<int16_t>(sent.size()), parts, settings_.consistency, requests);
+    if (link_->compresses()) compress_request(requests, begin);
     sent.push_back(&batch);
   }
   if (sent.empty()) co_return Status{};

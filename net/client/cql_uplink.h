@@ -1,4 +1,4 @@
-// CqlUplink: an UplinkTarget that is a real cluster, reached over CQL. It connects when there is something to send, to one of the target's
+// CqlUplink: an UplinkTarget that is a real cluster, reached over CQL. It connects to one of the target's
 // nodes after the other until one answers, and prepares each statement once a connection. To a target from which the same rows would come
 // back it sends nothing: equal writes would go round for ever.
 #pragma once
@@ -28,12 +28,17 @@ class CqlUplink final : public UplinkTarget {
   };
   CqlUplink(Means means, const UplinkSettings& settings) : means_(std::move(means)), settings_(settings) {}
 
+  Task<Status> connect() override;
+  Task<Status> check(TableRef table) override;
+  Task<Status> create(TableRef table) override;
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override;
   void stop() override;
   std::optional<Uuid> host_id() const override { return target_id_; }
 
  private:
-  Task<Status> connect();
+  Task<Status> connect_to(const UplinkHost& host);
+  void hang_up();
+  Task<Result<CqlAnswer>> query(std::string text);  // an error is the connection's
   Task<Status> look_for_circle(Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> dial(const UplinkHost& host, Instant deadline);
   using Refusals = std::map<std::string, Error>;  // by text of a statement

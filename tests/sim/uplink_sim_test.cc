@@ -6,7 +6,7 @@
 
 #include "core/query/live_rows.h"
 #include "core/uplink/uplinks.h"
-#include "tests/sim/site.h"
+#include "tests/sim/uplink_target.h"
 
 namespace ringlet::sim {
 namespace {
@@ -14,67 +14,6 @@ namespace {
 constexpr const char* kTable =
     "CREATE TABLE k.t (p int, c int, d int, s text static, a text, b text, m map<text, text>, g set<int>, "
     "PRIMARY KEY (p, c, d)) WITH CLUSTERING ORDER BY (c DESC, d ASC)";
-
-struct Weather {
-  unsigned cut_percent = 0, deaf_percent = 0, twice_percent = 0;  // of batches: lost, answer lost, applied twice
-  bool is_down = false;
-  std::string refused = {};  // a value that the target takes no row with
-};
-
-// The gateway's way to the target: its batches are carried out there by the node's own processor.
-class Link final : public UplinkTarget {
- public:
-  Link(Site& target, const Weather& weather, uint64_t seed) : target_(target), weather_(weather), dice_(seed) {}
-
-  Task<Status> send(std::vector<UplinkBatch>& batches, Instant) override {
-    Executor& home = *Executor::current();
-    for (UplinkBatch& batch : batches) {
-      co_await home.sleep_until(target_.world.clock.now() + micros(static_cast<int64_t>(roll(dice_, 2000))));
-      if (stopped_ || weather_.is_down || !target_.up || roll(dice_, 100) < weather_.cut_percent)
-        co_return fail(Errc::io, "the link is cut");
-      const int times = roll(dice_, 100) < weather_.twice_percent ? 2 : 1;
-      Status answer;
-      for (int i = 0; i < times; ++i) answer = co_await carry_out(batch);
-      if (roll(dice_, 100) < weather_.deaf_percent) co_return fail(Errc::io, "the answer is lost");
-      batch.answer = answer;
-    }
-    co_return Status{};
-  }
-  void stop() override { stopped_ = true; }
-
- private:
-  Task<Status> carry_out(const UplinkBatch& batch) {
-    BatchRequest request;
-    request.kind = BatchRequest::Kind::unlogged;
-    for (const cassandra::Statement& statement : batch.statements) {
-      BatchStatement& one = request.statements.emplace_back();
-      one.what = statement.text;
-      for (const std::optional<Bytes>& value : statement.values) {
-        BoundValue& bound = one.values.emplace_back();
-        if (!value) continue;
-        bound = {BoundValue::Kind::bytes, *value};
-        if (!weather_.refused.empty() && bound.bytes == weather_.refused)
-          co_return fail(Errc::invalid, "no such value");
-      }
-    }
-    if (!target_.up) co_return fail(Errc::io, "the target has no power");
-    Executor& home = *Executor::current();
-    target_.clients.enter();
-    co_await target_.world.shards.front()->hop();
-    ClientState client;
-    const RequestContext context{target_.world.clock};
-    const auto done = co_await target_.node.node().processor(ShardId{0}).batch(request, client, context);
-    co_await home.hop();
-    target_.clients.leave();
-    if (!target_.up) co_return fail(Errc::io, "the target has lost power");
-    co_return done ? Status{} : fail(done.error());
-  }
-
-  Site& target_;
-  const Weather& weather_;
-  Dice dice_;
-  bool stopped_ = false;
-};
 
 struct Live {
   int64_t at = 0, expires = 0;
@@ -178,26 +117,25 @@ struct Scene {
         rng(seed),
         network(scheduler, rng),
         gateway(seed * 64'000, scheduler, network, "gateway"),
-        target(seed * 64'000 + 1000, scheduler, network, "target"),
+        cloud(seed * 64'000 + 1000, scheduler, network),
         dice(seed) {}
 
   Task<void> begin(UplinkSettings settings = {}, int rows_before = 0) {
     co_await gateway.start();
     co_await target.start();
-    const std::vector<std::string> tables = {kTable};
+    const std::vector<std::string> tables = {kTable, "CREATE TABLE k.u (p int PRIMARY KEY, a text)"};
     co_await gateway.cql.make(tables);
     co_await target.cql.make(tables);
     for (int i = 0; i < rows_before; ++i) co_await gateway.run(random_statement(dice, gateway.world.clock.wall().raw));
     settings.name = "cloud";
     settings.to = {{"target", 9042}};
-    settings.tables = {{"k", "t", {"k", "t", {}}}};
-    require_ok(co_await gateway.node.node().uplinks().add(settings, gateway.node.node().catalog().schema()));
+    if (settings.tables.empty()) settings.tables = {{"k", "t", {"k", "t", {}}}, {"k", "u", {"k", "u", {}}}};
+    const auto added = co_await uplinks().add(settings);
+    require_ok(added ? Status{} : fail(added.error()));
     co_await dial();
   }
-  Task<void> dial() {
-    auto dialer = [this](const UplinkSettings&, ShardId) { return std::make_unique<Link>(target, weather, dice()); };
-    co_await gateway.node.node().uplinks().begin(dialer);
-  }
+  Uplinks& uplinks() { return gateway.node.node().uplinks(); }
+  Task<void> dial() { return uplinks().begin(cloud.dialer()); }
   Task<Uplinks::Line> uplink() {
     const auto lines = co_await gateway.node.node().uplinks().report();
     require_ok(lines ? Status{} : fail(lines.error()));
@@ -221,8 +159,10 @@ struct Scene {
   SimScheduler scheduler;
   SeededRngSource rng;
   SimNetwork network;
-  Site gateway, target;
-  Weather weather;
+  Site gateway;
+  SimTarget cloud;
+  Site& target = cloud.site;
+  Weather& weather = cloud.weather;
   Dice dice;
 };
 
@@ -259,7 +199,8 @@ Task<void> everything_fails_and_comes_back(Scene& scene) {
   CHECK_FALSE(here.empty());
   CHECK_EQ(difference(here, there), "");
   const Uplinks::Line line = co_await scene.uplink();
-  CHECK_EQ(line.report.losses.rows + line.report.refused_rows, 0);
+  CHECK_EQ(line.report.losses.rows, line.report.expired_rows);
+  CHECK_EQ(line.report.refused_rows, 0);
   co_await scene.end();
 }
 
@@ -307,7 +248,7 @@ Task<void> too_much_waits(Scene& scene) {
   const size_t arrived = (co_await content_of(scene.target)).size() / 2;  // the row, and its cell
   const uint64_t lost = (co_await scene.uplink()).report.losses.rows;
   CHECK_LT(arrived, kRows);
-  CHECK_GE(arrived + lost, kRows);
+  CHECK_EQ(arrived + lost, kRows);
   co_await scene.end();
 }
 
@@ -391,7 +332,212 @@ Task<void> one_row_is_refused(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> write_rows(Scene& scene, int first, int end, std::string text = "good") {
+  for (int i = first; i < end; ++i) co_await scene.gateway.cql.must(numbered(i, text));
+}
+
+Task<void> target_is_at_fault(Scene& scene) {
+  co_await scene.begin();
+  int written = 0;
+  for (const Error& error :
+       {Error{Errc::invalid, "Write request failed because disk usage exceeds failure threshold"},
+        Error{Errc::invalid, "a guardrail that no list knows"}, Error{Errc::unauthorized, "no MODIFY permission"},
+        Error{Errc::io, "WriteFailure"}, Error{Errc::unavailable, "too few replicas"}}) {
+    co_await write_rows(scene, written, written + 5);
+    CHECK(co_await scene.gets_through());
+    scene.weather.rejection = error;
+    co_await write_rows(scene, written + 5, written + 305);
+    co_await scene.gateway.sleep(seconds(1000));
+    const Uplinks::Line line = co_await scene.uplink();
+    CHECK_EQ(std::string(line.state()), "waiting");
+    CHECK_EQ(line.report.waiting_rows, 300);
+    CHECK(line.report.stall(false).contains(error.detail));
+    scene.weather = {};
+    CHECK(co_await scene.gets_through());
+    written += 305;
+  }
+  const Uplinks::Line line = co_await scene.uplink();
+  CHECK_EQ(line.report.refused_rows + line.report.losses.rows, 0);
+  CHECK_EQ(line.report.sent_rows, written);
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), written);
+  co_await scene.end();
+}
+
+Task<void> one_row_always_fails(Scene& scene) {
+  co_await scene.begin();
+  int written = 0;
+  for (const bool breaks_link : {false, true}) {
+    scene.weather = {.refused = "bad", .refusal = {Errc::io, "WriteFailure"}, .refusal_breaks_link = breaks_link};
+    co_await scene.gateway.cql.must(numbered(-7, "bad"));
+    co_await write_rows(scene, written, written + 50);
+    co_await scene.gateway.cql.must("INSERT INTO k.u (p, a) VALUES (" + std::to_string(written) + ", 'good')");
+    written += 50;
+    co_await scene.gateway.sleep(seconds(1000));
+    CHECK_EQ(co_await scene.cloud.rows("k.t"), written);
+    CHECK_EQ(co_await scene.cloud.rows("k.u"), written / 50);
+    const UplinkReport report = (co_await scene.uplink()).report;
+    CHECK_EQ(report.waiting_rows, 1);
+    CHECK_EQ(report.failing_rows, 1);
+    CHECK(report.stall(false).contains("k.t: the target accepts other rows"));
+    CHECK(report.stall(false).contains("p = -7"));
+    require_ok(co_await scene.uplinks().skip("cloud"));
+    CHECK(co_await scene.gets_through());
+  }
+  CHECK_EQ((co_await scene.uplink()).report.refused_rows, 2);
+  co_await scene.end();
+}
+
+Task<void> table_is_missing(Scene& scene) {
+  scene.weather.is_down = true;
+  co_await scene.begin();
+  CHECK_FALSE(co_await scene.gets_through(seconds(100)));
+  co_await scene.target.cql.must("DROP TABLE k.u");
+  scene.weather = {};
+  co_await scene.gateway.cql.must("INSERT INTO k.u (p, a) VALUES (1, 'x')");
+  co_await write_rows(scene, 0, 10);
+  CHECK_FALSE(co_await scene.gets_through(seconds(200)));
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 10);
+  CHECK((co_await scene.uplink()).report.stall(false).starts_with("k.u: "));
+  const auto checks = co_await scene.uplinks().check("cloud", true);
+  CHECK(checks.value().at(1).finding == Uplinks::TableCheck::Finding::created);
+  CHECK(co_await scene.gets_through(seconds(5)));
+  CHECK_EQ(co_await scene.cloud.rows("k.u"), 1);
+  co_await scene.end();
+}
+
+// Each batch has 40 rows, in the log, in memory and in files. Three quarters of the partitions and one column stay at home.
+Task<void> filters_and_batches(Scene& scene) {
+  co_await scene.begin({.tables = {{"k", "t", {"k", "t", {"a"}, "p IN (0)"}}}, .keep_seconds = 3000});
+  int next = 0;
+  const auto write = [&](int batches) -> Task<void> {
+    for (int b = 0; b < batches; ++b) {
+      std::string batch =
+          "BEGIN UNLOGGED BATCH UPDATE k.t SET b = 'x' WHERE p = 0 AND c = -1 AND d = " + std::to_string(next) + ";";
+      for (int i = 0; i < 40; ++i)
+        batch += "INSERT INTO k.t (p, c, d, a) VALUES (" + std::to_string(b % 4) + ", " + std::to_string(next++) +
+                 ", 0, '" + Bytes(400, 'a') + "');";
+      co_await scene.gateway.cql.must(batch + " APPLY BATCH");
+    }
+  };
+  co_await write(4);
+  CHECK(co_await scene.gets_through());
+  scene.weather.is_down = true;
+  co_await write(80);
+  CHECK_EQ((co_await scene.uplink()).report.waiting_rows, 800);
+  co_await flush(scene.gateway);
+  co_await scene.gateway.sleep(seconds(30));
+  CHECK_EQ((co_await scene.uplink()).report.waiting_rows, 800);
+  co_await scene.gateway.lose_power(1);
+  co_await scene.dial();
+  co_await scene.gateway.sleep(seconds(30));
+  CHECK_EQ((co_await scene.uplink()).report.waiting_rows, 800);
+  co_await scene.gateway.sleep(seconds(3100));
+  CHECK_EQ((co_await scene.uplink()).report.losses.rows, 800);
+  co_await write(80);
+  co_await scene.gateway.cql.must("ALTER TABLE k.t RENAME p TO q");
+  co_await scene.target.cql.must("ALTER TABLE k.t RENAME p TO q");
+  co_await scene.dial();
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await scene.uplink()).report.sent_rows, 800);
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 840);
+  co_await scene.end();
+}
+
+Task<void> rows_expire(Scene& scene) {
+  co_await scene.begin();
+  scene.weather.is_down = true;
+  for (int i = 0; i < 10; ++i)
+    co_await scene.gateway.cql.must(numbered(i, "brief") + (i < 3 ? " USING TTL 60" : " USING TTL 9000"));
+  co_await scene.gateway.sleep(seconds(100));
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  const UplinkReport report = (co_await scene.uplink()).report;
+  CHECK_EQ(report.sent_rows, 7);
+  CHECK_EQ(report.expired_rows, 3);
+  CHECK_EQ(report.losses.rows, 3);
+  co_await scene.end();
+}
+
+Task<void> settings_change(Scene& scene) {
+  co_await scene.begin({.tables = {{"k", "t", {"k", "misspelled", {}}}}});
+  co_await write_rows(scene, 0, 20, Bytes(30'000, 'x'));
+  co_await flush(scene.gateway);
+  CHECK_FALSE(co_await scene.gets_through(seconds(100)));
+  const Uplinks::Edit correct = [](UplinkSettings& settings) {
+    settings.tables.front().route.table = "t";
+    return Status{};
+  };
+  require_ok(co_await scene.uplinks().change("cloud", correct));
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 20);
+  CHECK_EQ((co_await scene.uplink()).report.sent_rows, 20);
+  co_await scene.end();
+}
+
+// The table stays small, because its rows are overwritten and compacted. Only the backlog grows, and its limit is far too large.
+Task<void> disk_is_small(Scene& scene) {
+  scene.gateway.world.disk.set_capacity(64u << 20);
+  co_await scene.begin();
+  CHECK_EQ((co_await scene.uplink()).report.keep_bytes, 16u << 20);
+  const Uplinks::Edit raise = [](UplinkSettings& settings) {
+    settings.is_keep_bytes_explicit = true;
+    return Status{};
+  };
+  require_ok(co_await scene.uplinks().change("cloud", raise));
+  scene.weather.is_down = true;
+  Bytes text(100'000, '\0');
+  for (char& letter : text) letter = static_cast<char>('A' + roll(scene.dice, 50));
+  for (int round = 0; round < 45; ++round) {
+    co_await write_rows(scene, 0, 16, text);
+    co_await flush(scene.gateway);
+    require_ok(co_await scene.gateway.node.compact(*scene.gateway.node.node().catalog().schema()->table("k", "t")));
+    co_await scene.gateway.sleep(seconds(2));
+  }
+  const UplinkReport report = (co_await scene.uplink()).report;
+  CHECK_GT(report.losses.rows, 0);
+  CHECK_GT(report.waiting_rows, 16);
+  CHECK_EQ(report.losses.rows + report.waiting_rows, 45 * 16);
+  co_await scene.end();
+}
+
+// Nothing is sent, and nobody gets an error.
+Task<void> stalls_silently(Scene& scene) {
+  co_await scene.begin();
+  CHECK(co_await scene.gets_through());
+  co_await scene.uplinks().begin({});
+  co_await write_rows(scene, 0, 3);
+  CHECK_EQ((co_await scene.uplink()).report.stall(false), "");
+  co_await scene.gateway.sleep(seconds(1000));
+  CHECK((co_await scene.uplink()).report.stall(false).contains("3 rows waiting and no error"));
+  co_await scene.end();
+}
+
 }  // namespace
+
+TEST_CASE("sim: an uplink sets nothing aside while its target rejects every row, for whatever reason") {
+  play(1, target_is_at_fault);
+}
+
+TEST_CASE("sim: a row that always fails at an uplink's target is named, and the other rows and tables arrive") {
+  for (const uint64_t seed : seeds(2)) play(seed, one_row_always_fails);
+}
+
+TEST_CASE("sim: an uplink is not up to date before it has found its tables, and can create them") {
+  play(1, table_is_missing);
+}
+
+TEST_CASE("sim: an uplink counts waiting, sent and lost rows exactly, with filters and batches") {
+  play(1, filters_and_batches);
+}
+
+TEST_CASE("sim: a row that expires while it waits for an uplink is counted as lost") { play(1, rows_expire); }
+
+TEST_CASE("sim: an uplink keeps its backlog when its settings change") { play(1, settings_change); }
+
+TEST_CASE("sim: an uplink gives up its oldest backlog before a small disk rejects a write") { play(1, disk_is_small); }
+
+TEST_CASE("sim: an uplink that delivers nothing is stalled, also without an error") { play(1, stalls_silently); }
 
 TEST_CASE("sim: what a gateway holds is at the other end of its uplink, whatever failed on the way") {
   for (const uint64_t seed : seeds(25)) play(seed, everything_fails_and_comes_back);

@@ -19,6 +19,8 @@ struct CopyWrites::Told final : CopyWaiter {
 Task<void> CopyWrites::send(const RingNode& to, std::vector<Mutation> mutations) {
   if (mutations.empty()) co_return;
   if (Status known = co_await replicas_.view().wait_for_peer_schema(deadline_); !known) problem_ = std::move(known);
+  if (const CopyObserver& observe = replicas_.member().before_copy; observe && traffic_ == Traffic::bulk)
+    co_await observe(to.id, mutations);
   const auto told = std::make_shared<Told>(*this);
   for (Mutation& mutation : mutations) {
     if (under_way_.running() >= kCopyWritesAtOnce) co_await under_way_.join();

@@ -1,14 +1,19 @@
 """Uplinks and roll-ups by the ringlet command, end to end: two nodes, real sockets, TLS and a password. Run by cli_test.py."""
 
 import json
+import os
 import pathlib
+import pty
 import socket
+import struct
+import subprocess
 import sys
+import threading
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until  # noqa: E402
-from suite import Folder, Node, done, free_port, refused, ringlet, test  # noqa: E402
+from suite import BINARY, Folder, Node, done, free_port, refused, ringlet, test  # noqa: E402
 
 SCHEMA = ("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
           "CREATE TABLE k.t (p int, c int, v text, m map<text, int>, s int static, PRIMARY KEY (p, c)) WITH CLUSTERING ORDER BY (c DESC); ")
@@ -38,18 +43,168 @@ def circle():
         assert "up to date" in done(ringlet("uplink", "--http-port", a.http_port)).out
 
 
+def uplink_of(node):
+    return json.loads(done(ringlet("uplink", "--json", "--http-port", node.http_port)).out)["uplinks"][0]
+
+
+def one_line(outcome):
+    return " ".join(done(outcome).out.split())
+
+
 @test
 def uplink_in_ring():
-    """Once its node is one of a ring, an uplink says that it sends that node's rows alone."""
+    """A node that joins runs the ring's uplink, adding it there again succeeds, and a row that both nodes hold travels once."""
     peer_port = free_port()
-    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--peer-port", peer_port) as a:
-        admin = ["--http-port", a.http_port]
-        done(a.cql(SCHEMA))
-        assert "own node" not in done(ringlet("uplink", "add", "there", "--to", "127.0.0.1:9", "--table", "k.t", *admin)).out
-        token = json.loads(done(ringlet("invite", "--json", *admin)).out)["token"]
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--peer-port", peer_port) as a, Node(folder / "t", "--telemetry=false") as target:
+        add = ["uplink", "add", "there", "--to", f"127.0.0.1:{target.port}", "--table", "k.t", "--create-table"]
+        done(a.cql(SCHEMA.replace("'replication_factor': 1", "'replication_factor': 2")))
+        done(ringlet(*add, "--http-port", a.http_port))
+        token = json.loads(done(ringlet("invite", "--json", "--http-port", a.http_port)).out)["token"]
         with Node(folder / "b", "--telemetry=false", "--listen", "127.0.0.2", "--http-listen", "127.0.0.1", "--peer-port", peer_port,
-                  "--join", f"127.0.0.1:{peer_port}", "--token", token):
-            assert "own node" in done(ringlet("uplink", *admin)).out
+                  "--join", f"127.0.0.1:{peer_port}", "--token", token) as b:
+            until("both are up", lambda: [node["state"] for node in json.loads(ringlet("ring", "--json", "--http-port", a.http_port).out)["nodes"]] == ["up"] * 2)
+            assert "there already exists" in one_line(ringlet(*add, "--http-port", b.http_port))
+            done(a.cql("CONSISTENCY ALL; " + "".join(f"INSERT INTO k.t (p, c, v) VALUES ({i}, 0, 'x'); " for i in range(100))))
+            until("all has arrived", lambda: uplink_of(b)["state"] == "up to date")
+            report = uplink_of(b)
+            assert len(rows(target)) == 100 and report["scope"] == "ring" and 100 <= report["sent_rows"] < 150, report
+            assert all(node["sent_rows"] > 0 for node in report["nodes"]), report
+
+
+@test
+def uplink_checks():
+    """`uplink add` says what it has found on the target, is not up to date before it has reached it, and is corrected in place."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        admin = ["--http-port", a.http_port]
+        done(a.cql(SCHEMA + "CREATE TYPE k.place (x int, tags frozen<set<text>>); ALTER TABLE k.t ADD at frozen<place>; "
+                            "INSERT INTO k.t (p, c, v) VALUES (0, 0, 'older')"))
+        said = one_line(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{free_port()}", "--table", "k.t", *admin))
+        assert "up to date" not in said and "not reached" in said and "`ringlet uplink copy there`" in said, said
+        done(a.cql("INSERT INTO k.t (p, c, v) VALUES (1, 1, 'waits')"))
+        refused(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", *admin), "uplink set there")
+        assert "--to-ca" in one_line(ringlet("uplink", "set", "there", "--to", f"127.0.0.1:{b.port}", "--to-ca", folder / "a/certs/ca.pem", *admin))
+        said = one_line(ringlet("uplink", "set", "there", "--to-ca", folder / "b/certs/ca.pem", *admin))
+        assert "k.t is missing on the target" in said and "--create-table" in said, said
+        refused(ringlet("uplink", "check", "there", *admin), "k.t", "missing")
+        assert "k.t was created" in one_line(ringlet("uplink", "check", "there", "--create-table", *admin))
+        until("the backlog has arrived", lambda: [row["v"] for row in rows(b)] == ["waits"])
+        done(b.cql("CREATE TABLE k.keyed (p int, c int, v text, m map<text, int>, s int, at frozen<place>, PRIMARY KEY ((p, c)))"))
+        assert "primary key differs" in one_line(ringlet("uplink", "set", "there", "--table", "k.t=k.keyed", *admin))
+        (folder / "empty.pem").touch()
+        refused(ringlet("uplink", "set", "there", "--to-ca", folder / "empty.pem", *admin), "--to-ca", "PEM")
+        refused(ringlet("uplink", "set", "there", "--to-consistency", "ANY", *admin), "LOCAL_QUORUM")
+
+
+@test
+def uplink_on_terminal():
+    """On a terminal, `uplink add` offers to create the table and to send the older rows."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        done(a.cql(SCHEMA + "INSERT INTO k.t (p, c, v) VALUES (0, 0, 'older')"))
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, b"y\ny\n")
+        command = [BINARY, "uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--http-port", str(a.http_port)]
+        subprocess.run(command, stdin=terminal, stdout=terminal, timeout=60, check=True)
+        said = os.read(keyboard, 4096).decode()
+        os.close(terminal)
+        os.close(keyboard)
+        assert "Create it? [y/N]" in said and "Send them too? [y/N]" in said, said
+        arrives(a, b)
+
+
+@test
+def uplink_to_full_target():
+    """A disk guardrail on the target makes the backlog wait, and nothing is set aside."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        for node in (a, b):
+            done(node.cql(SCHEMA))
+        b.stop()
+        config = folder / "full.toml"
+        config.write_text("[guardrails]\ndata_disk_usage_percentage_fail_threshold = 1\n")
+        b.flags = (*b.flags, "--config", config)
+        b.start()
+        until("the target rejects writes", lambda: b.cql("INSERT INTO k.t (p, c) VALUES (-1, 0) USING TTL 1").code == 1)
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--http-port", a.http_port))
+        done(a.cql("".join(f"INSERT INTO k.t (p, c, v) VALUES ({i % 5}, {i}, 'x'); " for i in range(100))))
+        until("every row was rejected", lambda: uplink_of(a)["failing_rows"] == 100)
+        report = uplink_of(a)
+        assert (report["state"], report["waiting_rows"], report["refused_rows"]) == ("waiting", 100, 0) and "disk usage" in report["trouble"], report
+        b.stop()
+        b.flags = b.flags[:-2]
+        b.start()
+        done(ringlet("uplink", "resume", "there", "--http-port", a.http_port))
+        arrives(a, b)
+
+
+def certificate_for(name, *options):
+    """With its key, as one text."""
+    return subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "-",
+                           "-subj", f"/CN={name}", *options], capture_output=True, text=True, check=True).stdout
+
+
+@test
+def uplink_with_certificate():
+    """An uplink logs in with a client certificate and writes at the chosen level, and its key is shown nowhere."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a:
+        authority, client, secret = folder / "authority.pem", folder / "client.pem", folder / "password"
+        authority.write_text(certificate_for("plant"))
+        client.write_text(certificate_for("app", "-CA", authority, "-CAkey", authority, "-addext", "subjectAltName=URI:spiffe://plant/app",
+                                          "-addext", "basicConstraints=CA:false"))
+        secret.write_text("correct horse battery")
+        secret.chmod(0o600)
+        admin, login = ["--http-port", a.http_port], ["--user", "admin", "--password-file", secret]
+        with Node(folder / "b", "--telemetry=false", "--admin-password-file", secret, "--tls-client-ca", authority) as b:
+            done(a.cql(SCHEMA))
+            done(b.cql(SCHEMA + "CREATE ROLE app WITH LOGIN = true; GRANT MODIFY ON k.t TO app; ADD IDENTITY 'spiffe://plant/app' TO ROLE app", *login))
+            add = ["uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--to-ca", folder / "b/certs/ca.pem", "--table", "k.t", *admin]
+            refused(ringlet(*add, "--to-cert", client, "--to-key", authority), "certificate")
+            assert "not reached" in one_line(ringlet(*add))
+            assert "k.t matches" in one_line(ringlet("uplink", "set", "there", "--to-cert", client, "--to-consistency", "two", *admin))
+            done(a.cql("INSERT INTO k.t (p, c, v) VALUES (1, 1, 'x')"))
+            until("the target has too few replicas", lambda: "TWO" in uplink_of(a).get("trouble", ""))
+            done(ringlet("uplink", "set", "there", "--to-consistency", "ONE", *admin))
+            arrives(a, b, *login)
+            shown = done(ringlet("uplink", "--json", *admin)).out + done(ringlet("log", *admin)).out
+            assert uplink_of(a)["client_certificate"] and "PRIVATE KEY" not in shown and client.read_text().splitlines()[1] not in shown
+
+
+class WithoutLz4:
+    """A way to a node that hides its offer of LZ4, and notes whether a request asks for compression or uses it."""
+
+    def __init__(self, port):
+        self.listener, self.port, self.compressed = socket.create_server(("127.0.0.1", 0)), port, False
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        while True:
+            near, _ = self.listener.accept()
+            far = socket.create_connection(("127.0.0.1", self.port))
+            for ends in ((near, far), (far, near)):
+                threading.Thread(target=self.relay, args=ends, daemon=True).start()
+
+    def relay(self, source, sink):
+        startup, supported = 1, 6
+        frames = source.makefile("rb")
+        try:
+            while len(header := frames.read(9)) == 9:
+                _, flags, _, opcode, length = struct.unpack(">BBhBI", header)
+                body = frames.read(length)
+                self.compressed |= bool(flags & 1) or (opcode == startup and b"COMPRESSION" in body)
+                sink.sendall(header + (body.replace(b"lz4", b"zz9") if opcode == supported else body))
+        except OSError:
+            pass  # a node was killed at the end of the test
+
+
+@test
+def uplink_without_lz4():
+    """An uplink compresses only if the target offers LZ4."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        way = WithoutLz4(b.port)
+        done(a.cql(SCHEMA))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{way.listener.getsockname()[1]}", "--table", "k.t", "--create-table",
+                     "--http-port", a.http_port))
+        done(a.cql(f"INSERT INTO k.t (p, c, v) VALUES (1, 1, '{'x' * 5000}')"))
+        arrives(a, b)
+        assert not way.compressed
 
 
 @test
@@ -150,7 +305,8 @@ def uplink():
                    "--to-ca", folder / "target" / "certs" / "ca.pem", *admin]
             refused(ringlet(*add, "--table", "k.none"), "k.none")
             done(ringlet(*add, "--table", "k.t"))
-            refused(ringlet(*add, "--table", "k.t"), "cloud")
+            done(ringlet(*add, "--table", "k.t"))
+            refused(ringlet(*add, "--table", "k.t=k.other"), "cloud")
             done(ringlet("uplink", "copy", "cloud", *admin))
             done(gateway.cql("".join(f"INSERT INTO k.t (p, c, v, m) VALUES ({i % 5}, {i}, 'v{i}', {{'x': {i}}}); " for i in range(1, 100)) +
                              "DELETE FROM k.t WHERE p = 1 AND c > 50; DELETE m['x'] FROM k.t WHERE p = 2 AND c = 2; DELETE FROM k.t WHERE p = 3"))
@@ -164,7 +320,7 @@ def uplink():
             differs = ringlet(*compare)
             assert differs.code == 1 and "p = 77 AND c = 7" in differs.out, differs.out
             done(target.cql("DELETE FROM k.t WHERE p = 77", *login))
-            assert "up to date" in done(ringlet("uplink", *admin)).out
+            until("all is acknowledged", lambda: "up to date" in done(ringlet("uplink", *admin)).out)
             assert "correct horse" not in done(ringlet("uplink", "--json", *admin)).out
             target.kill()
             done(gateway.cql("".join(f"INSERT INTO k.t (p, c, v) VALUES (9, {i}, 'while it was away'); " for i in range(50))))

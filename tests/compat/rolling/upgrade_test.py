@@ -4,9 +4,10 @@ import json
 import os
 import subprocess
 
+from answers import until
 from installed import InstalledRing, restart, steps
 from mixed_load import MixedLoad
-from suite import BINARY, done, refused, run_all, test
+from suite import BINARY, Node, done, refused, run_all, test
 
 PREVIOUS = os.environ["RINGLET_PREVIOUS"]
 
@@ -78,6 +79,65 @@ def upgrade():
             after("the rolling restart", BINARY, BINARY, BINARY)
             assert ring.starts() == [starts + 1 for starts in before]
             assert [active_format(member) for member in ring.members] == [2, 2, 2]
+
+
+@test
+def uplinks():
+    """Uplinks of single nodes become the ring's at finalization, with their backlog, also after going back and if their names collide"""
+    schema = ("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}; "
+              "CREATE TABLE k.t (p int PRIMARY KEY, v text); CREATE TABLE k.other (p int PRIMARY KEY, v text); "
+              "CREATE TABLE k.lone (p int PRIMARY KEY, v text)")
+    with InstalledRing(binary=PREVIOUS) as ring:
+        one, two, three = ring.members
+        target = Node(ring.path / "target", "--telemetry=false")
+
+        def write(first, end):
+            done(one.ask("cql", "-e", "CONSISTENCY ALL; " + "".join(f"INSERT INTO k.t (p, v) VALUES ({p}, 'x'); " for p in range(first, end))))
+
+        def switch(member, binary):
+            member.process.terminate()
+            assert member.process.wait(30) == 0
+            member.install(binary)
+            member.start()
+            ring.heal()
+
+        def listed(member):
+            return {each["name"]: each for each in member.get("uplinks")["uplinks"]}
+
+        def keys(table):
+            return {row["p"] for row in done(target.cql(f"SELECT p FROM k.{table}", "--json")).rows()}
+
+        with target:
+            done(target.cql(schema.replace("'replication_factor': 2", "'replication_factor': 1")))
+            target.stop()
+        done(one.ask("cql", "-e", schema.replace("'replication_factor': 2", "'replication_factor': 3")))
+        for member, name, table, days in ((one, "cloud", "t", 3), (two, "cloud", "t", 5), (three, "cloud", "other", 3), (two, "lone", "lone", 3)):
+            command = [PREVIOUS, "uplink", "add", name, "--to", f"127.0.0.1:{target.port}", "--table", f"k.t=k.{table}", "--keep-days", str(days)]
+            subprocess.run([*command, "--host", member.address], check=True, capture_output=True)
+        write(0, 100)
+        for member in ring.members:
+            switch(member, BINARY)
+        write(100, 150)
+        assert {name: each["scope"] for name, each in listed(two).items()} == {"cloud": "node", "lone": "node"}
+        refused(two.ask("uplink", "set", "lone", "--to-consistency", "ONE"), "finalize")
+        switch(two, PREVIOUS)
+        assert listed(two)["lone"]["waiting_rows"] == 150
+        switch(two, BINARY)
+
+        done(one.ask("ring", "finalize"))
+        names = {"cloud": "ring", "cloud-2": "ring", "lone": "ring"}
+        for member in ring.members:
+            until("all uplinks are the ring's", lambda member=member: {name: each["scope"] for name, each in listed(member).items()} == names)
+        assert {each["tables"][0]["to_table"]: each["keep_seconds"] // 86400 for each in listed(three).values()} == {"t": 5, "other": 3, "lone": 3}
+        write(150, 200)
+        three.kill()
+        ring.heal()
+        with target:
+            for name in names:
+                done(one.ask("uplink", "resume", name))
+            until("all has arrived", lambda: all(each["state"] == "up to date" for each in listed(one).values()), seconds=120)
+            assert keys("t") == keys("other") == keys("lone") == set(range(200))
+            assert all(each["lost_rows"] == 0 for each in listed(one).values())
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <array>
+
 namespace ringlet {
 namespace {
 
@@ -9,16 +11,21 @@ constexpr size_t kRoom = 1000;
 
 LogPosition at(uint64_t offset) { return {SegmentId{1}, offset}; }
 
-UplinkLane::WaitingFile file(uint64_t id) {
-  UplinkLane::WaitingFile made;
-  made.id = FileId{id};
-  made.bytes = 10;
-  return made;
+const Memtable* memtable(size_t number) {
+  static const std::array<char, 4> kPlaces{};
+  return reinterpret_cast<const Memtable*>(&kPlaces.at(number));
 }
 
-void write(UplinkLane& lane, uint64_t offset, size_t bytes = 10) {
-  lane.written(nullptr, Bytes(bytes, 'x'), at(offset));
+WaitingFile file(uint64_t id, uint64_t rows = 100) { return {.id = FileId{id}, .bytes = 10, .owed = {.rows = {rows}}}; }
+
+// Its timestamp is its offset.
+void write(UplinkLane& lane, uint64_t offset, size_t bytes = 10, size_t into = 0, uint64_t rows = 1) {
+  const Timestamp time{static_cast<int64_t>(offset)};
+  lane.written(
+      {std::make_shared<Table>(), memtable(into), Bytes(bytes, 'x'), at(offset), Token{}, {rows, time, time}, {}});
 }
+
+void settle_first(UplinkLane& lane) { lane.settle_near(lane.near().begin()->first, 1); }
 
 }  // namespace
 
@@ -26,70 +33,65 @@ TEST_SUITE("uplink lane") {
   TEST_CASE("what is acknowledged needs no file, and is not sent after a restart") {
     UplinkLane lane(kRoom, {});
     write(lane, 1), write(lane, 2);
-    lane.acknowledge(2);
+    settle_first(lane), settle_first(lane);
     CHECK_EQ(lane.cursor(), at(2));
-    CHECK_FALSE(lane.begin_flush());
+    CHECK_FALSE(lane.begin_flush(memtable(0)));
     UplinkLane later(kRoom, lane.cursor());
     write(later, 2), write(later, 3);  // replayed
     CHECK_EQ(later.near().size(), 1);
   }
 
-  TEST_CASE("a file stays until memory has told what is in it") {
+  TEST_CASE("the cursor stays before a write that is passed by later ones, until it is in a file") {
+    UplinkLane lane(kRoom, {});
+    write(lane, 1), write(lane, 2), write(lane, 3);
+    settle_first(lane);
+    lane.settle_near(lane.near().rbegin()->first, 1);
+    CHECK_EQ(lane.cursor(), at(1));
+    CHECK(lane.begin_flush(memtable(0)));
+    lane.flushed(memtable(0), file(1), {});
+    CHECK_EQ(lane.cursor(), at(3));
+    const UplinkFileProgress owed = lane.progress_of(lane.parts().begin()->first);
+    CHECK_EQ(owed.rows.rows, 1);
+    CHECK_EQ(owed.from, Timestamp{2});
+  }
+
+  TEST_CASE("a file stays until memory has sent what is in it") {
     UplinkLane lane(kRoom, {});
     write(lane, 1), write(lane, 2);
-    CHECK(lane.begin_flush());
-    write(lane, 3);  // of the next memtable
-    lane.flushed(file(1));
-    CHECK(lane.next_file() == nullptr);
-    lane.acknowledge(1);
+    CHECK(lane.begin_flush(memtable(0)));
+    write(lane, 3, 10, 1);
+    lane.flushed(memtable(0), file(1), {});
+    settle_first(lane);
     CHECK(lane.take_unneeded().empty());
-    lane.acknowledge(1);
+    settle_first(lane);
     CHECK_EQ(lane.take_unneeded().size(), 1);
   }
 
-  TEST_CASE("what memory has no room for is sent from files, and the cursor waits for them") {
+  TEST_CASE("what memory has no room for is counted, and sent from the file from its first timestamp on") {
     UplinkLane lane(kRoom, {});
-    write(lane, 1);
-    write(lane, 2, kRoom);
-    write(lane, 3);
-    CHECK_EQ(lane.near().size(), 1);
-    CHECK_FALSE(lane.is_complete());
-    lane.acknowledge(1);
-    const uint64_t opening = lane.open();
-    write(lane, 4);
-    lane.acknowledge(1);
-    CHECK_EQ(lane.cursor(), LogPosition{});
-    CHECK(lane.begin_flush());
-    lane.flushed(file(1));
-    lane.covered(opening);
+    write(lane, 1), write(lane, 2, kRoom, 0, 40), write(lane, 3), write(lane, 4, 10, 1);
+    CHECK_EQ(lane.near().size(), 2);
+    CHECK_EQ(lane.waiting().rows, 43);
+    settle_first(lane), settle_first(lane);
+    CHECK_EQ(lane.cursor(), at(1));
+    CHECK(lane.begin_flush(memtable(0)));
+    lane.flushed(memtable(0), file(1), {});
     CHECK_EQ(lane.cursor(), at(4));
-    REQUIRE(lane.next_file() != nullptr);
+    CHECK_EQ(lane.parts().begin()->second.file.owed.from, Timestamp{2});
     CHECK(lane.take_unneeded().empty());
-    lane.sent(*lane.next_file());
-    CHECK(lane.files().empty());
+    lane.settle_file(lane.parts().begin()->first);
+    CHECK_EQ(lane.take_unneeded().size(), 1);
+    CHECK(lane.is_empty());
   }
 
-  TEST_CASE("where memory overflows again meanwhile, it is not complete") {
+  TEST_CASE("writes that a filter excludes are not owed, and a file that is given up loses only what is") {
     UplinkLane lane(kRoom, {});
-    write(lane, 1, kRoom);
-    const uint64_t opening = lane.open();
-    write(lane, 2, kRoom);
-    lane.covered(opening);
-    CHECK_FALSE(lane.is_complete());
-  }
-
-  TEST_CASE("what the target does not take yet is told by files later") {
-    UplinkLane lane(kRoom, {});
-    write(lane, 1);
-    CHECK(lane.begin_flush());
-    lane.flushed(file(1));
-    write(lane, 2);
-    lane.give_up_near();
-    CHECK(lane.next_file() != nullptr);
-    CHECK(lane.begin_flush());
-    lane.flushed(file(2));
-    CHECK_EQ(lane.files().size(), 2);
-    CHECK_EQ(lane.cursor(), LogPosition{});
+    write(lane, 1, kRoom, 0, 0);
+    CHECK(lane.is_empty());
+    write(lane, 2), write(lane, 3, kRoom, 0, 5);
+    lane.flushed(memtable(0), file(1), {});
+    CHECK_EQ(lane.give_up(lane.parts().begin()->first).rows, 6);
+    CHECK(lane.is_empty());
   }
 }
 

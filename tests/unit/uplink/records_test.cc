@@ -34,10 +34,47 @@ TEST_SUITE("uplink records") {
     REQUIRE(from_hex("010201036b2e7403819005020406", of_version_1));
     CHECK(decode_progress(of_version_1).value() == progress);
     progress.waited_seconds[FileId{7}] = 8;
-    const Bytes stored = encode_progress(progress);
+    const Bytes stored = encode_progress(progress, kFirstFormat);
     CHECK_EQ(to_hex(stored), "020201036b2e7403819005020406010708");
     CHECK(decode_progress(stored).value() == progress);
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
+  }
+
+  TEST_CASE("from format version 2 on, progress also has expired rows and what is owed of each file") {
+    UplinkProgress progress{.losses = {5, Timestamp{1}, Timestamp{2}}, .expired_rows = 4};
+    progress.files[{FileId{7}, true}] = {{3, Timestamp{1}, Timestamp{2}}, Timestamp{1}, 9, true};
+    const Bytes stored = encode_progress(progress, kRingUplinksFormat);
+    CHECK_EQ(to_hex(stored), "0301000502040000040107030302040209");
+    CHECK(decode_progress(stored).value() == progress);
+    for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
+  }
+
+  TEST_CASE("a catalog entry and a node's marks have frozen bytes") {
+    const UplinkSettings one{.name = "c",
+                             .to = {{"h", 1}},
+                             .tables = {{"k", "t", {"k", "t", {}, "p=1", {"p"}}}},
+                             .keep_bytes = 2,
+                             .keep_seconds = 3,
+                             .id = 0x0102030405060708,
+                             .certificate = "C",
+                             .key = "K",
+                             .consistency = 4,
+                             .is_keep_bytes_explicit = true,
+                             .copies = 5};
+    const Bytes entry = encode_uplink_entry(one);
+    CHECK_EQ(to_hex(entry),
+             "010163010168010000000002030001016b0174016b01740003703d3101020304050607080143014b040105010170");
+    CHECK(decode_uplink_entry(entry).value() == one);
+    for (size_t n = 0; n < entry.size(); ++n)
+      CHECK_FALSE(decode_uplink_entry(BytesView(entry).substr(0, n)).has_value());
+    const std::vector<UplinkMark> marks = {{9, "c", 2}};
+    CHECK_EQ(to_hex(encode_marks(marks)), "01010000000000000009016302");
+    CHECK(decode_marks(encode_marks(marks)).value() == marks);
+  }
+
+  TEST_CASE("an entry whose name could leave the uplinks' folder is corrupt") {
+    const UplinkSettings one{.name = "../x", .to = {{"h", 1}}, .tables = {{"k", "t", {"k", "t", {}}}}, .id = 1};
+    CHECK_FALSE(decode_uplink_entry(encode_uplink_entry(one)).has_value());
   }
 
   TEST_CASE("with another number of shards nobody skips what one of them had not sent") {

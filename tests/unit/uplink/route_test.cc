@@ -53,7 +53,9 @@ std::vector<cassandra::Statement> told(RouteTeller& teller, const Mutation& muta
   ByteWriter out(body);
   encode_mutation_body(mutation, out);
   std::vector<cassandra::Statement> statements;
-  REQUIRE(teller.add_mutation(body, kNow, statements));
+  MutationChanges changes(body);
+  if (teller.takes_partition(changes.partition_key()))
+    while (const auto change = changes.next()) REQUIRE(teller.add(*change, kNow, statements));
   return statements;
 }
 
@@ -134,6 +136,15 @@ TEST_SUITE("uplink route") {
     mutation.ranges = {{"", kPositionEnd, deletion}};
     CHECK(told(kRoute, table, mutation) == std::vector<std::string>{from + "< '1970-01-01 00:00:00.000+0000'",
                                                                     from + ">= '1970-01-01 00:00:00.000+0000'"});
+  }
+
+  TEST_CASE("a filter survives the renaming of its column") {
+    Table table = testing::keyed_readings_table();
+    table.partition_key.front().name = "plant";
+    CHECK_FALSE(check_route(table, {"far", "t", {}, "site = 'a'"}).has_value());
+    const Mutation mutation = write_to(table, [](RowBuilder& row) { row.liveness({Timestamp{42}}); });
+    CHECK_EQ(told({"far", "t", {}, "site = 'a'", {"site", "sensor"}}, table, mutation).size(), 1);
+    CHECK(told({"far", "t", {}, "site = 'b'", {"site", "sensor"}}, table, mutation).empty());
   }
 
   TEST_CASE("what would count twice, and what is not there, is refused") {

@@ -1,0 +1,421 @@
+// Feeds the lanes, and counts, limits and unlinks their files.
+#include "core/uplink/backlog.h"
+
+#include <algorithm>
+
+#include "core/base/numbers.h"
+#include "core/env/run_on.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kFilesLookEvery = seconds(10);
+constexpr uint64_t kLookAfterBytes = 256u << 10;  // of writes, which may be filling the disk
+constexpr Duration kRoomEvery = millis(200);  // other uplinks may have a link to the same file, and need time to follow
+constexpr Duration kStaysFull = seconds(10);  // the engine has not freed space by itself
+constexpr Duration kCoverEvery = seconds(10);   // a table is flushed at most so often for the sake of an uplink
+constexpr uint64_t kBrieflyPinnedSeconds = 60;  // for so long, a file whose rows are all in memory does not count
+constexpr uint64_t kStoreBytes = 1u << 20;      // what a crash makes us send again at most,
+constexpr Duration kStoreEvery = seconds(300);  // or what came in so long
+constexpr Duration kStoreWaitingEvery = seconds(3600);  // how long files have waited
+
+bool takes_everything(const UplinkRoute& route) { return route.where.empty() && route.columns.empty(); }
+
+}  // namespace
+
+UplinkBacklog::UplinkBacklog(UplinkShard& here, std::shared_ptr<UplinkShared> shared, UplinkSettingsRef settings,
+                             UplinkProgress progress)
+    : here_(here),
+      shared_(std::move(shared)),
+      progress_(std::move(progress)),
+      counted_at_(here.env.clock.now()),
+      keeper_(here.env.clock, PeriodicTask::kOnDemand, [this] { return look_after_files(); }) {
+  change(std::move(settings), true);
+}
+
+void UplinkBacklog::start() {
+  store_at_ = here_.env.clock.now();  // the start may have found losses, and files may belong to other shards now
+  keeper_.start(PeriodicTask::FirstRun::now);
+}
+
+Task<void> UplinkBacklog::stop() {
+  keeper_.stop();
+  reading_ = {};
+  co_await keeper_.join();
+  co_await flushes_.join();
+}
+
+void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
+  const Instant now = here_.env.clock.now();
+  const bool was_paused = settings_ && settings_->paused;
+  settings_ = std::move(settings);
+  keeper_.wake();
+  if (was_paused)
+    for (const TableLane& of : tables_) of->progress_at = now;
+  if (!replaces_sender) return;
+  ++rewinds_;
+  reading_ = {};
+  std::vector<TableLane> before = std::exchange(tables_, {});
+  const size_t near_bytes = here_.near_bytes / settings_->tables.size();
+  for (const UplinkTable& wanted : settings_->tables) {
+    const auto known = std::ranges::find(before, wanted.name(), [](const TableLane& of) { return of->wanted.name(); });
+    if (known == before.end()) {
+      tables_.push_back(std::make_shared<OfTable>(wanted, UplinkLane(near_bytes, progress_.cursors[wanted.name()])));
+    } else {
+      tables_.push_back(*known);
+      before.erase(known);
+    }
+    OfTable& of = *tables_.back();
+    of.wanted = wanted;
+    of.filtered = nullptr;
+    of.progress_at = now;
+    of.lane.limit_near(near_bytes);
+    of.lane.rewind();
+  }
+  for (const TableLane& gone : before)
+    for (const auto& [number, part] : gone->lane.parts())
+      if (part.is_file()) discarded_.push_back(part.file);
+}
+
+UplinkBacklog::OfTable* UplinkBacklog::find(const Table& table) const {
+  for (const TableLane& of : tables_)
+    if (of->wanted.table == table.name && of->wanted.keyspace == table.keyspace) return of.get();
+  return nullptr;
+}
+
+PlacementRef UplinkBacklog::placement_of(const OfTable& of) const {
+  const RingRef& ring = here_.ring.ring();
+  if (settings_->id == 0 || !ring || ring->nodes().size() < 2) return nullptr;
+  const KeyspaceRef keyspace = here_.shard.schema->keyspace(of.wanted.keyspace);
+  return keyspace ? here_.ring.placement(keyspace->replication) : nullptr;
+}
+
+void UplinkBacklog::wake_sender() const {
+  if (wake_sender_) wake_sender_();
+}
+
+void UplinkBacklog::add(const LeftFile& left) {
+  const Instant now = here_.env.clock.now();
+  for (const TableLane& of : tables_) {
+    if (of->wanted.keyspace != left.keyspace || of->wanted.table != left.table) continue;
+    WaitingFile file = left.file;
+    if (file.owed.from.raw == INT64_MIN && file.owed.position == 0 && takes_everything(of->wanted.route))
+      file.owed.is_counted = true;
+    if (of->lane.is_empty()) of->progress_at = now;
+    of->lane.add(file, now);
+    store_by(now);
+    return wake_sender();
+  }
+}
+
+// --- the feed ---------------------------------------------------------------------------------------------------------
+
+void UplinkBacklog::written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) {
+  OfTable* const of = find(*table);
+  if (of == nullptr) return;
+  if (of->filtered != table) {
+    of->filtered = table;
+    of->filter.reset();
+    if (auto teller = RouteTeller::make(table, of->wanted.route)) of->filter.emplace(*std::move(teller));
+  }
+  MutationChanges changes(mutation);
+  UplinkLosses rows;
+  if (!of->filter || of->filter->takes_partition(changes.partition_key()))
+    while (const std::optional<RowChange> change = changes.next()) {
+      if (of->filter && !of->filter->takes_columns_of(*change)) continue;
+      const RowTimes times = times_of(*change);
+      rows.add({1, times.oldest, times.newest});
+    }
+  const Instant now = here_.env.clock.now();
+  if (of->lane.is_empty()) of->progress_at = now;
+  of->lane.written({table, memtable, mutation, end, changes.token(), rows, now});
+  if (rows.rows > 0) wake_sender();
+  if ((unchecked_bytes_ += mutation.size()) < kLookAfterBytes) return;
+  unchecked_bytes_ = 0;
+  keeper_.wake();
+}
+
+void UplinkBacklog::flushed(const TableRef& table, const Memtable* memtable, const SstableReader& file) {
+  OfTable* const of = find(*table);
+  const Instant now = here_.env.clock.now();
+  if (of != nullptr && of->lane.flushed(memtable, waiting_file(table->id, file), now)) store_by(now);
+}
+
+Instant UplinkBacklog::cover(const TableLane& table) {
+  const auto waits = [](const auto& one) { return one.second.has_spilled && !one.second.is_file(); };
+  if (keeper_.is_stopping() || std::ranges::none_of(table->lane.parts(), waits)) return kNever;
+  if (here_.env.clock.now() >= table->cover_at) {
+    table->cover_at = kNever;
+    flushes_.spawn(flush_spilled(table));
+  }
+  return table->cover_at;
+}
+
+// A memtable that is still no file after the flush was discarded by TRUNCATE, DROP or a restore.
+Task<void> UplinkBacklog::flush_spilled(TableLane table) {
+  const Instant began = here_.env.clock.now();
+  std::map<TableId, std::vector<UplinkLane::Number>> spilled;
+  for (const auto& [number, part] : table->lane.parts())
+    if (part.has_spilled && !part.is_file()) spilled[part.file.table].push_back(number);
+  for (const auto& [id, numbers] : spilled) {
+    const Status flushed = co_await here_.shard.engine.flush(id);
+    if (!flushed && flushed.error().code != Errc::not_found) continue;
+    for (const UplinkLane::Number number : numbers)
+      if (const UplinkLane::Part* part = table->lane.part(number); part != nullptr && !part->is_file())
+        count_loss(table->lane.forget_spilled(number), table->wanted.name() + " was emptied or dropped");
+  }
+  table->cover_at = began + kCoverEvery;
+  wake_sender();
+}
+
+// --- what the sender has done -----------------------------------------------------------------------------------------
+
+void UplinkBacklog::note_settled(const OfTable& of, uint64_t bytes) {
+  const auto is_unneeded = [](const auto& one) { return one.second.is_unneeded(); };
+  if (std::ranges::any_of(of.lane.parts(), is_unneeded)) keeper_.wake();
+  const Instant now = here_.env.clock.now();
+  store_by((unstored_bytes_ += bytes) >= kStoreBytes ? now : now + kStoreEvery);
+}
+
+void UplinkBacklog::note_sent(uint64_t bytes) {
+  ++sent_rows_;
+  sent_bytes_ += bytes;
+}
+
+void UplinkBacklog::note_expired(const RowTimes& times) {
+  if (progress_.expired_rows++ == 0)
+    here_.env.log.warning("uplink",
+                          settings_->name +
+                              ": rows expired before they could be sent, and are counted as lost. To keep less "
+                              "here than on the target, use the table option `retention` instead of a TTL");
+  progress_.losses.add({1, times.oldest, times.newest});
+}
+
+bool UplinkBacklog::note_refused() {
+  store_by(here_.env.clock.now() + seconds(1));
+  return progress_.refused_rows++ == 0;
+}
+
+void UplinkBacklog::settle_file(OfTable& of, UplinkLane::Number part) {
+  of.lane.settle_file(part);
+  keeper_.wake();
+}
+
+void UplinkBacklog::lose(OfTable& of, UplinkLane::Number part, const std::string& why) {
+  if (reading_.table.get() == &of && reading_.part == part) reading_ = {};
+  discarded_.push_back(of.lane.parts().at(part).file);
+  count_loss(of.lane.give_up(part), why);
+}
+
+void UplinkBacklog::count_loss(const UplinkLosses& rows, const std::string& why) {
+  store_by(here_.env.clock.now());
+  wake_sender();
+  if (rows.rows == 0) return;
+  progress_.losses.add(rows);
+  here_.env.log.warning(
+      "uplink", settings_->name + " dropped " + counted(rows.rows, "row") + " from its queue without sending: " + why);
+}
+
+void UplinkBacklog::forget_losses() {
+  progress_.losses = {};
+  progress_.refused_rows = progress_.expired_rows = 0;
+}
+
+// --- files ------------------------------------------------------------------------------------------------------------
+
+std::vector<UplinkBacklog::FilePart> UplinkBacklog::files() const {
+  std::map<std::pair<bool, FileId>, FilePart> ordered;
+  for (const TableLane& of : tables_)
+    for (const auto& [number, part] : of->lane.parts())
+      if (part.is_file())
+        ordered.insert({{part.file.is_copy, part.file.id}, {of, number, part.file, part.has_spilled}});
+  std::vector<FilePart> all;
+  all.reserve(ordered.size());
+  for (auto& [key, one] : ordered) all.push_back(std::move(one));
+  return all;
+}
+
+Task<void> UplinkBacklog::look_after_files() {
+  const Clock& clock = here_.env.clock;
+  count_waiting_time();
+  for (const TableLane& of : tables_)
+    for (const WaitingFile& file : of->lane.take_unneeded()) discarded_.push_back(file);
+  if (co_await make_room())
+    keeper_.run_by(clock.now() + kRoomEvery);
+  else if (co_await count_next_file())
+    keeper_.wake();
+  keep_within_limits();
+  const std::vector<WaitingFile> gone = std::exchange(discarded_, {});
+  if (!gone.empty() || clock.now() >= store_at_) (void)co_await store();
+  const auto unlink = [&] {
+    for (const WaitingFile& file : gone)  // what comes back after a power cut is sent again
+      std::ignore = here_.env.disk.remove(uplink_file_path(shared_->store, file));
+  };
+  if (!gone.empty()) co_await run_on(here_.env.background, unlink);
+  if (!files().empty()) {
+    keeper_.run_by(clock.now() + kFilesLookEvery);
+    store_at_ = std::min(store_at_, clock.now() + kStoreWaitingEvery);
+  }
+  keeper_.run_by(store_at_);
+}
+
+void UplinkBacklog::count_waiting_time() {
+  const int64_t elapsed = (here_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
+  counted_at_ = counted_at_ + seconds(elapsed);
+  const auto before = std::exchange(progress_.waited_seconds, {});
+  for (const FilePart& one : files()) {
+    const auto known = before.find(one.file.id);
+    if (!one.file.is_copy)
+      progress_.waited_seconds[one.file.id] =
+          known == before.end() ? 0 : known->second + static_cast<uint64_t>(elapsed);
+  }
+}
+
+// A link to a file that its table still has takes no space, so giving it up would lose rows for nothing. But a full disk does not rewrite
+// a linked file, so after a while those go, too, that may hold deleted or expired rows.
+Task<bool> UplinkBacklog::make_room() {
+  const Instant now = here_.env.clock.now();
+  const bool is_full = here_.local.reserve().full();
+  full_since_ = is_full ? std::min(full_since_, now) : kNever;
+  const std::vector<FilePart> all = files();
+  if (all.empty() || !discarded_.empty()) co_return !all.empty();
+  const FilePart* with_garbage = nullptr;
+  if (is_full && now - full_since_ >= kStaysFull) {
+    auto counts = here_.shard.engine.table_counts();
+    const auto found = std::ranges::find_if(all, [&](const FilePart& one) {
+      return counts[one.file.table].tombstones > 0 || one.file.first_expiry <= to_seconds(here_.env.clock.wall());
+    });
+    if (found != all.end()) with_garbage = &*found;
+    full_since_ = now;
+  }
+  const auto choose = [&]() -> const FilePart* {
+    const auto space = here_.env.disk.space();
+    if (!is_full && !(space && lacks_space_for_backlog(*space))) return nullptr;
+    for (const FilePart& one : all)
+      if (!here_.env.disk.exists(sstable_path(one.file.table, one.file.id)).value_or(true)) return &one;
+    return with_garbage;
+  };
+  const FilePart* const chosen = co_await run_on(here_.env.background, choose);
+  if (chosen == nullptr || chosen->table->lane.part(chosen->number) == nullptr) co_return false;
+  lose(*chosen->table, chosen->number, "the disk is nearly full");
+  co_return true;
+}
+
+// Until a file is read, its rows are an estimate that includes overwrites or what the filters exclude.
+Task<bool> UplinkBacklog::count_next_file() {
+  const std::vector<FilePart> all = files();
+  const auto next =
+      std::ranges::find_if(all, [](const FilePart& one) { return one.has_spilled && !one.file.owed.is_counted; });
+  if (next == all.end()) co_return false;
+  const uint64_t rewinds = rewinds_;
+  const UplinkRoute route = next->table->wanted.route;
+  const TableRef current = definition_of(*next->table);
+  std::unique_ptr<UplinkFile> file;
+  UplinkLosses rows;
+  const UplinkFile::Take count = [&rows](const RowChange&, const RowTimes& times) {
+    rows.add({1, times.oldest, times.newest});
+    return true;
+  };
+  const auto read = [&]() -> Result<bool> {
+    if (!file) {
+      TRY(file, UplinkFile::open(here_.env.disk, shared_->store, next->file, route, current));
+    }
+    return file->read(count);
+  };
+  Result<bool> more = true;
+  while (more.value_or(false)) {
+    if (keeper_.is_stopping()) co_return false;
+    more = co_await run_on(here_.env.background, read);
+  }
+  if (UplinkLane::Part* part = next->table->lane.part(next->number); part != nullptr && rewinds == rewinds_) {
+    if (more) part->file.owed.rows = rows;  // the sender deals with a file that cannot be read
+    part->file.owed.is_counted = true;
+    wake_sender();
+  }
+  co_return true;
+}
+
+void UplinkBacklog::keep_within_limits() {
+  std::vector<FilePart> limited = files();
+  const auto waited = [this](const FilePart& one) {
+    const auto known = progress_.waited_seconds.find(one.file.id);
+    return known == progress_.waited_seconds.end() ? 0 : known->second;
+  };
+  std::erase_if(limited, [&](const FilePart& one) {
+    return one.file.is_copy || (!one.has_spilled && waited(one) < kBrieflyPinnedSeconds);
+  });
+  uint64_t bytes = 0;
+  for (const FilePart& one : limited) bytes += one.file.bytes;
+  shared_->file_bytes += bytes - std::exchange(file_bytes_, bytes);
+  const uint64_t most = shared_->keep_bytes;
+  for (const FilePart& one : limited) {
+    const bool is_old = waited(one) > static_cast<uint64_t>(settings_->keep_seconds);
+    // One shard may use what the others leave free.
+    const bool is_too_much = shared_->file_bytes > most && file_bytes_ > most / here_.shard_count;
+    if (!is_old && !is_too_much) continue;
+    lose(*one.table, one.number, is_old ? "the maximum age was exceeded" : "the queue exceeded its size limit");
+    file_bytes_ -= one.file.bytes;
+    shared_->file_bytes -= one.file.bytes;
+  }
+}
+
+// --- how far it is ----------------------------------------------------------------------------------------------------
+
+void UplinkBacklog::store_by(Instant when) {
+  if (when >= store_at_) return;
+  store_at_ = when;
+  keeper_.run_by(when);
+}
+
+Task<Status> UplinkBacklog::store() {
+  progress_.shard_count = here_.shard_count;
+  progress_.cursors.clear();
+  progress_.files.clear();
+  for (const TableLane& of : tables_) progress_.cursors[of->wanted.name()] = of->lane.cursor();
+  for (const FilePart& one : files()) progress_.files[one.file.key()] = one.table->lane.progress_of(one.number);
+  unstored_bytes_ = 0;
+  store_at_ = kNever;
+  Bytes record = encode_progress(progress_, here_.catalog.format());
+  const Status stored =
+      co_await here_.local.set_setting(progress_setting(shared_->store, here_.shard.id), std::move(record));
+  if (!stored) store_by(here_.env.clock.now() + kFilesLookEvery);
+  co_return stored;
+}
+
+UplinkReport UplinkBacklog::report() const {
+  UplinkReport report{.sent_rows = sent_rows_,
+                      .sent_bytes = sent_bytes_,
+                      .refused_rows = progress_.refused_rows,
+                      .losses = progress_.losses,
+                      .expired_rows = progress_.expired_rows,
+                      .keep_bytes = shared_->keep_bytes};
+  for (const TableLane& of : tables_) {
+    const UplinkLosses waiting = of->lane.waiting();
+    const PlacementRef placement = placement_of(*of);
+    const uint64_t replicas =
+        placement ? std::clamp<uint64_t>(placement->factors().total, 1, placement->ring().nodes().size()) : 1;
+    report.waiting_rows += waiting.rows;
+    report.waiting_thousandths += waiting.rows * 1000 / replicas;
+    report.waiting_bytes += of->lane.waiting_bytes();
+    for (const auto& [number, part] : of->lane.parts()) report.waiting_files += part.is_file() ? 1 : 0;
+    if (waiting.rows == 0) continue;
+    report.oldest = std::min(report.oldest, waiting.first);
+    const auto idle = static_cast<uint64_t>((here_.env.clock.now() - of->progress_at).nanos / seconds(1).nanos);
+    report.stalled_seconds = std::max(report.stalled_seconds, idle);
+  }
+  return report;
+}
+
+DutyStatus UplinkBacklog::duty_status(const OfTable& of) const {
+  DutyStatus status{.floor = of.lane.waiting().first, .settled = of.settled};
+  for (const auto& [number, part] : of.lane.parts()) {
+    if (!part.has_spilled || part.stage >= UplinkLane::Stage::own_rows_sent) continue;
+    if (part.file.is_copy)
+      status.is_copying = true;
+    else
+      status.spilled.add(part.file.owed.rows);
+  }
+  return status;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,111 @@
+// Outbox: the rows of one table that are on their way to the target, and the decision what a failure means. Pure.
+//
+//   fresh    sent in one batch for each partition
+//   suspect  its batch failed, so it is sent again in a batch of its own
+//   failed   retried with a backoff of 1 to 60 s, while later rows pass it
+//
+// Always holds
+//   - a row leaves unsent only if the target called it invalid twice in a row, and each time accepted other values for the same table in
+//     the same exchange. If no other row is due, the last accepted one is sent again for that purpose
+//   - a rejection that names the state of the target, such as its disk, never counts against a row
+//   - fresh and failed rows are each limited; when either limit is reached, the rest waits in the backlog
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/uplink/target.h"
+
+namespace ringlet {
+
+// Cassandra rejects batches of some tens of kilobytes only if they span partitions. These limits keep the wait for one answer short.
+inline constexpr size_t kUplinkBatchBytesMax = 256u << 10, kUplinkBatchStatementsMax = 500;
+
+enum class Blame : uint8_t {
+  table,    // it is missing or different, or the role may not write to it
+  target,   // overloaded, unavailable or full
+  row,      // invalid, unless every row is
+  unknown,  // a timeout or a failure, which may be the row's fault or that of one of the target's nodes
+};
+Blame blame_for(const Error& rejection);
+
+struct UplinkRow {
+  std::vector<cassandra::Statement> statements;
+  TableRef table;  // there
+  Bytes partition_key;
+  Token token;
+  RowTimes times;
+  uint64_t hash = 0;
+
+  // Where the backlog has it (lane.h).
+  uint64_t change = 0;  // 0: in a file
+  uint64_t part = 0, position = 0;
+  Instant arrived;        // of a change
+  bool is_early = false;  // from the first of a file's two readings
+  bool is_copy = false;
+
+  // The outbox's own.
+  enum class State : uint8_t { fresh, suspect, failed, left };
+  State state = State::fresh;
+  size_t bytes = 0;
+  uint32_t failures = 0;
+  uint8_t strikes = 0, unanswered = 0;
+  bool was_invalid = false;
+  std::string why;  // it failed last
+
+  size_t measure() const;  // its size on the wire, roughly
+};
+
+class Outbox {
+ public:
+  using Selection = std::vector<size_t>;  // indexes of rows(); valid until rows leave
+  struct Exchange {
+    std::vector<UplinkBatch> batches;
+    std::vector<Selection> rows;  // of each batch; empty for the row that is sent again as evidence
+  };
+  struct Outcome {
+    std::vector<UplinkRow> sent, refused;
+    std::optional<Error> table_error;
+  };
+
+  explicit Outbox(size_t tables);  // so many outboxes share the memory
+
+  struct Room {
+    size_t rows = 0, bytes = 0;
+    bool any() const { return rows > 0 && bytes > 0; }
+    void use(const UplinkRow& row);
+  };
+  Room room() const;
+  void add(UplinkRow row);
+
+  Selection select(Instant now) const;  // what is due
+  Instant retry_at() const { return failed_rows() == 0 ? kNever : retry_at_; }
+  void retry_now();
+  Exchange prepare(const Selection& selection, Instant now, Seconds wall) const;
+  // `link`: how the connection fared while the exchange was sent.
+  Outcome settle(const Exchange& exchange, const Status& link, Instant now);
+  std::vector<UplinkRow> take(const Selection& selection);
+
+  const std::vector<UplinkRow>& rows() const { return rows_; }
+  size_t failed_rows() const;
+  const UplinkRow* worst_row() const;                          // the failed row with the most failures, or null
+  bool is_passing_failed_rows() const { return is_passing_; }  // others were accepted since the first of them failed
+
+ private:
+  struct Tally;
+  void reject(const Selection& rows, const Error& error, Tally& tally);
+  void note_unanswered(const Exchange& exchange, const Error& error, Tally& tally);
+  void adapt(const Tally& tally, Instant now);
+
+  const size_t rows_max_, bytes_max_;
+  std::vector<UplinkRow> rows_;
+  size_t window_bytes_, rows_at_once_, batch_statements_ = kUplinkBatchStatementsMax;
+  Instant retry_at_;
+  Duration backoff_;
+  bool is_recovering_ = false, is_passing_ = false;
+  std::optional<UplinkRow> accepted_;
+  Instant accepted_at_;
+};
+
+}  // namespace ringlet

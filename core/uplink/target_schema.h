@@ -1,0 +1,19 @@
+// The CQL that checks and creates an uplink's table on its target. `table` is RouteTeller::table_there(). Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/cassandra/statements.h"
+
+namespace ringlet {
+
+// Statements to prepare, never to execute. A target that prepares all of them has the same primary key and every column.
+std::vector<cassandra::Statement> probe_statements(const Table& table);
+
+// Three replicas in the data center, or one on each of its nodes if there are fewer.
+std::string create_keyspace_statement(const Table& table, const std::string& data_center, size_t nodes);
+// The user types, then the table. It gets no options: a default TTL or a retention limit is the edge's own business.
+std::vector<std::string> create_table_statements(const Table& table);
+
+}  // namespace ringlet

@@ -1,0 +1,281 @@
+// One uplink for a ring: every row arrives, about once while the ring is healthy, whatever fails on either side.
+#include <doctest/doctest.h>
+
+#include "core/base/murmur3.h"
+#include "core/shard/shard.h"
+#include "core/uplink/uplinks.h"
+#include "tests/sim/ring_scene.h"
+#include "tests/sim/uplink_target.h"
+
+namespace ringlet::sim {
+namespace {
+
+UplinkSettings uplink_to(const std::string& table) {
+  return {.name = "cloud", .to = {{"target", 9042}}, .tables = {{"k", "t", {"k", table, {}}}}};
+}
+
+struct UplinkRing {
+  UplinkRing(SimCluster& ring, uint64_t seed)
+      : cluster(ring), cloud(seed * 64'000 + 9000, ring.scheduler, ring.network) {}
+
+  Task<void> begin(size_t nodes = 3) {
+    co_await cloud.site.start();
+    const std::vector<std::string> tables = {"CREATE TABLE k.t (k int PRIMARY KEY, v text)",
+                                             "CREATE TABLE k.other (k int PRIMARY KEY, v text)"};
+    co_await cloud.site.cql.make(tables);
+    const std::vector<Table> of_ring = {table_of(1, "t", native_type(TypeKind::text))};
+    co_await cluster.found(of_ring);
+    co_await dial(0);
+    for (size_t machine = 1; machine < nodes; ++machine) co_await join(machine);
+  }
+  Task<void> join(size_t machine) {
+    co_await cluster.join(machine);
+    co_await dial(machine);
+    co_await settle(cluster, machine + 1);
+  }
+  Task<void> with(size_t machine, std::function<Task<Status>(Uplinks&)> work) {
+    const auto ask = [&work](Node& node) { return work(node.uplinks()); };
+    require_ok(co_await cluster.ask(machine, ask));
+  }
+  Task<void> dial(size_t machine) {
+    const auto begin = [this, machine](Uplinks& uplinks) -> Task<Status> {
+      co_await uplinks.begin(cloud.dialer(static_cast<int>(machine)));
+      co_return Status{};
+    };
+    co_await with(machine, begin);
+  }
+  Task<Uplinks::Added> add(size_t machine, std::string table = "t") {
+    Uplinks::Added added{};
+    const auto work = [&](Uplinks& uplinks) -> Task<Status> {
+      CO_TRY(added, co_await uplinks.add(uplink_to(table)));
+      co_return Status{};
+    };
+    co_await with(machine, work);
+    co_return added;
+  }
+  Task<std::vector<Uplinks::Line>> lines(size_t machine = 0) {
+    std::vector<Uplinks::Line> all;
+    const auto work = [&all](Uplinks& uplinks) -> Task<Status> {
+      CO_TRY(all, co_await uplinks.ring_report());
+      co_return Status{};
+    };
+    co_await with(machine, work);
+    co_return all;
+  }
+  Task<void> write(int rows, size_t bytes = 10, Consistency level = Consistency::quorum, size_t through = 0,
+                   std::string how = "") {
+    for (int i = 0; i < rows; ++i) {
+      const std::string text =
+          "INSERT INTO k.t (k, v) VALUES (" + std::to_string(written++) + ", '" + Bytes(bytes, 'x') + "')" + how;
+      const auto done = co_await cluster.query(through, text, level);
+      require_ok(done ? Status{} : fail(done.error()));
+    }
+  }
+  Task<void> flush(size_t machine) {
+    const auto work = [this, machine](Node& node) {
+      return cluster.node(machine).flush(*node.catalog().schema()->table("k", "t"));
+    };
+    require_ok(co_await cluster.ask(machine, work));
+  }
+  Task<void> restart(size_t machine, uint64_t survivor) {
+    if (cluster.is_up(machine)) co_await cluster.crash(machine);
+    co_await cluster.wake(machine, survivor);
+    co_await dial(machine);
+  }
+  Task<bool> gets_through(size_t machine = 0, int within_seconds = 400) {
+    for (int waited = 0; waited < within_seconds; ++waited) {
+      co_await cloud.site.sleep(seconds(1));
+      const auto is_done = [](const Uplinks::Line& line) { return std::string_view(line.state()) == "up to date"; };
+      const std::vector<Uplinks::Line> all = co_await lines(machine);
+      if (!all.empty() && std::ranges::all_of(all, is_done)) co_return true;
+    }
+    co_return false;
+  }
+  // Every row is at the target, and at most so many in a hundred were sent again.
+  Task<void> check_arrived(uint64_t duplicates_percent, size_t machine = 0) {
+    CHECK(co_await gets_through(machine));
+    CHECK_EQ(co_await cloud.rows("k.t"), written);
+    CHECK_LE(cloud.accepted_statements * 100, static_cast<uint64_t>(written) * (100 + duplicates_percent));
+    const UplinkReport report = (co_await lines(machine)).at(0).report;
+    CHECK_EQ(report.losses.rows + report.refused_rows, 0);
+    MESSAGE(written, " rows, ", cloud.accepted_statements, " statements");
+  }
+
+  SimCluster& cluster;
+  SimTarget cloud;
+  int written = 0;
+};
+
+using RingPlot = Task<void> (*)(UplinkRing& ring);
+void play_ring(uint64_t seed, ClusterOptions options, RingPlot plot) {
+  std::unique_ptr<UplinkRing> ring;
+  const auto scenario = [&](SimCluster& cluster) -> Task<void> {
+    ring = std::make_unique<UplinkRing>(cluster, seed);
+    co_await plot(*ring);
+    co_await cluster.stop();
+    co_await ring->cloud.site.stop();
+    co_await cluster.network.settle();
+    ring.reset();
+  };
+  run_cluster(seed, options, scenario);
+}
+
+Task<void> ring_is_healthy(UplinkRing& ring) {
+  co_await ring.begin();
+  CHECK(co_await ring.add(1) == Uplinks::Added::created);
+  for (const size_t machine : {0, 2}) CHECK(co_await ring.add(machine) == Uplinks::Added::exists);
+  co_await ring.write(300);
+  co_await ring.write(60, 20'000);  // more than memory holds
+  co_await ring.check_arrived(2);
+  CHECK_EQ((co_await ring.lines()).at(0).report.sent_rows, ring.cloud.accepted_statements);
+}
+
+// Each node flushes at other times, so no two have the same files.
+Task<void> ring_was_offline(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.add(0);
+  for (const bool is_full : {false, true}) {
+    ring.cloud.weather = {.is_down = !is_full};
+    if (is_full) ring.cloud.weather.rejection = SimTarget::full_disk();
+    for (size_t round = 0; round < 6; ++round) {
+      co_await ring.write(60, 4000);
+      co_await ring.flush(round % 3);
+    }
+    if (!is_full) co_await ring.restart(1, 3);
+    co_await ring.cloud.site.sleep(seconds(200));
+    CHECK_EQ((co_await ring.lines()).at(0).report.waiting_rows, 360);
+    ring.cloud.weather = {};
+    co_await ring.check_arrived(5);
+  }
+}
+
+// The other replicas never get these writes, which are older than all that they have sent.
+Task<void> one_replica_has_the_write(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.add(0);
+  co_await ring.write(20);
+  CHECK(co_await ring.gets_through());
+  ring.cloud.weather.is_down = true;
+  for (int i = 0; i < 30; ++i) {
+    const auto write_locally = [&ring](Node& node) -> Task<Status> {
+      Mutation mutation{.table = node.catalog().schema()->table("k", "t")->id};
+      ByteWriter(mutation.partition_key).big(int32_t{ring.written++});
+      mutation.token = token_of(mutation.partition_key);
+      RowBuilder row(mutation.rows.emplace_back().row);
+      row.liveness({Timestamp{1000}});
+      row.finish();
+      const RequestContext context{node.env().clock};
+      co_return co_await node.shards()[ShardId{0}].engine.apply(std::move(mutation), context);
+    };
+    require_ok(co_await ring.cluster.ask(2, write_locally));
+    if (i == 15) co_await ring.flush(2);
+  }
+  co_await ring.restart(2, 1);
+  ring.cloud.weather = {};
+  co_await ring.write(20);
+  co_await ring.check_arrived(30);
+}
+
+Task<void> nodes_fail(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.add(0);
+  ring.cloud.weather.is_down = true;
+  co_await ring.write(90, 4000);
+  co_await ring.cluster.crash(1);
+  ring.cloud.weather = {};
+  co_await ring.write(90);
+  co_await ring.check_arrived(2);
+
+  co_await ring.cluster.crash(2);  // there is no majority now
+  co_await ring.write(60, 10, Consistency::one);
+  co_await ring.check_arrived(2);
+
+  for (const size_t machine : {1, 2}) co_await ring.restart(machine, machine);
+  co_await ring.cloud.site.sleep(seconds(30));
+  ring.cloud.weather.cut_off = {0};  // only this node cannot reach the target
+  co_await ring.write(60);
+  co_await ring.cloud.site.sleep(seconds(240));
+  CHECK_EQ(co_await ring.cloud.rows("k.t"), ring.written);
+  CHECK_EQ((co_await ring.lines()).at(0).report.waiting_rows, 0);
+  ring.cloud.weather = {};
+  co_await ring.check_arrived(60);
+}
+
+Task<void> power_fails_everywhere(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.add(0);
+  Dice dice(ring.cloud.site.world.seed);
+  for (int round = 0; round < 8; ++round) {
+    ring.cloud.weather = {.cut_percent = 2, .deaf_percent = 2, .is_down = roll(dice, 3) == 0};
+    co_await ring.write(30, roll(dice, 2) == 0 ? 10 : 12'000, Consistency::quorum, roll(dice, 3));
+    if (roll(dice, 2) == 0) co_await ring.flush(roll(dice, 3));
+    co_await ring.cloud.site.sleep(millis(static_cast<int64_t>(roll(dice, 1500))));
+    co_await ring.restart(roll(dice, 3), roll(dice, 5));
+    co_await ring.cloud.site.sleep(seconds(5));
+  }
+  ring.cloud.weather = {};
+  co_await ring.check_arrived(300);
+}
+
+// With one replica, a row that its node does not send is sent by nobody.
+Task<void> ranges_move(UplinkRing& ring) {
+  co_await ring.begin(2);
+  co_await ring.add(0);
+  co_await ring.write(200);
+  CHECK(co_await ring.gets_through());
+  for (const size_t machine : {0, 1}) {  // forgets the receipts
+    co_await ring.cluster.shut_down(machine);
+    co_await ring.restart(machine, 0);
+  }
+  co_await ring.cloud.site.sleep(seconds(10));
+  co_await ring.join(2);
+  co_await ring.write(60);
+  co_await ring.check_arrived(0);
+
+  ring.cloud.weather.is_down = true;
+  co_await ring.write(90);
+  require_ok(co_await ring.cluster.let_go(1, ""));
+  co_await settle(ring.cluster, 2);
+  co_await ring.cluster.crash(1);
+  ring.cloud.weather = {};
+  co_await ring.check_arrived(0);
+}
+
+Task<void> ring_copies_older_rows(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.write(200, 10, Consistency::all);
+  co_await ring.add(0);
+  const auto copy = [](Uplinks& uplinks) { return uplinks.copy("cloud"); };
+  co_await ring.with(1, copy);
+  co_await ring.check_arrived(2);
+}
+
+}  // namespace
+
+TEST_CASE("sim: a ring adds an uplink once, and sends each row once") {
+  for (const uint64_t seed : seeds(2)) play_ring(seed, {.shards = 2}, ring_is_healthy);
+}
+
+TEST_CASE("sim: a ring sends an uplink's backlog about once after its target was away or full") {
+  play_ring(1, {}, ring_was_offline);
+}
+
+TEST_CASE("sim: a write that only one replica has reaches the uplink's target") {
+  play_ring(1, {}, one_replica_has_the_write);
+}
+
+TEST_CASE("sim: a ring's uplink goes on with a dead node, without a majority, and with a node that is cut off") {
+  play_ring(1, {}, nodes_fail);
+}
+
+TEST_CASE("sim: power cuts in a ring leave no gap at the uplink's target") {
+  for (const uint64_t seed : seeds(3)) play_ring(seed, {.shards = 2}, power_fails_everywhere);
+}
+
+TEST_CASE("sim: streaming sends no row through an uplink again, and hands over those that wait") {
+  play_ring(1, {.factor = 1}, ranges_move);
+}
+
+TEST_CASE("sim: a ring copies older rows through an uplink about once") { play_ring(1, {}, ring_copies_older_rows); }
+
+}  // namespace ringlet::sim

@@ -1,0 +1,140 @@
+// SimTarget: the far end of an uplink, a simulated node of its own, behind a link that fails as its `weather` says.
+//
+//   SimTarget cloud(seed, scheduler, network);
+//   co_await cloud.site.start();                         // then create the tables with cloud.site.cql
+//   co_await node.uplinks().begin(cloud.dialer());       // or ServiceOptions::dial_uplink; again after each start of the node
+//   cloud.weather.rejection = SimTarget::full_disk();
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/uplink/records.h"
+#include "core/uplink/target.h"
+#include "core/uplink/target_schema.h"
+#include "tests/sim/site.h"
+
+namespace ringlet::sim {
+
+struct Weather {
+  unsigned cut_percent = 0, deaf_percent = 0, twice_percent = 0;  // of batches: lost, answer lost, applied twice
+  bool is_down = false;
+  std::optional<Error> rejection = {};  // of every batch
+  std::string refused = {};             // a value that the target takes no row with
+  Error refusal{Errc::invalid, "no such value"};
+  bool refusal_breaks_link = false;
+  std::set<int> cut_off = {};  // callers that cannot reach the target, by their argument of dialer()
+};
+
+class SimTarget {
+ public:
+  SimTarget(uint64_t seed, SimScheduler& scheduler, SimNetwork& network)
+      : site(seed, scheduler, network, "target"), dice_(seed) {}
+
+  static Error full_disk() {
+    return {Errc::invalid, "Write request failed because disk usage exceeds failure threshold"};
+  }
+  UplinkDialer dialer(int caller = 0) {
+    return [this, caller](const UplinkSettings&, ShardId) { return std::make_unique<Link>(*this, caller); };
+  }
+  Task<int64_t> rows(std::string table) { co_return (co_await site.numbers("SELECT count(*) FROM " + table)).at(0); }
+
+  Site site;
+  Weather weather;
+  uint64_t accepted_statements = 0;  // duplicates included
+
+ private:
+  // Its batches are carried out by the target's own processor.
+  class Link final : public UplinkTarget {
+   public:
+    Link(SimTarget& target, int caller) : target_(target), site_(target.site), caller_(caller), dice_(target.dice_()) {}
+
+    Task<Status> connect() override {
+      if (!is_connected_) co_await site_.sleep(millis(20));
+      is_connected_ = is_connected_ || is_reachable();
+      co_return is_connected_ ? Status{} : fail(Errc::io, "the link is down");
+    }
+    Task<Status> send(std::vector<UplinkBatch>& batches, Instant) override {
+      MUST(is_connected_);
+      const Weather& weather = target_.weather;
+      for (UplinkBatch& batch : batches) {
+        co_await site_.sleep(micros(static_cast<int64_t>(roll(dice_, 2000))));
+        if (!is_reachable() || roll(dice_, 100) < weather.cut_percent) co_return broken("the link is cut");
+        if (weather.refusal_breaks_link && has_refused_value(batch))
+          co_return broken("the target closed the connection");
+        const int times = roll(dice_, 100) < weather.twice_percent ? 2 : 1;
+        Status answer;
+        for (int i = 0; i < times; ++i) answer = co_await carry_out(batch);
+        if (!site_.up || roll(dice_, 100) < weather.deaf_percent) co_return broken("the answer is lost");
+        batch.answer = answer;
+      }
+      co_return Status{};
+    }
+    Task<Status> check(TableRef table) override {
+      if (!is_reachable()) co_return broken("the link is cut");
+      co_return has(*table) ? Status{} : fail(Errc::not_found, "table " + table->name + " does not exist");
+    }
+    Task<Status> create(TableRef table) override {
+      std::vector<std::string> statements = create_table_statements(*table);
+      statements.insert(statements.begin(), create_keyspace_statement(*table, "datacenter1", 1));
+      for (const std::string& statement : statements)
+        if (!co_await site_.run(statement)) co_return fail(Errc::invalid, "the target rejected " + statement);
+      co_return Status{};
+    }
+    void stop() override { is_stopped_ = true; }
+
+   private:
+    bool is_reachable() const {
+      return !is_stopped_ && site_.up && !target_.weather.is_down && !target_.weather.cut_off.contains(caller_);
+    }
+    bool has(const Table& table) const {
+      return site_.node.node().catalog().schema()->table(table.keyspace, table.name) != nullptr;
+    }
+    Status broken(const char* why) {
+      is_connected_ = false;
+      return fail(Errc::io, why);
+    }
+    bool has_refused_value(const UplinkBatch& batch) const {
+      for (const cassandra::Statement& statement : batch.statements)
+        for (const std::optional<Bytes>& value : statement.values)
+          if (!target_.weather.refused.empty() && value == target_.weather.refused) return true;
+      return false;
+    }
+    Task<Status> carry_out(const UplinkBatch& batch) {
+      if (!site_.up) co_return fail(Errc::io, "the target has no power");
+      if (!has(*batch.table)) co_return fail(Errc::config, "table " + batch.table->name + " does not exist");
+      if (const std::optional<Error>& rejection = target_.weather.rejection) co_return fail(*rejection);
+      if (has_refused_value(batch)) co_return fail(target_.weather.refusal);
+      BatchRequest request;
+      request.kind = BatchRequest::Kind::unlogged;
+      for (const cassandra::Statement& statement : batch.statements) {
+        BatchStatement& one = request.statements.emplace_back();
+        one.what = statement.text;
+        for (const std::optional<Bytes>& value : statement.values)
+          one.values.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
+      }
+      Executor& home = *Executor::current();
+      site_.clients.enter();
+      co_await site_.world.shards.front()->hop();
+      ClientState client;
+      const RequestContext context{site_.world.clock};
+      const auto done = co_await site_.node.node().processor(ShardId{0}).batch(request, client, context);
+      co_await home.hop();
+      site_.clients.leave();
+      if (!done) co_return fail(done.error());
+      target_.accepted_statements += batch.statements.size();
+      co_return Status{};
+    }
+
+    SimTarget& target_;
+    Site& site_;
+    const int caller_;
+    Dice dice_;
+    bool is_connected_ = false, is_stopped_ = false;
+  };
+
+  Dice dice_;
+};
+
+}  // namespace ringlet::sim
