@@ -204,6 +204,14 @@ std::string place_source_cells(Rollup& rollup) {
   return selection;
 }
 
+// The default limit would let a day of writes fill a small disk. If the log drops unread changes, the roll-up scans its source instead.
+std::string change_log_option(uint64_t disk_bytes) {
+  constexpr uint64_t kShareOfDisk = 32, kBytesLeast = 1u << 20;
+  const uint64_t max_bytes = std::max(disk_bytes / kShareOfDisk, kBytesLeast);
+  if (max_bytes >= ChangeLogBounds{}.max_bytes) return "true";
+  return "{'enabled': true, 'max_bytes': " + std::to_string(max_bytes) + "}";
+}
+
 }  // namespace
 
 bool is_number(const Type& type) {
@@ -240,7 +248,7 @@ TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per
   return noted;
 }
 
-Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact) {
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact, uint64_t disk_bytes) {
   const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
   if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
   if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
@@ -261,7 +269,8 @@ Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, b
   setup.statements = {create_target(*source, key, wish, exact),
                       "ALTER TABLE " + cql_name(wish.keyspace, wish.target()) + " ADD IF NOT EXISTS (" + columns + ")"};
   if (!schema.table(wish.keyspace, change_log_name(wish.table)))
-    setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) + " WITH cdc = true");
+    setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) +
+                               " WITH cdc = " + change_log_option(disk_bytes));
   return setup;
 }
 

@@ -39,8 +39,9 @@ struct RollupSetup {
   int64_t ticks_per_second = kMillisPerSecond;
   std::string new_feature;  // not empty: what needs format version 2
 };
-// `exact`: format version 2 is active. Errc::invalid says what is wrong.
-Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact);
+// `exact`: format version 2 is active. `disk_bytes` limits a change log that is new. Errc::invalid says what is wrong.
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact,
+                                 uint64_t disk_bytes = UINT64_MAX);
 
 uint32_t rollup_seconds(const Table& target);  // 0: nothing fills this table
 // `every` 0 takes the note away.

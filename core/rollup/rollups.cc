@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
 #include "core/data/text_value.h"
+#include "core/env/run_on.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/rollup/rollup_window.h"
@@ -40,8 +41,11 @@ Rollups::Rollups(Node& node) : node_(node), task_(node.env().clock, kPassEveryMo
 // --- what people ask for ------------------------------------------------------------------------------------------------
 
 Task<Status> Rollups::add(RollupWish wish) {
+  const auto measure = [this] { return node_.env().disk.space(); };
+  CO_TRY(const DiskSpace disk, co_await run_on(node_.env().local, measure));
   const FormatVersion format = node_.catalog().format();
-  CO_TRY(const RollupSetup setup, rollup_setup(*node_.catalog().schema(), wish, format >= kExactFormat));
+  CO_TRY(const RollupSetup setup,
+         rollup_setup(*node_.catalog().schema(), wish, format >= kExactFormat, disk.total_bytes));
   if (!setup.new_feature.empty()) CO_TRY_STATUS(require_format(format, kExactFormat, setup.new_feature));
   const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
   if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))

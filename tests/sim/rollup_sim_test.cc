@@ -151,6 +151,28 @@ void play(uint64_t seed, Plot plot) {
   scene.site.world.run(plot(scene));
 }
 
+// The source stays small, because its rows are overwritten.
+Task<void> a_day_of_writes_exceeds_the_disk(Scene& scene) {
+  constexpr uint64_t kDiskBytes = 32u << 20, kValueBytes = 100'000;
+  scene.site.world.disk.set_capacity(kDiskBytes);
+  co_await scene.begin();
+  co_await scene.site.cql.must("ALTER TABLE k.t ADD note text");
+  RollupWish wish = kWish;
+  wish.columns = {"v"};
+  require_ok(co_await scene.rollups->add(wish));
+  std::string note(kValueBytes, ' ');
+  for (char& letter : note) letter = static_cast<char>('A' + roll(scene.dice, 26));
+  uint64_t rejected = 0;
+  for (uint64_t i = 0; i < kDiskBytes / kValueBytes; ++i) {
+    const std::string update = "UPDATE k.t SET v = " + std::to_string(i) + ", note = '" + note + "'";
+    rejected += co_await scene.site.run(update + " WHERE id = 1 AND at = 0") ? 0 : 1;
+    co_await scene.site.sleep(millis(100));
+  }
+  CHECK_EQ(rejected, 0);
+  co_await scene.check_all_windows();
+  co_await scene.end();
+}
+
 }  // namespace
 
 TEST_CASE("sim: every window is rolled up, through late rows, power cuts and clocks that jump") {
@@ -164,6 +186,10 @@ TEST_CASE("sim: a window is written once, when it is over, and outlives its sour
 
 TEST_CASE("sim: a roll-up whose change log has lost what it had not read reads its source again") {
   for (const uint64_t seed : seeds(2)) play(seed, changes_are_lost);
+}
+
+TEST_CASE("sim: the change log that a roll-up enables does not fill a small disk") {
+  play(1, a_day_of_writes_exceeds_the_disk);
 }
 
 TEST_CASE("sim: a roll-up that one node of a ring is asked for has the rows of all nodes") {

@@ -10,7 +10,6 @@
 namespace ringlet::sim {
 namespace {
 
-constexpr uint64_t kStepsMax = 200'000'000;
 constexpr size_t kTokensEach = 4;
 constexpr uint64_t kSeedsApart = 1000;  // a machine's dice take those after its own at each start
 
@@ -73,9 +72,9 @@ SimCluster::Machine::~Machine() = default;
 SimCluster::SimCluster(uint64_t seed, ClusterOptions options)
     : scheduler(seed), rng(seed), network(scheduler, rng), options_(options) {
   for (size_t m = 0; m < options.machines; ++m)
-    machines_.push_back(std::make_unique<Machine>((seed * 64 + m) * kSeedsApart,
-                                                  WorldOptions{.shards = options.shards, .steps_max = kStepsMax},
-                                                  scheduler, network, "node " + std::to_string(m)));
+    machines_.push_back(std::make_unique<Machine>(
+        (seed * 64 + m) * kSeedsApart, WorldOptions{.shards = options.shards, .steps_max = options.steps_max},
+        scheduler, network, "node " + std::to_string(m)));
   for (const auto& machine : machines_) {
     machine->port = std::make_unique<Port>(*this, *machine);
     if (options.services) machine->node.enable_services();

@@ -20,6 +20,7 @@ struct ClusterOptions {
   size_t centers =
       1;  // data centres "dc0", "dc1", ..., which the machines are in by turns; each has `factor` copies then
   bool services = false;  // every node runs the services of core/services
+  uint64_t steps_max = 200'000'000;
 };
 
 class SimCluster {

@@ -37,6 +37,13 @@ bool SimScheduler::step() {
   return true;
 }
 
+bool SimScheduler::skip_idle_time(Instant until, Duration quiet) {
+  const auto is_due = [&](const SimExecutor* executor) { return executor->timers_.next() <= now_ + quiet; };
+  if (!ready_.empty() || std::ranges::any_of(executors_, is_due)) return false;
+  now_ = std::max(now_, until);
+  return true;
+}
+
 SimExecutor::SimExecutor(SimScheduler& scheduler, std::string name) : scheduler_(scheduler), name_(std::move(name)) {
   scheduler_.executors_.push_back(this);
 }

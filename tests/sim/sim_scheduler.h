@@ -27,6 +27,9 @@ class SimScheduler {
 
   Instant now() const { return now_; }
   bool step();  // runs one handle; false: nothing is ready and no timer is pending
+  // As if all machines were suspended until then: each timer in between fires once, late. Does nothing and returns false while a handle
+  // is ready or a timer is due within `quiet`, because a disk operation or a message may be under way.
+  bool skip_idle_time(Instant until, Duration quiet);
   uint64_t steps() const { return steps_; }
   uint64_t trace() const { return trace_; }  // a hash of who ran when: equal for equal runs
 
