@@ -30,7 +30,7 @@ Status link_or_copy(Disk& disk, const std::string& from, const std::string& to) 
   Status copied = copy_and_sync(disk, from, partial);
   if (copied) copied = disk.rename(partial, to);
   if (copied) return copied;
-  (void)disk.remove(partial);
+  std::ignore = disk.remove(partial);
   if (copied.error().code == Errc::no_space)
     copied.error().detail += "; the file is copied because this file system has no hard links";
   return copied;

@@ -506,8 +506,8 @@ Task<Result<BackupCounts>> BackupRepository::verify(const BackupJob& job) {
         if (!is_lost(intact.error())) co_return fail(intact.error());
         if (first_problem.empty()) first_problem = intact.error().detail;
         is_intact = false;
-        (void)parts_.store.put_whole(object_name(node, "corrupt", piece.object),
-                                     "\n");  // the credentials may be read-only
+        std::ignore = parts_.store.put_whole(object_name(node, "corrupt", piece.object),
+                                             "\n");  // the credentials may be read-only
       }
       counts.add({.files = 1, .bytes = file.bytes, .corrupt_files = is_intact ? 0U : 1U});
     }

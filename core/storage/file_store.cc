@@ -56,7 +56,7 @@ Result<std::vector<FileStore::File>> FileStore::open_written(const TableId& tabl
   for (const FileId id : ids) {
     auto file = open(table, id);
     if (!file) {
-      for (const FileId written : ids) (void)shard_.env.disk.remove(sstable_path(table, written));
+      for (const FileId written : ids) std::ignore = shard_.env.disk.remove(sstable_path(table, written));
       return fail(std::move(file.error()));
     }
     files.push_back(*std::move(file));

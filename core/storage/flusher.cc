@@ -238,7 +238,7 @@ Task<Result<WrittenFlush>> Flusher::write(StoreRef store, const Memtable& memtab
       written.index_file = files_.write(*entries, entries->table(), entries_id, {id}).value_or(nullptr);
     if (FlushedFileKeeper* keeper = shard_.options.keeper)
       written.settings = keeper->keep(manifest_file(table->id, *written.file));
-    if (!link_into.empty()) (void)link_flushed_file(shard_.env.disk, link_into, table->id, id);
+    if (!link_into.empty()) std::ignore = link_flushed_file(shard_.env.disk, link_into, table->id, id);
   }
   co_await home.hop();
   if (!file) co_return fail(std::move(file.error()));

@@ -60,7 +60,7 @@ Task<Status> copy_back(CopyBack work) {
   if (other) CO_TRY_STATUS(quarantine_copy(work.disk, path));
   Status copied = co_await copy_to(work, name);
   if (copied) copied = work.disk.rename(name, path);
-  if (!copied) (void)work.disk.remove(name);
+  if (!copied) std::ignore = work.disk.remove(name);
   if (copied) copied = work.disk.sync_directory(sstable_folder(work.table));
   co_return copied;
 }

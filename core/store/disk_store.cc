@@ -63,7 +63,7 @@ Status DiskStore::put(const std::string& name, uint64_t bytes, const Pieces& pie
   Status written = write(unfinished, bytes, pieces);
   if (written) written = disk_.rename(unfinished, name);
   if (written) return sync_path(folder);
-  (void)disk_.remove(unfinished);
+  std::ignore = disk_.remove(unfinished);
   if (written.error().code != Errc::no_space) return written;
   return fail(Errc::no_space, "cannot write to " + disk_.place() + ": its disk is full");
 }
@@ -71,7 +71,7 @@ Status DiskStore::put(const std::string& name, uint64_t bytes, const Pieces& pie
 Status DiskStore::list(const std::string& folder, const Visitor& visit) {
   TRY(const bool there, disk_.exists(folder));
   if (!there) return {};
-  (void)sync_path(folder);  // fails on read-only media, where nothing is pending
+  std::ignore = sync_path(folder);  // fails on read-only media, where nothing is pending
   TRY(const auto names, disk_.list(folder));
   const std::string prefix = folder + "/";
   for (const std::string& name : names) {

@@ -83,7 +83,7 @@ Status HttpResponseParser::feed(BytesView bytes) {
 }
 
 bool HttpResponseParser::end_of_input() {
-  if (!state_->is_complete) (void)llhttp_finish(&state_->parser);
+  if (!state_->is_complete) std::ignore = llhttp_finish(&state_->parser);
   return state_->is_complete;
 }
 

@@ -30,8 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   MUST(!whole || !pieces || whole == pieces);
   if (const auto url = redirected_url({.tls = true, .host = "example.com", .port = 443, .path = "/a/b"}, bytes))
     MUST(url->tls && (url->authority() + url->path + url->query).find_first_of(" \r\n") == std::string::npos);
-  (void)parse_s3_listing(bytes);
-  (void)parse_http_date(bytes);
-  (void)without_secrets(bytes);
+  std::ignore = parse_s3_listing(bytes);
+  std::ignore = parse_http_date(bytes);
+  std::ignore = without_secrets(bytes);
   return 0;
 }

@@ -27,18 +27,18 @@ Bytes record_of(BytesView magic, BytesView input) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView bytes(reinterpret_cast<const char*>(data), size);
   MUST(!open_whole(Bytes(kBackupKeyBytes, 'k'), "fuzz", bytes));
-  (void)open_whole({}, "", bytes);
-  (void)decode_backup_head(bytes);
-  (void)decode_backup_part(record_of("RINGPART", bytes), {});
+  std::ignore = open_whole({}, "", bytes);
+  std::ignore = decode_backup_head(bytes);
+  std::ignore = decode_backup_part(record_of("RINGPART", bytes), {});
   if (const auto manifest = decode_backup_manifest(record_of("RINGBACK", bytes), {})) {
     MUST(!manifest->head.name.contains('/'));
     std::vector<std::string> notes;
-    (void)plan_settings_restore(*manifest, {}, {}, {}, notes);
+    std::ignore = plan_settings_restore(*manifest, {}, {}, {}, notes);
   }
   if (const auto job = decode_backup_job(bytes)) MUST(decode_backup_job(encode_backup_job(*job)));
-  if (const auto schedule = decode_backup_schedule(bytes)) (void)seconds_until_due(*schedule, {}, Timestamp{1});
-  (void)decode_backup_outcome(bytes);
-  (void)decode_schedule_ages(bytes);
-  (void)decode_follow(bytes);
+  if (const auto schedule = decode_backup_schedule(bytes)) std::ignore = seconds_until_due(*schedule, {}, Timestamp{1});
+  std::ignore = decode_backup_outcome(bytes);
+  std::ignore = decode_schedule_ages(bytes);
+  std::ignore = decode_follow(bytes);
   return 0;
 }

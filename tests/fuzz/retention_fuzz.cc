@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto message = decode_message(with_horizons(encode_done({}), Horizons(record->horizons), true));
     MUST(message && message->retention.horizons == record->horizons);
   }
-  (void)decode_message(Bytes(4, '\0') + static_cast<char>(kHorizonEnvelopeTag) + bytes);
+  std::ignore = decode_message(Bytes(4, '\0') + static_cast<char>(kHorizonEnvelopeTag) + bytes);
   for (const char* key : {"max_bytes", "max_age"}) {
     const auto limits = parse_retention({{key, bytes}});
     if (!limits) continue;

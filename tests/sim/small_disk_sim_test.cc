@@ -268,7 +268,7 @@ TEST_SUITE("small_disk_sim") {
         co_await gateway.start(4096 * kMiB, 1);
         co_await gateway.write(44 * kMiB + kMiB / 2);
         co_await gateway.cut_power(0);
-        for (const char* file : {DiskReserve::kFile, DiskReserve::kLastFile}) (void)world.disk.remove(file);
+        for (const char* file : {DiskReserve::kFile, DiskReserve::kLastFile}) std::ignore = world.disk.remove(file);
         REQUIRE_GE(gateway.log_bytes(), 48 * kMiB);
         world.disk.set_capacity(world.disk.used_bytes() + 5 * kMiB);
         gateway.driver().options().memory_bytes = 256 * kMiB;

@@ -21,7 +21,7 @@ class Cut {
   Cut(const Cut&) = delete;
   ~Cut() {
     writer_.reset();
-    for (const FileId id : unclaimed_) (void)disk_.remove(sstable_path(work_.table->id, id));
+    for (const FileId id : unclaimed_) std::ignore = disk_.remove(sstable_path(work_.table->id, id));
   }
 
   Task<Result<CutResult>> run() {
