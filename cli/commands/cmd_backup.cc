@@ -18,7 +18,7 @@ namespace {
 struct BackupWork {
   AdminOptions admin;
   StoreOptions store;
-  std::string action, before, name, destination, every;
+  std::string action = "status", before, name, destination, every;
   uint64_t keep = 7;
 };
 
