@@ -53,7 +53,7 @@ ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/l
 ringlet_folder(core/rollup LINKS core/base core/env core/data core/query core/node)
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/query core/uplink
                                  core/recovery core/backup core/membership core/node)
-ringlet_folder(core/services LINKS core/base core/env core/store core/remote_backup core/uplink core/node core/dataset core/rollup core/health)
+ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health)
 ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
 ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
                                thirdparty::lz4)

@@ -201,6 +201,11 @@ Result<AgesBySchedule> decode_schedule_ages(BytesView bytes) {
 
 std::optional<BackupJob> job_in(const CatalogEntries& entries) { return entry_in<BackupJob>(entries, kBackupJobEntry); }
 
+bool is_committing_restore(const CatalogEntries& entries) {
+  const auto job = job_in(entries);
+  return job && job->kind == BackupKind::restore && job->stage == BackupJob::Stage::commit;
+}
+
 std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries) {
   return entry_in<BackupOutcome>(entries, kBackupOutcomeEntry);
 }

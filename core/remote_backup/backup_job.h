@@ -133,6 +133,7 @@ Bytes encode_schedule_ages(const AgesBySchedule& ages);
 Result<AgesBySchedule> decode_schedule_ages(BytesView bytes);
 
 std::optional<BackupJob> job_in(const CatalogEntries& entries);
+bool is_committing_restore(const CatalogEntries& entries);  // the restored tables may lack rows until it ends
 std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries);
 std::vector<BackupSchedule> schedules_in(const CatalogEntries& entries);
 

@@ -19,7 +19,7 @@ constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
 constexpr int64_t kGraceMs = 2000;                  // for rows of a window's last moment
 constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
-constexpr Duration kStatementWithin = seconds(30);
+constexpr Duration kStatementWithin = seconds(30), kRestoreCheckEvery = seconds(1);
 constexpr int32_t kPageRows = 500;
 constexpr int kScanPagesAtOnce = 100;
 constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
@@ -133,6 +133,10 @@ Task<void> Rollups::run() {
   std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
   bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
   for (const TableRef& target : all) {
+    if (!work_.contains(target->id) && !stored_.contains(target->id) && is_restoring_ && is_restoring_()) {
+      task().run_by(clock.now() + kRestoreCheckEvery);
+      continue;
+    }
     const auto [at, is_new] = work_.try_emplace(target->id);
     Work& work = at->second;
     work.name = target->keyspace + "." + target->name;

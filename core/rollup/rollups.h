@@ -11,6 +11,7 @@
 // On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -38,6 +39,9 @@ struct RollupStatus {
 class Rollups {
  public:
   explicit Rollups(Node& node);  // which outlives it
+  // A roll-up that has not begun does not begin while this is true. Tables that a restore fills become complete one by one, and a window
+  // that is computed in between would replace the restored one.
+  void postpone_new_while(std::function<bool()> is_restoring) { is_restoring_ = std::move(is_restoring); }
   void start();
   Task<void> stop();  // before the node stops
 
@@ -92,6 +96,7 @@ class Rollups {
 
   Node& node_;
   PeriodicTask task_;
+  std::function<bool()> is_restoring_;
   std::map<TableId, Work> work_;  // by target; run() alone adds and removes
   std::map<TableId, RollupCursors> stored_;
   Instant stored_at_{};

@@ -3,6 +3,7 @@
 
 #include "core/dataset/data_sets.h"
 #include "core/health/telemetry.h"
+#include "core/meta/catalog.h"
 #include "core/remote_backup/remote_backups.h"
 #include "core/rollup/rollups.h"
 #include "core/uplink/uplinks.h"
@@ -40,7 +41,9 @@ void add_services(Node& node, ServiceOptions options) {
   auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
   health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
 
-  add_part(node, std::make_shared<Rollups>(node));
+  auto rollups = std::make_shared<Rollups>(node);
+  rollups->postpone_new_while([&node] { return is_committing_restore(*node.catalog().entries()); });
+  add_part(node, std::move(rollups));
 
   add_part(node, std::make_shared<DataSets>(node, options.open_store));
 

@@ -3,6 +3,7 @@
 
 #include "core/remote_backup/remote_backups.h"
 #include "core/remote_backup/sealed_object.h"
+#include "core/rollup/rollups.h"
 #include "core/store/disk_store.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
@@ -330,6 +331,31 @@ Task<void> schedule_with_wrong_clock(SimWorld& world) {
   require_ok(co_await gateway.driver.stop());
 }
 
+Task<void> set_backup_job(Node& node, std::optional<Bytes> job) {
+  CatalogCommand command{node.catalog().schema()->version, {}};
+  command.changes.emplace_back(SetEntry{std::string(kBackupJobEntry), std::move(job)});
+  MUST(co_await node.catalog().propose(std::move(command)));
+}
+
+// The job belongs to another node, so it stays in its commit until the test ends it.
+Task<void> roll_up_during_restore(SimWorld& world) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  Node& node = gateway.driver.node();
+  co_await set_backup_job(node, encode_backup_job({.kind = BackupKind::restore, .stage = BackupJob::Stage::commit}));
+  co_await gateway.client.must("CREATE TABLE k.r (id int, at timestamp, v int, PRIMARY KEY (id, at))");
+  co_await gateway.client.must("INSERT INTO k.r (id, at, v) VALUES (1, 0, 1)");
+  auto& rollups = node.service<Rollups>();
+  const RollupWish wish{"k", "r", 60, {"sum"}, {}};
+  require_ok(co_await rollups.add(wish));
+  co_await let_pass(world.clock, seconds(130));
+  CHECK_EQ(rollups.status().at(0).written_windows, 0);
+  co_await set_backup_job(node, std::nullopt);
+  co_await let_pass(world.clock, seconds(5));
+  CHECK_EQ(rollups.status().at(0).written_windows, 1);
+  require_ok(co_await gateway.driver.stop());
+}
+
 }  // namespace
 
 TEST_SUITE("remote_backup_sim") {
@@ -359,6 +385,10 @@ TEST_SUITE("remote_backup_sim") {
   TEST_CASE("sim: three nodes that upload and prune under power cuts never break a listed backup") {
     for (const uint64_t seed : seeds(3))
       run_cluster(seed, {}, [seed](SimCluster& cluster) { return schedule_under_power_cuts(cluster, seed); });
+  }
+
+  TEST_CASE("sim: a new roll-up writes no window until a restore has brought all rows") {
+    run_sim(1, roll_up_during_restore);
   }
 
   TEST_CASE("sim: a backup without a node is marked incomplete, and repeating it completes it") {
