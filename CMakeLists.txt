@@ -48,7 +48,7 @@ ringlet_folder(core/membership LINKS core/base core/env core/data core/local cor
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
-                                        core/cluster core/backup core/node thirdparty::sodium)
+                                        core/cluster core/uplink core/backup core/node thirdparty::sodium)
 ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
 ringlet_folder(core/rollup LINKS core/base core/env core/data core/query core/node)
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/query core/uplink

@@ -9,6 +9,7 @@
 #include "core/node/node.h"
 #include "core/remote_backup/remote_backups.h"
 #include "core/remote_backup/restore_mapping.h"
+#include "core/uplink/records.h"
 
 namespace ringlet {
 namespace {
@@ -179,7 +180,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   if (head.whole) {
     manifest.access = node_.catalog().schema()->access;
     for (const auto& [name, value] : *node_.catalog().entries())
-      if (name.starts_with(kBackedUpEntries)) manifest.entries.emplace(name, value);
+      if (name.starts_with(kUplinkEntryPrefix)) manifest.entries.emplace(name, value);
   }
   const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 namespace {
@@ -56,6 +57,30 @@ void plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogC
                     (schema.access ? "" : "; a login is required from now on"));
   if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
+}
+
+void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, std::vector<CatalogChange>& changes,
+                  std::vector<std::string>& notes) {
+  const CatalogEntries existing = entries_under(now, kUplinkEntryPrefix);
+  size_t count = existing.size();
+  for (const auto& [name, bytes] : entries_under(backup, kUplinkEntryPrefix)) {
+    auto uplink = decode_uplink_entry(bytes);
+    if (existing.contains(name)) {
+      notes.push_back("left the existing uplink " + name + " unchanged");
+    } else if (!uplink || uplink->name != name) {
+      notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
+    } else if (count >= kUplinksMax) {
+      notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
+                      counted(count, "uplink"));
+    } else {
+      ++count;
+      uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
+      changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
+      notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
+                      ". It forwards only new writes; if its target may lack restored rows, run `ringlet uplink copy " +
+                      name + "`");
+    }
+  }
 }
 
 }  // namespace
@@ -118,13 +143,7 @@ CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJ
     notes.push_back(std::string("no roles or grants were restored, because ") + why +
                     (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
   }
-  size_t restored = 0;
-  for (const auto& [name, value] : backup.entries) {
-    if (!is_full || !job.with_uplinks || !name.starts_with(kBackedUpEntries) || entries.contains(name)) continue;
-    command.changes.emplace_back(SetEntry{name, value});
-    ++restored;
-  }
-  if (restored > 0) notes.push_back("restored " + counted(restored, "uplink") + "; only new writes are forwarded");
+  if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, command.changes, notes);
   return command;
 }
 

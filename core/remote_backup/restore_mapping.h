@@ -6,8 +6,6 @@
 
 namespace ringlet {
 
-inline constexpr std::string_view kBackedUpEntries = "uplink/";  // the prefix of the catalog entries in a full backup
-
 // The node that downloads each part: the one that wrote it if it is in the ring, else the one with the fewest parts.
 std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring);
 

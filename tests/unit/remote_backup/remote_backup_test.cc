@@ -4,6 +4,7 @@
 #include "core/dataset/data_set_entries.h"
 #include "core/remote_backup/restore_mapping.h"
 #include "core/remote_backup/sealed_object.h"
+#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 namespace {
@@ -18,6 +19,16 @@ BackupHead scheduled_head(const BackupSchedule& schedule, uint64_t sequence, boo
           .missing_nodes = is_complete ? 0U : 1U};
 }
 
+Bytes uplink_entry(const std::string& name, uint64_t copies) {
+  return encode_uplink_entry({.name = name,
+                              .to = {{"db"}},
+                              .user = "gateway",
+                              .password = "secret",
+                              .tables = {{"k", "t", {.keyspace = "k", .table = "t"}}},
+                              .id = 5,
+                              .copies = copies});
+}
+
 BackupManifest manifest_with_roles() {
   auto access = std::make_shared<Access>();
   access->roles["admin"] = {.id = RoleId{1}, .name = "admin", .login = true, .superuser = true, .password = "old"};
@@ -28,7 +39,7 @@ BackupManifest manifest_with_roles() {
   access->next_role = RoleId{9};
   return {.head = {.id = Uuid{{1}}, .name = "monday", .whole = true, .nodes = {Uuid{{2}}}},
           .access = access,
-          .entries = {{"uplink/cloud", "secret"}, {"backup/job", "forged"}}};
+          .entries = {{"uplink/cloud", uplink_entry("cloud", 3)}, {"backup/job", "forged"}}};
 }
 
 }  // namespace
@@ -60,12 +71,23 @@ TEST_SUITE("remote_backup") {
         .id = Uuid{{3}}, .target = {{.url = "/u"}, {}}, .request = {.snapshot = "n"}, .workers = {{.address = "a"}}};
     const BackupSchedule schedule{.id = "s", .every_seconds = 60, .keep = 7, .attempt = {2, Timestamp{5}}};
     const DataSetFollow follow{"k", "t", {.url = "/u", .token = "x"}, 60};
-    CHECK_EQ(to_hex(seal_whole(test_key(), "a", "abc", test_random())), "GOLD0");
-    CHECK_EQ(to_hex(encode_backup_manifest(manifest, {}, test_random())), "GOLD1");
-    CHECK_EQ(to_hex(encode_backup_part(part, {}, test_random())), "GOLD2");
-    CHECK_EQ(to_hex(encode_backup_job(job)), "GOLD3");
-    CHECK_EQ(to_hex(encode_backup_schedule(schedule)), "GOLD4");
-    CHECK_EQ(to_hex(encode_follow(follow)), "GOLD5");
+    CHECK_EQ(to_hex(seal_whole(test_key(), "a", "abc", test_random())),
+             "01010300000000000000727272727272727272727272727272722bd50d2d38eb45e24f47a3879b12c35e666460");
+    CHECK_EQ(to_hex(encode_backup_manifest(manifest, {}, test_random())),
+             "52494e474241434b010000003101000000000000000000000000000000066d6f6e646179000000000100000000010200"
+             "00000000000000000000000000002e482853d065075601000d0000000000000000000000000000000000000000000000"
+             "00010875706c696e6b2f610162d4312763ebd2c56c");
+    CHECK_EQ(to_hex(encode_backup_part(part, {}, test_random())),
+             "52494e475041525401000000220100000000000000000000000000000002000000000000000000000000000000010002"
+             "bd310ea34de1df01003d000000000000000000000000000000000000000000000052494e47534e415002000000000100"
+             "000000000000000000000000000000000013010000000000000000000000000000000000000099b392d3a34a2fe80f98"
+             "0b20e904ce45");
+    CHECK_EQ(to_hex(encode_backup_job(job)),
+             "0103000000000000000000000000000000000000000000000000000000000000000000022f750000000000000000016e"
+             "000000000000010100000000000000000000000000000000000001000000000000000000000000000000000161000000"
+             "00000000000000000000000000000000000000000000000000000000000000");
+    CHECK_EQ(to_hex(encode_backup_schedule(schedule)), "0101730000000000000000003c0700020a00000000");
+    CHECK_EQ(to_hex(encode_follow(follow)), "01016b0174022f7500000000000178003c00000000000000000000000000000000000000");
     CHECK(decode_backup_part(encode_backup_part(part, test_key(), test_random()), test_key()));
     CHECK((decode_follow(encode_follow(follow)) == follow));
     part.objects.emplace_back();  // that no file has
@@ -123,12 +145,26 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(access.find("admin")->password, "new");
     CHECK(access.may(access.find("app")->id, Permission::select, "data/k/t"));
     CHECK_FALSE(access.grants.contains("data/gone/t"));
-    CHECK((*state.entries == CatalogEntries{{"uplink/cloud", "secret"}}));
+    CHECK((*state.entries == CatalogEntries{{"uplink/cloud", uplink_entry("cloud", 0)}}));
     CHECK_EQ(notes.size(), 3);
 
     notes.clear();
     CHECK(plan_settings_restore(manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {}, notes).changes.empty());
     CHECK(notes.front().contains("asks for no password"));
+  }
+
+  TEST_CASE("a restore names each uplink that it leaves out") {
+    CatalogEntries full;
+    for (size_t i = 0; i < kUplinksMax; ++i) full["uplink/" + std::to_string(i)] = "";
+    const BackupManifest backup{
+        .head = {.whole = true},
+        .entries = {{"uplink/0", uplink_entry("0", 0)}, {"uplink/a", "?"}, {"uplink/b", uplink_entry("b", 0)}}};
+    std::vector<std::string> notes;
+    CHECK(plan_settings_restore(backup, {}, {}, full, notes).changes.empty());
+    REQUIRE_EQ(notes.size(), 4);
+    CHECK(notes[1].contains("existing uplink 0"));
+    CHECK(notes[2].contains("uplink a was not restored"));
+    CHECK(notes[3].contains("already has 8 uplinks"));
   }
 }
 
