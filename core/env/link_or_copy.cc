@@ -26,7 +26,7 @@ Status link_or_copy(Disk& disk, const std::string& from, const std::string& to) 
   if (linked || linked.error().code != Errc::config) return linked;
   TRY(const bool taken, disk.exists(to));
   if (taken) return fail(Errc::exists, "cannot copy " + from + " to " + to + ": the file exists");
-  const std::string partial = to + ".copying";
+  const std::string partial = to + std::string(kPartialCopySuffix);
   Status copied = copy_and_sync(disk, from, partial);
   if (copied) copied = disk.rename(partial, to);
   if (copied) return copied;

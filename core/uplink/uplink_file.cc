@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/env/link_or_copy.h"
 #include "core/env/read_file.h"
 #include "core/env/remove_tree.h"
 #include "core/storage/change_feed.h"
@@ -56,6 +57,8 @@ Result<std::vector<LeftFile>> find_left_files(Disk& disk, const std::string& upl
     if (!table) continue;
     TRY(const auto names, disk.list(uplink_table_folder(uplink, *table, is_copy)));
     for (const std::string& one : names) {
+      if (one.ends_with(kPartialCopySuffix))  // a crash interrupted it
+        std::ignore = disk.remove(uplink_table_folder(uplink, *table, is_copy) + "/" + one);
       const auto id = sstable_id_of(one);
       if (!id) continue;
       auto left = read_left_file(disk, uplink, {.table = *table, .id = *id, .is_copy = is_copy});
