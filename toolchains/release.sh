@@ -31,7 +31,7 @@ third_party_licenses() {
     printf '==== %s: %s\n' "$(echo $name)" "$(echo $licence)"
     file=$(awk -v a="$1" -v p="$package" '$1 == a && $2 == p {print $3}' toolchains/sysroot.lock)
     dpkg --fsys-tarfile "$debs/$file" | tar -xO "./usr/share/doc/$package/copyright" 2>/dev/null || true
-  done < <(lines_of toolchains/packages/components.txt)
+  done < <(lines_of toolchains/packages/components.txt && say 'ca-certificates | Mozilla CA certificates, in the package and the images | MPL-2.0')
 }
 
 # lay_out ARCH: everything that a tarball holds.

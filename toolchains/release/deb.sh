@@ -18,7 +18,8 @@ put 644 completions/fish usr/share/fish/vendor_completions.d/ringlet.fish
 put 644 LICENSE usr/share/doc/ringlet/copyright
 for document in README.md third-party-licenses.txt ringlet.cdx.json; do put 644 "$document" "usr/share/doc/ringlet/$document"; done
 # For a machine without the package ca-certificates, so that `dpkg -i` needs nothing else.
-install -D -m 644 <(ca_bundle "$arch") "$tree/usr/share/ringlet/ca-certificates.crt"
+roots=$(ca_bundle "$arch")
+install -D -m 644 <(say "$roots") "$tree/usr/share/ringlet/ca-certificates.crt"
 gzip -9n "$tree/usr/share/man/man1/ringlet.1" "$tree/usr/share/doc/ringlet/third-party-licenses.txt"
 
 mkdir "$tree/DEBIAN"

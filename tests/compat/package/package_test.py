@@ -113,6 +113,7 @@ def package_is_used():
         package = only("*.deb")
         debian.install(package)
         assert debian.owner("/var/lib/ringlet") == "ringlet 750"
+        assert (debian.path / "usr/share/ringlet/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
         with debian.serving() as cql:
             cql("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; CREATE TABLE k.t (a int PRIMARY KEY); INSERT INTO k.t (a) VALUES (7)")
         settings = debian.path / "etc/ringlet/ringlet.toml"
@@ -180,6 +181,7 @@ def image_is_used():
         (folder / "layer.tar.gz").write_bytes(blob(manifest["layers"][0]))
         with tarfile.open(folder / "layer.tar.gz") as layer:
             layer.extractall(folder / "root", numeric_owner=True)
+        assert (folder / "root/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
         port, http_port = free_port(), free_port()
         command = ["chroot", f"--userspec={config['User']}", folder / "root", "/usr/bin/ringlet", *config["Cmd"], "--cql-port", port, "--http-port", http_port]
         node = subprocess.Popen([*map(str, command)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
