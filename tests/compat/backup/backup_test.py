@@ -11,8 +11,8 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until
-from free_port import free_port
 from members import Ring
+from no_links import without_hard_links
 from servers import ACCESS_KEY, SECRET_KEY, s3_server, web_server
 from suite import Folder, Node, done, flipped, refused, ringlet, run_all, test
 
@@ -24,7 +24,10 @@ KEYSPACE = "CREATE KEYSPACE plant WITH replication = {{'class': 'SimpleStrategy'
 READINGS = "CREATE TABLE plant.readings (sensor text, ts timestamp, value double, PRIMARY KEY (sensor, ts))"
 PRICES = "CREATE TABLE plant.prices (item text PRIMARY KEY, price int)"
 ROWS = "; ".join(f"INSERT INTO plant.readings (sensor, ts, value) VALUES ('boiler-{n}', {n}, 1)" for n in range(50))
+RETENTION = "WITH retention = {'max_age': '30d', 'max_bytes': '8M'}"
 COUNT = "SELECT count(*) FROM plant.readings"
+SAMPLES = "SELECT sum(samples) AS count FROM plant.readings_3600s"
+LATE_ROW = "INSERT INTO plant.readings (sensor, ts, value) VALUES ('boiler-1', 1000, 3)"
 
 
 def ask(node, *arguments):
@@ -37,6 +40,7 @@ def answer(outcome):
 
 def written(path, text):
     path.write_text(text)
+    path.chmod(0o600)
     return path
 
 
@@ -50,6 +54,10 @@ def price_at(node):
     return [row["price"] for row in done(node.cql("SELECT price FROM plant.prices WHERE item = 'item7'", "--json")).rows()]
 
 
+def count_at(node, statement=COUNT, *flags):
+    return done(node.cql(statement, "--json", *flags)).rows()[0]["count"]
+
+
 def health_codes(node):
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{node.http_port}/api/v1/health") as response:
         return [finding["code"] for finding in json.load(response)["findings"]]
@@ -57,8 +65,8 @@ def health_codes(node):
 
 @test
 def ring_to_s3_to_one_node():
-    """a ring of three is backed up to S3, encrypted, and one new node gets its rows, roles, uplinks and roll-ups; data sets load from there"""
-    with Folder() as folder, s3_server(folder / "s3") as endpoint:
+    """a ring of three is backed up to S3, encrypted, and one new node gets its rows, retention, roles, uplinks and roll-ups; data sets load from there"""
+    with Folder() as folder, s3_server(folder / "s3") as endpoint, Node(folder / "cloud", "--telemetry=false") as cloud:
         key = written(folder / "key", "0123456789abcdef" * 2 + "\n")
         credentials = written(folder / "credentials", f"[default]\naws_access_key_id = {ACCESS_KEY}\naws_secret_access_key = {SECRET_KEY}\n")
         s3 = ["--s3-endpoint", endpoint, "--credentials-file", credentials]
@@ -68,14 +76,18 @@ def ring_to_s3_to_one_node():
         done(ringlet("dataset", "publish", build(folder, "monday", 1), "s3://plant/prices", *s3))
         with Ring(3) as ring:
             first = ring.members[0]
-            done(ringlet("cql", first.address, "-e", f"{KEYSPACE.format(2)}; {READINGS}; {ROWS}"))
+            done(ringlet("cql", first.address, "-e", f"{KEYSPACE.format(2)}; {READINGS} {RETENTION}; CONSISTENCY ALL; {ROWS}"))
             done(first.ask("rollup", "add", "plant.readings", "--every", "1h"))
-            done(first.ask("uplink", "add", "cloud", "--to", f"127.0.0.1:{free_port()}", "--table", "plant.readings"))
+            done(first.ask("uplink", "add", "cloud", "--to", f"127.0.0.1:{cloud.port}", "--table", "plant.readings", "--create-table", "--copy"))
+            until("the rows are at the target", lambda: count_at(cloud) == 50)
+            until("the rows are rolled up", lambda: done(ringlet("cql", first.address, "--json", "-e", SAMPLES)).rows() == [{"count": 50}])
+            done(ringlet("cql", first.address, "-e", "DELETE FROM plant.readings WHERE sensor = 'boiler-0'"))  # only the roll-up has it now
+            until("the delete is at the target", lambda: count_at(cloud) == 49)
             done(ringlet("cql", first.address, "-e", "CREATE ROLE admin WITH SUPERUSER = true AND LOGIN = true AND PASSWORD = 'a long password'"))
             done(ringlet("cql", first.address, *admin, "-e", "CREATE ROLE app WITH LOGIN = true AND PASSWORD = 'a long password'; GRANT SELECT ON plant.readings TO app"))
             app = ["--user", "app", "--password-file", password]
-            refused(first.ask("snapshot", "--to", where, *s3, *app), "superuser")
-            refused(first.ask("backup", "list", "--from", folder, *app), "superuser")
+            refused(first.ask("snapshot", "--to", where, *s3, *app), "not an administrator")
+            refused(first.ask("backup", "list", "--from", folder, *app), "not an administrator")
             wrong = written(folder / "wrong", f"aws_access_key_id = {ACCESS_KEY}\naws_secret_access_key = wrong")
             refused(first.ask("snapshot", "--to", where, *s3, "--credentials-file", wrong, *admin), "SignatureDoesNotMatch", "--credentials-file")
             refused(first.ask("snapshot", "--to", "s3://nowhere/x", *s3, *admin), "nowhere")
@@ -83,18 +95,29 @@ def ring_to_s3_to_one_node():
             assert taken["transferred_bytes"] == taken["bytes"] > 0, taken
             refused(first.ask("snapshot", "--name", "monday", "--to", where, *s3, *admin), "already exists")
             assert SECRET_KEY not in "".join(member.words() for member in ring.members) + done(first.ask("backup", "status", "--json", *admin)).out
-        with Node(folder / "node", "--telemetry=false") as node:
+        done(cloud.cql("DROP TABLE plant.readings; " + READINGS))
+        node = Node(folder / "node", "--telemetry=false")
+        with node:
             [listed] = answer(ask(node, "backup", "list", "--from", where, *s3, "--json"))["backups"]
             assert (listed["name"], listed["nodes"], listed["complete"], listed["encrypted"]) == ("monday", 3, True, True), listed
             refused(ask(node, "restore", "monday", "--from", where, *s3), "encrypted", "--key-file")
             refused(ask(node, "restore", "sunday", "--from", where, *s3), "there is no backup sunday")
             done(ask(node, "backup", "verify", "monday", "--from", where, *s3, "--key-file", key))
-            assert "restored 2 roles" in done(ask(node, "restore", "monday", "--from", where, *s3, "--key-file", key)).out
+            restored = done(ask(node, "restore", "monday", "--from", where, *s3, "--key-file", key)).out
+            assert "restored 2 roles" in restored and "`ringlet uplink copy cloud`" in restored, restored
             refused(node.cql(COUNT))
-            assert done(node.cql(f"CONSISTENCY QUORUM; {COUNT}", "--json", *app)).out.splitlines()[-1] == '{"count": 50}'
+            assert done(node.cql(f"CONSISTENCY QUORUM; {COUNT}", "--json", *app)).out.splitlines()[-1] == '{"count": 49}'
             refused(node.cql("TRUNCATE plant.readings", *app), "permission")
-            assert "cloud" in done(ask(node, "uplink", "list", *admin)).out
-            assert "plant.readings" in done(ask(node, "rollup", "list", *admin)).out
+            assert RETENTION.removeprefix("WITH") in done(node.cql("DESCRIBE TABLE plant.readings", *admin)).out
+            assert count_at(node, SAMPLES, *admin) == 50
+            done(node.cql(LATE_ROW, *admin))
+            until("the restored uplink sends the new row", lambda: count_at(cloud) > 0)
+            until("the uplink has sent everything", lambda: "up to date" in done(ask(node, "uplink", *admin)).out)
+            assert count_at(cloud) == 1
+            done(ask(node, "uplink", "copy", "cloud", *admin))
+            until("the restored rows are copied", lambda: count_at(cloud) == 50)
+        with node:
+            until("the restored roll-up counts the new row", lambda: count_at(node, SAMPLES, *admin) == 51)
             done(node.cql(PRICES, *admin))
             os.environ.update(AWS_ACCESS_KEY_ID=ACCESS_KEY, AWS_SECRET_ACCESS_KEY=SECRET_KEY)
             done(ask(node, "dataset", "load", "plant.prices", "s3://plant/prices", "--s3-endpoint", endpoint, "--switch", *admin))
@@ -128,6 +151,50 @@ def one_node_to_directory_to_ring():
             assert "no roles" in done(ring.members[2].ask("restore", "monday", "--from", usb)).out
             for member in ring.members:
                 assert done(ringlet("cql", member.address, "--json", "-e", f"{COUNT}; SELECT count(*) FROM plant.photos")).rows() == [{"count": 50}, {"count": 100}]
+
+
+@test
+def expired_rows():
+    """a restore stops before it brings back rows that the table's retention would remove, and --incomplete restores the others"""
+    with Folder() as folder:
+        usb, two_days_ago = folder / "usb", int((time.time() - 2 * 86400) * 1e6)
+        with Node(folder / "old") as node:
+            done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}; {ROWS}; {LATE_ROW} USING TIMESTAMP {two_days_ago}"))
+            done(ask(node, "snapshot", "--name", "monday", "--to", usb))
+        with Node(folder / "new") as node:
+            done(node.cql(f"{KEYSPACE.format(1)}; {READINGS} WITH retention = {{'max_age': '1d'}}"))
+            refused(ask(node, "restore", "monday", "--from", usb), "would remove up to 1 row", "--incomplete")
+            assert count_at(node) == 0
+            done(ask(node, "restore", "monday", "--from", usb, "--incomplete"))
+            until("only the newer rows are shown", lambda: count_at(node) == 50)
+
+
+@test
+def no_hard_links():
+    """snapshots, both kinds of backup and an uplink's backlog work where hard links fail as they do on exFAT"""
+    with Folder() as folder:
+        node, cloud = Node(folder / "node", "--telemetry=false"), Node(folder / "cloud", "--telemetry=false")
+        with cloud:
+            done(cloud.cql(f"{KEYSPACE.format(1)}; {READINGS}"))
+            cloud.stop()
+        with without_hard_links(node):
+            done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}"))
+            done(ask(node, "uplink", "add", "cloud", "--to", f"127.0.0.1:{cloud.port}", "--table", "plant.readings"))
+            done(ask(node, "backup", "on"))
+            done(node.cql(ROWS))
+            done(ask(node, "snapshot", "--name", "base"))
+            done(node.cql(LATE_ROW))
+            done(ask(node, "backup", "flush"))
+            done(ask(node, "snapshot", "--name", "monday", "--to", folder / "usb"))
+        for kind in ("snapshots", "backups", "uplinks"):
+            assert {path.stat().st_nlink for path in (node.data / kind).rglob("*.sst")} == {1}, kind
+        interrupted = written(next((node.data / "uplinks").rglob("*.sst")).with_name("999.sst.copying"), "a power cut left this")
+        with without_hard_links(node), cloud:
+            done(ask(node, "restore", "base", "plant.readings", "--with-backups", "--as", "plant.local"))
+            done(ask(node, "restore", "monday", "plant.readings", "--from", folder / "usb", "--as", "plant.remote"))
+            assert [count_at(node, f"SELECT count(*) FROM plant.{table}") for table in ("local", "remote")] == [51, 51]
+            until("the backlog arrives", lambda: count_at(cloud) == 51)
+            assert not interrupted.exists()
 
 
 @test
