@@ -59,8 +59,9 @@ constexpr std::string_view kUntold[] = {"/api/v1/flush",   "/api/v1/compact", "/
 struct Member {
   std::string_view name, words;
 };
-constexpr std::string_view kUnsaid[] = {"password", "authority", "wait", "paused",
-                                        "copy",     "noted",     "run"};  // or not worth a word, or said by what_of()
+// Secrets, members that are not worth a word, and those that what_of() says.
+constexpr std::string_view kUnsaid[] = {"password", "key",   "authority", "wait",  "paused", "copy",
+                                        "change",   "check", "skip",      "noted", "run"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},
@@ -69,6 +70,7 @@ constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"cancel", ": cancel running work"},
                                {"trusted", ": trusted"},
                                {"tls", ", with TLS"},
+                               {"create_tables", ", creating missing tables"},
                                {"to", ", target "},
                                {"on", " on"},
                                {"before", " from before the snapshot "},
@@ -80,17 +82,23 @@ constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"flash_write_budget", ": bytes per day: "}};
 
 // One route adds an uplink and changes one. The members are tried in the order of uplink_requests.cc.
-const char* uplink_change_in(const Json& body) {
-  if (!body.is_object()) return nullptr;
+std::string_view uplink_change_in(const Json& body) {
+  if (!body.is_object()) return {};
   if (const Json paused = body.value("paused", Json()); paused.is_boolean())
     return paused == true ? "pause the uplink" : "resume the uplink";
-  if (body.value("copy", Json()) == true) return "copy the stored rows through the uplink";
-  return body.value("noted", Json()) == true ? "clear the losses of the uplink" : nullptr;
+  constexpr Member kActions[] = {{"copy", "copy the stored rows through the uplink"},
+                                 {"change", "change the uplink"},
+                                 {"check", "check the target of the uplink"},
+                                 {"skip", "set aside the failing rows of the uplink"},
+                                 {"noted", "clear the losses of the uplink"}};
+  for (const Member& action : kActions)
+    if (body.value(std::string(action.name), Json()) == true) return action.words;
+  return {};
 }
 
 std::string what_of(const Request& request) {
   if (request.method == "POST" && request.path == "/api/v1/uplinks")
-    if (const char* change = uplink_change_in(parse_json(request.body))) return change;
+    if (const auto change = uplink_change_in(parse_json(request.body)); !change.empty()) return std::string(change);
   const auto known = std::ranges::find_if(
       kWords, [&request](const Words& words) { return words.method == request.method && words.path == request.path; });
   if (known != std::end(kWords)) return std::string(known->what);
@@ -130,7 +138,8 @@ std::string item_words(const Json& item) {
 
 std::string words_of(const std::string& name, const Json& value) {
   if (value.empty() || value == "" || std::ranges::find(kUnsaid, name) != std::end(kUnsaid)) return "";
-  if (name == "store") return "";  // credentials and keys
+  if (name == "certificate") return ", with a certificate";  // its PEM may contain the private key
+  if (name == "store") return "";                            // credentials and keys
   if (name == "source" || name == "destination") return ", " + name + " " + without_secrets(text_of(value));
   if (name == "as" && value.is_object()) return " as " + table_in(value);
   const auto known = std::ranges::find(kMembers, name, &Member::name);
@@ -138,6 +147,7 @@ std::string words_of(const std::string& name, const Json& value) {
   if (value.is_array()) return words + list_of(value, item_words);
   if (!value.is_boolean()) return words + text_of(value);
   if (value.get<bool>()) return words;
+  if (name == "tls") return ", without TLS";
   return name == "on" ? " off" : name == "trusted" ? ": not trusted" : "";
 }
 

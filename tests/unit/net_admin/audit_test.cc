@@ -32,6 +32,21 @@ TEST_SUITE("http audit") {
     request.path = "/api/v1/flush";  // once for each table, and nothing is another than before
     CHECK_EQ(audit_text(request, ada, {}), "");
   }
+
+  TEST_CASE("each change of an uplink is named, and its secrets are not logged") {
+    const auto logged = [](const std::string& members) {
+      const Request request{.method = "POST", .path = "/api/v1/uplinks", .body = R"({"name": "c", )" + members + "}"};
+      const std::string text = audit_text(request, {.name = "ada"}, {});
+      return text.substr(text.find(": ") + 2);
+    };
+    CHECK_EQ(logged(R"("certificate": "PEM", "key": "PEM", "password": "secret", "authority": "PEM")"),
+             "add the uplink \"c\", with a certificate");
+    CHECK_EQ(logged(R"("change": true, "consistency": "ONE")"), "change the uplink \"c\", consistency ONE");
+    CHECK_EQ(logged(R"("change": true, "tls": false)"), "change the uplink \"c\", without TLS");
+    CHECK_EQ(logged(R"("check": true, "create_tables": true)"),
+             "check the target of the uplink \"c\", creating missing tables");
+    CHECK_EQ(logged(R"("skip": true)"), "set aside the failing rows of the uplink \"c\"");
+  }
 }
 
 }  // namespace ringlet::http
