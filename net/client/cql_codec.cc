@@ -6,6 +6,7 @@
 
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
+#include "core/data/custom_type.h"
 #include "net/cql/compression.h"
 
 namespace ringlet::client {
@@ -137,7 +138,12 @@ TypeRef composite_type(uint16_t option, ByteReader& in, int depth) {
 TypeRef type_of(ByteReader& in, int depth) {
   if (depth > kTypeDepthMax || in.bad()) return nullptr;
   const auto option = in.big<uint16_t>();
-  if (option == 0) return type_of_class(text_of(in));
+  if (option == 0) {
+    std::string name = text_of(in);
+    if (TypeRef known = type_of_class(name)) return known;
+    const TypeRef custom = custom_type(std::move(name));
+    return has_text_form(*custom) ? custom : nullptr;
+  }
   if (option >= 1 && option <= 21 && option != 10) return native_type(static_cast<TypeKind>(option));
   if (option == static_cast<uint16_t>(TypeKind::user) || option == static_cast<uint16_t>(TypeKind::tuple))
     return composite_type(option, in, depth);

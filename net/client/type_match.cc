@@ -9,7 +9,8 @@ static bool means_the_same(const Type& here, const Type& there) {
   if (here.kind != there.kind)
     return (here.kind == TypeKind::ascii && there.kind == TypeKind::text) ||
            (here.kind == TypeKind::timeuuid && there.kind == TypeKind::uuid);
-  if (here.dimension != there.dimension || here.parameters.size() > there.parameters.size()) return false;
+  if (here.kind == TypeKind::vector && here.dimension != there.dimension) return false;
+  if (here.parameters.size() > there.parameters.size()) return false;
   for (size_t i = 0; i < here.parameters.size(); ++i)
     if (!means_the_same(*here.parameters[i], *there.parameters[i])) return false;
   return std::ranges::mismatch(here.field_names, there.field_names).in1 == here.field_names.end();

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "core/data/custom_type.h"
+#include "net/client/type_match.h"
 #include "net/cql/compression.h"
 #include "net/cql/request.h"
 #include "net/cql/response.h"
@@ -41,6 +43,9 @@ std::vector<TypeRef> all_types() {
   for (int kind = 1; kind <= 21; ++kind)
     if (kind != 10) types.push_back(native_type(static_cast<TypeKind>(kind)));
   const TypeRef text = native_type(TypeKind::text), number = native_type(TypeKind::int_);
+  const std::string package = "org.apache.cassandra.db.marshal.";
+  types.push_back(custom_type(package + "LexicalUUIDType"));
+  types.push_back(custom_type(package + "CompositeType(" + package + "UTF8Type," + package + "Int32Type)"));
   types.push_back(list_type(number, true));
   types.push_back(set_type(text, true));
   types.push_back(map_type(text, list_type(number, true), true));
@@ -63,6 +68,13 @@ TEST_SUITE("cql client codec") {
       CHECK_EQ(rows->columns.at(0).keyspace, "ks");
     }
   }
+  TEST_CASE("a custom clustering column matches its class on the target, and vectors must have the same length") {
+    const TypeRef lexical = custom_type("org.apache.cassandra.db.marshal.LexicalUUIDType");
+    CHECK(check_type_there("c", *class_ordered(*lexical), *lexical).has_value());
+    const TypeRef number = native_type(TypeKind::float_);
+    CHECK_FALSE(check_type_there("v", *vector_type(number, 2), *vector_type(number, 3)).has_value());
+  }
+
   TEST_CASE("rows come with nulls, and every cut of an answer is refused without harm") {
     Bytes cells;
     ByteWriter out(cells);
