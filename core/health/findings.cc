@@ -320,8 +320,9 @@ Found uplinks_stuck(Facts facts) {
   return finding(
       HealthLevel::warn, "An uplink is stalled.",
       in_a_row(facts.stuck_uplinks) + ". New rows wait in the backlog; beyond its limits the oldest are never sent.",
-      "Restore the connection, or create the table or permission that the target lacks; the uplink then resumes by "
-      "itself. If its address, login or CA is wrong, remove it, add it again and run `ringlet uplink copy NAME`.");
+      "`ringlet uplink check NAME` tests the target. The uplink resumes by itself once the connection, table or "
+      "permission is there. `ringlet uplink set NAME` corrects its address, login or CA and keeps the backlog. "
+      "`ringlet uplink refused NAME` lists rows that keep failing.");
 }
 
 Found uplink_losses(Facts facts) {

@@ -30,7 +30,6 @@ constexpr Duration kStoreEvery = seconds(History::kSteps.back());
 
 // In the log: what lasts, or comes and goes, is a line a day; what is told to be over may be told anew sooner.
 constexpr Duration kTellAgain = seconds(86400), kTellAnew = seconds(600);
-constexpr int64_t kUplinkPatienceSeconds = 900;  // a mobile network is away now and then
 
 bool is_about_space(const Finding& finding) {
   return finding.code == "disk_full" || finding.code == "disk_guardrail" || finding.code == "disk_nearly_full";
@@ -54,14 +53,13 @@ bool is_about_ring(std::string_view code) {
   return code == "data_unavailable" || code == "majority_lost" || code == "clocks_differ";
 }
 
-void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, Timestamp now, HealthFacts& facts) {
+void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, HealthFacts& facts) {
   for (const Uplinks::Line& line : uplinks) {
-    const UplinkReport& report = line.report;
+    UplinkReport report = line.report;
+    report.failing_row.clear();  // findings are logged, and a partition key is data
     const std::string& name = line.settings->name;
-    const bool is_link = report.trouble_since.raw != INT64_MAX;  // else a table, which somebody has to see to
-    const bool is_new = is_link && to_seconds(now).raw - to_seconds(report.trouble_since).raw < kUplinkPatienceSeconds;
-    if (!line.settings->paused && !report.trouble.empty() && !is_new)
-      facts.stuck_uplinks.push_back(name + ": " + report.trouble);
+    if (const std::string why = report.stall(line.settings->paused); !why.empty())
+      facts.stuck_uplinks.push_back(name + ": " + why);
     if (report.losses.rows + report.refused_rows > 0)
       facts.uplink_losses.push_back(name + ": " + counted(report.losses.rows, "row") + " lost, " +
                                     grouped(report.refused_rows) + " rejected");
@@ -229,7 +227,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.backups_since = backups.since;
   facts.backups_gap_why = backups.gap_why;
   facts.backups_gap_since = backups.gap_since;
-  if (const auto uplinks = co_await node_.uplinks().report()) judge_uplinks(*uplinks, node_.env().clock.wall(), facts);
+  if (const auto uplinks = co_await node_.uplinks().report()) judge_uplinks(*uplinks, facts);
   if (!node_.log().trouble().empty()) (void)co_await node_.log().sync();  // is it over? No client may be writing
   facts.write_error = node_.log().trouble();
   Executor& home = *Executor::current();
