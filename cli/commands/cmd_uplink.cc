@@ -55,7 +55,7 @@ Result<std::string> read_pem(const std::string& path, const std::string& flag) {
   if (path.empty()) return std::string();
   auto text = read_whole_file(path);
   if (!text) return fail(text.error().code, flag + ": " + text.error().detail);
-  if (!text->contains("-----BEGIN ")) return fail(Errc::config, flag + ": " + path + " is not in PEM format");
+  if (!text->contains("-----BEGIN ")) return fail(Errc::invalid, flag + ": " + path + " is not in PEM format");
   return text;
 }
 

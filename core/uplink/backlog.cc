@@ -13,6 +13,9 @@ constexpr Duration kFilesLookEvery = seconds(10);
 constexpr uint64_t kLookAfterBytes = 256u << 10;  // of writes, which may be filling the disk
 constexpr Duration kRoomEvery = millis(200);  // other uplinks may have a link to the same file, and need time to follow
 constexpr Duration kStaysFull = seconds(10);  // the engine has not freed space by itself
+constexpr Duration kShortLookEvery = seconds(1);
+constexpr Duration kStaysShort =
+    seconds(60);  // a shortage that returns so soon after a file was given up is the same one
 constexpr Duration kCoverEvery = seconds(10);   // a table is flushed at most so often for the sake of an uplink
 constexpr uint64_t kBrieflyPinnedSeconds = 60;  // for so long, a file whose rows are all in memory does not count
 constexpr uint64_t kStoreBytes = 1u << 20;      // what a crash makes us send again at most,
@@ -20,6 +23,13 @@ constexpr Duration kStoreEvery = seconds(300);  // or what came in so long
 constexpr Duration kStoreWaitingEvery = seconds(3600);  // how long files have waited
 
 bool takes_everything(const UplinkRoute& route) { return route.where.empty() && route.columns.empty(); }
+
+// The table has let go of the file, or it is a copy because the file system has no hard links. Blocks.
+bool takes_space(Disk& disk, const std::string& store, const WaitingFile& file) {
+  if (!disk.exists(sstable_path(file.table, file.id)).value_or(true)) return true;
+  const auto opened = disk.open(uplink_file_path(store, file), OpenMode::read);
+  return opened && (*opened)->links_now().value_or(0) == 1;
+}
 
 }  // namespace
 
@@ -271,14 +281,28 @@ void UplinkBacklog::count_waiting_time() {
   }
 }
 
-// A link to a file that its table still has takes no space, so giving it up would lose rows for nothing. But a full disk does not rewrite
-// a linked file, so after a while those go, too, that may hold deleted or expired rows.
+// Compaction and reclaiming fill a disk for a second or two, so only a shortage that lasts costs rows. A link to a file that its table still
+// has takes no space, and giving it up would lose rows for nothing. But a full disk does not rewrite a linked file, so those go, too, that
+// may hold deleted or expired rows.
 Task<bool> UplinkBacklog::make_room() {
+  Disk& disk = here_.env.disk;
+  if (files().empty()) {
+    full_since_ = short_since_ = kNever;
+    co_return false;
+  }
+  if (!discarded_.empty()) co_return true;
+  const auto measure = [&disk] { return disk.space(); };
+  const auto space = co_await run_on(here_.env.background, measure);
   const Instant now = here_.env.clock.now();
-  const bool is_full = here_.local.reserve().full();
+  const bool is_full = here_.local.reserve().full(), is_short = is_full || (space && lacks_space_for_backlog(*space));
   full_since_ = is_full ? std::min(full_since_, now) : kNever;
+  short_since_ = is_short ? std::min(short_since_, now) : kNever;
+  if (!is_short) co_return false;
+  const bool has_lasted = now - short_since_ >= kStaysFull || now < gives_way_until_;
+  if (!has_lasted || is_full) keeper_.run_by(now + kShortLookEvery);
+  if (!has_lasted) co_return false;
+
   const std::vector<FilePart> all = files();
-  if (all.empty() || !discarded_.empty()) co_return !all.empty();
   const FilePart* with_garbage = nullptr;
   if (is_full && now - full_since_ >= kStaysFull) {
     auto counts = here_.shard.engine.table_counts();
@@ -289,15 +313,14 @@ Task<bool> UplinkBacklog::make_room() {
     full_since_ = now;
   }
   const auto choose = [&]() -> const FilePart* {
-    const auto space = here_.env.disk.space();
-    if (!is_full && !(space && lacks_space_for_backlog(*space))) return nullptr;
     for (const FilePart& one : all)
-      if (!here_.env.disk.exists(sstable_path(one.file.table, one.file.id)).value_or(true)) return &one;
+      if (takes_space(disk, shared_->store, one.file)) return &one;
     return with_garbage;
   };
   const FilePart* const chosen = co_await run_on(here_.env.background, choose);
   if (chosen == nullptr || chosen->table->lane.part(chosen->number) == nullptr) co_return false;
   lose(*chosen->table, chosen->number, "the disk is nearly full");
+  gives_way_until_ = now + kStaysShort;
   co_return true;
 }
 

@@ -4,7 +4,7 @@
 // Always holds
 //   - writers wait for nothing here: what is too much for memory is sent from files, and what is too much for the disk is counted as lost
 //   - a loss is stored before its file is unlinked, and a stored file that is missing at a start is a loss
-//   - when the disk is nearly full, files that their table has let go of are given up, oldest first, before local writes are rejected
+//   - when the disk stays nearly full, files that their table has let go of are given up, oldest first, before local writes are rejected
 // Everything runs on the shard's executor, except that files are read and removed on the background executor.
 #pragma once
 
@@ -136,7 +136,8 @@ class UplinkBacklog {
   uint64_t sent_rows_ = 0, sent_bytes_ = 0, unstored_bytes_ = 0, unchecked_bytes_ = 0;
   uint64_t file_bytes_ = 0;  // this shard's part of UplinkShared::file_bytes
   uint64_t rewinds_ = 0;
-  Instant store_at_ = kNever, full_since_ = kNever, counted_at_;
+  Instant store_at_ = kNever, counted_at_;
+  Instant short_since_ = kNever, full_since_ = kNever, gives_way_until_;  // of the disk
   PeriodicTask keeper_;
   TaskGroup flushes_;
 };

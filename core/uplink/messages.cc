@@ -93,7 +93,7 @@ Bytes encode_uplink_question(const UplinkQuestion& question) {
 Result<UplinkQuestion> decode_uplink_question(BytesView bytes) {
   ByteReader in(bytes);
   TRY(const uint8_t kind, read_kind(in));
-  if (kind > static_cast<uint8_t>(UplinkQuestion::Kind::retry)) return malformed();
+  if (kind > static_cast<uint8_t>(UplinkQuestion::Kind::settled)) return malformed();
   UplinkQuestion question{static_cast<UplinkQuestion::Kind>(kind), in.big<uint64_t>(), std::string(in.sized_bytes())};
   question.receipts.is_deep = in.u8() != 0;
   question.receipts.bounds = {Token{in.signed_vint()}, Token{in.signed_vint()}, Timestamp{in.signed_vint()},

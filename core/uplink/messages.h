@@ -26,6 +26,7 @@ struct UplinkQuestion {
     noted,    // clear the record of losses
     skip,     // set the failing rows aside
     retry,    // do not wait for the backoff
+    settled,  // the rows in `receipts` are about to be streamed to the node, which need not send them
   };
   Kind kind = Kind::receipts;
   uint64_t uplink = 0;

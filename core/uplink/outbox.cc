@@ -158,7 +158,7 @@ struct Outbox::Tally {
   bool has_evidence = false;  // the target accepted values
   bool had_failed_rows = false, has_new_failure = false;
   bool has_retried = false, has_advanced = false;  // failed rows
-  bool is_congested = false, is_clean = true;
+  bool is_congested = false, is_clean = true, has_row_broken_link = false;
   Selection refused;
 };
 
@@ -201,6 +201,7 @@ void Outbox::note_unanswered(const Exchange& exchange, const Error& error, Tally
   UplinkRow& row = rows_[unanswered.front()];
   if (!breaks_connections(row)) ++row.unanswered;
   if (!breaks_connections(row)) return;
+  tally.has_row_broken_link = true;
   row.state = State::failed;
   row.why = error.detail;
   row.was_invalid = false;
@@ -244,6 +245,9 @@ Outbox::Outcome Outbox::settle(const Exchange& exchange, const Status& link, Ins
   if (!link) note_unanswered(exchange, link.error(), tally);
   adapt(tally, now);
   is_passing_ = tally.has_evidence || (is_passing_ && tally.had_failed_rows && !tally.has_new_failure);
+  for (const Selection& rows : exchange.rows)
+    for (const size_t i : rows) rows_[i].failed_among_accepted = is_passing_;
+  outcome.has_row_broken_link = tally.has_row_broken_link;
 
   const size_t accepted = sent.size();
   sent.insert(sent.end(), tally.refused.begin(), tally.refused.end());

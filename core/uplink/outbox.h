@@ -52,7 +52,8 @@ struct UplinkRow {
   uint32_t failures = 0;
   uint8_t strikes = 0, unanswered = 0;
   bool was_invalid = false;
-  std::string why;  // it failed last
+  bool failed_among_accepted = false;  // the last time
+  std::string why;                     // it failed last
 
   size_t measure() const;  // its size on the wire, roughly
 };
@@ -67,6 +68,7 @@ class Outbox {
   struct Outcome {
     std::vector<UplinkRow> sent, refused;
     std::optional<Error> table_error;
+    bool has_row_broken_link = false;  // it has done so repeatedly, so the network is not to blame
   };
 
   explicit Outbox(size_t tables);  // so many outboxes share the memory
@@ -91,6 +93,10 @@ class Outbox {
   size_t failed_rows() const;
   const UplinkRow* worst_row() const;                          // the failed row with the most failures, or null
   bool is_passing_failed_rows() const { return is_passing_; }  // others were accepted since the first of them failed
+  // The row fails while the target takes others, and does not merely wait for its retry after an outage.
+  bool is_passed(const UplinkRow& row) const {
+    return is_passing_ && row.state == UplinkRow::State::failed && row.failed_among_accepted;
+  }
 
  private:
   struct Tally;

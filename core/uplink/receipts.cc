@@ -49,7 +49,7 @@ std::string UplinkReceipts::path_of(const Segment& segment) const {
   return folder_ + "/" + std::to_string(segment.number);
 }
 
-Task<void> UplinkReceipts::add(std::vector<Receipt> receipts) {
+Task<void> UplinkReceipts::add(std::vector<uint64_t> hashes, ReceiptBounds bounds) {
   const auto insert = [&]() -> Task<void> {
     co_await lock_.acquire();
     if (table_.empty() && !is_closed_) {
@@ -57,14 +57,15 @@ Task<void> UplinkReceipts::add(std::vector<Receipt> receipts) {
       const auto clear = [this] { std::ignore = remove_tree(env_.disk, folder_); };  // of an earlier run
       co_await run_on(env_.background, clear);
     }
-    for (const Receipt& receipt : receipts) {
-      if (is_closed_ || receipt.hash == 0 || std::exchange(slot_of(receipt.hash), receipt.hash) != 0) continue;
-      table_bounds_.add(receipt.token, receipt.at);
+    for (const uint64_t hash : hashes) {
+      if (is_closed_ || hash == 0 || std::exchange(slot_of(hash), hash) != 0) continue;
+      table_bounds_.add(bounds.first_token, bounds.first);
+      table_bounds_.add(bounds.last_token, bounds.last);
       if (++in_table_ == kSegmentHashes) co_await seal();
     }
     lock_.release();
   };
-  if (!receipts.empty()) co_await run_on(*env_.shards.front(), insert);
+  if (!hashes.empty()) co_await run_on(*env_.shards.front(), insert);
 }
 
 Status UplinkReceipts::write(const Segment& segment, BytesView hashes) {

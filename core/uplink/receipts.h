@@ -21,13 +21,7 @@
 
 namespace ringlet {
 
-struct Receipt {
-  uint64_t hash = 0;
-  Token token;
-  Timestamp at;  // the row's newest timestamp
-};
-
-// The tokens and timestamps of some rows. It only saves reading files.
+// The tokens and newest timestamps of some rows. It only saves reading files.
 struct ReceiptBounds {
   Token first_token{INT64_MAX}, last_token{INT64_MIN};
   Timestamp first{INT64_MAX}, last{INT64_MIN};
@@ -54,7 +48,7 @@ class UplinkReceipts {
   UplinkReceipts(Env& env, std::string folder) : env_(env), folder_(std::move(folder)) {}
 
   void limit(uint64_t bytes) { bytes_max_ = bytes; }  // of the files
-  Task<void> add(std::vector<Receipt> receipts);
+  Task<void> add(std::vector<uint64_t> hashes, ReceiptBounds bounds);
   Task<std::vector<bool>> find(ReceiptQuery query, NodeId asker);  // one flag for each hash
   Task<void> close();                                              // no file is written afterwards
 

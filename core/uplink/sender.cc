@@ -242,15 +242,15 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
   if (is_stopping_) co_return;
   uint64_t answered_bytes = 0;
   for (const UplinkBatch& batch : exchange.batches) answered_bytes += batch.answer ? batch.bytes : 0;
-  if (answered_bytes > 0) {
-    link_ = {};
-    backoff_ = kDialAfterLeast;
-  } else if (link) {
-    link = fail(Errc::io, "the target answered none of the requests");
-  }
-  if (!link) note_link_failure(link.error());
+  if (answered_bytes == 0 && link) link = fail(Errc::io, "the target answered none of the requests");
 
   Outbox::Outcome outcome = lane.outbox.settle(exchange, link, clock().now());
+  // Such a row has its own backoff. If the link had one, too, the row would always be due first and no other would be sent.
+  if (answered_bytes > 0 || outcome.has_row_broken_link) {
+    link_ = {};
+    backoff_ = kDialAfterLeast;
+  }
+  if (!link && !outcome.has_row_broken_link) note_link_failure(link.error());
   if (!outcome.sent.empty()) backlog_->shared().accepted_tables |= lane.bit;
   if (outcome.table_error)
     block(lane, outcome.table_error->detail);
@@ -264,11 +264,13 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
 
 // The receipts come first: a peer that sees this node idle takes a row without a receipt for one that this node never had.
 Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
-  std::vector<Receipt> receipts;
+  std::vector<uint64_t> receipts;
+  ReceiptBounds bounds;
   if (backlog_->placement_of(*lane.of))
     for (const std::vector<UplinkRow>* rows : {&outcome.sent, &outcome.refused})
       for (const UplinkRow& row : *rows) {
-        receipts.push_back({row.hash, row.token, row.times.newest});
+        receipts.push_back(row.hash);
+        bounds.add(row.token, row.times.newest);
         if (row.change != 0) finishing_since_ = std::min(finishing_since_, row.arrived);
       }
   if (!outcome.refused.empty()) co_await set_aside(outcome.refused);
@@ -280,7 +282,7 @@ Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
     else if (!row.is_copy)
       backlog_->note_expired(row.times);
   }
-  co_await backlog_->shared().receipts.add(std::move(receipts));
+  co_await backlog_->shared().receipts.add(std::move(receipts), bounds);
   finishing_since_ = kNever;
   if (is_stopping_) co_return;
   settle(lane, outcome.sent);
@@ -364,11 +366,9 @@ DutyStatus UplinkSender::duty_status(const UplinkBacklog::OfTable& of) const {
   DutyStatus status = backlog_->duty_status(of);
   status.is_failing = is_failing(lane) || (!of.lane.is_empty() && now - of.progress_at > kIdleIsFailing);
   // A row that fails while others pass is left to the other replicas, too, or it would hold up all of their rows.
-  const bool is_passing = lane.outbox.is_passing_failed_rows();
   Instant oldest = std::min(now, finishing_since_);
   for (const UplinkRow& row : lane.outbox.rows())
-    if (row.change != 0 && !(is_passing && row.state == UplinkRow::State::failed))
-      oldest = std::min(oldest, row.arrived);
+    if (row.change != 0 && !lane.outbox.is_passed(row)) oldest = std::min(oldest, row.arrived);
   const PlacementRef placement = backlog_->placement_of(of);
   for (const auto& [number, change] : of.lane.near()) {
     if (change.arrived >= oldest) break;

@@ -191,7 +191,6 @@ void UplinkSender::follow_outbox(Lane& lane) {
   Outbox::Selection obsolete;
   std::map<UplinkLane::Number, uint64_t> first_open;
   std::set<UplinkLane::Number> sending_own;
-  const bool is_passing = lane.outbox.is_passing_failed_rows();
   for (size_t i = 0; i < lane.outbox.rows().size(); ++i) {
     const UplinkRow& row = lane.outbox.rows()[i];
     const UplinkLane::Part* part = row.change == 0 ? books.part(row.part) : nullptr;
@@ -201,7 +200,7 @@ void UplinkSender::follow_outbox(Lane& lane) {
       obsolete.push_back(i);
     } else if (!row.is_early) {
       first_open.try_emplace(row.part, row.position);  // the outbox keeps the order
-    } else if (!is_passing || row.state != UplinkRow::State::failed) {
+    } else if (!lane.outbox.is_passed(row)) {
       sending_own.insert(row.part);
     }
   }

@@ -57,6 +57,11 @@ Task<Bytes> Uplinks::answer(PeerRequest request) {
 
 Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestion question, NodeId asker) {
   UplinkAnswer answer{.is_known = true};
+  if (question.kind == Kind::settled) {
+    for (uint64_t& hash : question.receipts.hashes) hash = receipt_for(self_, hash);
+    co_await uplink->shared->receipts.add(std::move(question.receipts.hashes), question.receipts.bounds);
+    co_return answer;
+  }
   const bool is_copy_due = uplink->copies < uplink->settings->copies;
   bool has_table = false;
   Status done;
@@ -210,31 +215,58 @@ Task<Result<std::vector<Uplinks::Line>>> Uplinks::ring_report() {
 
 // --- streaming and repair -----------------------------------------------------------------------------------------------
 
-// The rows were read before the nodes are asked. A node that had one to send has it in its backlog until it is settled, so a row that is
-// older than everything in all backlogs was settled, or was never meant for the target. Any other row is sent by its new replica, too.
+// The rows were read before the nodes are asked. A replica that had one to send has it in its backlog until it is settled, so a row that is
+// older than everything in the backlogs of its replicas was settled, or was never meant for the target. Any other row is sent by its new
+// replica, too. A node that is only receiving the range does not count, because the rows streamed so far are in its backlog. It keeps the
+// receipts itself, since this node may be about to leave.
 Task<void> Uplinks::before_copy(NodeId to, const std::vector<Mutation>& mutations) {
   const auto vouch = [&]() -> Task<void> {
     const TableRef table = catalog_.schema()->table(mutations.front().table);
+    const KeyspaceRef keyspace = table ? catalog_.schema()->keyspace(table->keyspace) : nullptr;
+    RingView& ring = of_shards_.front()->here.ring;
     for (const RunningRef& uplink : std::vector(all_)) {
       const SettingsRef settings = uplink->settings;
-      const UplinkQuestion question{.uplink = settings->id, .table = table ? table->keyspace + "." + table->name : ""};
-      if (settings->id == 0 || std::ranges::count(settings->tables, question.table, &UplinkTable::name) == 0) continue;
+      if (!keyspace || !ring.ring() || settings->id == 0) continue;
+      UplinkQuestion question{.uplink = settings->id, .table = table->keyspace + "." + table->name};
+      if (std::ranges::count(settings->tables, question.table, &UplinkTable::name) == 0) continue;
+      const PlacementRef placement = ring.placement(keyspace->replication);
       const auto own = co_await answer_here(uplink, question, self_);
-      Timestamp floor = own ? own->status.floor : Timestamp{INT64_MIN};
-      const auto answers = co_await ask_about_uplink(env_, ids_of(peers_of(*uplink)), encode_uplink_question(question));
-      for (const std::optional<UplinkAnswer>& answer : answers)
-        floor = std::min(floor, answer ? answer->status.floor : Timestamp{INT64_MIN});
-      std::vector<Receipt> receipts;
+      if (!own || !placement) continue;
+      const std::vector<NodeId> peers = ids_of(peers_of(*uplink));
+      const auto answers = co_await ask_about_uplink(env_, peers, encode_uplink_question(question));
+      std::map<NodeId, Timestamp> floors{{self_, own->status.floor}};
+      for (size_t n = 0; n < peers.size(); ++n)
+        if (const std::optional<UplinkAnswer>& answer = answers[n]) floors[peers[n]] = answer->status.floor;
+      const auto floor_of = [&](Token token) {
+        Timestamp floor{INT64_MAX};
+        for (const NodeIndex owner : placement->replicas_of(token).owners) {
+          const auto known = floors.find(placement->ring().node(owner).id);
+          floor = std::min(floor, known == floors.end() ? Timestamp{INT64_MIN} : known->second);
+        }
+        return floor;
+      };
+      question.kind = Kind::settled;
       for (const Mutation& mutation : mutations) {
+        if (mutation.table != table->id) continue;
+        const Timestamp floor = floor_of(mutation.token);
         Bytes body;
         ByteWriter out(body);
         encode_mutation_body(mutation, out);
         MutationChanges changes(body);
-        while (const std::optional<RowChange> change = changes.next())
-          if (const Timestamp newest = times_of(*change).newest; newest < floor && mutation.table == table->id)
-            receipts.push_back({receipt_for(to, hash_of(*change, table->id, 0)), change->token, newest});
+        while (const std::optional<RowChange> change = changes.next()) {
+          const Timestamp newest = times_of(*change).newest;
+          if (newest >= floor) continue;
+          question.receipts.hashes.push_back(hash_of(*change, table->id, 0));
+          question.receipts.bounds.add(change->token, newest);
+        }
       }
-      co_await uplink->shared->receipts.add(std::move(receipts));
+      if (question.receipts.hashes.empty()) continue;
+      if (to == self_) {
+        std::ignore = co_await answer_here(uplink, std::move(question), self_);
+      } else {
+        std::vector<NodeId> receiver(1, to);
+        std::ignore = co_await ask_about_uplink(env_, std::move(receiver), encode_uplink_question(question));
+      }
     }
   };
   if (!mutations.empty()) co_await run_on(*env_.shards.front(), vouch);

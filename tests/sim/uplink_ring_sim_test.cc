@@ -141,6 +141,7 @@ Task<void> ring_was_offline(UplinkRing& ring) {
       co_await ring.write(60, 4000);
       co_await ring.flush(round % 3);
     }
+    co_await ring.cloud.site.sleep(seconds(1));  // a write in flight would come again as a hint, and wait twice
     if (!is_full) co_await ring.restart(1, 3);
     co_await ring.cloud.site.sleep(seconds(200));
     CHECK_EQ((co_await ring.lines()).at(0).report.waiting_rows, 360);

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 
-#include "core/query/live_rows.h"
+#include "core/health/health_monitor.h"
 #include "core/uplink/uplinks.h"
+#include "tests/sim/live_cells.h"
 #include "tests/sim/uplink_target.h"
 
 namespace ringlet::sim {
@@ -15,64 +16,9 @@ constexpr const char* kTable =
     "CREATE TABLE k.t (p int, c int, d int, s text static, a text, b text, m map<text, text>, g set<int>, "
     "PRIMARY KEY (p, c, d)) WITH CLUSTERING ORDER BY (c DESC, d ASC)";
 
-struct Live {
-  int64_t at = 0, expires = 0;
-  Bytes value;
-};
-using Content = std::map<Bytes, Live>;  // by partition, row, column and path
-
-void add_row(const Bytes& place, BytesView row, Seconds now, Content& content) {
-  RowReader reader(row);
-  const auto outlives = [now](Seconds expires) { return expires.raw > now.raw + 5; };
-  const Liveness& live = reader.liveness();
-  if (!live.none() && outlives(live.expires)) content[place + "lives"] = {live.at.raw, live.expires.raw, ""};
-  for (CellView cell; reader.next(cell);)
-    if (cell.live_at(now) && outlives(cell.local))
-      content[place + std::to_string(cell.column.raw) + "/" + Bytes(cell.path)] = {cell.at.raw, cell.local.raw,
-                                                                                   Bytes(cell.value)};
-}
-
-Task<Content> content_of(Site& site) {
-  Executor& caller = *Executor::current();
-  co_await site.world.shards.front()->hop();
-  const TableRef table = site.node.node().catalog().schema()->table("k", "t");
-  const RequestContext context{site.world.clock};
-  const ReadRange everything;
-  const auto read =
-      co_await site.node.node().coordinator(ShardId{0}).read(*table, everything, 1, Consistency::one, 3, context);
-  require_ok(read ? Status{} : fail(read.error()));
-  const Seconds now = site.node.now();
-  LiveRows rows((*read)->stream(), now, false);
-  Content content;
-  for (LiveItem item;;) {
-    const auto step = rows.next(item);
-    require_ok(step ? Status{} : fail(step.error()));
-    if (*step == Step::end) break;
-    if (*step == Step::blocked) {
-      require_ok(co_await (*read)->stream().load(context));
-    } else if (item.kind == LiveItem::Kind::row || item.kind == LiveItem::Kind::static_row) {
-      const bool is_static = item.kind == LiveItem::Kind::static_row;
-      add_row(Bytes(item.prefix) + (is_static ? "static" : Bytes(item.position)), item.row, now, content);
-    }
-  }
-  co_await (*read)->close();
-  co_await caller.hop();
-  co_return content;
-}
-
-// Where they differ; "": nowhere.
-std::string difference(const Content& here, const Content& there) {
-  for (const auto& [place, live] : here) {
-    const auto found = there.find(place);
-    if (found == there.end()) return "missing there: " + to_hex(place) + " written at " + std::to_string(live.at);
-    const Live& other = found->second;
-    if (live.at != other.at || live.value != other.value || std::abs(live.expires - other.expires) > 2)
-      return "different: " + to_hex(place) + " " + std::to_string(live.at) + " " + std::to_string(other.at);
-  }
-  for (const auto& [place, live] : there)
-    if (!here.contains(place)) return "only there: " + to_hex(place) + " written at " + std::to_string(live.at);
-  return "";
-}
+using live_cells::Content;
+using live_cells::content_of;
+using live_cells::difference;
 
 std::string random_statement(Dice& dice, int64_t now_us) {
   const auto number = [&](uint64_t below) { return std::to_string(roll(dice, below)); };
@@ -501,15 +447,51 @@ Task<void> disk_is_small(Scene& scene) {
   co_await scene.end();
 }
 
+// The backlog's files are the last names of their rows, so giving them up would free space.
+Task<void> disk_is_briefly_full(Scene& scene) {
+  auto& disk = scene.gateway.world.disk;
+  disk.set_capacity(64u << 20);
+  co_await scene.begin();
+  scene.weather.is_down = true;
+  for (int round = 0; round < 2; ++round) {
+    co_await write_rows(scene, 0, 16);
+    co_await flush(scene.gateway);
+  }
+  require_ok(co_await scene.gateway.node.compact(*scene.gateway.node.node().catalog().schema()->table("k", "t")));
+  const DiskSpace space = disk.space().value();
+  for (const int lasts : {3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 30}) {
+    CHECK_EQ((co_await scene.uplink()).report.losses.rows, 0);
+    disk.set_capacity((space.total_bytes - space.free_bytes) / 10 * 11);
+    co_await scene.gateway.sleep(seconds(lasts));
+    disk.set_capacity(64u << 20);
+    co_await scene.gateway.sleep(seconds(3));
+  }
+  CHECK_EQ((co_await scene.uplink()).report.losses.rows, 32);
+  co_await scene.end();
+}
+
+Task<std::string> stall_warning(Site& site) {
+  const auto verdict = co_await site.node.node().service<HealthMonitor>().look();
+  require_ok(verdict ? Status{} : fail(verdict.error()));
+  for (const Finding& finding : verdict->findings)
+    if (finding.code == std::string_view("uplinks_stuck") && finding.level == HealthLevel::warn)
+      co_return finding.means;
+  co_return "";
+}
+
 // Nothing is sent, and nobody gets an error.
 Task<void> stalls_silently(Scene& scene) {
+  scene.gateway.node.enable_services();
   co_await scene.begin();
   CHECK(co_await scene.gets_through());
   co_await scene.uplinks().begin({});
   co_await write_rows(scene, 0, 3);
-  CHECK_EQ((co_await scene.uplink()).report.stall(false), "");
+  CHECK_EQ(co_await stall_warning(scene.gateway), "");
   co_await scene.gateway.sleep(seconds(1000));
-  CHECK((co_await scene.uplink()).report.stall(false).contains("3 rows waiting and no error"));
+  CHECK((co_await stall_warning(scene.gateway)).contains("3 rows waiting and no error"));
+  co_await scene.dial();
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await stall_warning(scene.gateway), "");
   co_await scene.end();
 }
 
@@ -536,6 +518,10 @@ TEST_CASE("sim: a row that expires while it waits for an uplink is counted as lo
 TEST_CASE("sim: an uplink keeps its backlog when its settings change") { play(1, settings_change); }
 
 TEST_CASE("sim: an uplink gives up its oldest backlog before a small disk rejects a write") { play(1, disk_is_small); }
+
+TEST_CASE("sim: an uplink keeps its backlog through a shortage of space that lasts a few seconds") {
+  play(1, disk_is_briefly_full);
+}
 
 TEST_CASE("sim: an uplink that delivers nothing is stalled, also without an error") { play(1, stalls_silently); }
 

@@ -18,7 +18,7 @@ TEST_SUITE("uplink ring") {
   TEST_CASE("a change's hash is frozen, and covers its key, its content and its copy") {
     const RowChange change{.partition_key = "p", .position = "c", .row = "row"};
     const uint64_t hash = hash_of(change, {}, 0);
-    CHECK_EQ(hash, 0ULL);
+    CHECK_EQ(hash, 9864826969169075481ULL);
     CHECK_NE(hash, hash_of(change, {}, 1));
     CHECK_NE(hash, hash_of({.partition_key = "pc", .row = "row"}, {}, 0));
     CHECK_NE(hash, hash_of({.partition_key = "p", .position = "c", .row = "roW"}, {}, 0));
@@ -28,7 +28,7 @@ TEST_SUITE("uplink ring") {
     UplinkQuestion question{.uplink = 7, .table = "k.t", .receipts = {.hashes = {1, 2}, .is_deep = true}};
     question.receipts.bounds.add(Token{-1}, Timestamp{5});
     const Bytes asked = encode_uplink_question(question);
-    CHECK_EQ(to_hex(asked), "QUESTION");
+    CHECK_EQ(to_hex(asked), "af152f9e8201000000000000000007036b2e740101010a0a0200000000000000010000000000000002");
     CHECK(decode_uplink_question(asked).value() == question);
     const UplinkAnswer answer{true,
                               {true, false, millis(1), {2, Timestamp{3}, Timestamp{4}}, Timestamp{3}, 6},
@@ -40,7 +40,7 @@ TEST_SUITE("uplink ring") {
                                .trouble_since = Timestamp{2}},
                               "x"};
     const Bytes answered = encode_uplink_answer(answer);
-    CHECK_EQ(to_hex(answered), "ANSWER");
+    CHECK_EQ(to_hex(answered), "40ead7d28201ff0383e80206080606030509000000000000000000000102020204010174000178");
     CHECK(decode_uplink_answer(answered).value() == answer);
     for (size_t n = 0; n < answered.size(); ++n)
       CHECK_FALSE(decode_uplink_answer(BytesView(answered).substr(0, n)).has_value());
