@@ -168,7 +168,7 @@ constexpr Metric kUplinks[] = {
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.waiting_rows; }); }},
     {"ringlet_uplink_waiting_bytes", "gauge", "uplink", "Local size of the rows that the target has not acknowledged.",
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.waiting_bytes; }); }},
-    {"ringlet_uplink_sent_rows_total", "counter", "uplink", "Statements that the target has acknowledged.",
+    {"ringlet_uplink_sent_rows_total", "counter", "uplink", "Rows that the target has acknowledged.",
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.sent_rows; }); }},
     {"ringlet_uplink_sent_bytes_total", "counter", "uplink", "Size of the values that the target has acknowledged.",
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.sent_bytes; }); }},
@@ -176,10 +176,13 @@ constexpr Metric kUplinks[] = {
      "Rows that the target rejected, until cleared by `ringlet uplink noted`.",
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.refused_rows; }); }},
     {"ringlet_uplink_lost_rows", "gauge", "uplink",
-     "Rows dropped by the backlog's size or age limit, until cleared by `ringlet uplink noted`.",
+     "Rows dropped by the backlog's limits or expired in it, until cleared by `ringlet uplink noted`.",
      [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.losses.rows; }); }},
-    {"ringlet_uplink_trouble", "gauge", "uplink", "1 while the uplink has a delivery problem.",
-     [](Samples& m) { m.per_uplink([](const auto& u) { return u.report.trouble.empty() ? 0 : 1; }); }},
+    {"ringlet_uplink_trouble", "gauge", "uplink", "1 while the uplink has a delivery problem or is stalled.",
+     [](Samples& m) {
+       m.per_uplink(
+           [](const auto& u) { return std::string_view(u.state()) == "waiting" || !u.report.trouble.empty() ? 1 : 0; });
+     }},
 };
 
 constexpr Metric kRollups[] = {

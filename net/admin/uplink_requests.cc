@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/access/logins.h"
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/env/run_on.h"
@@ -78,9 +79,17 @@ Json uplink_json(const Uplinks::Line& line) {
   return json;
 }
 
+void hide_partition_keys(Uplinks::Line& line) {
+  line.report.failing_row.clear();
+  for (Uplinks::NodeLine& node : line.nodes)
+    if (node.report) node.report->failing_row.clear();
+}
+
 // `json`: what the response contains besides the list.
-Task<Result<std::string>> list_uplinks(Node& node, Json json = Json::object()) {
-  CO_TRY(const auto lines, co_await node.uplinks().ring_report());
+Task<Result<std::string>> list_uplinks(Node& node, Json json = Json::object(), bool shows_keys = true) {
+  CO_TRY(auto lines, co_await node.uplinks().ring_report());
+  if (!shows_keys)
+    for (Uplinks::Line& line : lines) hide_partition_keys(line);
   json["uplinks"] = Json::array();
   for (const Uplinks::Line& line : lines) json["uplinks"].push_back(uplink_json(line));
   json["in_ring"] = !node.is_alone();
@@ -263,13 +272,18 @@ Task<Response> answered(Task<Result<std::string>> work) { co_return answer(co_aw
 }  // namespace
 
 void add_uplink_requests(Routes& routes, Node& node) {
-  routes.add(
+  routes.add_for_caller(
       RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
                    "date`, `sending`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `failing_rows`, "
                    "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows` and, after an error, "
                    "`trouble`. In a ring these are totals, and `nodes` has each node's own."),
-      [&node](const Request&) { return answered(list_uplinks(node)); });
+      [&node](const Request&, const Identity& who) {
+        // A partition key is data, which not every role may read.
+        const SchemaRef schema = node.catalog().schema();
+        const bool shows_keys = !node.logins().wanted(*schema) || is_superuser(*schema, who.role);
+        return answered(list_uplinks(node, Json::object(), shows_keys));
+      });
   routes.add(
       RouteSpec("POST", "/api/v1/uplinks", Need::administrator,
                 "Creates an uplink and checks its target; repeating that succeeds. With `paused`, `copy`, `change`, "
