@@ -84,7 +84,7 @@ std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName
   Timestamp horizon{number(0).value_or(kNoTimestamp.raw)};
   if (const auto max_age = number(1), now_ms = number(2); max_age && now_ms)
     horizon = std::max(horizon, Timestamp{(*now_ms - *max_age * 1000) * 1000});
-  return horizon == kNoTimestamp ? std::nullopt : std::optional(horizon);
+  return horizon;
 }
 
 }  // namespace ringlet::cli

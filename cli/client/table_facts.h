@@ -28,8 +28,8 @@ struct TableFacts {
 // Errc::not_found where there is no such table.
 Result<TableFacts> facts_of(CqlClient& client, const TableName& name);
 
-// The write timestamp below which the table's retention removes rows, by its horizon or its max_age. nullopt if it has neither, or if the
-// server has no retention.
+// The write timestamp below which the table's retention removes rows, by its horizon or its max_age. kNoTimestamp if it has neither yet;
+// nullopt if the table has no retention.
 std::optional<Timestamp> retention_horizon_of(CqlClient& client, const TableName& name);
 
 }  // namespace ringlet::cli

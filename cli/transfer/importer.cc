@@ -49,12 +49,23 @@ Result<ImportSummary> Importer::run(const ImportOptions& options) {
   if (!sent) return fail(importer.interrupted(sent.error()).error());
   TRY_STATUS(kept);
   if (options.keeps_marks && importer.source_.input().can_go_on()) remove_mark(mark_path(options.file.path));
+  importer.warn_of_retention();
   return ImportSummary{importer.acknowledged_, importer.refused_, resumed_at, importer.progress_.seconds()};
 }
 
 void Importer::tell(const std::string& text) {
   progress_.clear();
   std::fprintf(stderr, "import: %s\n", (options_.worded != nullptr ? options_.worded(text) : text).c_str());
+}
+
+// Whether a file fits into max_bytes shows only when it is stored.
+void Importer::warn_of_retention() {
+  if (!has_retention_) return;
+  auto client = CqlClient::connect(options_.target);
+  const auto horizon = client ? retention_horizon_of(*client, table_) : std::nullopt;
+  if (horizon > Timestamp{mark_.first_timestamp})
+    tell("the retention of " + options_.table +
+         " has already removed the first rows of this import. To keep them all, raise its limits and import again");
 }
 
 Status Importer::prepare() {
@@ -126,8 +137,9 @@ Status Importer::choose_start(CqlClient& client) {
   const auto kept = options_.restart || !keeps_marks_ ? std::nullopt : read_mark(mark_path(options_.file.path));
   goes_on_ = kept && kept->is_of_same_import(mark_);
   refused_rows_.emplace(options_.errors_file, goes_on_ || options_.errors_file_goes_on);
-  if (!goes_on_) return {};
   const auto horizon = retention_horizon_of(client, table_);
+  has_retention_ = horizon.has_value();
+  if (!goes_on_) return {};
   if (horizon && kept->first_timestamp + static_cast<int64_t>(kept->rows) < horizon->raw)
     return fail(Errc::invalid,
                 "this import began before the retention horizon of " + options_.table +

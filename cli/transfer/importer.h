@@ -64,6 +64,7 @@ class Importer {
       : options_(options), table_(std::move(table)), source_(std::move(source)), progress_("import", options.quiet) {}
   void tell(const std::string& text);
   Status prepare();
+  void warn_of_retention();
   Status prepare_rows(CqlClient& client);
   Result<CqlPrepared> prepare_insert(CqlClient& client, const std::vector<size_t>& values) const;
   Status choose_start(CqlClient& client);
@@ -96,6 +97,7 @@ class Importer {
   uint64_t next_row_ = 0, acknowledged_ = 0;  // this run's
   uint64_t refused_ = 0, refused_by_node_ = 0;
   bool goes_on_ = false;  // where an earlier attempt was interrupted
+  bool has_retention_ = false;
   bool keeps_marks_ = true;
   ValueNotes notes_;
   std::string first_problem_;

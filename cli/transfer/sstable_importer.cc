@@ -204,7 +204,7 @@ class SstableImport {
   // Reads the files once more, but only for a table with retention.
   Status check_retention() {
     const auto horizon = retention_horizon_of(client_, {table_->keyspace, table_->name});
-    if (!horizon) return {};
+    if (!horizon || *horizon == kNoTimestamp) return {};
     uint64_t below = 0;
     const Status read = each_fragment([&](const Fragment& fragment) -> Status {
       below += fragment.kind == Fragment::Kind::row && is_below_horizon(fragment.row, *horizon) ? 1 : 0;

@@ -16,6 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import files_test  # noqa: E402, F401  their tests run with these
 import hints_test  # noqa: E402, F401
 import log_test  # noqa: E402, F401
+import retention_test  # noqa: E402, F401
 import saved_files_test  # noqa: E402, F401
 import service_test  # noqa: E402, F401
 import session_test  # noqa: E402, F401

@@ -243,6 +243,16 @@ test("Each tab has its own draft, and the history tells how many rows there were
   await tabs[0].locator(".past small", { hasText: ", 100 rows" }).waitFor();
 });
 
+test("The tables show their oldest data, their retention and when the disk is full", async () => {
+  await cql(`CREATE TABLE ${space}.limited (id int PRIMARY KEY) WITH retention = {'max_age': '30d'}`);
+  await cql(`INSERT INTO ${space}.limited (id) VALUES (1) USING TIMESTAMP ${(Date.now() - 5 * 86400000) * 1000}`);
+  const page = await open("/#/tables");
+  await page.getByText(/The disk has .* free\. At the recent write rate/).waitFor();
+  await page.getByRole("searchbox").fill(`${space}.limited`);
+  await page.getByRole("row", { name: /limited.*5 d/ }).getByRole("link").click();
+  await page.getByText(/30 d.*kept at most/).waitFor();
+});
+
 test("The first table is made where its keyspace is there already", async () => {
   const page = await open("/#/tables");
   await page.getByRole("link", { name: "Create a table" }).click();
