@@ -24,8 +24,10 @@ void prepare_samples(AgeSamples& samples, const SizeFacts& facts) {
 
 }  // namespace
 
-SizePlan plan_for_size(AgeSamples samples, const SizeFacts& facts) {
+SizePlan plan_for_size(AgeSamples samples, SizeFacts facts) {
   SizePlan plan{.horizon = facts.horizon};
+  for (const AgeSample& sample : samples)
+    if (facts.is_stuck && sample.at < facts.horizon) facts.bytes -= std::min(facts.bytes, sample.bytes);
   if (facts.bytes <= facts.max_bytes) return plan;
   prepare_samples(samples, facts);
   const uint64_t excess = facts.bytes - facts.max_bytes / 100 * kSizeTargetPercent;

@@ -14,6 +14,8 @@ struct SizeFacts {
   uint64_t max_bytes = 0, bytes = 0;
   Timestamp horizon = kNoTimestamp;
   Timestamp now;  // the horizon never passes it, or new writes would be lost
+  bool is_stuck =
+      false;  // a cut has failed. The rows that it would remove do not count, or a full disk would raise the horizon
 };
 
 struct SizePlan {
@@ -23,7 +25,7 @@ struct SizePlan {
 
 // Brings a table that exceeds max_bytes a little below it. Timestamps decide wherever they can. They cannot if most rows are from the
 // future, or if so many rows share a timestamp that passing it would remove most of the table: those rows are evicted instead.
-SizePlan plan_for_size(AgeSamples samples, const SizeFacts& facts);
+SizePlan plan_for_size(AgeSamples samples, SizeFacts facts);
 
 // --- max_age ------------------------------------------------------------------------------------------------------------
 

@@ -36,7 +36,6 @@ Task<Status> Retention::start() {
   co_await publish(true);
   for (uint16_t s = 0; s < parts_.shards.count(); ++s) watchers_.spawn(watch(parts_.shards[ShardId{s}]));
   read_clocks();
-  // The first look comes a little later, so that the services that start after this one have added their holds.
   looks_.start(PeriodicTask::FirstRun::after_pause);
   if (!is_stored_ || !limited_tables().empty()) looks_.run_by(parts_.env.clock.now() + seconds(1));
   co_return Status{};
@@ -128,7 +127,7 @@ HorizonMap Retention::horizons_by_age() {
     if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
     const Timestamp aged =
         clock_history_.aged_below(age_time_, static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
-    const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id));
+    const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));
     if (target.raw > 0 && parts_.holds.horizon(table->id).raw <= target.raw - step) wanted[table->id] = target;
   }
   return wanted;
@@ -145,6 +144,7 @@ Task<void> Retention::keep_size(TableRef table) {
     total.bytes += usage.bytes;
     total.bytes_on_disk += usage.bytes_on_disk;
     total.is_cutting |= usage.is_cutting;
+    total.is_stuck |= usage.is_stuck;
     co_return;
   };
   co_await parts_.shards.visit_all(measure);
@@ -157,7 +157,7 @@ Task<void> Retention::keep_size(TableRef table) {
   if (total.bytes <= max_bytes || total.is_cutting) co_return;
 
   read_clocks();
-  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), size_time_};
+  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), size_time_, total.is_stuck};
   AgeSamples samples;
   auto sample = [&](Shard& shard) -> Task<void> {
     const AgeSamples ages = co_await shard.engine.cutter().ages(id, facts.now);

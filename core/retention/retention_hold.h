@@ -1,7 +1,8 @@
 // RetentionHold: how a reader that lags behind the writers, such as a roll-up, keeps retention from removing rows that it still needs.
 //
 // Always holds
-//   - max_age never raises this node's horizon above a hold; max_bytes and other nodes do, and the hold is then told
+//   - max_age never raises this node's horizon above a hold; max_bytes and other nodes do, which horizon() shows
+//   - while no hold is registered, as during a start or a stop, max_age leaves the tables with a change log alone
 //   - all calls are made on shard 0's executor, and none waits
 #pragma once
 
@@ -20,8 +21,6 @@ class RetentionHold {
 
   // The oldest write timestamp that the holder still has to read from the table.
   virtual Timestamp needed_from(const TableId& table) const = 0;
-  // The horizon has risen above needed_from(), so rows that the holder needed may be gone.
-  virtual void overtaken(const TableId& table, Timestamp horizon) = 0;
 
  protected:
   ~RetentionHold() = default;
@@ -39,16 +38,13 @@ class RetentionHolds {
   }
 
   // The rest is for Retention.
-  Timestamp needed_from(const TableId& table) const {
+  Timestamp needed_from(const TableId& table, bool has_change_log) const {
+    if (holds_.empty() && has_change_log) return kNoTimestamp;
     Timestamp oldest = RetentionHold::kNothingNeeded;
     for (const RetentionHold* hold : holds_) oldest = std::min(oldest, hold->needed_from(table));
     return oldest;
   }
-  void raise(const TableId& table, Timestamp horizon) {
-    horizons_[table] = horizon;
-    for (RetentionHold* hold : holds_)
-      if (hold->needed_from(table) < horizon) hold->overtaken(table, horizon);
-  }
+  void raise(const TableId& table, Timestamp horizon) { horizons_[table] = horizon; }
   void forget(const TableId& table) { horizons_.erase(table); }
 
  private:

@@ -5,6 +5,7 @@
 
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
+#include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/env/run_on.h"
 #include "core/node/node.h"
@@ -27,12 +28,15 @@ constexpr int kPlansMax = 256;
 // Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
 constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
+// A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
+constexpr Duration kHoldForMost = seconds(21600);
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 // Cells of select_changes after the series.
 enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
 
 int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
 int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
+Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
 
 }  // namespace
 
@@ -111,11 +115,31 @@ std::vector<RollupStatus> Rollups::status() const {
   return all;
 }
 
+Timestamp Rollups::needed_from(const TableId& table) const {
+  Timestamp oldest = kNothingNeeded;
+  for (const TableRef& target : targets()) {
+    const TableRef source = node_.catalog().schema()->table(target->keyspace, rollup_source(*target));
+    if (!source || source->id != table) continue;
+    const auto found = work_.find(target->id);
+    if (found == work_.end()) return kNoTimestamp;
+    const Work& work = found->second;
+    if (node_.env().clock.now() - work.caught_up_at > kHoldForMost) continue;
+    if (work.scans || work.scans_again) return kNoTimestamp;
+    oldest = std::min(oldest, work.unread_from);
+    for (const auto& [window, pending] : work.windows) oldest = std::min(oldest, pending.needed_from);
+  }
+  return oldest;
+}
+
 // --- the loop -----------------------------------------------------------------------------------------------------------
 
-void Rollups::start() { task_.start(PeriodicTask::FirstRun::now); }
+void Rollups::start() {
+  node_.retention_holds().add(*this);
+  task_.start(PeriodicTask::FirstRun::now);
+}
 
 Task<void> Rollups::stop() {
+  node_.retention_holds().remove(*this);
   task_.stop();
   co_await task_.join();
   if (has_loaded_) (void)co_await store();  // without it, some work is repeated
@@ -140,6 +164,7 @@ Task<void> Rollups::run() {
     const auto [at, is_new] = work_.try_emplace(target->id);
     Work& work = at->second;
     work.name = target->keyspace + "." + target->name;
+    if (is_new) work.caught_up_at = clock.now();
     if (is_new && stored_.contains(target->id)) work.done = work.read = stored_[target->id];
     if (work.next_pass <= clock.now()) {
       const bool was_done = work.done.has_value();
@@ -168,6 +193,7 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   work.has_passed = true;
   if (work.scans) co_return scanned;
+  work.caught_up_at = clock.now();
   if (work.settling && work.settled_at <= written_through) work.done = std::exchange(work.settling, {});
   if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
     work.done = work.read;
@@ -181,6 +207,7 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
 
 // A stream only ever loses its beginning: while it begins at or before a cursor, nothing behind the cursor is lost.
 Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
+  const Timestamp began{node_.env().clock.wall().raw - kGraceMs * 1000};
   RollupCursors ends{.log = rollup.log->id};
   const std::optional<Bytes> first_page;
   CO_TRY(const Page streams, co_await query(rollup.select_streams, {}, first_page, true));
@@ -212,6 +239,9 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
   const bool is_whole =
       ends.log == work.read.log && followed == work.read.positions.size() && followed == ends.positions.size();
+  const Timestamp unread_from = std::exchange(work.unread_from, began);
+  if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
+    count_omission(work, "windows may be missing: retention removed rows of the source before they were read");
   if (std::exchange(work.scans_again, false) || !is_whole) {
     work.scans = true;
     work.scanned.reset();
@@ -234,10 +264,15 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
 
 // --- windows ------------------------------------------------------------------------------------------------------------
 
-void Rollups::note_change(const Rollup& rollup, std::span<const std::optional<Bytes>> cells, Pending& pending) {
+void Rollups::note_change(const Rollup& rollup, const Work& work, std::span<const std::optional<Bytes>> cells,
+                          Pending& pending) {
   const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
   pending.oldest = std::min(pending.oldest, written);
   pending.newest = std::max(pending.newest, written);
+  // A write that was older than max_age when it came holds nothing back, or one writer with a wrong clock would stop retention.
+  const auto max_age = static_cast<int64_t>(retention_limits(rollup.source->options).max_age_seconds);
+  if (max_age == 0 || work.unread_from == kNoTimestamp || written >= work.unread_from.raw - max_age * kMicrosPerSecond)
+    pending.needed_from = std::min(pending.needed_from, Timestamp{written});
   if (ttl == 0) return;
   const int64_t expires = std::min(written, INT64_MAX - ttl * kMicrosPerSecond) + ttl * kMicrosPerSecond;
   if (pending.first_to_expire && pending.first_to_expire->expires_us <= expires) return;
@@ -264,7 +299,13 @@ Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::
     out.big(*beginning);
     const auto [at, is_new] = work.windows.try_emplace(window, latest);
     if (is_new) work.windows_bytes += window.size() + kWindowBytes;
-    if (cells.size() > kTimestamp) note_change(rollup, cells, at->second);
+    Pending& pending = at->second;
+    if (cells.size() > kTimestamp) {
+      note_change(rollup, work, cells, pending);
+    } else {
+      pending.is_from_scan = true;
+      pending.needed_from = std::min(pending.needed_from, timestamp_of(*beginning));
+    }
   }
   co_return Status{};
 }
@@ -315,7 +356,11 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
     }
   } while (page.next);
 
-  RollupWindow::Outcome outcome = sum.finish(false);
+  // Taken after the reads, because it may have risen during them.
+  const Timestamp horizon = node_.retention_holds().horizon(rollup.source->id);
+  const bool begins_below = timestamp_of(beginning_of(window)) < horizon;
+  const bool is_stored = stored_at != INT64_MIN;
+  RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw);
   // After a restart, changes are noted again that the stored row already has.
   const bool is_news = stored_at < pending.newest;
   // The write's timestamp may be by another clock, so a TTL that can end before a pass is enough.
@@ -324,6 +369,10 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   if (is_news && pending.first_to_expire && !has_expiring && may_have_expired)
     outcome.omission = "values with a TTL of " + std::to_string(expiring.ttl_seconds) +
                        " s expired before they were counted. Use a longer TTL or shorter windows";
+  const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
+  if ((is_news && pending.oldest < horizon.raw) || (pending.is_from_scan && !is_stored && spans_horizon))
+    outcome.omission =
+        "retention removed rows before they were counted. Raise the source's limits or use shorter windows";
   if (outcome.row) {
     key.insert(key.end(), outcome.row->begin(), outcome.row->end());
     key.emplace_back(
@@ -336,9 +385,13 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
 }
 
 void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
+  count_omission(work, "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) +
+                           " is incomplete: " + why);
+}
+
+void Rollups::count_omission(Work& work, std::string omission) {
   const Instant now = node_.env().clock.now();
-  work.omission =
-      "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) + " is incomplete: " + why;
+  work.omission = std::move(omission);
   work.omitted_at = now;
   if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
   work.logged_at = now;

@@ -7,6 +7,7 @@
 //   - a window that lacks samples which were written to the source is counted, logged and reported by status()
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
+//   - the source's max_age waits for the windows that are not written yet, unless the roll-up has been behind for hours
 //   - what fails is tried again, and status() says why it failed
 // On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
 #pragma once
@@ -19,6 +20,7 @@
 #include <vector>
 
 #include "core/env/periodic_task.h"
+#include "core/retention/retention_hold.h"
 #include "core/rollup/rollup_plan.h"
 
 namespace ringlet {
@@ -36,7 +38,7 @@ struct RollupStatus {
   std::string warning;              // why windows are incomplete; stays for a day after the last one
 };
 
-class Rollups {
+class Rollups final : public RetentionHold {
  public:
   explicit Rollups(Node& node);  // which outlives it
   // A roll-up that has not begun does not begin while this is true. Tables that a restore fills become complete one by one, and a window
@@ -51,6 +53,8 @@ class Rollups {
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
 
+  Timestamp needed_from(const TableId& table) const override;
+
  private:
   struct Expiring {  // a write with a TTL
     int64_t ttl_seconds = 0, expires_us = 0, ticks = 0;
@@ -60,6 +64,8 @@ class Rollups {
     Instant latest;                                  // when it is written at the latest
     int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
     std::optional<Expiring> first_to_expire = {};    // of those changes
+    Timestamp needed_from = kNothingNeeded;
+    bool is_from_scan = false;  // so the timestamps of its rows are unknown
   };
   struct Work {  // of one roll-up
     RollupCursors read;
@@ -72,6 +78,8 @@ class Rollups {
     uint64_t written = 0, incomplete = 0;
     std::string name, trouble, caveat, omission;  // omission: of the last incomplete window
     Instant omitted_at{}, logged_at{};
+    Timestamp unread_from = kNoTimestamp;  // when the log was last read; none: not since the start
+    Instant caught_up_at{};                // the last pass that left nothing to do, or the start
   };
   struct Page {
     std::vector<Cells> rows;
@@ -85,11 +93,13 @@ class Rollups {
   Task<Status> pass(const TableRef& target, Work& work);
   Task<Status> follow_log(const Rollup& rollup, Work& work);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
-  static void note_change(const Rollup& rollup, std::span<const std::optional<Bytes>> cells, Pending& pending);
+  static void note_change(const Rollup& rollup, const Work& work, std::span<const std::optional<Bytes>> cells,
+                          Pending& pending);
   Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
   Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
   Task<Status> write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending);
   void count_incomplete(Work& work, BytesView window, const std::string& why);
+  void count_omission(Work& work, std::string omission);
   Task<Status> store();
   Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
                            bool of_log = false);

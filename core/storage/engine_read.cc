@@ -78,7 +78,7 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   }
   sources_.clear();
   read->files_ = store->files;
-  if (store->retention.is_split) [[unlikely]]
+  if (store->retention.is_split()) [[unlikely]]
     add_split_sources(*read, *store, range);
   else
     add_sources(*read, *store, range);
@@ -114,26 +114,30 @@ void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& r
     request_plan_for_reads(*shard_, store);
 }
 
-// While a cut is pending (retention/table_retention.h): one stream for all earlier sources, with the horizon applied, and one for each
-// later source.
+// While a cut is pending (retention/table_retention.h): one stream for all earlier sources, with the horizon of each split applied in
+// turn, and one for each later source.
 void Engine::add_split_sources(EngineRead& read, const TableStore& store, const ReadRange& range) {
   const TableRetention& retention = store.retention;
-  const auto add = [&](bool later) {
+  const auto add = [&](Timestamp from, Timestamp below) {
+    const auto is_outside = [&](Timestamp written_under) { return written_under < from || written_under >= below; };
     for (const auto& memtable : store.frozen) {
-      if (retention.is_earlier(*memtable) == later) continue;
+      if (is_outside(retention.written_under(*memtable))) continue;
       read.frozen_.push_back(memtable);
       if (auto stream = memtable->stream(range, last_)) sources_.push_back(std::move(stream));
     }
     Files files = range.one_partition ? store.by_token.near(range.first_prefix) : *store.files;
-    std::erase_if(files, [&](const auto& file) { return retention.files.at(file->id()).is_later != later; });
+    std::erase_if(files, [&](const auto& file) { return is_outside(retention.files.at(file->id()).written_under); });
     const uint32_t in_range = range.one_partition ? find_in_files(files, range) : scan_files(files, range);
     if (range.counts != nullptr) range.counts->sstables += in_range;
   };
-  add(false);
-  auto earlier = above_horizon(merge_all(sources_, range.reversed), retention.horizon, range);
-  sources_.clear();
-  sources_.push_back(std::move(earlier));
-  add(true);
+  Timestamp from = kNoTimestamp;
+  for (const Timestamp split : retention.splits) {
+    add(std::exchange(from, split), split);
+    auto earlier = above_horizon(merge_all(sources_, range.reversed), split, range);
+    sources_.clear();
+    sources_.push_back(std::move(earlier));
+  }
+  add(from, Timestamp{INT64_MAX});
   read.active_ = store.active;
   if (auto stream = store.active->stream(range, last_)) sources_.push_back(std::move(stream));
 }

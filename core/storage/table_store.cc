@@ -27,7 +27,7 @@ void TableStore::set_files(Files all) {
     const SstableStatistics& s = file->statistics();
     row_bytes = std::max<size_t>(row_bytes, s.data_bytes / std::max<uint64_t>(s.rows + s.static_rows, 1));
     // The statistics change when an unreadable file is opened again.
-    retention.files[file->id()].needs_cut &= s.min_timestamp < retention.horizon;
+    retention.files[file->id()].needs_cut &= s.min_timestamp < retention.cut_horizon();
   }
   files = std::make_shared<const Files>(std::move(all));
 }

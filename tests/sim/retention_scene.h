@@ -22,11 +22,11 @@ inline std::string create_table(const std::string& limits) {
          limits + "}";
 }
 
-// Reading number `n`, about 2 KB that do not compress. Column a is its number.
-inline std::string insert_reading(int n, const std::string& usings = "") {
+// Reading number `n`, with a padding that does not compress. Column a is its number.
+inline std::string insert_reading(int n, const std::string& usings = "", size_t pad_bytes = 2000) {
   SeededRng dice(static_cast<uint64_t>(n) + 1);
   Bytes pad;
-  while (pad.size() < 2000) ByteWriter(pad).big(dice.next());
+  while (pad.size() < pad_bytes) ByteWriter(pad).big(dice.next());
   const std::string number = std::to_string(n);
   return "INSERT INTO k.r (p, c, a, pad) VALUES (" + std::to_string(n % kSensors) + ", " + number + ", " + number +
          ", 0x" + to_hex(pad) + ")" + usings;

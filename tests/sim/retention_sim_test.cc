@@ -5,6 +5,7 @@ namespace ringlet::sim::retention {
 namespace {
 
 constexpr int64_t kHourMicros = 3'600'000'000;
+constexpr size_t kLargeReadingBytes = 32000;
 
 struct Gateway {
   explicit Gateway(SimWorld& machine) : world(machine), driver(machine), client(machine, driver) {
@@ -84,7 +85,7 @@ TEST_CASE("sim: retention keeps a table and its index within max_bytes, oldest f
       check_newest(co_await g.readings(), g.written);
       co_await g.expect("SELECT c FROM k.r WHERE a = 5", {});
       co_await g.expect("SELECT c FROM k.r WHERE a = 1990", {1990});
-      co_await g.expect("SELECT DISTINCT s FROM k.r", Numbers(kSensors, 7));
+      co_await g.expect("SELECT s FROM k.r PER PARTITION LIMIT 1", Numbers(kSensors, 7));
       const EngineCounts counts = g.driver.counts();
       CHECK_LE(counts.compaction_written_bytes, 3 * counts.flush_bytes / 2);
       CHECK_EQ(g.driver.node().shards()[ShardId{0}].engine.table_counts().at(g.table()->id).tombstones, 0);
@@ -155,8 +156,12 @@ TEST_CASE("sim: a row that retention has hidden does not get its old cells back 
     g.world.disk.plan({.kind = FaultKind::io_error, .op = DiskOp::write, .for_good = true, .path_contains = ".sst"});
     co_await g.pass(seconds(80));
     co_await g.expect("SELECT s, a, b FROM k.r", {0, 2, 3});
-    g.world.disk.clear_faults();
     co_await g.run("UPDATE k.r SET b = 4 WHERE p = 0 AND c = 0");
+    const Timestamp first = g.horizon();
+    co_await g.pass(seconds(20));
+    CHECK_GT(g.horizon(), first);
+    co_await g.expect("SELECT s, a, b FROM k.r WHERE p = 0", {0, 0, 4});
+    g.world.disk.clear_faults();
     co_await g.flush();
     co_await g.expect("SELECT s, a, b FROM k.r WHERE p = 0", {0, 0, 4});
     co_await g.pass(seconds(30));
@@ -260,11 +265,10 @@ TEST_CASE("sim: retention removes nothing for a clock that jumps ahead and back"
   });
 }
 
-TEST_CASE("sim: a hold stops max_age, and is told when max_bytes overtakes it") {
+TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     struct Hold final : RetentionHold {
       Timestamp needed_from(const TableId& /*table*/) const override { return from; }
-      void overtaken(const TableId& /*table*/, Timestamp horizon) override { from = horizon; }
       Timestamp from;
     } hold;
     co_await g.begin("'max_bytes': '1M', 'max_age': '10s'");
@@ -273,13 +277,68 @@ TEST_CASE("sim: a hold stops max_age, and is told when max_bytes overtakes it") 
     co_await g.write(5);
     co_await g.pass(seconds(60));
     CHECK_EQ(check_newest(co_await g.readings(), 5), 5);
-    CHECK_EQ(hold.from, began);
+    CHECK_LE(g.horizon(), began);
     co_await g.write(650);
     co_await g.pass(seconds(1));
-    CHECK_GT(hold.from, began);
+    CHECK_GT(g.horizon(), began);
     g.driver.node().retention_holds().remove(hold);
     co_await g.pass(seconds(15));
     CHECK_EQ(sstable_bytes(g.world.disk), 0);
+  });
+}
+
+TEST_CASE("sim: retention frees a full disk, and writes resume") {
+  for (const uint64_t seed : {1, 2})
+    on_gateway(seed, {.shards = seed, .disk = {.capacity_bytes = 32u << 20}}, [](Gateway& g) -> Task<void> {
+      co_await g.begin("");
+      co_await g.run("CREATE INDEX ON k.r (a)");
+      for (int rejections = 0; rejections < 2; co_await g.pass(seconds(rejections > 0 ? 15 : 1))) {
+        const auto done = co_await g.client.run(insert_reading(g.written, "", kLargeReadingBytes));
+        REQUIRE((done || done.error().code == Errc::no_space));
+        rejections = done ? 0 : rejections + 1;
+        if (done) ++g.written;
+        g.world.disk.forget_removed();
+      }
+      CHECK_GT(sstable_bytes(g.world.disk), 18 * kLimitBytes);
+      co_await g.run(std::string("ALTER TABLE k.r WITH retention = ") +
+                     (g.world.seed == 1 ? "{'max_bytes': '12M'}" : "{'max_age': '380s'}"));
+      co_await g.pass(seconds(30));
+      CHECK_LE(sstable_bytes(g.world.disk), 12 * kLimitBytes);
+      for (const int end = g.written + 100; g.written < end; ++g.written) {
+        co_await g.run(insert_reading(g.written, "", kLargeReadingBytes));
+        co_await g.pass(seconds(1));
+        g.world.disk.forget_removed();
+      }
+      CHECK_GT(check_newest(co_await g.readings(), g.written), 300);
+    });
+}
+
+TEST_CASE("sim: a retention cut without room raises no horizon and wears no flash, and a smaller limit ends it") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("");
+    for (; g.written < 400; ++g.written) co_await g.run(insert_reading(g.written, "", kLargeReadingBytes));
+    require_ok(co_await g.driver.compact(*g.table()));
+    co_await g.pass(seconds(5));
+    const DiskSpace space = g.world.disk.space().value_or(DiskSpace{});
+    g.world.disk.set_capacity(space.total_bytes - space.free_bytes + 4 * kLimitBytes);
+    co_await g.run("ALTER TABLE k.r WITH retention = {'max_bytes': '8M'}");
+    co_await g.pass(seconds(30));
+    const Timestamp horizon = g.horizon();
+    int writes = 0;
+    g.world.disk.on_operation = [&writes](DiskOp op) { writes += op == DiskOp::write ? 1 : 0; };
+    co_await g.pass(seconds(120));
+    g.world.disk.on_operation = nullptr;
+    CHECK_LT(writes, 10);
+    CHECK_EQ(g.horizon(), horizon);
+    CHECK_GT(sstable_bytes(g.world.disk), 12 * kLimitBytes);
+    co_await g.write(1);
+    const size_t kept = check_newest(co_await g.readings(), g.written);
+    CHECK((kept > 200 && kept < 270));
+
+    co_await g.run("ALTER TABLE k.r WITH retention = {'max_bytes': '2M'}");
+    co_await g.pass(seconds(30));
+    CHECK_LE(sstable_bytes(g.world.disk), 2 * kLimitBytes);
+    CHECK_GT(check_newest(co_await g.readings(), g.written), 45);
   });
 }
 

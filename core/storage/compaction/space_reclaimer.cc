@@ -7,6 +7,7 @@
 #include "core/env/run_on.h"
 #include "core/local/disk_plan.h"
 #include "core/storage/compaction/plan_inputs.h"
+#include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
 namespace {
@@ -34,6 +35,9 @@ bool may_shadow(const SstableStatistics& witness, const SstableStatistics& file)
   if (witness.partition_deletions > 0 || (witness.static_rows > 0 && file.static_rows > 0)) return true;
   return witness.first_position <= file.last_position && file.first_position <= witness.last_position;
 }
+
+// A cut frees more, and a rewrite may drop the cells that keep a row through it. Only a cut that fails is not waited for.
+bool waits_for_cut(const TableStore& store) { return is_cutting(store) && !store.retention.is_failing; }
 
 bool may_be_rewritten(const TableStore& store) {
   const auto options = parse_compaction_options(store.table->options.compaction);
@@ -87,7 +91,7 @@ Task<bool> SpaceReclaimer::rewrite_files() {
   for (const Candidate& candidate : find_candidates(workspace)) {
     const DiskSpace space = co_await shard_.measure_disk();
     if (shard_.stopping || (!shard_.is_disk_full() && space.free_bytes > space.total_bytes / kFreeShareEnough)) break;
-    if (candidate.store->dropped) continue;
+    if (candidate.store->dropped || waits_for_cut(*candidate.store)) continue;
     // The exclusive lock keeps the witnesses as they are. A file that fails is tried again in the next pass.
     const auto work = [&](TableLock& lock) { return rewrite(lock.store(), candidate.file, freed); };
     (void)co_await compactor_.run_exclusively(candidate.store->table->id, work);
@@ -145,7 +149,7 @@ Task<Shadows> SpaceReclaimer::find_shadows(StoreRef store, const SstableReader& 
 
 Task<Status> SpaceReclaimer::rewrite(StoreRef store, FileId id, bool& freed) {
   const auto found = std::ranges::find(*store->files, id, [](const auto& one) { return one->id(); });
-  if (found == store->files->end()) co_return Status{};
+  if (found == store->files->end() || waits_for_cut(*store)) co_return Status{};
   FileStore::File file = *found;
   if (co_await has_other_links(file)) co_return Status{};
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));

@@ -18,6 +18,7 @@ struct RetainedUsage {
   uint64_t bytes = 0;          // of the files and their indexes, without index files that are about to go
   uint64_t bytes_on_disk = 0;  // with those
   bool is_cutting = false;     // the sizes are about to fall
+  bool is_stuck = false;       // a cut has failed, so `bytes` includes rows that are below the horizon
 };
 
 // Removes the rows that arrived first, among those whose newest timestamp is outside [keep_from, keep_through]. No horizon covers them.

@@ -78,6 +78,7 @@ class Cut {
     }
     if (begins_partition) prefix_ = fragment.prefix;
     if (fragment.kind == Fragment::Kind::marker) is_in_range_ = !fragment.after.none();
+    if (result_.bytes_written + writer_->bytes() > work_.workspace_bytes) return fail(no_room_for_cut());
     return writer_->add(fragment);
   }
 
@@ -120,6 +121,8 @@ Timestamp newest_timestamp_of(const Fragment& fragment) {
 }
 
 }  // namespace
+
+Error no_room_for_cut() { return {Errc::no_space, "the disk has too little free space to rewrite the rows that stay"}; }
 
 Task<Result<CutResult>> run_cut(Disk& disk, const Clock& clock, CutWork work) {
   Cut cut(disk, clock, std::move(work));

@@ -26,6 +26,7 @@ struct CutWork {
   SstableOptions output;           // `id` and `compacted_from` are filled in
   std::vector<FileId> output_ids;  // the last one takes all that is left
   uint64_t output_bytes = UINT64_MAX;
+  uint64_t workspace_bytes = UINT64_MAX;  // the cut fails with Errc::no_space when its outputs outgrow this
   CompactionPause::Options pause;
   CompactionProgress* progress = nullptr;
   std::vector<FileId>* damaged = nullptr;  // gets the file that could not be read, if the cut fails for that
@@ -38,6 +39,7 @@ struct CutResult {
 };
 
 Task<Result<CutResult>> run_cut(Disk& disk, const Clock& clock, CutWork work);
+Error no_room_for_cut();
 
 // About `count` samples, whose bytes add up to the size of the file.
 Task<Result<AgeSamples>> sample_ages(Disk& disk, const Clock& clock, TableId table, FileId file, size_t count,

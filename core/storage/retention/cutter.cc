@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/local/disk_plan.h"
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/flusher.h"
 #include "core/storage/retention/cut_run.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr Duration kCutRetryAfter = seconds(10);
 constexpr uint64_t kCutOutputBytesMax = 256u << 20;
 constexpr uint64_t kCutOutputsMax = 64;
+constexpr size_t kSplitsMax = 8;          // beyond that, the newest two become one
 constexpr size_t kSampledFilesMax = 256;  // in one call; the rest count by their statistics
 
 bool has_partition_level_data(const SstableStatistics& s) {
@@ -43,6 +45,25 @@ std::vector<FileId> damaged_below_horizon(const TableStore& store) {
   return ids;
 }
 
+// Call it whenever cut_horizon() has changed.
+void mark_files_to_cut(TableStore& store) {
+  for (const auto& file : *store.files) {
+    RetainedFile& state = store.retention.files.at(file->id());
+    state.needs_cut = file->statistics().min_timestamp < store.retention.cut_horizon();
+    state.needs_workspace = 0;
+  }
+}
+
+bool is_oldest_split_cut(const TableStore& store) {
+  const TableRetention& retention = store.retention;
+  for (const auto& memtable : store.frozen)
+    if (memtable->min_timestamp() < retention.cut_horizon() && !retention.is_later(retention.written_under(*memtable)))
+      return false;
+  for (const auto& [id, file] : retention.files)
+    if (file.needs_cut && !retention.is_later(file.written_under) && !store.damaged.contains(id)) return false;
+  return true;
+}
+
 }  // namespace
 
 // --- what the node asks -------------------------------------------------------------------------------------------------
@@ -68,21 +89,21 @@ void Cutter::set_horizon(const TableId& table, Timestamp horizon, bool is_synced
     if (is_synced && !std::exchange(retention.is_synced, true)) shard_.job_ended.notify_all();
     return;
   }
-  retention.horizon = horizon;
+  const Timestamp before = std::exchange(retention.horizon, horizon);
   retention.is_synced = is_synced;
-  retention.is_split = store->active->min_timestamp() < horizon;
-  for (const auto& memtable : store->frozen) retention.is_split |= memtable->min_timestamp() < horizon;
-  for (const auto& file : *store->files) {
-    RetainedFile& state = retention.files.at(file->id());
-    state.is_later = false;
-    state.needs_cut = file->statistics().min_timestamp < horizon;
-    retention.is_split |= state.needs_cut;
-  }
-  retention.earlier_memtables.clear();
-  if (!retention.is_split) return;
+  bool has_older = store->active->min_timestamp() < horizon;
+  for (const auto& memtable : store->frozen) has_older |= memtable->min_timestamp() < horizon;
+  for (const auto& file : *store->files) has_older |= file->statistics().min_timestamp < horizon;
+  if (!has_older && !retention.is_split()) return;
   flusher_.freeze(*store);
   if (!store->frozen.empty()) flusher_.request(*store);
-  retention.earlier_memtables.assign(store->frozen.begin(), store->frozen.end());
+  std::erase_if(retention.earlier_memtables, [](const auto& one) { return one.first.expired(); });
+  for (const auto& memtable : store->frozen)
+    if (retention.written_under(*memtable) == horizon) retention.earlier_memtables.emplace_back(memtable, before);
+  if (retention.splits.size() == kSplitsMax) retention.splits.pop_back();
+  retention.splits.push_back(horizon);
+  if (retention.splits.size() == 1) mark_files_to_cut(*store);
+  retention.retry_at = {};
   store->rows->clear();
   throttle_.files_changed(*store, FileChange::imported);
   shard_.job_ended.notify_all();
@@ -113,7 +134,8 @@ RetainedUsage Cutter::usage(const TableId& table) const {
   shard_.must_be_home();
   const StoreRef store = shard_.find(table);
   if (!store) return {};
-  RetainedUsage usage{.is_cutting = is_cutting(*store)};
+  const bool has_work = is_cutting(*store), is_failing = store->retention.is_failing;
+  RetainedUsage usage{.is_cutting = has_work && !is_failing, .is_stuck = has_work && is_failing};
   for (const SliceFile& file : slice_files(shard_, *store, Timestamp{INT64_MAX})) usage.bytes += file.bytes;
   for (const auto& file : *store->files) {
     usage.bytes_on_disk += file->statistics().file_bytes;
@@ -217,14 +239,12 @@ Task<void> Cutter::run() {
 
 void Cutter::end_split_if_done(TableStore& store) {
   TableRetention& retention = store.retention;
-  if (!retention.is_split) return;
-  for (const auto& memtable : store.frozen)
-    if (memtable->min_timestamp() < retention.horizon && retention.is_earlier(*memtable)) return;
-  for (const auto& [id, file] : retention.files)
-    if (file.needs_cut && !file.is_later && !store.damaged.contains(id)) return;
-  retention.is_split = false;
-  retention.earlier_memtables.clear();
-  for (auto& [id, file] : retention.files) file.is_later = false;
+  if (!retention.is_split() || !is_oldest_split_cut(store)) return;
+  do {
+    retention.splits.erase(retention.splits.begin());
+    if (retention.is_split()) mark_files_to_cut(store);
+  } while (retention.is_split() && is_oldest_split_cut(store));
+  if (!retention.is_split()) retention.earlier_memtables.clear();
   throttle_.files_changed(store, FileChange::imported);
   shard_.request_compaction(store);
   shard_.job_ended.notify_all();
@@ -237,25 +257,47 @@ bool Cutter::is_due(const TableStore& store) const {
   if (!is_cutting(store)) return false;
   const SliceContext context = slice_context(shard_, store);
   return !plan_cut(slice_files(shard_, store, context.now), context).empty() ||
-         (retention.eviction && !retention.is_split);
+         (retention.eviction && !retention.is_split());
 }
 
 Task<Status> Cutter::cut_next(StoreRef store) {
+  const uint64_t workspace = workspace_bytes((co_await shard_.measure_disk()).free_bytes);
+  if (shard_.stopping || store->dropped || !is_due(*store)) co_return fail(Errc::cancelled, "the table has changed");
   if (std::vector<FileId> damaged = damaged_below_horizon(*store); !damaged.empty()) {
     const RunningJob job(jobs_, store, damaged);
     co_return co_await compactor_.commit(store, std::move(damaged), {});
   }
-  const SliceContext context = slice_context(shard_, *store);
-  std::vector<FileId> inputs = plan_cut(slice_files(shard_, *store, context.now), context);
-  if (inputs.empty()) co_return co_await evict_next(store);
+  TableRetention& retention = store->retention;
+  SliceContext context = slice_context(shard_, *store);
+  context.bounds.bytes = std::min(context.bounds.bytes, workspace / 2);
+  if (retention.is_failing) context.files_max = 1;  // so that one file does not keep the others
+  SliceFiles files = slice_files(shard_, *store, context.now);
+  if (plan_cut(files, context).empty()) co_return co_await evict_next(store, workspace);
+  for (SliceFile& file : files) file.is_idle &= retention.files.at(file.id).needs_workspace <= workspace;
+  const std::vector<FileId> inputs = plan_cut(files, context);
+  if (inputs.empty() && retention.splits.size() > 1) {
+    // The newest horizon leaves the least to write, and freeing the disk comes before the order of the splits.
+    retention.splits = {retention.horizon};
+    mark_files_to_cut(*store);
+    co_return fail(Errc::cancelled, "the horizon has risen");
+  }
+  if (inputs.empty()) co_return fail(no_room_for_cut());
   const CutRule rule{.kept = {.first = context.horizon}, .horizon = context.horizon};
-  CO_TRY(const uint64_t removed, co_await rewrite(store, std::move(inputs), rule));
-  store->counts.rows_cut += removed;
+  const Result<uint64_t> removed = co_await rewrite(store, inputs, rule, workspace);
+  if (!removed) {
+    // Without this, every retry would fill the free space again and wear the flash.
+    const auto state = retention.files.find(inputs.front());
+    if (removed.error().code == Errc::no_space && inputs.size() == 1 && state != retention.files.end() &&
+        rule.horizon == retention.cut_horizon())
+      state->second.needs_workspace = workspace + workspace / 8 + 1;
+    co_return fail(removed.error());
+  }
+  store->counts.rows_cut += *removed;
   co_return Status{};
 }
 
 // The request is spent even if the eviction fails: the node measures again and makes a new one.
-Task<Status> Cutter::evict_next(StoreRef store) {
+Task<Status> Cutter::evict_next(StoreRef store, uint64_t workspace) {
   MUST(store->retention.eviction.has_value());
   const Eviction eviction = store->retention.eviction.value_or(Eviction{});
   SliceContext context = slice_context(shard_, *store);
@@ -270,7 +312,7 @@ Task<Status> Cutter::evict_next(StoreRef store) {
     uint64_t rows = 0;
     for (const FileId id : plan.files) rows += statistics_of(*store, id).rows;
     if (plan.share < 1) rule.rows_removed_max = static_cast<uint64_t>(static_cast<double>(rows) * plan.share) + 1;
-    removed = co_await rewrite(store, std::move(plan.files), rule);
+    removed = co_await rewrite(store, std::move(plan.files), rule, workspace);
   }
   store->retention.eviction.reset();
   if (!removed) co_return fail(std::move(removed).error());
@@ -281,9 +323,12 @@ Task<Status> Cutter::evict_next(StoreRef store) {
 void Cutter::add_witnesses(const TableStore& store, CutWork& work,
                            std::vector<std::shared_ptr<const void>>& pinned) const {
   const TableRetention& retention = store.retention;
-  const bool takes_later = !retention.is_split || PLANTED(later_write_keeps_cut_row);
+  const auto may_keep_rows = [&](Timestamp newest, Timestamp written_under) {
+    return newest >= retention.cut_horizon() &&
+           (!retention.is_later(written_under) || PLANTED(later_write_keeps_cut_row));
+  };
   for (const auto& memtable : store.frozen) {
-    if (memtable->max_timestamp() < retention.horizon || !(takes_later || retention.is_earlier(*memtable))) continue;
+    if (!may_keep_rows(memtable->max_timestamp(), retention.written_under(*memtable))) continue;
     work.witness_memtables.push_back(memtable.get());
     pinned.push_back(memtable);
   }
@@ -292,15 +337,14 @@ void Cutter::add_witnesses(const TableStore& store, CutWork& work,
   for (const auto& file : *store.files) {
     const FileId id = file->id();
     const SstableStatistics& s = file->statistics();
-    if (s.max_timestamp < retention.horizon || store.damaged.contains(id)) continue;
+    if (!may_keep_rows(s.max_timestamp, retention.files.at(id).written_under) || store.damaged.contains(id)) continue;
     if (std::ranges::find(work.inputs, id) != work.inputs.end()) continue;
-    if (!takes_later && retention.files.at(id).is_later) continue;
     if (std::ranges::any_of(inputs, [&](const SstableStatistics* input) { return may_witness(s, *input); }))
       work.witness_files.push_back(id);
   }
 }
 
-Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> inputs, CutRule rule) {
+Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> inputs, CutRule rule, uint64_t workspace) {
   MUST(store->retention.is_synced);
   std::ranges::sort(inputs);
   RunningJob job(jobs_, store, inputs);
@@ -311,7 +355,9 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   CutWork work{.table = store->table, .inputs = inputs, .rule = rule, .output = files_.output_options(store->table)};
   add_witnesses(*store, work, pinned);
   work.output.level = 1;
-  work.output_bytes = std::min(slice_context(shard_, *store).bounds.bytes, kCutOutputBytesMax);
+  work.output_bytes =
+      std::min({slice_context(shard_, *store).bounds.bytes, shard_.options.file_bytes_max, kCutOutputBytesMax});
+  work.workspace_bytes = workspace;
   work.pause = {.budget = shard_.budget.get(), .cancelled = &store->lock.cancelled(), .small = true};
   work.progress = &job.progress;
   work.damaged = &damaged;
@@ -341,7 +387,7 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   const bool is_eviction = rule.kept != KeptRange{.first = rule.horizon};
   for (const FileId id : cut->outputs) {
     RetainedFile& state = store->retention.files.at(id);
-    if (rule.horizon == store->retention.horizon) state.needs_cut = false;
+    if (rule.horizon == store->retention.cut_horizon()) state.needs_cut = false;
     state.was_evicted = is_eviction && cut->rows_removed < rule.rows_removed_max;
     // On a full disk the outputs would get no index files of their own, and would keep those of the inputs for good.
     if (shard_.is_disk_full()) store->index_files.by_data_file.erase(id);
@@ -357,7 +403,7 @@ void Cutter::record_outcome(TableStore& store, const Status& done) {
   if (has_failed && !retention.is_failing)
     shard_.env.log.warning("retention", "cannot remove old rows from the files of " + store.name() + ": " +
                                             done.error().detail + ". They stay hidden, and the removal is retried");
-  retention.is_failing = has_failed;
+  if (done || has_failed) retention.is_failing = has_failed;
   if (!done) retention.retry_at = shard_.env.clock.now() + (has_failed ? kCutRetryAfter : millis(100));
   end_split_if_done(store);
   shard_.request_compaction(store);

@@ -6,6 +6,7 @@
 //   - a cut runs while no other job has the table, so its witnesses stay
 //   - a cut writes no tombstone, and neither the change log nor a ChangeFeed sees it
 //   - cuts wait for no compaction budget and also run on a full disk, because they free space
+//   - a cut writes no more than the disk can spare. A file that needs more waits for space or a higher horizon, and the others go first
 // Used only on the shard's executor. Calls for a table that does not exist do nothing.
 #pragma once
 
@@ -60,8 +61,9 @@ class Cutter {
   void end_split_if_done(TableStore& store);
   bool is_due(const TableStore& store) const;
   Task<Status> cut_next(Store store);
-  Task<Status> evict_next(Store store);
-  Task<Result<uint64_t>> rewrite(Store store, std::vector<FileId> inputs, CutRule rule);  // returns the rows removed
+  Task<Status> evict_next(Store store, uint64_t workspace);
+  Task<Result<uint64_t>> rewrite(Store store, std::vector<FileId> inputs, CutRule rule,
+                                 uint64_t workspace);  // returns the rows removed
   void add_witnesses(const TableStore& store, CutWork& work, std::vector<std::shared_ptr<const void>>& pinned) const;
   void record_outcome(TableStore& store, const Status& done);
   uint64_t files_fingerprint() const;

@@ -42,7 +42,7 @@ SliceFiles free_slices(const ShardStore& shard, const TableStore& store, const s
 
 SliceContext slice_context(const ShardStore& shard, const TableStore& store) {
   return {.bounds = slice_bounds(store.retention.limits, shard.shard_count),
-          .horizon = store.retention.horizon,
+          .horizon = store.retention.cut_horizon(),
           .now = shard.env.clock.wall()};
 }
 
@@ -61,8 +61,9 @@ SliceFiles slice_files(const ShardStore& shard, const TableStore& store, Timesta
          .oldest = s.min_timestamp,
          .newest = s.max_timestamp,
          .arrival = state.arrival,
-         .is_idle = !is_foreign && !state.is_later && !store.damaged.contains(file->id()),
-         .is_carried = !state.needs_cut && (state.was_evicted || s.min_timestamp < store.retention.horizon)});
+         .is_idle =
+             !is_foreign && !store.retention.is_later(state.written_under) && !store.damaged.contains(file->id()),
+         .is_carried = !state.needs_cut && (state.was_evicted || s.min_timestamp < store.retention.cut_horizon())});
   }
   sort_slices(slices, now);
   return slices;
@@ -70,7 +71,7 @@ SliceFiles slice_files(const ShardStore& shard, const TableStore& store, Timesta
 
 bool is_cutting(const TableStore& store) {
   const TableRetention& retention = store.retention;
-  if (retention.is_split || retention.eviction) return true;
+  if (retention.is_split() || retention.eviction) return true;
   if (retention.horizon == kNoTimestamp) return false;
   return std::ranges::any_of(
       retention.files, [&](const auto& file) { return file.second.needs_cut && !store.damaged.contains(file.first); });
@@ -83,7 +84,8 @@ void keep_to_slices(const ShardStore& shard, const TableStore& store, const std:
   std::erase_if(jobs, [](const CompactionJob& job) { return job.kind == CompactionJob::Kind::merge; });
   SliceContext slices = slice_context(shard, store);
   slices.files_max = context.merge_files_max;
-  slices.bounds.bytes = std::min(slices.bounds.bytes, context.merge_bytes_max);
+  // A slice of max_age has no size of its own, but its cut must fit into a full disk's reserve.
+  slices.bounds.bytes = std::min({slices.bounds.bytes, context.merge_bytes_max, context.file_bytes_max});
   // The caller runs the first job and then plans again, so a merge may share files with the others.
   if (auto merge = plan_slice_merge(free_slices(shard, store, files, slices.now), slices))
     jobs.push_back(*std::move(merge));
@@ -93,6 +95,7 @@ std::vector<CompactionJob> plan_major_of_slices(const ShardStore& shard, const T
                                                 const std::vector<PlanFile>& files, const PlanContext& context) {
   SliceContext slices = slice_context(shard, store);
   slices.files_max = context.merge_files_max;
+  slices.bounds.bytes = std::min(slices.bounds.bytes, context.file_bytes_max);
   return plan_major_slices(free_slices(shard, store, files, slices.now), slices);
 }
 

@@ -8,12 +8,12 @@ namespace ringlet {
 static constexpr Duration kFlushHoldMax = millis(500);  // well below a client's timeout
 
 void TableRetention::files_replaced(const std::vector<FileId>& removed, const Files& added) {
-  RetainedFile merged{.is_later = is_split, .needs_cut = removed.empty()};
+  RetainedFile merged{.written_under = horizon, .needs_cut = removed.empty()};
   for (const FileId id : removed) {
     const auto input = files.extract(id);
     if (!input) continue;
     merged.arrival = std::max(merged.arrival, input.mapped().arrival);
-    merged.is_later &= input.mapped().is_later;
+    merged.written_under = std::min(merged.written_under, input.mapped().written_under);
     merged.needs_cut |= input.mapped().needs_cut;
   }
   for (const auto& file : added) {
@@ -25,14 +25,16 @@ void TableRetention::files_replaced(const std::vector<FileId>& removed, const Fi
 }
 
 void TableRetention::flushed(const Memtable& memtable, FileId file, uint64_t bytes, Instant now) {
-  if (is_earlier(memtable)) files[file].is_later = false;
+  files[file].written_under = written_under(memtable);
   if (room_bytes == INT64_MAX) return;
   room_bytes -= static_cast<int64_t>(bytes);
   if (room_bytes <= 0 && !is_failing) flushes_held_until = now + kFlushHoldMax;
 }
 
-bool TableRetention::is_earlier(const Memtable& memtable) const {
-  return std::ranges::any_of(earlier_memtables, [&](const auto& one) { return one.lock().get() == &memtable; });
+Timestamp TableRetention::written_under(const Memtable& memtable) const {
+  for (const auto& [earlier, under] : earlier_memtables)
+    if (earlier.lock().get() == &memtable) return under;
+  return horizon;
 }
 
 }  // namespace ringlet
