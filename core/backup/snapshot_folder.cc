@@ -73,6 +73,14 @@ bool is_auto_snapshot(const std::string& name) {
   return name.starts_with("dropped-") || name.starts_with("truncated-") || name.starts_with("replaced-");
 }
 
+static constexpr std::string_view kTransferPrefix = "transfer-";
+
+std::string transfer_snapshot_name(const Uuid& job) { return std::string(kTransferPrefix) + to_string(job); }
+
+bool is_transfer_snapshot(std::string_view name) {
+  return name.starts_with(kTransferPrefix) && parse_uuid(name.substr(kTransferPrefix.size()));
+}
+
 std::string auto_snapshot_name(const std::string& what, Timestamp now, const std::string& of, int count) {
   std::string minute = timestamp_text(now.raw / 1000, '-').substr(0, 16);
   std::ranges::replace(minute, ':', '.');

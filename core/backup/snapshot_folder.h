@@ -17,6 +17,9 @@ bool is_auto_snapshot(const std::string& name);  // taken by the node itself: au
 // What the node calls one that it takes before `of` is `what`: truncated-2026-12-24-17.38-orders, in UTC; the second one of that minute ends
 // in .2. Cut to a name's length.
 std::string auto_snapshot_name(const std::string& what, Timestamp now, const std::string& of, int count);
+// The snapshot that a remote backup's job uploads or downloads, and removes when it ends.
+std::string transfer_snapshot_name(const Uuid& job);
+bool is_transfer_snapshot(std::string_view name);
 std::string snapshot_folder(const std::string& name);
 std::string snapshot_file_path(const std::string& name, const TableId& table, FileId id);
 

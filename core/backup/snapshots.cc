@@ -17,6 +17,14 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kPatience = seconds(5);  // a client waits behind it
+constexpr Duration kScheduledWorkPatience = seconds(60);
+
+// A scheduled backup takes and deletes its snapshot at any time. That is brief, and must not make a user's command fail.
+Task<void> wait_for_transfer_snapshot(const std::optional<SnapshotWork>& work, Event& ended, const Clock& clock) {
+  const Instant patience = clock.now() + kScheduledWorkPatience;
+  while (work && is_transfer_snapshot(work->told.name) && std::string_view(work->told.kind) != "restore")
+    if (!co_await ended.wait_until(patience)) break;
+}
 
 SnapshotSummary summary_of(const std::string& name, const SnapshotManifest& manifest) {
   SnapshotSummary summary{.name = name,
@@ -99,6 +107,7 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
                    "names that begin with dropped-, truncated- or replaced- are reserved for automatic snapshots: "
                    "choose a name other than " +
                        name);
+  co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto tables, tables_in(scope));
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "snapshot", name));
   CO_TRY(auto taken, co_await take_tables(name, tables, scope.keyspace.empty()));
@@ -298,6 +307,7 @@ Task<Result<std::vector<SnapshotSummary>>> Snapshots::list() {
 
 Task<Status> Snapshots::remove(std::string name) {
   CO_TRY_STATUS(check_snapshot_name(name));
+  co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "delete", name));
   const auto remove_folder = [&] { return remove_snapshot(parts_.env.disk, name); };
   co_return co_await run_on(parts_.env.background, remove_folder);
@@ -307,6 +317,7 @@ Task<Result<BackupReport>> Snapshots::backups() { return parts_.backups.report()
 
 Task<Result<uint64_t>> Snapshots::clear_backups(std::string before) {
   if (!before.empty()) CO_TRY_STATUS(check_snapshot_name(before));
+  co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   CO_TRY(const auto turn, SnapshotTurn::begin(*this, "clear", "backups"));
   uint64_t number = 0;
   if (!before.empty()) {
@@ -324,6 +335,7 @@ Task<Result<uint64_t>> Snapshots::clear_backups(std::string before) {
 
 Task<Result<RestoreReport>> Snapshots::restore(RestoreRequest request, BeforeCommit before_commit) {
   CO_TRY_STATUS(check_snapshot_name(request.snapshot));
+  co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
   const Instant patience =
       parts_.env.clock.now() + kPatience;  // right after a TRUNCATE what that took away is still being kept
   while (work_ && co_await ended_.wait_until(patience)) continue;

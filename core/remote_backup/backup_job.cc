@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/backup/snapshot_folder.h"
 #include "core/base/must.h"
 #include "core/remote_backup/sealed_object.h"
 
@@ -10,7 +11,6 @@ namespace ringlet {
 namespace {
 
 constexpr uint8_t kVersion = 1;
-constexpr std::string_view kSnapshotPrefix = "transfer-";
 constexpr uint64_t kRetrySecondsMin = 300, kOverdueMarginSeconds = 600;
 
 // Writes the fields that it is shown, or reads them.
@@ -134,11 +134,7 @@ bool BackupJob::has_workers_left() const {
   return std::ranges::any_of(workers, [this](const BackupWorker& worker) { return is_waiting_for(worker.node); });
 }
 
-std::string BackupJob::snapshot_name() const { return std::string(kSnapshotPrefix) + to_string(id); }
-
-bool is_transfer_snapshot(std::string_view name) {
-  return name.starts_with(kSnapshotPrefix) && parse_uuid(name.substr(kSnapshotPrefix.size()));
-}
+std::string BackupJob::snapshot_name() const { return transfer_snapshot_name(id); }
 
 std::string BackupSchedule::name_of(uint64_t sequence) const {
   const std::string number = std::to_string(sequence);

@@ -84,7 +84,6 @@ struct BackupJob {
   bool has_workers_left() const;
   std::string snapshot_name() const;  // of the local snapshot that the job uploads or downloads
 };
-bool is_transfer_snapshot(std::string_view name);
 
 // One of a schedule's backups, and the time of a trusted clock then (0: it was not trusted).
 struct ScheduleMark {

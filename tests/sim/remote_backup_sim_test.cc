@@ -331,6 +331,26 @@ Task<void> schedule_with_wrong_clock(SimWorld& world) {
   require_ok(co_await gateway.driver.stop());
 }
 
+Task<void> take_transfer_snapshot(Snapshots& snapshots) {
+  std::ignore = co_await snapshots.take_as(BackupJob{}.snapshot_name(), {});
+}
+
+Task<void> snapshot_beside_schedule(SimWorld& world) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  Snapshots& snapshots = gateway.driver.node().snapshots();
+  TaskGroup job;
+  job.spawn(take_transfer_snapshot(snapshots));
+  while (!snapshots.progress()) {
+    MUST(job.running() > 0);
+    co_await Executor::current()->yield();
+  }
+  const auto taken = co_await snapshots.take("mine", {});
+  CHECK_EQ(taken ? "" : taken.error().detail, "");
+  co_await job.join();
+  require_ok(co_await gateway.driver.stop());
+}
+
 Task<void> set_backup_job(Node& node, std::optional<Bytes> job) {
   CatalogCommand command{node.catalog().schema()->version, {}};
   command.changes.emplace_back(SetEntry{std::string(kBackupJobEntry), std::move(job)});
@@ -385,6 +405,10 @@ TEST_SUITE("remote_backup_sim") {
   TEST_CASE("sim: three nodes that upload and prune under power cuts never break a listed backup") {
     for (const uint64_t seed : seeds(3))
       run_cluster(seed, {}, [seed](SimCluster& cluster) { return schedule_under_power_cuts(cluster, seed); });
+  }
+
+  TEST_CASE("sim: a user's snapshot succeeds while a scheduled backup takes its own") {
+    run_sim(1, snapshot_beside_schedule);
   }
 
   TEST_CASE("sim: a new roll-up writes no window until a restore has brought all rows") {
