@@ -8,6 +8,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
@@ -18,6 +19,7 @@
 #include "core/query/trouble_log.h"
 #include "core/recovery/clock_mark.h"
 #include "core/recovery/known_damage.h"
+#include "core/retention/disk_forecast.h"
 #include "core/uplink/uplinks.h"
 
 namespace ringlet {
@@ -64,6 +66,29 @@ void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, HealthFacts& facts
       facts.uplink_losses.push_back(name + ": " + counted(report.losses.rows, "row") + " lost, " +
                                     grouped(report.refused_rows) + " rejected");
   }
+}
+
+// A table with retention grows like any other until it reaches its limit, and then its size swings, so the disk's recent growth predicts
+// nothing. On a node with such a table, the tables' own forecast replaces it.
+Task<Status> forecast_with_retention(Node& node, HealthFacts& facts) {
+  if (!facts.disk || !facts.disk_seconds_left) co_return Status{};
+  std::vector<TableRef> tables;
+  for (const SchemaRef schema = node.catalog().schema(); const auto& [name, keyspace] : schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables) tables.push_back(table);
+  const auto is_limited = [](const TableRef& table) { return retention_limits(table->options).any(); };
+  if (std::ranges::none_of(tables, is_limited)) co_return Status{};
+  std::map<TableId, TableCounts> counts;
+  auto ask = [&counts](Shard& shard) -> Task<Status> {
+    for (const auto& [id, of_shard] : shard.engine.table_counts()) add_up(counts[id], of_shard);
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await node.shards().run_on_all(ask));
+  std::vector<TableGrowth> growth;
+  growth.reserve(tables.size());
+  for (const TableRef& table : tables) growth.push_back(table_growth(*table, counts[table->id], facts.now));
+  facts.disk_seconds_left =
+      days_until_full(growth, facts.disk->free_bytes).transform([](double days) { return days * 86400; });
+  co_return Status{};
 }
 
 }  // namespace
@@ -264,6 +289,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
       facts.ring = assess_safety(node_.ring_keeper().state_of(ring, repairs->unrepaired_replications()));
   }
   ask_node(facts);
+  CO_TRY_STATUS(co_await forecast_with_retention(node_, facts));
   co_return facts;
 }
 

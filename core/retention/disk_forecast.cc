@@ -27,6 +27,15 @@ TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes
   return {rate, std::max(most - static_cast<double>(bytes), 0.0)};
 }
 
+// Until its first flush, a table counts by the size of its memtables.
+TableGrowth table_growth(const Table& table, const TableCounts& counts, Timestamp now) {
+  if (counts.oldest_write.raw == INT64_MAX) return {};
+  const double recent_share = static_cast<double>(counts.week_bytes) / static_cast<double>(counts.sstable_bytes + 1);
+  const auto recent_index_bytes = static_cast<uint64_t>(recent_share * static_cast<double>(counts.index_bytes));
+  const uint64_t recent = counts.sstables == 0 ? counts.memtable_bytes : counts.week_bytes + recent_index_bytes;
+  return table_growth(table, counts.sstable_bytes + counts.index_bytes, recent, counts.oldest_write, now);
+}
+
 std::optional<double> days_until_full(std::span<const TableGrowth> tables, uint64_t free_bytes) {
   const auto is_full_after = [&](double days) {
     double grown = 0;

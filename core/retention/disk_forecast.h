@@ -5,6 +5,7 @@
 #include <span>
 
 #include "core/data/schema.h"
+#include "core/storage/engine_counts.h"
 
 namespace ringlet {
 
@@ -15,6 +16,7 @@ struct TableGrowth {
 
 // `week_bytes`: the part of `bytes` that was written in the seven days before `now`. `oldest`: the table's oldest write.
 TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes, Timestamp oldest, Timestamp now);
+TableGrowth table_growth(const Table& table, const TableCounts& counts, Timestamp now);  // of all shards
 
 // nullopt: the tables stop growing before the disk is full, or it takes more than a hundred years.
 std::optional<double> days_until_full(std::span<const TableGrowth> tables, uint64_t free_bytes);

@@ -27,19 +27,11 @@ std::vector<TableReport> table_reports(const Schema& schema, const std::vector<S
   return reports;
 }
 
-// Until its first flush, a table counts by the size of its memtables.
 std::optional<double> forecast(const NodeReport& report, Timestamp now) {
   if (!report.disk) return std::nullopt;
   std::vector<TableGrowth> tables;
-  for (const TableReport& t : report.tables) {
-    const TableCounts& c = t.counts;
-    if (c.oldest_write.raw == INT64_MAX) continue;
-    const double recent_share = static_cast<double>(c.week_bytes) / static_cast<double>(c.sstable_bytes + 1);
-    const uint64_t recent =
-        c.sstables == 0 ? c.memtable_bytes
-                        : c.week_bytes + static_cast<uint64_t>(recent_share * static_cast<double>(c.index_bytes));
-    tables.push_back(table_growth(*t.table, c.sstable_bytes + c.index_bytes, recent, c.oldest_write, now));
-  }
+  tables.reserve(report.tables.size());
+  for (const TableReport& t : report.tables) tables.push_back(table_growth(*t.table, t.counts, now));
   return days_until_full(tables, report.disk_full ? 0 : report.disk->free_bytes);
 }
 
