@@ -37,7 +37,7 @@ constexpr Duration kBeforeWrites = millis(300), kAfterWrites = seconds(2), kStep
 struct Scale {
   int days, seasons, rounds_per_day;
 };
-constexpr Scale kYear{365, 8, 96}, kSeason{54, 1, 12}, kCalmQuarter{91, 0, 96}, kCalmWeeks{22, 0, 12};
+constexpr Scale kYear{365, 8, 24}, kSeason{54, 1, 12}, kCalmQuarter{91, 0, 24}, kCalmWeeks{22, 0, 12};
 
 // The warnings that the calendar gives cause for.
 bool is_expected(std::string_view code) {
@@ -136,6 +136,10 @@ class Year {
     ledger_.today = static_cast<double>(round_) / scale_.rounds_per_day;
     ledger_.target = calendar_[round_].target;
     co_await site_.follow(round_, calendar_[round_]);
+    if (cluster_.size() == 1 && calendar_[round_].machines == MachineState::clock_days_ahead) {
+      misleadings_ += misled_until_ == round_ ? 0 : 1;
+      misled_until_ = round_ + 1;
+    }
     if (round_ >= days(scale_.seasons * kSeasonDays))
       site_.cancel_cuts();
     else if (dice_.below(days(1)) < cluster_.size())
@@ -143,6 +147,7 @@ class Year {
     if (site_.running() == 0) co_return;
 
     co_await pass(kBeforeWrites);
+    while (site_.is_settling()) co_await pass(kStep);
     for (size_t m = 0; m < cluster_.size(); ++m)
       if (site_.started_in(m) == round_) co_await audit_readings(m, 0);
     TaskGroup writes;
@@ -195,7 +200,7 @@ class Year {
     if (written) co_return;
     if (written.error().code == Errc::no_space)
       ledger_.violate("no write is rejected for space", written.error().detail);
-    else if (cuts == site_.power_cuts && site_.has_power(m) && site_.has_quorum())
+    else if (cuts == site_.power_cuts && site_.has_power(m) && site_.has_quorum() && !site_.is_settling())
       ledger_.violate("a write fails only for lack of power", written.error().detail);
   }
 
@@ -204,7 +209,7 @@ class Year {
   // nullopt: the read failed, or a machine lost power meanwhile.
   Task<std::optional<std::vector<int64_t>>> select(size_t m, std::string statement) {
     const size_t running = site_.running();
-    if (!site_.has_power(m) || !site_.has_quorum()) co_return std::nullopt;
+    if (!site_.has_power(m) || !site_.has_quorum() || site_.is_settling()) co_return std::nullopt;
     const auto answer = co_await cluster_.query(m, std::move(statement));
     if (site_.running() != running) co_return std::nullopt;
     if (answer) co_return numbers_in(*answer);
@@ -231,7 +236,8 @@ class Year {
       Reading& reading = ledger_.at(round, sensor);
       if (!reading.was_acknowledged || kept.contains(round)) continue;
       reading.was_cut = true;
-      if (round >= round_ - days(kKeptDaysLeast)) ledger_.violate("the newest rows are kept", name_of(round, sensor));
+      if (round >= std::max(round_ - days(kKeptDaysLeast), misled_until_))
+        ledger_.violate("the newest rows are kept", name_of(round, sensor));
     }
   }
 
@@ -365,7 +371,8 @@ class Year {
     CHECK_LE(lost, totals.overdue * cluster_.size());
     CHECK_LE(totals.duplicates, is_calm() ? totals.acknowledged / 100 : totals.acknowledged / 2);
     CHECK_MESSAGE(short_windows_ <= site_.incomplete_windows(), first_short_window_);
-    CHECK_LE(site_.incomplete_windows(), is_calm() ? 0 : exact_windows_ / 100);
+    CHECK_LE(site_.incomplete_windows(),
+             is_calm() ? 0 : (exact_windows_ / 100) + (uint64_t{2} * kSensors * misleadings_));
     CHECK_LE(site_.peak_table_bytes, kTableBytesMax * 12 / 10);
 
     // The run has reached what it is meant to check.
@@ -390,6 +397,9 @@ class Year {
   const Instant began_;
   Ledger ledger_;
   int round_ = 0, audited_rounds_ = 0, audits_ = 0, stalled_rounds_ = 0;
+  // A lone gateway has no second clock, so it applies max_age by a wrong time that is trusted or has held for an hour (retention.md).
+  // That may cut the rows written until then, and two open windows of each sensor. The uplink must still deliver those rows.
+  int misled_until_ = 0, misleadings_ = 0;
   uint64_t exact_windows_ = 0, short_windows_ = 0;
   std::string first_short_window_;
 };

@@ -48,6 +48,8 @@ class Site {
     return 0;
   }
   int started_in(size_t m) const { return machines_[m].started_in; }
+  // Peers take a node for down until its first heartbeats.
+  bool is_settling() const { return cluster_.size() > 1 && cluster_.scheduler.now() < settled_at_; }
   uint64_t incomplete_windows() const {
     uint64_t count = incomplete_before_;
     for (size_t m = 0; m < cluster_.size(); ++m) count += cluster_.is_up(m) ? incomplete_since_start(m) : 0;
@@ -113,6 +115,7 @@ class Site {
       if (machines_[m].state == MachineState::clock_unset) set_clock(m);
       co_await cluster_.wake(m, dice_.below(100));
       machines_[m].started_in = round_;
+      settled_at_ = cluster_.scheduler.now() + seconds(2);
     }
   }
 
@@ -160,6 +163,7 @@ class Site {
   std::vector<Machine> machines_;
   const int64_t wall_at_zero_;
   int round_ = 0;
+  Instant settled_at_;
   uint64_t incomplete_before_ = 0;  // by nodes that have ended
 };
 

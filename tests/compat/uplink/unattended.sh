@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # unattended.sh TARGET_PORT: unattended_test.py with the Python driver, in a mount namespace of its own, where it mounts the gateway's disk.
-# The target is any CQL server on 127.0.0.1 that has no keyspace `plant`. RINGLET_BINARY (build/release/ringlet) is the gateway.
+# The target is any CQL server on RINGLET_HOST (127.0.0.1) that has no keyspace `plant`. RINGLET_BINARY (build/release/ringlet) is the gateway.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 

@@ -19,7 +19,7 @@ from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, N
 from cassandra.concurrent import execute_concurrent_with_args  # noqa: E402
 from relay import CUTS, Relay  # noqa: E402
 from small_gateway import DISK_BYTES, SmallGateway  # noqa: E402
-from suite import Folder, done, run_all, test  # noqa: E402
+from suite import HOST, Folder, done, run_all, test  # noqa: E402
 
 TARGET_PORT = int(sys.argv.pop(1))
 SECONDS = float(os.environ.get("RINGLET_UNATTENDED_SECONDS", "600"))
@@ -36,9 +36,9 @@ ROLLUP = f"plant.readings_{ROUNDS_PER_WINDOW}s"
 CLOCK_FINDINGS = {"clock_behind", "clock_untrusted", "data_from_future"}
 
 
-def connect(port):
+def connect(port, host="127.0.0.1"):
     def attempt():
-        cluster = Cluster(port=port, protocol_version=4, connect_timeout=60, control_connection_timeout=60, schema_metadata_enabled=False,
+        cluster = Cluster([host], port=port, protocol_version=4, connect_timeout=60, control_connection_timeout=60, schema_metadata_enabled=False,
                           execution_profiles={EXEC_PROFILE_DEFAULT: ExecutionProfile(request_timeout=120)})
         try:
             return cluster.connect()
@@ -60,7 +60,7 @@ class Site:
 
     def __init__(self, gateway):
         self.gateway, self.dice = gateway, random.Random(SEED)
-        self.target, self.relay, self.session = connect(TARGET_PORT), Relay(TARGET_PORT), connect(gateway.port)
+        self.target, self.relay, self.session = connect(TARGET_PORT, HOST), Relay(TARGET_PORT, HOST), connect(gateway.port)
         self.round, self.written, self.acknowledged, self.cut, self.may_be_lost = 0, set(), set(), set(), set()
         self.counts, self.clock_can_step = collections.Counter(), False
         for session, options in ((self.target, ""), (self.session, f" WITH retention = {{'max_bytes': '{TABLE_BYTES >> 20}M'}}")):
@@ -191,7 +191,7 @@ class Site:
         assert newest < self.round - KEPT_DAYS_LEAST * ROUNDS_PER_DAY, f"round {newest} is gone in round {self.round}"
 
     def short_windows(self):
-        """How many windows lack an acknowledged reading, and how many there are."""
+        """The windows that lack an acknowledged reading, each with the sum that it has, and how many windows there are."""
         written, acknowledged = collections.Counter(), collections.Counter()
         for masks, keys in ((written, self.written), (acknowledged, self.acknowledged)):
             for sensor, number in keys:
@@ -201,7 +201,7 @@ class Site:
             window = sensor, round_of(at) // ROUNDS_PER_WINDOW
             assert total & ~written[window] == 0 and samples == total.bit_count(), f"window {window} has {samples} samples and the sum {total}"
             sums[window] = total
-        return sum(1 for window, mask in acknowledged.items() if mask & ~sums[window]), len(acknowledged)
+        return {window: sums[window] for window, mask in acknowledged.items() if mask & ~sums[window]}, len(acknowledged)
 
     def rows_at_target(self):
         arrived = set()
@@ -228,15 +228,14 @@ def unattended():
             print(f"season {seasons} is over after {time.monotonic() - began:.0f} s", flush=True)
         seconds = time.monotonic() - began
 
-        incomplete = site.counts["incomplete"]
-        until("the roll-up has written its last windows", seconds=120,
-              holds=lambda: site.short_windows()[0] <= incomplete + gateway.ask("rollup")["rollups"][0]["incomplete_windows"])
+        last_window = (site.round - 1) // ROUNDS_PER_WINDOW
+        until("the roll-up has written its last windows", lambda: all(window < last_window for _, window in site.short_windows()[0]))
         site.note_counts_since_start()
         (short, windows), arrived, uplink = site.short_windows(), site.rows_at_target(), site.uplink()
         missing, lost = site.acknowledged - arrived, uplink["lost_rows"]
         print(f"{seconds:.0f} s, {site.round // ROUNDS_PER_DAY} days: {len(site.acknowledged)} rows acknowledged, "
               f"{len(site.acknowledged & arrived)} at the target, {len(missing)} missing, {lost} counted as lost, "
-              f"at least {max(0, site.counts['sent'] - len(arrived))} duplicates; {windows - short} windows exact, {short} short, "
+              f"at least {max(0, site.counts['sent'] - len(arrived))} duplicates; {windows - len(short)} windows exact, {len(short)} short, "
               f"{site.counts['incomplete']} counted as incomplete; peak table {gateway.peak_table_bytes / 2**20:.1f} of {TABLE_BYTES >> 20} MiB, "
               f"peak disk {gateway.peak_disk_bytes / 2**20:.1f} of {DISK_BYTES >> 20} MiB; {gateway.kills} kills, {site.counts['cuts']} cuts, "
               f"{site.counts['rejections']} times rejected, {gateway.clock_steps} clock steps", flush=True)
@@ -246,6 +245,7 @@ def unattended():
         assert 0 < len(missing) <= lost, "a long outage loses rows, and each is counted"
         assert lost <= len(missing) * 1.02 + len(site.written - site.acknowledged), "few rows are counted as lost that are not"
         assert uplink["refused_rows"] == 0, "no row is set aside for the target's fault"
+        assert len(short) <= site.counts["incomplete"], f"windows are short but not counted: {list(short.items())[:60]}"
         assert site.counts["incomplete"] <= windows / 100, "few windows are incomplete"
         assert 0.9 * TABLE_BYTES <= gateway.peak_table_bytes <= 1.2 * TABLE_BYTES, "the table reaches its limit, and stays within 1.2 times that"
         assert site.warnings() - CLOCK_FINDINGS == {"uplink_losses"}, site.warnings()
