@@ -25,6 +25,8 @@ bool lift_above_horizon(cql::WriteDefaults& defaults, Timestamp horizon, Stamps&
   const bool is_deliberate = defaults.stamped_by == StampedBy::client && defaults.client_behind_us == 0 &&
                              defaults.timestamp >= kUnsetClockBelow && wall >= horizon && !stamps.behind();
   if (is_deliberate) return false;
+  // A clock that is behind the data counts on from the horizon, so that the writes keep their order.
+  if (stamps.behind() && stamps.next() < horizon) stamps.begin(std::max(stamps.newest(), horizon));
   defaults.timestamp = std::max(stamps.next(), horizon);
   if (defaults.stamped_by == StampedBy::client) defaults.stamped_by = StampedBy::node;
   return true;

@@ -239,6 +239,10 @@ TEST_CASE("sim: rows that an unset clock has stamped age from when it is set") {
     g.world.clock.set_wall(Timestamp{0});
     co_await g.cut_power(1, 1);
     co_await g.write(2);
+    for (const int value : {9, 8, 7}) {
+      co_await g.run("UPDATE k.r SET b = " + std::to_string(value) + " WHERE p = 1 AND c = 1");
+      co_await g.expect("SELECT b FROM k.r WHERE p = 1 AND c = 1", {value});
+    }
     co_await g.pass(seconds(4000));
     co_await g.expect("SELECT count(*) FROM k.r", {2});
     g.world.clock.set_wall(Timestamp{right + 1000 * kHourMicros});

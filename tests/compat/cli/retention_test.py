@@ -43,7 +43,7 @@ def retention_limits_a_table():
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as importing:
             importing.stdin.write("p,c,pad\n" + "".join(f"0,{c},{dice.randbytes(2000).hex()}\n" for c in range(1500)))
             importing.stdin.flush()
-            wait_for(lambda: listed(node)["retention"]["horizon"])
+            wait_for(lambda: listed(node)["retention"]["rows_removed"] > 0)
             said = importing.communicate(timeout=60)[1]
         assert importing.returncode == 0 and "retention of k.r has already removed the first rows" in said, said
         done(ringlet("flush", "--http-port", node.http_port))
