@@ -49,7 +49,8 @@ TEST_CASE("retention: a peer message carries horizons in an envelope with its ow
   const Horizons horizons({{TableId{{7}}, Timestamp{3}}});
   const Bytes bare = encode_done({RingVersion{1}, SchemaVersion{2}});
   const Bytes listed = with_horizons(bare, horizons, true), brief = with_horizons(bare, horizons, false);
-  CHECK_EQ(to_hex(listed.substr(0, listed.size() - bare.size())), "GOLDEN");
+  CHECK_EQ(to_hex(listed.substr(0, listed.size() - bare.size())),
+           "1b1c1c6f3097257c20f1e3f5ce010700000000000000000000000000000006");
   const auto full = decode_message(listed), digest_only = decode_message(brief);
   REQUIRE((full && digest_only));
   CHECK(full->retention.horizons == horizons.by_table());
