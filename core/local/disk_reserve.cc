@@ -18,12 +18,17 @@ static uint64_t room_for(uint64_t reserve, uint64_t last, bool last_held) {
   return bytes + bytes / 2;
 }
 
+static uint64_t bytes_of(Disk& disk, const char* path) {
+  const auto file = disk.open(path, OpenMode::read);
+  return file ? (*file)->size_now().value_or(0) : 0;
+}
+
 Error DiskReserve::refusal() const {
   const SpaceNeeded needed{std::max<uint64_t>(1, (room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20)};
   return {Errc::no_space,
           "the disk of " + disk_.place() + " is full: writes are rejected until " + std::to_string(needed.mebibytes) +
-              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, DELETE rows, or "
-              "TRUNCATE or DROP a table. Writes resume automatically",
+              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, TRUNCATE or DROP "
+              "a table, or DELETE rows (an uplink deletes them at its target too). Writes resume automatically",
           needed};
 }
 
@@ -59,7 +64,10 @@ void DiskReserve::look() {
   if (!full()) return;
   const auto space = disk_.space();
   if (!space) return;
-  if (space->free_bytes >= room_for(bytes_, last_bytes(), last_held_))
+  // The last part may be incomplete, and what it lacks is needed as well.
+  const auto lacks = [this] { return last_bytes() - std::min(last_bytes(), bytes_of(disk_, kLastFile)); };
+  if (space->free_bytes >= room_for(bytes_, last_bytes(), last_held_) &&
+      space->free_bytes >= room_for(bytes_, lacks(), false))
     take_all();
   else
     take_what_is_left(space->free_bytes);

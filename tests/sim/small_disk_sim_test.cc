@@ -190,6 +190,25 @@ TEST_SUITE("small_disk_sim") {
       }
   }
 
+  TEST_CASE("sim: a time window stays in files that a full disk can rewrite, however often the disk fills") {
+    run_sim(5, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+      Gateway gateway(world, 5);
+      gateway.table().options.compaction = {{"class", "TimeWindowCompactionStrategy"}};
+      co_await gateway.start(32 * kMiB, 1);
+      for (int mebibytes = 0; mebibytes < 16; ++mebibytes) {
+        co_await gateway.write(kMiB);
+        co_await gateway.wait(5);  // so that compaction keeps up
+      }
+      for (int round = 0; round < 3; ++round) {
+        co_await gateway.fill();
+        CHECK_GT(gateway.stored_bytes(), 19 * kMiB);
+        co_await gateway.delete_sensors(kSensors / 4 + round * kSensors / 8);
+        co_await gateway.check_writes_resume();
+      }
+      require_ok(co_await gateway.driver().stop());
+    });
+  }
+
   TEST_CASE("sim: writes resume on a full disk when rows expire, long before gc_grace_seconds") {
     run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
       Gateway gateway(world, 1);

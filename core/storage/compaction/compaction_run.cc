@@ -45,10 +45,13 @@ class Merge {
 
   Task<Result<CompactionResult>> run() {
     CO_TRY_STATUS(open());
+    const RequestContext context{clock_};
     for (bool more = true; more;) {
       CO_TRY_STATUS(pause_.going_on());
       if (work_.reserve != nullptr && work_.reserve->full()) co_return fail(work_.reserve->refusal());
       CO_TRY(more, step());
+      // The shadow filter blocks after many removed rows, and a merge asks a blocked source again only after load().
+      if (more && work_.shadows != nullptr) CO_TRY_STATUS(co_await merged_->load(context));
       if (bytes_written() > work_.output_bytes_max)
         co_return fail(Errc::no_space,
                        "the disk is full and has no room for the output of a compaction: free some space first");

@@ -37,6 +37,22 @@ uint64_t input_bytes_within(uint64_t free_bytes, uint64_t memtable_bytes, Lane l
   return lane == Lane::small ? bytes / 2 : bytes;
 }
 
+// The most input of one merge, so that no file outgrows an eighth of the space that the shard can use. A full disk frees space file by
+// file, and could not rewrite a larger one. Merges cut their outputs only between partitions, and not at all in a time window.
+uint64_t uncut_bytes_max(const ShardStore& shard, const TableStore& store, const CompactionOptions& options,
+                         uint64_t free_bytes) {
+  constexpr uint64_t kShareOfSpace = 8;
+  if (store.retention.limits.any() || free_bytes == UINT64_MAX) return UINT64_MAX;  // retention has its own slices
+  uint64_t space = free_bytes, partitions = 0;
+  for (const auto& [id, table] : shard.tables)
+    for (const auto& file : *table->files) space += file->statistics().file_bytes;
+  if (options.strategy != CompactionStrategy::time_window)
+    for (const auto& file : *store.files) partitions = std::max(partitions, file->statistics().partitions);
+  const uint64_t file_bytes = std::max(space / kShareOfSpace, shard.options.file_bytes_max);
+  const uint64_t outputs = std::clamp<uint64_t>(partitions / 2, 1, kShareOfSpace);
+  return file_bytes > UINT64_MAX / outputs ? UINT64_MAX : file_bytes * outputs;
+}
+
 bool is_due(const TableStore& store) { return store.compaction.wanted && store.admits_jobs(); }
 bool is_small_due(const TableStore& store) { return store.compaction.small_wanted && store.admits_small_compactions(); }
 
@@ -118,13 +134,14 @@ Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
   std::optional<CompactionJob> job = plan_next(*store, options, context, lane, UINT64_MAX);
   if (lane == Lane::any) store->compaction.lacks_space = false;
   if (job && writes(*job)) {  // the disk is measured only now, because most plans find nothing to do
-    const uint64_t limit = co_await input_bytes_max(lane);
+    const uint64_t free_bytes = (co_await shard_.measure_disk()).free_bytes;
     if (shard_.stopping || !admits(*store, lane)) {
       wanted_flag(*store, lane) = true;
       co_return false;
     }
     context = plan_context(shard_, *store);
-    job = plan_next(*store, options, context, lane, limit);
+    context.merge_bytes_max = uncut_bytes_max(shard_, *store, options, free_bytes);
+    job = plan_next(*store, options, context, lane, input_bytes_max(free_bytes, lane));
     if (lane == Lane::any) store->compaction.lacks_space = !job;
     if (!job) co_return false;
   }
@@ -140,16 +157,16 @@ Task<Result<bool>> Compactor::compact_once(StoreRef store, Lane lane) {
   co_return true;
 }
 
-Task<uint64_t> Compactor::input_bytes_max(Lane lane) {
-  const DiskSpace space = co_await shard_.measure_disk();
+uint64_t Compactor::input_bytes_max(uint64_t free_bytes, Lane lane) const {
   const uint64_t memtable_bytes = uint64_t{shard_.options.memtable_bytes} * shard_.shard_count;
-  co_return input_bytes_within(space.free_bytes, memtable_bytes, lane, shard_.is_disk_full());
+  return input_bytes_within(free_bytes, memtable_bytes, lane, shard_.is_disk_full());
 }
 
 // The most urgent job that the lane, the daily flash budget and the disk allow now.
 std::optional<CompactionJob> Compactor::plan_next(TableStore& store, const CompactionOptions& options,
                                                   PlanContext context, Lane lane, uint64_t bytes_max) {
-  context.merge_bytes_max = lane == Lane::small ? std::min(bytes_max, small_bytes_max()) : bytes_max;
+  context.merge_bytes_max =
+      std::min({context.merge_bytes_max, bytes_max, lane == Lane::small ? small_bytes_max() : UINT64_MAX});
   std::vector<PlanFile> files = plan_files(shard_, store);
   for (PlanFile& file : files) file.busy |= store.lock.is_in_major_compaction(file.id);
   std::vector<CompactionJob> jobs = is_change_log(store.table->id)
@@ -179,7 +196,10 @@ Task<Result<bool>> Compactor::compact_for_reads(StoreRef store, const Compaction
   credits.plan_at = credits.looks + std::clamp(missing, kLooksBetweenPlans, UINT64_MAX - credits.looks);
   if (!plan.job || store->compaction.over_budget || store->lock.has_jobs() || shard_.is_disk_full()) co_return false;
   if (!may_spare(cost_of(*plan.job), shard_.budget->allowance())) co_return false;
-  if (plan.job->bytes > co_await input_bytes_max(Lane::any)) co_return false;
+  const uint64_t free_bytes = (co_await shard_.measure_disk()).free_bytes;
+  if (plan.job->bytes > input_bytes_max(free_bytes, Lane::any) ||
+      plan.job->bytes > uncut_bytes_max(shard_, *store, options, free_bytes))
+    co_return false;
   // The table may have changed while the disk was measured.
   if (!store->admits_jobs() || store->lock.has_jobs() ||
       !std::ranges::all_of(plan.job->inputs, [&](FileId id) { return store->has_file(id); }))

@@ -56,7 +56,7 @@ class Compactor {
   Task<void> end_turn(Lane lane);
   Task<void> serve(StoreRef store, Lane lane);
   Task<Result<bool>> compact_once(StoreRef store, Lane lane);  // false: nothing was due
-  Task<uint64_t> input_bytes_max(Lane lane);
+  uint64_t input_bytes_max(uint64_t free_bytes, Lane lane) const;
   std::optional<CompactionJob> plan_next(TableStore& store, const CompactionOptions& options, PlanContext context,
                                          Lane lane, uint64_t bytes_max);
   Task<Result<bool>> compact_for_reads(StoreRef store, const CompactionOptions& options, const PlanContext& context);

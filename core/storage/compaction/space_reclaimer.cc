@@ -13,6 +13,7 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kBetweenPasses = seconds(1);
+constexpr Duration kBeforeDoubtfulFlush = seconds(5);
 constexpr int64_t kRestAfterUselessPass = 4;  // times as long as the pass took
 constexpr size_t kFrozenMemtablesMax = 16;    // of one table, while its flushes fail
 constexpr uint64_t kGarbageShareLeast = 32;   // a rewrite must free this part of a file
@@ -59,19 +60,36 @@ SpaceReclaimer::Circumstances SpaceReclaimer::circumstances_of(const TableStore&
 
 Task<void> SpaceReclaimer::run() {
   const Clock& clock = shard_.env.clock;
+  Instant full_since = kNever;
   while (!shard_.stopping) {
     if (!shard_.is_disk_full()) {
+      full_since = kNever;
       co_await shard_.disk_full.wait();
       continue;
     }
-    co_await flush_all();
+    full_since = std::min(full_since, clock.now());
+    // The log is released only once every shard has flushed. If they do not all fit, a flush only takes space that might have let writes
+    // resume, so it waits for space that is just being freed.
+    const uint64_t free_bytes = (co_await shard_.measure_disk()).free_bytes;
+    const bool all_fit = uint64_t{shard_.memtable_bytes()} * shard_.shard_count <= free_bytes;
+    if (!shard_.stopping && (all_fit || clock.now() - full_since >= kBeforeDoubtfulFlush)) co_await flush_all();
     if (shard_.stopping) break;
-    (void)co_await shard_.log->look_after_files();  // on a full disk this unlinks the released segments
+    uint64_t flushes = shard_.counts.flushes;
+    std::ignore = co_await shard_.log->look_after_files();  // on a full disk this unlinks the released segments
     const Instant began = clock.now();
     const bool freed = shard_.options.compaction && co_await rewrite_files();
     const Duration rest{freed ? 0 : (clock.now() - began).nanos * kRestAfterUselessPass};
     const Instant next_pass = clock.now() + std::max(kBetweenPasses, rest);
-    while (!shard_.stopping && clock.now() < next_pass) co_await shard_.disk_full.wait_until(next_pass);
+    while (!shard_.stopping && clock.now() < next_pass) {
+      if (flushes == shard_.counts.flushes) {
+        co_await shard_.disk_full.wait_until(next_pass);
+        continue;
+      }
+      // A retried flush has taken free space and released as much of the log, so writes need not wait for the next pass.
+      flushes = shard_.counts.flushes;
+      std::ignore = co_await shard_.log->look_after_files();
+      co_await shard_.local.look_for_space(shard_.env);
+    }
   }
 }
 

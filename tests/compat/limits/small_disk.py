@@ -1,56 +1,65 @@
-"""A node with the default memory budget on a file system of 32 MB. Used by suite.py."""
+"""Nodes with default settings fill small disks, and accept writes again without a restart. Used by suite.py."""
 
 import os
-import subprocess
+import random
+from collections.abc import Callable
 
-from faults import Rows, begin, until_refused, until_taken
+from gateway_disk import MIB, CannotMount, Readings, bytes_in, node_on_disk
 from wire import Client
 
-DISK_BYTES = 32 << 20
-ROW_BYTES = 8000
+TIME_WINDOWS = "WITH compaction = {'class': 'TimeWindowCompactionStrategy'}"
+Test = Callable[[str, random.Random], str | None]
 
 
-def fill(rows):
-    """Writes until the node has nothing more to free. Returns the error."""
-    while True:
-        error = until_refused(rows)
+def resumes_after(free_space: Callable[[Readings], None], mebibytes: int, sensors: int, table_options: str = "", shards: int = 1) -> Test:
+    def run(directory: str, _rng: random.Random) -> str | None:
         try:
-            until_taken(rows, seconds=3)
-        except AssertionError:
-            return error
+            with node_on_disk(directory, mebibytes) as node:
+                node.start(shards)
+                readings = Readings(node, sensors, 4000, table_options)
+                error = readings.fill()
+                assert "is full" in error and "DELETE rows" in error, error
+                assert len(readings.live) * readings.size > mebibytes * MIB * 0.6, f"only {len(readings.live)} rows fit"
+                assert bytes_in(os.path.join(node.directory, "commitlog")) < mebibytes * MIB / 8
+                free_space(readings)
+                readings.check_writes_resume()
+                node.kill()
+                node.start(shards)
+                readings.check()
+        except CannotMount:
+            return "SKIPPED: this machine does not allow mounting a tmpfs:"
+        return None
+
+    run.__name__ = f"resumes_after_{free_space.__name__}"
+    return run
 
 
-def bytes_in(folder):
-    return sum(entry.stat().st_size for entry in os.scandir(folder))
+def deleting_oldest(readings: Readings) -> None:
+    readings.delete_oldest(0.25)
 
 
-def resumes_after_delete(directory, rng):
-    place = os.path.join(directory, "small")
-    os.mkdir(place)
-    mount = ["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", place]
-    if subprocess.run(mount, capture_output=True, check=False).returncode != 0:
-        return "SKIPPED: this machine does not allow mounting a tmpfs:"
-    node = None
-    try:
-        node = begin(place, memory="256M")
-        rows = Rows(node, ROW_BYTES)
-        error = fill(rows)
-        assert "is full" in error and "DELETE rows" in error, error
-        assert len(rows.acknowledged) * ROW_BYTES > DISK_BYTES * 0.6, f"only {len(rows.acknowledged)} rows fit"
-        assert bytes_in(os.path.join(node.directory, "commitlog")) < DISK_BYTES / 8
-        with Client(node.port, timeout=30) as client:
-            for row in range(0, rows.next, 3):
-                client.must(f"DELETE FROM faults.rows WHERE id = {row}")
-                rows.acknowledged.discard(row)
-        until_taken(rows, seconds=60)
-        rows.check()
-        with Client(node.port, timeout=30) as client:
-            assert client.must("SELECT v FROM faults.rows WHERE id = 3").rows()[0] == 0
-        node.kill()
-        node.start(1)
-        rows.check()
-    finally:
-        if node and node.alive():
-            node.kill()
-        subprocess.run(["umount", place], check=False)
-    return None
+def deleting_single_rows(readings: Readings) -> None:
+    with Client(readings.node.port) as client:
+        for n in sorted(readings.live)[::3]:
+            client.must(f"DELETE FROM plant.readings WHERE sensor = {n % readings.sensors} AND n = {n}")
+            readings.live.remove(n)
+
+
+def deleting_sensors(readings: Readings) -> None:
+    deleted = readings.sensors // 4
+    for sensor in range(deleted):
+        readings.run(f"DELETE FROM plant.readings WHERE sensor = {sensor}")
+    readings.forget(lambda n: n % readings.sensors < deleted)
+
+
+def truncating(readings: Readings) -> None:
+    readings.run("TRUNCATE plant.readings")
+    readings.forget(lambda _: True)
+
+
+TESTS = (
+    ("on a full disk of 32 MB, deleting the oldest rows of one partition lets writes resume", resumes_after(deleting_oldest, 32, 1)),
+    ("on a full disk of 32 MB with two shards, deleting single rows lets writes resume", resumes_after(deleting_single_rows, 32, 20, shards=2)),
+    ("on a full disk of 64 MB, deleting partitions of a time window lets writes resume", resumes_after(deleting_sensors, 64, 20, TIME_WINDOWS)),
+    ("on a full disk of 32 MB, TRUNCATE lets writes resume", resumes_after(truncating, 32, 20)),
+)

@@ -452,7 +452,7 @@ def run_one(node, function, rng):
 ON_OWN_NODES = (("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
                 ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
                 ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs),
-                ("a disk of 32 MB fills with rows, and DELETE lets writes resume", small_disk.resumes_after_delete),
+                *small_disk.TESTS,
                 ("with many shards too, values of nearly 16 MiB are written and read by many at once, and scanned, within 256M", largest.with_many_shards),
                 ("a few large rows among many small ones are merged, and read by many at once, within 64M", largest.among_small_rows),
                 ("clients that add to one row without end are refused, and the row is read and merged within 64M", largest.grown_row))

@@ -1,0 +1,47 @@
+"""The previous release, RINGLET_PREVIOUS, fills a disk of 64 MB with its commit log. RINGLET_BINARY recovers every row from it."""
+
+import os
+import sys
+import tempfile
+
+from gateway_disk import BINARY, MIB, CannotMount, Readings, bytes_in, node_on_disk
+
+SENTENCE = "a node whose disk the previous release filled with its commit log starts, keeps its rows and accepts writes"
+
+
+def recovers(directory: str) -> None:
+    with node_on_disk(directory, 64) as node:
+        log = os.path.join(node.directory, "commitlog")
+        node.binary = os.environ["RINGLET_PREVIOUS"]
+        node.start()
+        readings = Readings(node, 20, 2000)
+        readings.fill()
+        node.kill()
+        assert bytes_in(log) >= 48 * MIB, "the previous release flushed its log"
+        node.binary = BINARY
+        node.start(seconds=120)
+        readings.check()
+        assert bytes_in(log) <= 16 * MIB
+        readings.delete_oldest(0.25)
+        readings.check_writes_resume()
+        node.kill()
+        node.start()
+        readings.check()
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(prefix="ringlet-wedged-") as directory:
+        try:
+            recovers(directory)
+        except CannotMount:
+            print(f"SKIPPED: this machine does not allow mounting a tmpfs: {SENTENCE}\n0 passed, 0 failed")
+        except AssertionError as error:
+            print(f"FAIL  {SENTENCE}\n      {error}\n0 passed, 1 failed")
+            return 1
+        else:
+            print(f"ok    {SENTENCE}\n1 passed, 0 failed")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
