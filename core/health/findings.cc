@@ -41,7 +41,9 @@ Found disk_full(Facts facts) {
   if (!facts.disk_full) return {};
   return against_writes(finding(
       HealthLevel::bad, "The disk is full. Writes are rejected.", "Stored data is intact, and reads still work.",
-      std::string(kMakeRoom) + " You can also `TRUNCATE` or `DROP` a table; `DELETE` frees no space on a full disk."));
+      std::string(kMakeRoom) +
+          " You can also limit a table with the `retention` option, `TRUNCATE` or `DROP` one, or `DELETE` old rows. An "
+          "uplink repeats a `DELETE` at its target."));
 }
 
 Found disk_guardrail(Facts facts) {
