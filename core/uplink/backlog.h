@@ -43,7 +43,8 @@ struct UplinkShared {
   const std::string store;  // UplinkMark::store
   UplinkReceipts receipts;
   std::atomic<uint64_t> keep_bytes{0}, file_bytes{0};
-  std::atomic<uint64_t> accepted_tables{0};  // a bit for each table of which the target has accepted rows
+  std::atomic<uint64_t> accepted_tables{
+      0};  // a bit for each table that has passed a check, or whose rows were accepted
 };
 
 using UplinkSettingsRef = std::shared_ptr<const UplinkSettings>;

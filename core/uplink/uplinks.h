@@ -89,8 +89,9 @@ class Uplinks final : public NodeService {
   Task<Result<std::vector<Line>>> report();  // of this node
   Task<Result<std::vector<Line>>> ring_report();
   Task<Result<std::vector<UplinkOfNode>>> for_views();  // from any shard's executor
-  // Errc::invalid if this node has rows that no other node will send once it has left its ring.
-  Task<Status> check_can_leave();
+  // Errc::invalid if `which` (an address, an ID or "") is this node, and it has rows that no other node will send or count as lost once it
+  // has left its ring.
+  Task<Status> check_can_leave(std::string which);
 
   // Streaming or repair is about to write these to the node, which need not send those that are in no node's backlog. From any shard.
   Task<void> before_copy(NodeId to, const std::vector<Mutation>& mutations);

@@ -340,6 +340,9 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
     one.detail = link.error().detail;
   }
   std::erase(checking_, target.get());
+  for (size_t i = 0; i < checks.size() && uplink->settings == settings; ++i)
+    if (checks[i].finding == TableCheck::Finding::ok || checks[i].finding == TableCheck::Finding::created)
+      uplink->shared->accepted_tables |= uint64_t{1} << (i % 64);
   if (link) (void)co_await retry(name);
   co_return checks;
 }

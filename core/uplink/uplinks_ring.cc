@@ -137,10 +137,18 @@ Task<Result<std::vector<UplinkOfNode>>> Uplinks::for_views() {
 }
 
 // Streaming hands over the rows that the tables still hold. The backlog's files may hold more, such as rows that retention has removed.
-Task<Status> Uplinks::check_can_leave() {
+Task<Status> Uplinks::check_can_leave(std::string which) {
+  const auto own = ring_ ? ring_->find(self_) : std::nullopt;
+  if (!which.empty() && which != to_string(self_) && !(own && ring_->node(*own).address == which)) co_return Status{};
   CO_TRY(const std::vector<Line> lines, co_await report());
   for (const Line& line : lines) {
     const UplinkReport& of = line.report;
+    if (const uint64_t missing = of.losses.rows + of.refused_rows; missing > 0)
+      co_return fail(Errc::invalid, "the uplink " + line.settings->name + " did not deliver " +
+                                        counted(missing, "row") +
+                                        " of this node, and the record of that would leave with it: read `ringlet "
+                                        "uplink` and run `ringlet uplink noted " +
+                                        line.settings->name + "`, or add --accept-data-loss");
     if (of.waiting_rows == 0 || (of.waiting_files == 0 && of.trouble.empty() && !line.settings->paused)) continue;
     co_return fail(Errc::invalid, "the uplink " + line.settings->name + " has " + counted(of.waiting_rows, "row") +
                                       " waiting on this node, and some may never be sent if it leaves: wait until "

@@ -140,8 +140,9 @@ Task<Response> let_go(const Request& request, Node& node) {
     co_return refuse(400, R"(the body must be {"leaves": an address or ID, or "" for this node})");
   const Json accepts = json.value("accept_data_loss", Json(false));
   if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
-  if (json["leaves"] == "" && accepts == false && !node.is_alone())
-    if (const Status sent = co_await node.uplinks().check_can_leave(); !sent) co_return refuse(sent.error());
+  if (accepts == false && !node.is_alone())
+    if (const Status sent = co_await node.uplinks().check_can_leave(json["leaves"].get<std::string>()); !sent)
+      co_return refuse(sent.error());
   Replications unrepaired = node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
   const Status begun =
       co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), std::move(unrepaired));

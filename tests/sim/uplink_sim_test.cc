@@ -402,6 +402,10 @@ Task<void> rows_expire(Scene& scene) {
   CHECK_EQ(report.sent_rows, 7);
   CHECK_EQ(report.expired_rows, 3);
   CHECK_EQ(report.losses.rows, 3);
+  const Status with_losses = co_await scene.uplinks().check_can_leave("");
+  CHECK((!with_losses && with_losses.error().detail.contains("did not deliver 3 rows")));
+  require_ok(co_await scene.uplinks().forget_losses("cloud"));
+  require_ok(co_await scene.uplinks().check_can_leave(""));
   co_await scene.end();
 }
 

@@ -58,7 +58,8 @@ def uplink_in_ring():
     with Folder() as folder, Node(folder / "a", "--telemetry=false", "--peer-port", peer_port) as a, Node(folder / "t", "--telemetry=false") as target:
         add = ["uplink", "add", "there", "--to", f"127.0.0.1:{target.port}", "--table", "k.t", "--create-table"]
         done(a.cql(SCHEMA.replace("'replication_factor': 1", "'replication_factor': 2")))
-        done(ringlet(*add, "--http-port", a.http_port))
+        said = one_line(ringlet(*add, "--http-port", a.http_port))
+        assert "there | up to date" in said and "k.t was created" in said, said
         token = json.loads(done(ringlet("invite", "--json", "--http-port", a.http_port)).out)["token"]
         with Node(folder / "b", "--telemetry=false", "--listen", "127.0.0.2", "--http-listen", "127.0.0.1", "--peer-port", peer_port,
                   "--join", f"127.0.0.1:{peer_port}", "--token", token) as b:
@@ -69,6 +70,10 @@ def uplink_in_ring():
             report = uplink_of(b)
             assert len(rows(target)) == 100 and report["scope"] == "ring" and 100 <= report["sent_rows"] < 150, report
             assert all(node["sent_rows"] > 0 for node in report["nodes"]), report
+            done(ringlet("uplink", "pause", "there", "--http-port", b.http_port))
+            done(a.cql("CONSISTENCY ALL; INSERT INTO k.t (p, c, v) VALUES (-1, 0, 'waits')"))
+            for named in ([], ["127.0.0.2"]):
+                refused(ringlet("decommission", *named, "--http-port", b.http_port), "1 row waiting", "--accept-data-loss")
 
 
 @test
@@ -133,6 +138,28 @@ def uplink_to_full_target():
         b.start()
         done(ringlet("uplink", "resume", "there", "--http-port", a.http_port))
         arrives(a, b)
+
+
+@test
+def uplink_hides_keys():
+    """The partition of a failing row is shown to administrators, and not to other roles."""
+    with Folder() as folder, Node(folder / "b", "--telemetry=false") as b:
+        secret = folder / "password"
+        secret.write_text("correct horse battery")
+        secret.chmod(0o600)
+        with Node(folder / "a", "--telemetry=false", "--admin-password-file", secret) as a:
+            login = ["--user", "admin", "--password-file", secret]
+            done(a.cql(SCHEMA + "CREATE ROLE guest WITH LOGIN = true AND PASSWORD = 'correct horse battery'", *login))
+            done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--create-table", "--to-consistency", "TWO",
+                         "--http-port", a.http_port, *login))
+            done(a.cql("INSERT INTO k.t (p, c, v) VALUES (7654321, 1, 'x')", *login))
+
+            def shown_to(role):
+                return one_line(ringlet("uplink", "--http-port", a.http_port, "--user", role, "--password-file", secret))
+
+            until("the row is named", lambda: "p = 7654321" in shown_to("admin"))
+            said = shown_to("guest")
+            assert "rejects 1 row" in said and "7654321" not in said, said
 
 
 def certificate_for(name, *options):
