@@ -165,6 +165,7 @@ Task<void> power_goes_while_the_link_is_down(Scene& scene) {
   require_ok(co_await scene.gateway.node.flush(*table));
   for (int i = 16; i < 24; ++i) co_await scene.gateway.cql.must(numbered(i, "logged"));
   co_await Executor::current()->sleep_until(scene.scheduler.now() + seconds(400));
+  require_ok(co_await scene.uplinks().store());  // as any flush or acknowledgement may
   co_await scene.gateway.lose_power(1);
   scene.weather = {};
   co_await scene.dial();
