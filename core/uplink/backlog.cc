@@ -2,6 +2,7 @@
 #include "core/uplink/backlog.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
@@ -257,9 +258,14 @@ Task<void> UplinkBacklog::look_after_files() {
   keep_within_limits();
   const std::vector<WaitingFile> gone = std::exchange(discarded_, {});
   if (!gone.empty() || clock.now() >= store_at_) (void)co_await store();
+  // A file that comes back after a power cut is owed in full, so its rows are sent again or counted as lost again.
   const auto unlink = [&] {
-    for (const WaitingFile& file : gone)  // what comes back after a power cut is sent again
+    std::set<std::string> folders;
+    for (const WaitingFile& file : gone) {
       std::ignore = here_.env.disk.remove(uplink_file_path(shared_->store, file));
+      folders.insert(uplink_table_folder(shared_->store, file.table, file.is_copy));
+    }
+    for (const std::string& folder : folders) std::ignore = here_.env.disk.sync_directory(folder);
   };
   if (!gone.empty()) co_await run_on(here_.env.background, unlink);
   if (!files().empty()) {
