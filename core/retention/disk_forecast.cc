@@ -12,7 +12,8 @@ namespace ringlet {
 TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes, Timestamp oldest, Timestamp now) {
   constexpr double kDaySeconds = 86400, kDaysLeast = 1.0 / 24;  // a load that took a minute does not go on like that
   const double days = (static_cast<double>(now.raw) - static_cast<double>(oldest.raw)) / (kDaySeconds * 1e6);
-  const double rate = static_cast<double>(week_bytes) / std::clamp(days, kDaysLeast, 7.0);
+  const bool is_clock_behind = days < -kDaysLeast;  // then it says nothing about how long the table took to grow
+  const double rate = static_cast<double>(week_bytes) / (is_clock_behind ? 7.0 : std::clamp(days, kDaysLeast, 7.0));
   double most = std::numeric_limits<double>::infinity();
   const auto bound = [&](uint64_t max_bytes, uint64_t max_seconds) {
     if (max_bytes != 0) most = std::min(most, static_cast<double>(max_bytes));
