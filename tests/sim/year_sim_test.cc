@@ -217,6 +217,14 @@ class Year {
     co_return std::nullopt;
   }
 
+  // A clock nine days ahead leaves a lone gateway's horizon two days ahead, and writes get that timestamp until the time has come.
+  bool is_from_future(int round) const {
+    const int first = cluster_.size() == 1 ? std::max(0, round - days(2)) : round;
+    for (int earlier = first; earlier <= round; ++earlier)
+      if (calendar_[earlier].machines == MachineState::clock_days_ahead) return true;
+    return false;
+  }
+
   Task<void> audit_readings(size_t m, int sensor) {
     const auto times = co_await select(m, "SELECT at FROM k.t WHERE sensor = " + to_string(sensor));
     if (!times) co_return;
@@ -227,9 +235,8 @@ class Year {
     for (size_t other = 0; other < cluster_.size(); ++other) has_just_started |= site_.started_in(other) >= round_ - 1;
     for (const int round : kept) {
       if (ledger_.at(round, sensor).was_cut) ledger_.violate("a row that was cut stays away", name_of(round, sensor));
-      const bool is_from_future = calendar_[round].machines == MachineState::clock_days_ahead;
       const bool is_clock_right = calendar_[std::min(round_, calendar_.rounds() - 1)].machines <= MachineState::one_off;
-      if (round < round_ - days(kKeptDaysMost) && !is_from_future && is_clock_right && !has_just_started)
+      if (round < round_ - days(kKeptDaysMost) && !is_from_future(round) && is_clock_right && !has_just_started)
         ledger_.violate("rows older than max_age go", name_of(round, sensor));
     }
     for (int round = 0; round < round_; ++round) {
