@@ -473,7 +473,8 @@ class Writer final : public SstableWriter {
     for (const CellView& cell : column.cells) write_cell(*column.column->type, cell, liveness, out);
   }
 
-  void write_cell(const Type& type, const CellView& cell, const Liveness& liveness, ByteWriter& out) {
+  void write_cell(const Type& type, CellView cell, const Liveness& liveness, ByteWriter& out) {
+    if (cell.is_stripped()) cell.kind = CellKind::tombstone;  // as Cassandra's compaction stores an expired cell
     const bool expiring = cell.kind == CellKind::expiring, tombstone = cell.kind == CellKind::tombstone;
     const bool like_row = expiring && liveness.expires == cell.local && liveness.ttl == cell.ttl && !liveness.none();
     uint8_t flags = tombstone ? cell_flag::tombstone : expiring ? cell_flag::expiring : 0;

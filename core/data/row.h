@@ -14,7 +14,8 @@
 //                back), bits 6-7 zero, reserved
 //   [timestamp]  signed vint, unless bit 3
 //   tombstone:   signed vint local deletion seconds
-//   expiring:    vint ttl seconds, signed vint expiry seconds, vint boot number (0: the clock was trusted)
+//   expiring:    vint ttl seconds, signed vint expiry seconds, vint boot number (0: the clock was trusted). A ttl of 0 without a value
+//                is an expired cell whose value was removed to free space: it keeps its rank and is dead at any time
 //   [path]       sized bytes, ordered form of the element's key; [as written] sized bytes
 //   [value]      sized bytes; absent means the empty value (a tombstone has none)
 // Cells are sorted by (column, path), no path before any; a (column, path) occurs once.
@@ -65,10 +66,11 @@ struct CellView {
   BytesView path_as_written;  // empty where the ordered form gives it back
   BytesView value;
 
+  bool is_stripped() const { return kind == CellKind::expiring && ttl == 0 && value.empty(); }
   // At `now`, is there a value to show?
   bool live_at(Seconds now) const {
     return kind == CellKind::live || kind == CellKind::counter ||
-           (kind == CellKind::expiring && (local > now || boot != 0));
+           (kind == CellKind::expiring && (local > now || boot != 0) && !is_stripped());
   }
 };
 

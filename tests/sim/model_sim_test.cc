@@ -3,7 +3,10 @@
 // scrubbed and restarted.
 #include <doctest/doctest.h>
 
+#include <iostream>
+
 #include "core/base/murmur3.h"
+#include "core/base/utf8.h"
 #include "core/data/keys.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/node_driver.h"
@@ -123,9 +126,11 @@ class Million {
     if (*got == wanted) return;
     const auto [a, b] = std::ranges::mismatch(*got, wanted);
     const std::string is = a == got->end() ? "(nothing)" : *a, should = b == wanted.end() ? "(nothing)" : *b;
-    CHECK_MESSAGE(false, tables_[t].name, range.one_partition ? " one partition" : " scan",
-                  range.reversed ? " reversed" : "", " slices ", range.slices.size(), " operation ", done_,
-                  "\n  got    ", is, "\n  wanted ", should);
+    const std::string read =
+        std::string(range.one_partition ? " one partition" : " scan") + (range.reversed ? " reversed" : "");
+    CHECK_MESSAGE(false, tables_[t].name, read, " slices ", range.slices.size(), " operation ", done_, "\n  got    ",
+                  printable(is), "\n  wanted ", printable(should));
+    std::cout.flush();  // the next line ends the process
     REQUIRE(false);
   }
   Task<void> compact(size_t t) { require_ok(co_await driver_.compact(tables_[t])); }

@@ -14,21 +14,18 @@ constexpr size_t kFragmentsBetweenYields = 512;
 
 Deletion newest_of(const Deletion& a, const Deletion& b) { return b.at > a.at ? b : a; }
 
-// The tombstone is one tick older than the cell. It hides every older write, as the cell did, and loses to a write with the same
-// timestamp and a longer TTL, as the cell did.
-CellView tombstone_for(const CellView& expired) {
-  CellView tombstone = expired;
-  tombstone.kind = CellKind::tombstone;
-  tombstone.at = Timestamp{expired.at.raw - 1};
-  tombstone.local = Seconds{expired.local.raw - expired.ttl};
-  tombstone.ttl = 0;
-  tombstone.value = {};
-  return tombstone;
+// A tombstone would not do: among writes with one timestamp, an expired cell wins over those without a TTL and loses to those that
+// expire later.
+CellView stripped(CellView expired) {
+  expired.ttl = 0;
+  expired.value = {};
+  MUST(expired.is_stripped());
+  return expired;
 }
 
 bool should_strip(const CellView& cell, const ShadowRule& rule) {
   return rule.strip_expired_at && cell.kind == CellKind::expiring && !cell.live_at(*rule.strip_expired_at) &&
-         !cell.value.empty() && cell.at.raw > kNoTimestamp.raw + 1;
+         !cell.value.empty();
 }
 
 // Finds the witnesses' cells for the ascending cells of another version of the row.
@@ -108,13 +105,12 @@ class ShadowFilter final : public FragmentStream {
         witnesses_->skip_partition();
     } else if (!in_partition_) {
       witnesses_->skip_partition();
-    } else if (own_.kind == Fragment::Kind::partition || own_.kind == Fragment::Kind::static_row) {
+    } else if (own_.kind == Fragment::Kind::partition || own_.kind == Fragment::Kind::static_row ||
+               (witness_.kind == Fragment::Kind::row && witness_.position >= own_.position)) {
       return false;
     } else if (witness_.kind == Fragment::Kind::marker) {
       if (witness_.position > own_.position) return false;
       range_deletion_ = witness_.after;
-    } else if (witness_.kind == Fragment::Kind::row && witness_.position >= own_.position) {
-      return false;
     }
     has_witness_ = false;
     return true;
@@ -163,8 +159,7 @@ void remove_shadowed(BytesView row, BytesView newer, Deletion covering, const Sh
   builder.clustering_as_written(reader.clustering_as_written());
   for (const ComplexDeletion& each : reader.complex_deletions()) builder.complex_deletion(each.column, each.deletion);
   for (CellView cell; reader.next(cell);)
-    if (rule.is_counter || !witness.overwrites(cell))
-      builder.cell(should_strip(cell, rule) ? tombstone_for(cell) : cell);
+    if (rule.is_counter || !witness.overwrites(cell)) builder.cell(should_strip(cell, rule) ? stripped(cell) : cell);
   MUST(!reader.bad());
   builder.finish();
 }

@@ -15,7 +15,7 @@ namespace ringlet {
 
 struct ShadowRule {
   bool is_counter = false;  // counter cells add up, so none overwrites another
-  // Cells that have expired by then become tombstones without their values. nullopt: they stay as they are.
+  // Cells that have expired by then lose their values (CellView::is_stripped). nullopt: they stay as they are.
   std::optional<Seconds> strip_expired_at;
 };
 
