@@ -83,6 +83,8 @@ make_sysroot() {
   files=$(fetch "$arch")
   unpack "$target.new" <<<"$files"
   make_links_relative "$target.new"
+  # Debian's strip leaves this section of llhttp with stale symbol numbers, on which lld's --icf=safe warns, and crashes for armhf.
+  llvm-objcopy-19 --remove-section=.llvm_addrsig "$target.new"/usr/lib/*-linux-*/libllhttp.a
   (cd "$target.new" && rm -rf usr/bin usr/sbin sbin etc)
   find "$target.new/usr/share" -mindepth 1 -maxdepth 1 ! -name zoneinfo ! -name ca-certificates -exec rm -rf {} +
   printf '%s\n' "$stamp" >"$target.new/.stamp"
