@@ -112,6 +112,37 @@ TEST_CASE("sim: a logged batch is written whole or not at all, whoever loses pow
   if (every_seed()) CHECK_GT(cut_off, 3);
 }
 
+TEST_CASE("sim: a logged batch is written whole though its coordinator reaches only the nodes that hold its log") {
+  constexpr size_t kMachines = 7;
+  constexpr int kPartitions = 60;
+  size_t written = 0;
+  // The coordinator chooses the two holders, so every pair is tried.
+  for (size_t first = 1; first < kMachines; ++first)
+    for (size_t second = first + 1; second < kMachines; ++second)
+      run_cluster(1, {.machines = kMachines, .shards = 1}, [&](SimCluster& cluster) -> Task<void> {
+        co_await cluster.start(tables());
+        for (size_t other = 1; other < kMachines; ++other)
+          if (other != first && other != second) cluster.network.cut(cluster.world(0).net, cluster.world(other).net);
+        const auto write = [](SimCluster& all) -> Task<void> {
+          std::string batch = "BEGIN BATCH ";
+          for (int key = 1; key <= kPartitions; ++key)
+            batch += "INSERT INTO k.l (k, v) VALUES (" + std::to_string(key) + ", [1]); ";
+          CHECK_FALSE(co_await all.query(0, batch + "APPLY BATCH"));
+        };
+        TaskGroup client;
+        client.spawn(write(cluster));
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + millis(20));
+        co_await cluster.crash(0);
+        co_await client.join();
+        cluster.network.mend();
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(25));
+        const int64_t rows = number_in(co_await cluster.query(1, "SELECT count(*) FROM k.l"));
+        CHECK((rows == 0 || rows == kPartitions));
+        written += rows > 0 ? 1 : 0;
+      });
+  CHECK_GT(written, 0);
+}
+
 TEST_CASE("sim: whoever writes last wins, though the machines' clocks differ and messages are lost") {
   size_t written = 0;
   for (const uint64_t seed : seeds(15)) {

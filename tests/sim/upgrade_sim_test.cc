@@ -170,7 +170,7 @@ TEST_SUITE("upgrade_sim") {
       "sim: a ring of mixed releases loses nothing while nodes are upgraded, taken back and finalized under power "
       "cuts") {
     int downgrades = 0;
-    for (const uint64_t seed : seeds(4))
+    for (const uint64_t seed : seeds(10))
       run_cluster(seed, {.shards = 1 + seed % 2},
                   [&](SimCluster& cluster) { return mixed_ring_under_faults(cluster, seed, &downgrades); });
     if (every_seed()) CHECK_GT(downgrades, 1);
