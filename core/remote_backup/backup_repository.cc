@@ -35,7 +35,7 @@ void name_objects(Disk& disk, const std::string& path, const SnapshotFile& file,
                   std::vector<ObjectId>& objects) {
   Bytes identity(static_cast<size_t>(std::min(file.bytes, kTailBytes)), '\0');
   if (const auto opened = disk.open(path, OpenMode::read))
-    (void)(*opened)->read_now(file.bytes - identity.size(), identity);
+    std::ignore = (*opened)->read_now(file.bytes - identity.size(), identity);
   ByteWriter out(identity);
   encode_snapshot_file(file, out);
   const Bytes seed = hmac_sha256(hmac_sha256(key, "names"), identity);

@@ -141,7 +141,8 @@ void UplinkBacklog::written(const TableRef& table, const Memtable* memtable, Byt
   if (of->lane.is_empty()) of->progress_at = now;
   of->lane.written({table, memtable, mutation, end, changes.token(), rows, now});
   if (rows.rows > 0) wake_sender();
-  if ((unchecked_bytes_ += mutation.size()) < kLookAfterBytes) return;
+  unchecked_bytes_ += mutation.size();
+  if (unchecked_bytes_ < kLookAfterBytes) return;
   unchecked_bytes_ = 0;
   keeper_.wake();
 }

@@ -49,10 +49,11 @@ def sql_habits():
 @test
 def manual_search():
     """The manual is found by a section's title and by the words that users search for, and it prints no comments."""
-    for words, section in (("retention", "time-series expire-old-readings"), ("forgot password", "security recover-a-lost-password"),
+    for words, section in (("expire old", "time-series expire-old-readings"), ("forgot password", "security recover-a-lost-password"),
                            ("Firewall", "install ports-and-firewall"), ("size limit", "storage set-a-size-limit")):
         assert f"ringlet manual {section} " in done(ringlet("manual", *words.split())).out, words
         done(ringlet("manual", *section.split()))
+    assert done(ringlet("manual", "retention")).out.startswith("# Retention\n")
     assert done(ringlet("manual", "disk_full")).out.startswith("## disk_full\n")
     for words in (["storage", "When the disk is full"], ["storage", "when", "the", "disk", "is", "full"], ["When the disk is full"]):
         assert done(ringlet("manual", *words)).out.startswith("## When the disk is full\n"), words
