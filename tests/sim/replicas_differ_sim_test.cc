@@ -28,14 +28,14 @@ std::string select_of(int k) { return "SELECT v FROM k.t WHERE k = " + to_string
 TEST_CASE(
     "sim: a conditional write whose coordinator is cut off at any moment stays as the next serial read finds it") {
   in_ring({}, [](Scene& scene) -> Task<void> {
-    for (int k = 0; k < 80; ++k) {
+    for (int k = 0; k < 240; ++k) {
       // A slow network widens the moment in which only the coordinator has accepted the proposal.
       const bool slow = k >= 40;
       if (slow) scene.cluster.network.weather.usual_max = millis(10);
       Status told;
       TaskGroup client;
       client.spawn(scene.attempt(0, insert_once(k), Consistency::quorum, told));
-      co_await scene.pass(slow ? micros(700 * (k - 40)) : micros(200 * k));
+      co_await scene.pass(slow ? micros(250 * (k - 40)) : micros(200 * k));
       scene.cut_off(0);
       co_await client.join();
       co_await scene.pass(seconds(3));

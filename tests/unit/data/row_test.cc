@@ -131,8 +131,8 @@ TEST_SUITE("row") {
   }
 
   TEST_CASE("an expiring cell stamped before the clock was trusted does not expire") {
-    const CellView trusted{.kind = CellKind::expiring, .local = Seconds{10}};
-    const CellView untrusted{.kind = CellKind::expiring, .local = Seconds{10}, .boot = 3};
+    const CellView trusted{.kind = CellKind::expiring, .ttl = 5, .local = Seconds{10}};
+    const CellView untrusted{.kind = CellKind::expiring, .ttl = 5, .local = Seconds{10}, .boot = 3};
     CHECK(trusted.live_at(Seconds{9}));
     CHECK_FALSE(trusted.live_at(Seconds{10}));
     CHECK(untrusted.live_at(Seconds{1000}));
