@@ -65,6 +65,8 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
     parts.tm_mday = 1;
     const char* rest = ::strptime(seconds.c_str(), format.c_str(), &parts);
     if (rest == nullptr || *rest != '\0') continue;
+    if (parts.tm_hour == 0 && format.contains("%I") && !format.contains("%p") && !format.contains("%P"))
+      return fail(Errc::invalid, "'" + text + "' could be noon or midnight: write %H in --date-format, or add %p");
     any = true;
     if (!is_a_day(parts)) continue;
     const long east = parts.tm_gmtoff;  // timegm() forgets it
@@ -95,7 +97,8 @@ Result<std::string> as_number(const ForeignForms& forms, const std::string& text
       digits += text[at] >= '0' && text[at] <= '9' ? 1 : 0;
       continue;
     }
-    fits = fits && (mark == '\0' ? digits >= 1 && digits <= 3 : digits == 3 && text[at] == mark);
+    const bool is_lone_zero = digits == 1 && plain.back() == '0';  // 0.125 is a fraction in any country
+    fits = fits && (mark == '\0' ? digits >= 1 && digits <= 3 && !is_lone_zero : digits == 3 && text[at] == mark);
     mark = text[at];
     digits = 0;
   }

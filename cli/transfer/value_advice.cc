@@ -34,7 +34,8 @@ std::string date_format_for(const std::string& day, const Type& type, const std:
 
 std::string date_advice(const Type& type, const std::string& text) {
   constexpr size_t kSerialDigits = 5;
-  if (text.find_first_not_of(kDigits) == kSerialDigits && text.find_first_not_of("0123456789.,") == text.npos)
+  const size_t leading_digits = std::min(text.find_first_not_of(kDigits), text.size());
+  if (leading_digits == kSerialDigits && text.find_first_not_of("0123456789.,") == text.npos)
     return "; if this is a spreadsheet's day number, format the column as a date and save the file again";
   const auto flag = [](const std::string& format) { return "--date-format '" + format + "'"; };
   for (const char* separator : {"/", "-"}) {

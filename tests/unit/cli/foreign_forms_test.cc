@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include "cli/transfer/value_advice.h"
+
 namespace ringlet::cli {
 namespace {
 
@@ -57,6 +59,23 @@ TEST_SUITE("foreign forms") {
     for (const char* number :
          {"1.5", "2.75", "12.34,50", "1,234.50", "1.2345", "1234.567", "1.234 567", "1,2,3", ".5", "1.234.5"})
       CHECK(read({"", true}, TypeKind::decimal, number).contains("1.234,5"));
+  }
+
+  TEST_CASE("a fraction below one is not taken for thousands") {
+    for (const char* number : {"0.125", "-0.125"})
+      CHECK(read({"", true}, TypeKind::double_, number).contains("1.234,5"));
+    CHECK(read({.thousands = ','}, TypeKind::double_, "0,125").contains("1,234.5"));
+    CHECK_EQ(read({"", true}, TypeKind::double_, "10.125"), "10125");
+  }
+
+  TEST_CASE("twelve o'clock without AM or PM is rejected") {
+    CHECK(read({"%d.%m.%Y %I:%M"}, TypeKind::timestamp, "02.01.2026 12:30").contains("noon or midnight"));
+    CHECK_EQ(read({"%d.%m.%Y %I:%M %p"}, TypeKind::timestamp, "02.01.2026 12:30 AM"), "2026-01-02T00:30:00.000Z");
+  }
+
+  TEST_CASE("a spreadsheet's day number is recognized with or without a time of day") {
+    for (const char* day : {"46027", "46027.5"})
+      CHECK(advice_for({}, Type{TypeKind::date}, day).contains("spreadsheet"));
   }
 
   TEST_CASE("where the mark between thousands is named, that one goes, and no other is taken for one") {
