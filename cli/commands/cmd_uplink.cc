@@ -198,8 +198,10 @@ void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::str
   const std::string name = printable(one.at("name").get<std::string>());
   if (one.contains("trouble")) sentences.push_back(name + ": " + printable(one["trouble"].get<std::string>()));
   if (one.value("failing_rows", uint64_t{0}) > 0)
-    sentences.push_back(name + ": `ringlet uplink refused " + name +
-                        "` lists the failing rows, and `ringlet uplink skip " + name + "` gives them up");
+    sentences.push_back(name + ": `ringlet uplink check " + name +
+                        "` shows whether the target lacks a table or column; the rows are sent once it has them. "
+                        "`ringlet uplink refused " +
+                        name + "` lists the failing rows, and `ringlet uplink skip " + name + "` gives them up");
   if (one.contains("lost_from_ms")) {
     const auto expired = one.value("expired_rows", uint64_t{0});
     sentences.push_back(name + ": lost " + counted(one.at("lost_rows").get<uint64_t>(), "row") + " written from " +
