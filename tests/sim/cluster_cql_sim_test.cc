@@ -134,7 +134,6 @@ TEST_CASE("sim: a logged batch is written whole though its coordinator reaches o
         co_await Executor::current()->sleep_until(cluster.scheduler.now() + millis(20));
         co_await cluster.crash(0);
         co_await client.join();
-        cluster.network.mend();
         co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(25));
         const int64_t rows = number_in(co_await cluster.query(1, "SELECT count(*) FROM k.l"));
         CHECK((rows == 0 || rows == kPartitions));
