@@ -56,10 +56,13 @@ struct Inviting {
   AdminOptions admin;
   uint32_t uses = 1, hours = 24;
   std::string replaced;
+  bool accept_data_loss = false;
 };
 
 int invite(const Inviting& inviting) {
-  const Json wanted = {{"uses", inviting.uses}, {"hours", inviting.hours}, {"replaces", inviting.replaced}};
+  if (inviting.accept_data_loss && inviting.replaced.empty()) return wrong_usage("--accept-data-loss needs --replace");
+  Json wanted = {{"uses", inviting.uses}, {"hours", inviting.hours}, {"replaces", inviting.replaced}};
+  if (inviting.accept_data_loss) wanted["accept_data_loss"] = true;
   return print_answer(
       ask_admin(inviting.admin.address, "POST", "/api/v1/invitations", wanted.dump()), inviting.admin.json,
       [](const Json& answer) { std::printf("%s\n", printable(answer.at("token").get<std::string>()).c_str()); });
@@ -117,6 +120,8 @@ void add_invite(CommandLine& line) {
                    "address or ID of a node that lost its data; the joining node replaces it and streams its data from "
                    "other replicas")
       ->type_name("NODE");
+  command->add_flag("--accept-data-loss", inviting->accept_data_loss,
+                    "replace the node even if it stores the last copy of some rows");
   add_admin_options(*command, inviting->admin);
   command->add_examples(
       {{"ringlet invite",

@@ -24,9 +24,9 @@ std::string removal_advice(const DataSafety& ring) {
   const auto node =
       std::ranges::find_if(ring.down, [](const DownNode& down) { return down.can_remove || down.can_replace; });
   if (node == ring.down.end()) return "No node can be removed until the change that `ringlet ring` shows has finished.";
-  const std::string replace = "replace it with `ringlet invite --replace " + node->address + "`";
-  const std::string remove =
-      "remove it with `ringlet decommission " + node->address + (loses_rows ? " --accept-data-loss`" : "`");
+  const std::string arguments = node->address + (loses_rows ? " --accept-data-loss`" : "`");
+  const std::string replace = "replace it with `ringlet invite --replace " + arguments;
+  const std::string remove = "remove it with `ringlet decommission " + arguments;
   const std::string choices = !node->can_remove                  ? replace
                               : node->can_replace && !loses_rows ? replace + " or " + remove
                                                                  : remove;

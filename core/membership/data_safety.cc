@@ -211,16 +211,21 @@ StrandedRows lost_without(const RingState& state, NodeIndex node) {
   return stranded(state, table_groups(state), dead | removed, removed);
 }
 
-Status check_removal_is_lossless(const RingState& state, NodeIndex node) {
+Status check_removal_is_lossless(const RingState& state, NodeIndex node, Removal how) {
   const StrandedRows lost = lost_without(state, node);
   if (lost.tables.empty()) return {};
   const std::string& address = state.ring->node(node).address;
-  const std::string problem = "removing node " + address + " would lose the last copy of its rows in " +
-                              name_list(lost.tables) + ". Start the node again if you can. ";
+  const bool replaces = how == Removal::replace;
+  const std::string problem = (replaces ? "replacing node " : "removing node ") + address +
+                              " would lose the last copy of its rows in " + name_list(lost.tables) +
+                              ". Start the node again if you can. ";
   if (!has_majority(state))
-    return fail(Errc::invalid, problem + "No node can be removed while the ring has no majority of its voters");
-  return fail(Errc::invalid, problem + "If it is permanently lost, run `ringlet decommission " + address +
-                                 " --accept-data-loss` and restore those tables from a backup");
+    return fail(Errc::invalid,
+                problem + "No node can be removed or replaced while the ring has no majority of its voters");
+  return fail(Errc::invalid, problem + "If it is permanently lost, run `ringlet " +
+                                 (replaces ? "invite --replace " : "decommission ") + address +
+                                 " --accept-data-loss` and restore those tables from a backup. An uplink can neither "
+                                 "send nor count the rows that were waiting only on that node");
 }
 
 std::string name_list(const std::vector<std::string>& names) {

@@ -58,8 +58,9 @@ DataSafety assess_safety(const RingState& state);
 // The rows that would have no replica left without `node` and the nodes that are already being removed.
 StrandedRows lost_without(const RingState& state, NodeIndex node);
 
-// Errc::invalid, naming the tables, if removing the dead node would lose rows.
-Status check_removal_is_lossless(const RingState& state, NodeIndex node);
+enum class Removal : uint8_t { decommission, replace };
+// Errc::invalid, naming the tables, if removing or replacing the dead node would lose rows.
+Status check_removal_is_lossless(const RingState& state, NodeIndex node, Removal how = Removal::decommission);
 
 std::string name_list(const std::vector<std::string>& names);  // "a, b, c"; a long list ends with "and 7 more"
 

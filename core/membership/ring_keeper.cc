@@ -126,6 +126,14 @@ Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
   co_return lost->id;
 }
 
+Task<Status> RingKeeper::check_replacement_is_lossless(std::string which, Replications unrepaired) {
+  CO_TRY(const NodeId lost, co_await find_lost(which));
+  const RingRef ring = co_await catalog_.ring();
+  const auto index = ring->find(lost);
+  if (!index) co_return fail(Errc::invalid, "the ring has no node " + which);
+  co_return check_removal_is_lossless(state_of(ring, std::move(unrepaired)), *index, Removal::replace);
+}
+
 std::string RingKeeper::note_refused(const RingNode& guest) {
   const RingNode* there = ring_ ? find_node(*ring_, guest.address) : nullptr;
   if (there == nullptr || there->id == guest.id || there->peer_port != guest.peer_port) return {};

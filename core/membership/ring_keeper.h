@@ -43,6 +43,8 @@ class RingKeeper {
   Task<Result<RingRef>> let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced);
   // Whose place an invitation may promise, by address or id: it is in the ring, and does not answer.
   Task<Result<NodeId>> find_lost(std::string which);
+  // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.
+  Task<Status> check_replacement_is_lossless(std::string which, Replications unrepaired);
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
   std::string note_refused(const RingNode& guest);
 

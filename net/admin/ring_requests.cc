@@ -114,6 +114,10 @@ Task<Response> finalize(Node& node) {
   co_return co_await show_ring(node);
 }
 
+Replications unrepaired_of(Node& node) {
+  return node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
+}
+
 Task<Response> invite(const Request& request, Node& node) {
   const Json json = parse_json(request.body);
   const auto number = [&json](const char* name, uint32_t otherwise) -> uint32_t {
@@ -128,8 +132,14 @@ Task<Response> invite(const Request& request, Node& node) {
         400,
         R"(the body must be {"uses": 1 to 256, "hours": 1 to 720, "replaces": an address or ID}; all are optional)");
   const bool replaces = json.is_object() && json.contains("replaces") && json["replaces"].is_string();
-  const auto token =
-      co_await node.invitations().invite(uses, hours, replaces ? json["replaces"].get<std::string>() : "");
+  const std::string replaced = replaces ? json["replaces"].get<std::string>() : "";
+  const Json accepts = replaces ? json.value("accept_data_loss", Json(false)) : Json(false);
+  if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
+  if (!replaced.empty() && accepts == false)
+    if (const Status safe = co_await node.ring_keeper().check_replacement_is_lossless(replaced, unrepaired_of(node));
+        !safe)
+      co_return refuse(safe.error());
+  const auto token = co_await node.invitations().invite(uses, hours, replaced);
   if (!token) co_return refuse(token.error());
   co_return Response{.body = dump(Json{{"token", *token}, {"port", node.info().peer_port}})};
 }
@@ -143,9 +153,8 @@ Task<Response> let_go(const Request& request, Node& node) {
   if (accepts == false && !node.is_alone())
     if (const Status sent = co_await node.uplinks().check_can_leave(json["leaves"].get<std::string>()); !sent)
       co_return refuse(sent.error());
-  Replications unrepaired = node.repairs() != nullptr ? node.repairs()->unrepaired_replications() : Replications{};
   const Status begun =
-      co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), std::move(unrepaired));
+      co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), unrepaired_of(node));
   if (!begun) co_return refuse(begun.error());
   co_return co_await show_ring(node);
 }
@@ -182,6 +191,7 @@ void add_ring_requests(Routes& routes, Node& node) {
           .field("uses", "integer", "Nodes that can join with it, from 1 (the default) to 256.")
           .field("hours", "integer", "Hours until it expires, from 1 to 720. Default: 24.")
           .field("replaces", "string", "Address or ID of a node that the joining node replaces.")
+          .field("accept_data_loss", "boolean", "Replace that node even if it stores the last copy of some rows.")
           .example(R"({"uses": 2})")
           .returns("`token` and the peer `port`."),
       [&node](const Request& request) { return invite(request, node); });

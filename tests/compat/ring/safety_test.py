@@ -60,6 +60,11 @@ def last_copy():
         assert read.code == 1 and re.search(f"Cannot achieve consistency level \\w+: replica {three.address} is down", read.err), read
         until("telemetry is readable on the live nodes", lambda: telemetry_hosts(one) and telemetry_hosts(two))
 
+        rejected = one.ask("invite", "--replace", three.address)
+        assert rejected.code == 1 and not rejected.out and "rows in late.readings, plant.readings. " in rejected.err, rejected
+        advised, = re.findall("`ringlet (invite [^`]+)`", rejected.err)
+        assert advised.endswith("--accept-data-loss") and done(one.ask(*advised.split())).out.strip()
+
         rejected = one.ask("decommission", three.address)
         assert rejected.code == 1 and "rows in late.readings, plant.readings. " in rejected.err, rejected
         assert states(one)[three.address] == "down"
