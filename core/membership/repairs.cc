@@ -61,6 +61,7 @@ void Repairs::look_soon() { schedule_.run_by(env_.clock.now() + kLookSoon); }
 
 void Repairs::want(const TableId& table) {
   marks_[table] = {};
+  spread_without_.erase(table);
   wanted_again_ |= task_ && task_->table == table;
   look_soon();
 }
@@ -127,6 +128,7 @@ Task<void> Repairs::look() {
   if (task_) co_return;
   co_await turn_.acquire();
   for (const auto& [keyspace, all] : Replications(replications_)) (void)co_await hand_over(keyspace);
+  co_await spread_among_live();
   turn_.release();
   for (const TableId& id : due_tables()) {
     if (schedule_.is_stopping()) break;
@@ -195,6 +197,42 @@ Task<Status> Repairs::hand_over(std::string name) {
   if (!replications_.contains(name) || replications_[name] != all) co_return Status{};  // it has changed again
   replications_[name] = {all.back()};
   co_return co_await store();
+}
+
+// A new replica answers reads at once. Without this it would hide the rows of live nodes until a repair with every replica succeeds.
+// REQUIRES: turn_ is held.
+Task<void> Repairs::spread_among_live() {
+  std::set<NodeId> down;
+  for (const RingNode& node : replicas_.ring()->nodes())
+    if (replicas_.health().is_down(node.id)) down.insert(node.id);
+  if (down.empty()) spread_without_.clear();
+  if (down.empty()) co_return;
+  for (const TableId& id : due_tables()) {
+    const TableRef table = replicas_.table(id);
+    if (!table || !unrepaired_.contains(table->keyspace) || std::exchange(spread_without_[id], down) == down) continue;
+    if (!co_await spread_table(id, down)) spread_without_.erase(id);
+  }
+}
+
+Task<Status> Repairs::spread_table(TableId table, std::set<NodeId> down) {
+  const PlacementRef placement = replicas_.placement_of(table);
+  if (!placement) co_return Status{};
+  const std::function<Status()> may_go_on = [this] {
+    return schedule_.is_stopping() ? fail(Errc::cancelled, "the node is shutting down") : Status{};
+  };
+  Token first{INT64_MIN};
+  for (const Placement::Range& range : placement->ranges()) {
+    CO_TRY_STATUS(may_go_on());
+    std::vector<NodeIndex> live;
+    for (const NodeIndex owner : placement->replicas_of(range).owners)
+      if (!down.contains(placement->ring().node(owner).id)) live.push_back(owner);
+    const ReplicaNodes nodes{.owners = live};
+    if (live.size() > 1 && replicas_.view().is_owner(*placement, range.last))
+      CO_TRY_STATUS(
+          co_await repair_range(replicas_, placement, nodes, table, range_of_tokens(first, range.last), may_go_on));
+    if (range.last.raw != INT64_MAX) first = Token{range.last.raw + 1};
+  }
+  co_return Status{};
 }
 
 bool Repairs::is_shared(const Table& table) const {

@@ -5,6 +5,7 @@
 //   asked       `ringlet repair`, answered when done
 // Always holds
 //   - rows that this node owned under a former replication, and owns no more, go to their owners first
+//   - after a change of replication, the live replicas get each other's rows even while another is down. That does not count as a repair
 //   - a table that cannot be repaired keeps no other one waiting
 //   - one part of a range at a time, and a pause after each as long as it took
 //   - a repair goes on where it was: by itself after a stop or a power cut, and when a replica was away
@@ -65,6 +66,8 @@ class Repairs {
   bool note_replications(const Schema& schema);
   bool drop_repaired_replications(const Schema& schema);
   Task<Status> hand_over(std::string keyspace);
+  Task<void> spread_among_live();
+  Task<Status> spread_table(TableId table, std::set<NodeId> down);
   Task<Status> store();
   Task<Status> repair_in_turn(TableRef table, RepairReport& report);
   Task<Status> run(TableRef table, RepairReport& report);
@@ -80,7 +83,8 @@ class Repairs {
   RingMember& member_;
   RepairMarks marks_;  // of tables that other nodes hold, too
   Replications replications_, unrepaired_;
-  std::map<TableId, Instant> failed_;  // when their last repair did
+  std::map<TableId, Instant> failed_;                   // when their last repair did
+  std::map<TableId, std::set<NodeId>> spread_without_;  // the nodes that were down when spread_table() last succeeded
   RangeTransfer transfer_;
   Seconds no_old_writes_at_{0};  // on any node of the ring
   Instant warn_of_old_writes_at_ = kNever;

@@ -256,6 +256,20 @@ TEST_CASE("sim: rows reach their new replicas soon after a keyspace's replicatio
   });
 }
 
+TEST_CASE("sim: raising the replication factor while a node is down hides no row of the live nodes") {
+  in_ring({.factor = 1}, [](Scene& scene) -> Task<void> {
+    co_await scene.cluster.crash(2);
+    co_await scene.pass(seconds(10));
+    size_t rows = 0;
+    for (int k = 0; k < 60; ++k) rows += co_await scene.cluster.query(0, update_of(k), Consistency::one) ? 1 : 0;
+    CHECK_GT(rows, 20);
+    co_await scene.run(0, "ALTER KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+    co_await scene.pass(seconds(20));
+    for (const size_t machine : {0, 1})
+      co_await scene.expect(machine, "SELECT v FROM k.t", Numbers(rows, 1), Consistency::one);
+  });
+}
+
 TEST_CASE("sim: a node that has missed writes which nobody keeps repairs all of its tables at once") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     for (const std::string table : {"a", "b", "c"})
