@@ -69,7 +69,6 @@ UplinkSender::UplinkSender(std::shared_ptr<UplinkBacklog> backlog, std::unique_p
   for (const UplinkBacklog::TableLane& of : backlog_->tables()) {
     lanes_.push_back(std::make_unique<Lane>(of, uint64_t{1} << (lanes_.size() % 64), Outbox(backlog_->tables().size()),
                                             Duties(backlog_->here().self)));
-    lanes_.back()->is_checked = backlog_->here().shard.id.raw != 0;  // one shard checks for all
   }
   backlog_->on_work([this] { wake(); });
 }
@@ -141,6 +140,7 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
     co_return now;
   }
   if (settings().paused) co_return kNever;
+  if (is_checked(lane)) lane.mismatch = {};
   const Instant check_at = is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at);
   if (now >= check_at) {
     co_await check(lane);
@@ -199,8 +199,9 @@ void UplinkSender::note_link_failure(const Error& error) {
   backoff_ = std::min(kDialAfterMost, Duration{backoff_.nanos * 2});
 }
 
+// Shard 0 checks for all shards.
 bool UplinkSender::is_checked(const Lane& lane) const {
-  return lane.is_checked || (backlog_->shared().accepted_tables & lane.bit) != 0;
+  return backlog_->here().shard.id.raw != 0 || (backlog_->shared().accepted_tables & lane.bit) != 0;
 }
 
 // A table that differs is not blocked: rows that use only the columns it has are accepted.
@@ -214,13 +215,14 @@ Task<void> UplinkSender::check(Lane& lane) {
     else
       fits = fail(Errc::config, teller.error().detail);
   }
+  if (is_stopping_) co_return;
   if (!fits && fits.error().code != Errc::not_found && fits.error().code != Errc::config) {
     note_link_failure(fits.error());
     co_return;
   }
   link_ = {};
   backoff_ = kDialAfterLeast;
-  lane.is_checked = fits.has_value();
+  if (fits) backlog_->shared().accepted_tables |= lane.bit;
   lane.check_at = clock().now() + kBlocked;
   if (!fits) lane.mismatch.set(fits.error().detail, clock());
 }

@@ -47,7 +47,7 @@ class UplinkSender {
     std::optional<RouteTeller> teller{};  // of near
     Trouble blocked{}, mismatch{}, failing{};
     Instant blocked_until{}, check_at{}, poll_at{}, read_at{}, others_at{};
-    bool is_checked = false, wants_skip = false;
+    bool wants_skip = false;
   };
 
   const Clock& clock() const { return backlog_->here().env.clock; }

@@ -340,10 +340,13 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
     one.detail = link.error().detail;
   }
   std::erase(checking_, target.get());
-  for (size_t i = 0; i < checks.size() && uplink->settings == settings; ++i)
+  // The sender repeats the check of a table that has failed it, and reports why.
+  uint64_t accepted = 0;
+  for (size_t i = 0; i < checks.size(); ++i)
     if (checks[i].finding == TableCheck::Finding::ok || checks[i].finding == TableCheck::Finding::created)
-      uplink->shared->accepted_tables |= uint64_t{1} << (i % 64);
-  if (link) (void)co_await retry(name);
+      accepted |= uint64_t{1} << (i % 64);
+  if (uplink->settings == settings) uplink->shared->accepted_tables = accepted;
+  (void)co_await retry(name);
   co_return checks;
 }
 

@@ -93,6 +93,11 @@ def uplink_checks():
         refused(ringlet("uplink", "check", "there", *admin), "k.t", "missing")
         assert "k.t was created" in one_line(ringlet("uplink", "check", "there", "--create-table", *admin))
         until("the backlog has arrived", lambda: [row["v"] for row in rows(b)] == ["waits"])
+        until("nothing waits", lambda: uplink_of(a)["state"] == "up to date")
+        done(b.cql("DROP TABLE k.t"))
+        refused(ringlet("uplink", "check", "there", *admin), "k.t", "missing")
+        assert uplink_of(a)["state"] != "up to date"
+        until("the idle uplink names the trouble", lambda: uplink_of(a)["state"] == "waiting")
         done(b.cql("CREATE TABLE k.keyed (p int, c int, v text, m map<text, int>, s int, at frozen<place>, PRIMARY KEY ((p, c)))"))
         assert "primary key differs" in one_line(ringlet("uplink", "set", "there", "--table", "k.t=k.keyed", *admin))
         (folder / "empty.pem").touch()
