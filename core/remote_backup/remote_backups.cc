@@ -318,7 +318,7 @@ Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds
     schedule.target = target;
     schedule.every_seconds = every_seconds;
     schedule.keep = keep;
-    schedule.is_requested = known == all.end() || !schedule.problem.empty();  // the change may be the fix
+    schedule.is_requested |= known == all.end() || !schedule.problem.empty();  // the change may be the fix
     return std::vector<CatalogChange>{entry_of(schedule)};
   };
   CO_TRY_STATUS(co_await propose(plan));

@@ -331,6 +331,22 @@ Task<void> schedule_with_wrong_clock(SimWorld& world) {
   require_ok(co_await gateway.driver.stop());
 }
 
+Task<void> change_waiting_schedule(SimWorld& world) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  const BackupSchedule waiting{
+      .id = "new", .target = usb_stick(), .every_seconds = 86400, .keep = 2, .is_requested = true};
+  Catalog& catalog = gateway.driver.node().catalog();
+  CatalogCommand command{catalog.schema()->version, {}};
+  command.changes.emplace_back(
+      SetEntry{std::string(kBackupSchedulePrefix) + waiting.id, encode_backup_schedule(waiting)});
+  MUST(co_await catalog.propose(std::move(command)));
+  require_ok(co_await gateway.backups().schedule(usb_stick(), 86400, 3));
+  co_await let_pass(world.clock, seconds(60));
+  CHECK_EQ((co_await verified_backups(world.env, gateway.store)).size(), 1);
+  require_ok(co_await gateway.driver.stop());
+}
+
 Task<void> take_transfer_snapshot(Snapshots& snapshots) {
   std::ignore = co_await snapshots.take_as(BackupJob{}.snapshot_name(), {});
 }
@@ -406,6 +422,8 @@ TEST_SUITE("remote_backup_sim") {
     for (const uint64_t seed : seeds(3))
       run_cluster(seed, {}, [seed](SimCluster& cluster) { return schedule_under_power_cuts(cluster, seed); });
   }
+
+  TEST_CASE("sim: changing a schedule does not postpone its first backup") { run_sim(1, change_waiting_schedule); }
 
   TEST_CASE("sim: a user's snapshot succeeds while a scheduled backup takes its own") {
     run_sim(1, snapshot_beside_schedule);
