@@ -72,6 +72,7 @@ Task<Status> Restore::plan() {
   const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
   const SchemaRef schema = parts_.catalog.schema();
   CO_TRY(targets_, plan_restore(snapshot_, request_, *schema, new_id));
+  for (std::string& reason : skipped_tables(snapshot_, request_, *schema)) told_.left_out.push_back(std::move(reason));
   CO_TRY(const CatalogCommand command, restore_schema(snapshot_, targets_, *schema));
   CO_TRY_STATUS(check_retention(command, parts_.catalog.format()));
   for (const RestoreTarget& target : targets_)

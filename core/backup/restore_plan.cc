@@ -141,7 +141,25 @@ Status add_surroundings(const Keyspace& from, const Table& table, const Schema& 
   return {};
 }
 
+bool is_skipped(const Table& from, const RestoreRequest& request, const Schema& schema) {
+  if (!request.table.empty() || (!request.keyspace.empty() && from.keyspace != request.keyspace)) return false;
+  const TableRef there = schema.table(request.as_keyspace.empty() ? from.keyspace : request.as_keyspace, from.name);
+  return there && is_data_set(there->id);
+}
+
 }  // namespace
+
+std::vector<std::string> skipped_tables(const SnapshotManifest& snapshot, const RestoreRequest& request,
+                                        const Schema& schema) {
+  std::vector<std::string> reasons;
+  for (const auto& [name, keyspace] : snapshot.schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (is_skipped(*table, request, schema))
+        reasons.push_back(
+            full_name(*table) +
+            " holds a read-only data set and was left unchanged; --as restores its saved rows under another name");
+  return reasons;
+}
 
 Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot, const RestoreRequest& request,
                                                 const Schema& schema, const std::function<TableId()>& new_id) {
@@ -153,6 +171,7 @@ Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot
     if (!request.keyspace.empty() && name != request.keyspace) continue;
     for (const auto& [table_name, table] : keyspace->tables) {
       if (!request.table.empty() && table_name != request.table) continue;
+      if (is_skipped(*table, request, schema)) continue;
       TRY(RestoreTarget target, target_of(table, request, schema, new_id));
       for (const SnapshotFile& file : snapshot.files)
         if (file.table == table->id) target.files.push_back(file);
@@ -160,6 +179,8 @@ Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot
     }
   }
   if (!targets.empty() || request.keyspace.empty()) return targets;
+  if (const auto skipped = skipped_tables(snapshot, request, schema); !skipped.empty())
+    return fail(Errc::invalid, skipped.front());
   return fail(Errc::not_found, "the snapshot " + request.snapshot + (request.backups ? " with its backups" : "") +
                                    " does not contain " + request.keyspace +
                                    (request.table.empty() ? "" : "." + request.table));

@@ -45,6 +45,10 @@ struct RestoreTarget {
 Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot, const RestoreRequest& request,
                                                 const Schema& schema, const std::function<TableId()>& new_id);
 
+// Why plan_restore() leaves tables of the snapshot out: a restore of several tables passes over those that now hold a read-only data set.
+std::vector<std::string> skipped_tables(const SnapshotManifest& snapshot, const RestoreRequest& request,
+                                        const Schema& schema);
+
 // The command that makes the missing tables, and the keyspaces and types that they need. It has no changes if nothing
 // is missing. Errc::invalid: `schema` does not suit the targets any more.
 Result<CatalogCommand> restore_schema(const SnapshotManifest& snapshot, const std::vector<RestoreTarget>& targets,

@@ -198,10 +198,8 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
          (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback")});
   if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
   if (request.backups || request.incomplete || !restored.missing.empty()) answer["missing"] = restored.missing;
-  if (request.backups) {
-    answer["through_ms"] = restored.through.raw / 1000;
-    answer["left_out"] = restored.left_out;
-  }
+  if (request.backups) answer["through_ms"] = restored.through.raw / 1000;
+  if (request.backups || !restored.left_out.empty()) answer["left_out"] = restored.left_out;
   co_return dump(answer);
 }
 

@@ -159,6 +159,23 @@ def replaced_table_is_kept():
 
 
 @test
+def restore_beside_data_set():
+    """a full restore passes over a table that holds a data set and says so; on a new node the set's rows come back"""
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node, Node(folder / "new", "--telemetry=false") as new:
+        done(node.cql(f"{KEYSPACE}; {TABLE}; CREATE TABLE shop.sales (id text PRIMARY KEY); INSERT INTO shop.sales (id) VALUES ('sold')"))
+        build(folder, "monday", 1)
+        done(ringlet("dataset", "load", "shop.prices", folder / "monday", "--switch", *admin_of(node)))
+        for to, source in (([], []), (["--to", folder / "usb"], ["--from", folder / "usb"])):
+            done(ringlet("snapshot", "--name", "all", *to, *admin_of(node)))
+            done(node.cql("DROP TABLE shop.sales"))
+            assert "shop.prices holds a read-only data set" in done(ringlet("restore", "all", *source, *admin_of(node))).out
+            assert "sold" in done(node.cql("SELECT * FROM shop.sales")).out
+        done(ringlet("restore", "all", "--from", folder / "usb", *admin_of(new)))
+        assert done(new.cql("SELECT count(*) FROM shop.prices", "--json")).rows() == [{"count": KEYS}]
+        done(ringlet("dataset", "load", "shop.prices", folder / "monday", "--switch", *admin_of(new)))
+
+
+@test
 def damaged_copy():
     """a damaged data set is neither published nor loaded, and a good copy of it is taken meanwhile"""
     with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
