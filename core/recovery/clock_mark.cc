@@ -61,6 +61,8 @@ Task<Status> ClockMark::load(bool has_files) {
     purge = {numbers[0], numbers[1], numbers[2]};
   }
   purge_clock_.begin(purge, env_.clock);
+  // Otherwise a power cut before the first periodic store would leave files and no stored time.
+  if (!stored && !has_files) (void)co_await store_purge_time();
   co_return Status{};
 }
 
@@ -73,6 +75,10 @@ void ClockMark::replayed(const Mutation& mutation, LogPosition end) {
 Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {
   shards_ = &shards;
   log_ = &log;
+  // The data shows how long the node ran after it last stored the purge time.
+  PurgeTime purge = purge_clock_.tick(env_.clock);
+  purge.now = std::clamp(found_.load(), purge.now, purge.now + (kStoreEvery.nanos + kLookEvery.nanos) / 1000);
+  purge_clock_.begin(purge, env_.clock);
   // A clock that stands before the release is as wrong as one that stands before the data.
   if (env_.clock.wall() < built_) found_ = std::max(found_.load(), built_.raw);
   auto begin = [newest = Timestamp{PLANTED(time_begins_anew) ? 0 : found_.load()},

@@ -223,6 +223,22 @@ TEST_SUITE("small_disk_sim") {
     });
   }
 
+  TEST_CASE("sim: expiry frees a full disk after an early power cut, although the clock is not trusted") {
+    run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+      world.clock.set_synchronized(false);
+      Gateway gateway(world, 1);
+      gateway.set_ttl(200);
+      co_await gateway.start(32 * kMiB, 1);
+      co_await gateway.fill();
+      co_await gateway.cut_power(1);
+      require_ok(co_await gateway.driver().start(1));
+      co_await gateway.wait(300);
+      gateway.expect_no_rows();
+      co_await gateway.check_writes_resume();
+      require_ok(co_await gateway.driver().stop());
+    });
+  }
+
   TEST_CASE("sim: TRUNCATE on a full disk takes no automatic snapshot, and an older one gives way") {
     run_sim(2, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
       Gateway gateway(world, 2);
