@@ -99,10 +99,11 @@ void Retention::read_clocks() {
   const Timestamp wall = clock.wall(), newest = parts_.newest_stamp();
   const int64_t monotonic = clock.now().nanos / 1000;
   const bool is_trusted = clock.trusted(), is_behind = !is_trusted && wall.raw < newest.raw - kClockStepMicros;
-  if (clock_history_.observe({wall, monotonic, newest, is_behind, is_trusted})) is_stored_ = false;
   // The purge clock counts whole seconds.
   age_time_ = std::min(wall, Timestamp{(parts_.purge_clock.now(clock).raw + 1) * kSecondMicros});
   const PeerClocks peers = parts_.peer_clocks();
+  const auto alone_ran_until = peers.is_in_ring ? std::nullopt : std::optional(age_time_);
+  if (clock_history_.observe({wall, monotonic, newest, is_behind, is_trusted, alone_ran_until})) is_stored_ = false;
   const Timestamp agreed = agreed_time_.advance(age_time_, peers.is_in_ring ? peers.latest : age_time_, monotonic);
   if (!PLANTED(lone_clock_raises_horizon)) age_time_ = agreed;
   // While the clock is behind the data, timestamps go on from the data's time.

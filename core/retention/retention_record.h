@@ -4,6 +4,7 @@
 //   u8 version, horizons (core/data/horizons.h), signed vint agreed time,
 //   u8 1 if the clock is unset, [signed vint its first timestamp],
 //   vint steps x (signed vint first timestamp, signed vint time, signed vint microseconds)
+// Version 2, written only while a step is in doubt: each step ends with u8 ClockStep::Doubt
 #pragma once
 
 #include "core/data/horizons.h"
@@ -11,7 +12,7 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kRetentionRecordVersion = 1;
+inline constexpr uint8_t kRetentionRecordVersion = 2;
 
 struct RetentionRecord {
   HorizonMap horizons;

@@ -269,6 +269,43 @@ TEST_CASE("sim: retention removes nothing for a clock that jumps ahead and back"
   });
 }
 
+TEST_CASE("sim: rows keep their real age when the trusted clock of a single node jumps years ahead") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_age': '1h'");
+    co_await g.write(3);
+    co_await g.pass(seconds(600));
+    g.world.clock.jump_wall(seconds(int64_t{4000} * 86400));
+    co_await g.pass(seconds(600));
+    co_await g.cut_power(1, 1);
+    co_await g.pass(seconds(2000));
+    co_await g.expect("SELECT count(*) FROM k.r", {3});
+    co_await g.pass(seconds(800));
+    co_await g.expect("SELECT count(*) FROM k.r", {0});
+    g.world.clock.jump_wall(seconds(int64_t{-4000} * 86400));
+    CHECK_LT(g.horizon(), g.world.clock.wall());
+  });
+}
+
+TEST_CASE("sim: a single node that starts with its clock years ahead keeps its rows until that time is confirmed") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_age': '1d'");
+    co_await g.write(3);
+    require_ok(co_await g.driver.stop());
+    g.world.clock.set_synchronized(false);
+    g.world.clock.jump_wall(seconds(int64_t{4000} * 86400));
+    require_ok(co_await g.driver.start(1));
+    for (const int rows : {4, 5}) {
+      co_await g.write(1);
+      co_await g.pass(seconds(5000));
+      co_await g.expect("SELECT count(*) FROM k.r", {rows});
+      co_await g.cut_power(1, 1);
+    }
+    g.world.clock.set_synchronized(true);
+    co_await g.pass(seconds(30));
+    co_await g.expect("SELECT count(*) FROM k.r", {2});
+  });
+}
+
 TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     struct Hold final : RetentionHold {

@@ -43,6 +43,11 @@ TEST_CASE("retention: the stored record has golden bytes, and no part of it deco
   CHECK_EQ(to_hex(bytes), "0101070000000000000000000000000000000608010a0102040c");
   CHECK(decode_retention_record(bytes).value_or(RetentionRecord{}) == record);
   for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_retention_record(bytes.substr(0, size)));
+
+  RetentionRecord doubted = record;
+  doubted.steps.front().doubt = ClockStep::Doubt::lasting;
+  CHECK_EQ(to_hex(encode_retention_record(doubted)), "0201070000000000000000000000000000000608010a0102040c02");
+  CHECK(decode_retention_record(encode_retention_record(doubted)).value_or(RetentionRecord{}) == doubted);
 }
 
 TEST_CASE("retention: a peer message carries horizons in an envelope with its own checksum") {

@@ -95,6 +95,19 @@ TEST_CASE("retention: many starts with an unset clock keep the history bounded a
   CHECK_GE(aged.raw, kRetentionToday + 88 * kRetentionDay);
 }
 
+TEST_CASE("retention: nights without power age the rows of a node that has no time source") {
+  std::vector<ClockStep> stored;
+  for (int64_t day = 1; day <= 100; ++day) {
+    const Timestamp morning{kRetentionToday + day * kRetentionDay};
+    ClockHistory history;
+    history.steps = stored;
+    CHECK(history.observe({.wall = morning, .alone_ran_until = Timestamp{morning.raw - kRetentionDay / 2}}));
+    CHECK_EQ(history.aged_below(morning, 7 * kRetentionDay).raw, morning.raw - 7 * kRetentionDay);
+    stored = history.steps;
+  }
+  CHECK_EQ(stored.size(), ClockHistory::kDoubtedStepsMax);
+}
+
 TEST_CASE("retention: the agreed time needs a second clock, and goes on alone by monotonic time") {
   AgreedTime time;
   CHECK_EQ(time.advance(Timestamp{1000}, std::nullopt, 0), Timestamp{0});
