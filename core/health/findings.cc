@@ -211,6 +211,12 @@ Found clock_untrusted(Facts facts) {
 }
 
 Found data_from_future(Facts facts) {
+  if (!facts.future_horizons.empty() && facts.clock_trusted)
+    return finding(HealthLevel::warn, "A retention horizon is in the future.",
+                   "New rows of " + name_list(facts.future_horizons) +
+                       " are kept, but overwriting a value may have no effect and max_age removes nothing.",
+                   "Check the time with `ringlet clock`. If it is correct, save the rows with `ringlet export`, "
+                   "TRUNCATE the table and import them again.");
   if (facts.future_files == 0 || facts.clock_behind) return {};
   return finding(
       HealthLevel::warn, "Some data has timestamps in the future.",

@@ -331,6 +331,10 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   if (backup_problems_) facts.backup_problems = backup_problems_();
   facts.clock_trusted = clock.trusted();
   facts.clock_behind = node_.clock_mark().behind();
+  for (const auto& [id, horizon] : node_.shards()[ShardId{0}].horizons.current->by_table())
+    if (const TableRef table = node_.catalog().schema()->table(id);
+        table && horizon.raw - kClockStepMicros > facts.now.raw)
+      facts.future_horizons.push_back(table->keyspace + "." + table->name);
   facts.flash_budget = node_.flash().budget();
   if (const auto certificate = certificate_ ? certificate_() : std::nullopt) {
     facts.certificate_ends = certificate->ends;

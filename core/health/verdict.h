@@ -45,7 +45,8 @@ struct HealthFacts {
   Timestamp log_holes_since{}, rebuilt_since{};
 
   bool clock_trusted = true, clock_behind = false;
-  uint64_t future_files = 0;  // with timestamps that the clock has not reached
+  uint64_t future_files = 0;                 // with timestamps that the clock has not reached
+  std::vector<std::string> future_horizons;  // tables whose retention horizon the clock has not reached
 
   uint64_t flash_budget = 0, flash_last_day = 0;  // bytes a day; no budget: 0
   std::optional<double> card_seconds_left;        // until a memory card is worn, at the pace of late

@@ -111,7 +111,8 @@ Task<Status> FileMaintenance::lower_timestamps(StoreRef store, FileWorkReport& r
   if (store->table->is_counter) co_return Status{};
   CO_TRY(CompactionOptions options, parse_compaction_options(store->table->options.compaction));
   options.strategy = CompactionStrategy::unified;
-  const Timestamp now = shard_.env.clock.wall();
+  // Retention would remove a row that is lowered below the horizon.
+  const Timestamp now = std::max(shard_.env.clock.wall(), store->retention.horizon);
   for (bool more = true; more;) {
     std::vector<PlanFile> files = plan_files(shard_, *store);
     report.files = std::max<uint64_t>(report.files, files.size());

@@ -1,4 +1,5 @@
 // Retention on one node: the limits, whole rows, wrong timestamps and clocks, power cuts and restores.
+#include "core/health/health_monitor.h"
 #include "tests/sim/retention_scene.h"
 
 namespace ringlet::sim::retention {
@@ -303,6 +304,26 @@ TEST_CASE("sim: a single node that starts with its clock years ahead keeps its r
     g.world.clock.set_synchronized(true);
     co_await g.pass(seconds(30));
     co_await g.expect("SELECT count(*) FROM k.r", {2});
+  });
+}
+
+TEST_CASE("sim: a clock repair loses no row under a horizon in the future, and health names the table") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    g.driver.enable_services();
+    g.world.clock.jump_wall(seconds(int64_t{40} * 86400));
+    co_await g.begin("'max_age': '1d'");
+    co_await g.write(3);
+    g.world.clock.jump_wall(seconds(int64_t{-40} * 86400));
+    co_await g.pass(seconds(60));
+    co_await g.write(2);
+    CHECK(co_await g.driver.work_on_files(*g.table(), FileWork::timestamps));
+    co_await g.cut_power(1, 1);
+    co_await g.pass(seconds(60));
+    co_await g.expect("SELECT count(*) FROM k.r", {5});
+    const auto names_table = [](const Finding& one) {
+      return one.means.contains("k.r") && one.todo.contains("TRUNCATE");
+    };
+    CHECK(std::ranges::any_of(g.driver.node().service<HealthMonitor>().latest().findings, names_table));
   });
 }
 
