@@ -92,7 +92,14 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
 Status Engine::refuse_when_full(const Mutation& mutation) {
   if (!shard_->is_disk_full()) [[likely]]
     return {};
-  if (mutation.only_deletes()) return {};
+  if (mutation.only_deletes()) {
+    if (shard_->tombstones.admit(mutation)) return {};
+    Error refusal = shard_->local.reserve().refusal();
+    refusal.detail =
+        "the disk is full, and thousands of deletions like this one have freed no space so far. Try again later, "
+        "DELETE a few large ranges or partitions instead, give the table a retention limit, or TRUNCATE it";
+    return fail(std::move(refusal));
+  }
   shard_->flush_wanted.notify_all();  // the Flusher then looks whether the disk is still full
   return fail(shard_->local.reserve().refusal());
 }

@@ -3,6 +3,7 @@
 
 #include "core/base/error_payload.h"
 #include "core/env/run_on.h"
+#include "core/local/disk_plan.h"
 #include "core/storage/engine.h"
 
 namespace ringlet {
@@ -38,9 +39,12 @@ Task<DiskSpace> ShardStore::measure_disk() {
 }
 
 Task<void> ShardStore::look_for_space() {
-  if (!is_disk_full() || next_space_check > env.clock.now()) co_return;
+  if (!is_disk_full() || (next_space_check > env.clock.now() && !tombstones.wants_measurement())) co_return;
+  tombstones.begin_measurement();
   next_space_check = env.clock.now() + kSpaceCheckInterval;
   co_await local.look_for_space(env);
+  const uint64_t workspace = std::min(uint64_t{options.memtable_bytes} * shard_count, kReserveBytesMost) / 2;
+  tombstones.set_space_short((co_await measure_disk()).free_bytes < workspace);
 }
 
 void ShardStore::request_compaction(TableStore& store) {

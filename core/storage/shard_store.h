@@ -17,6 +17,7 @@
 #include "core/storage/engine_options.h"
 #include "core/storage/log/commit_log.h"
 #include "core/storage/table_store.h"
+#include "core/storage/tombstone_allowance.h"
 
 namespace ringlet {
 
@@ -36,7 +37,7 @@ struct ShardStore {
   bool has_memtable_room() const { return memtable_bytes() < options.memtable_bytes; }
   bool is_disk_full() const { return local.reserve().full(); }
   Task<DiskSpace> measure_disk();  // if the disk does not tell, all of a huge disk is free
-  Task<void> look_for_space();     // while the disk is full, checks at most once a second whether it still is
+  Task<void> look_for_space();     // while the disk is full, checks about once a second whether it still is
 
   void request_compaction(TableStore& store);
   // Excludes an unreadable file from compactions, and logs that once.
@@ -64,6 +65,7 @@ struct ShardStore {
   std::set<TableId> with_large_rows;
   std::atomic<uint64_t> large_rows_bits{0};  // with_large_rows for other threads
   Instant next_space_check{};
+  TombstoneAllowance tombstones;  // while the disk is full
 
   Event flush_wanted, flush_done, compaction_wanted;
   Event disk_full;  // raised about once a second while the disk is full

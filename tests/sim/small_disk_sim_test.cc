@@ -87,6 +87,21 @@ class Gateway {
       rows_.erase(n);
     }
   }
+  // Deletes rows that never existed until the node rejects that.
+  Task<Error> delete_in_vain() {
+    for (int32_t n = 1'000'000;;) {
+      Mutation mutation = of_sensor(0);
+      while (mutation.rows.size() < 500) {
+        Bytes row;
+        RowBuilder builder(row);
+        builder.deletion({next_stamp(), driver_.now()});
+        builder.finish();
+        mutation.rows.push_back({row_position(table_, n++), std::move(row)});
+      }
+      std::ranges::sort(mutation.rows, {}, &RowWrite::position);
+      if (const Status done = co_await driver_.write(std::move(mutation)); !done) co_return done.error();
+    }
+  }
   Task<void> delete_sensors(int32_t count) {
     for (int32_t sensor = 0; sensor < count; ++sensor) {
       Mutation mutation = of_sensor(sensor);
@@ -234,6 +249,18 @@ TEST_SUITE("small_disk_sim") {
       require_ok(co_await gateway.driver().start(1));
       co_await gateway.wait(300);
       gateway.expect_no_rows();
+      co_await gateway.check_writes_resume();
+      require_ok(co_await gateway.driver().stop());
+    });
+  }
+
+  TEST_CASE("sim: deletions that free nothing leave a full disk the room for deletions that do") {
+    run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+      Gateway gateway(world, 1);
+      co_await gateway.start(32 * kMiB, 1);
+      co_await gateway.fill();
+      CHECK((co_await gateway.delete_in_vain()).detail.contains("large ranges or partitions"));
+      co_await gateway.delete_sensors(kSensors * 3 / 4);
       co_await gateway.check_writes_resume();
       require_ok(co_await gateway.driver().stop());
     });

@@ -64,6 +64,7 @@ Task<void> SpaceReclaimer::run() {
   while (!shard_.stopping) {
     if (!shard_.is_disk_full()) {
       full_since = kNever;
+      shard_.tombstones.renew();
       co_await shard_.disk_full.wait();
       continue;
     }
@@ -209,7 +210,10 @@ Task<Status> SpaceReclaimer::rewrite(StoreRef store, FileId id, bool& freed) {
     verdict.needs_bytes = std::max(kept_bytes, kept_bytes <= workspace ? workspace + workspace / 8 + 1 : 0);
     verdicts_[id] = verdict;
   }
-  freed |= done && written < statistics.file_bytes;
+  if (done && written < statistics.file_bytes) {
+    freed = true;
+    shard_.tombstones.renew();
+  }
   co_return done;
 }
 

@@ -1,0 +1,38 @@
+// TombstoneAllowance: keeps deletions that free nothing from using up the last space of a full disk. Pure.
+//
+// Always holds
+//   - a deletion is rejected only if space is short and thousands of its kind have been accepted since a rewrite last freed space
+//   - deletions of single rows are counted apart from those of ranges and partitions, so the second kind remains as a way out
+#pragma once
+
+#include <cstdint>
+
+#include "core/data/mutation.h"
+
+namespace ringlet {
+
+class TombstoneAllowance {
+ public:
+  static constexpr uint64_t kTombstones = 4096;
+
+  // Counts the deletion unless it returns false.
+  bool admit(const Mutation& deletion) {
+    uint64_t& count = deletion.ranges.empty() && deletion.partition_deletion.none() ? of_rows_ : of_ranges_;
+    if (is_space_short_ && count >= kTombstones) return false;
+    const uint64_t tombstones = 1 + deletion.ranges.size() + (deletion.rows.empty() ? 0 : deletion.rows.size() - 1);
+    count += tombstones;
+    since_measured_ += tombstones;
+    return true;
+  }
+  void renew() { of_rows_ = of_ranges_ = 0; }  // space was freed
+
+  bool wants_measurement() const { return since_measured_ >= kTombstones; }
+  void begin_measurement() { since_measured_ = 0; }
+  void set_space_short(bool is_short) { is_space_short_ = is_short; }
+
+ private:
+  uint64_t of_rows_ = 0, of_ranges_ = 0, since_measured_ = 0;
+  bool is_space_short_ = false;
+};
+
+}  // namespace ringlet
