@@ -69,6 +69,20 @@ TEST_SUITE("moved_node_sim") {
     }
   }
 
+  TEST_CASE("sim: a lone survivor does not look elsewhere for a peer that is back at its own address") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster);
+      co_await cluster.crash(2);
+      for (int round = 0; round < 60; ++round) {
+        co_await cluster.crash(0);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + millis(20'000 + 37 * round));
+        co_await cluster.wake(0, 1);
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + millis(2050));
+        co_await write_row(cluster, 1, round);
+      }
+    });
+  }
+
   TEST_CASE("sim: drivers hear of a node that is back only once it serves clients, wherever it is") {
     for (const bool moves : {false, true}) {
       run_cluster(1, {}, [moves](SimCluster& cluster) -> Task<void> {

@@ -21,11 +21,12 @@ void PeerPlaces::set_ring(const Ring& ring, const NodeId& self) {
 }
 
 Task<void> PeerPlaces::heard(NodeId node, std::string address) {
-  if (address.empty() && !some_moved_.load(std::memory_order_relaxed)) co_return;
+  constexpr Duration kBelievedFor = seconds(5);
   const auto note = [&] {
     const auto found = places_.find(node);
     if (found == places_.end()) return;
     Place& place = found->second;
+    place.guess_from = env_.clock.now() + kBelievedFor;
     if (!place.own_word_since || place.said != address) place.own_word_since = env_.clock.now();
     if (std::exchange(place.said, address) != address) tell_net();
   };
@@ -34,7 +35,7 @@ Task<void> PeerPlaces::heard(NodeId node, std::string address) {
 
 void PeerPlaces::guess(const NodeId& node, const std::string& address) {
   const auto found = places_.find(node);
-  if (found == places_.end()) return;
+  if (found == places_.end() || env_.clock.now() < found->second.guess_from) return;
   found->second.said = address == found->second.listed ? std::string() : address;
   found->second.own_word_since.reset();
   tell_net();
@@ -59,12 +60,7 @@ std::optional<PeerPlaces::Word> PeerPlaces::word_of(const NodeId& node) const {
 
 void PeerPlaces::tell_net() {
   std::vector<PeerAddress> peers;
-  bool some_moved = false;
-  for (const auto& [node, place] : places_) {
-    peers.push_back({node, place.said.empty() ? place.listed : place.said});
-    some_moved |= !place.said.empty();
-  }
-  some_moved_ = some_moved;
+  for (const auto& [node, place] : places_) peers.push_back({node, place.said.empty() ? place.listed : place.said});
   env_.net.set_peers(std::move(peers));
 }
 

@@ -4,7 +4,6 @@
 // On the executor that it was made on, but for heard().
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <string>
 
@@ -22,7 +21,8 @@ class PeerPlaces {
   void set_ring(const Ring& ring, const NodeId& self);
   // The node's own word, under its certificate; empty: it is where the ring has it. From any executor.
   Task<void> heard(NodeId node, std::string address);
-  // Nobody was found: from now on the node is looked for there; empty: where the ring has it.
+  // Nobody was found: from now on the node is looked for there; empty: where the ring has it. It has no effect for a few
+  // seconds after heard(), because a node that has just returned still counts as down.
   void guess(const NodeId& node, const std::string& address);
   bool has_moved(const NodeId& node) const;  // the ring does not have its address yet
   // By the node's own word, where the ring does not have that yet.
@@ -37,13 +37,13 @@ class PeerPlaces {
   struct Place {
     std::string listed, said;                 // the second one counts; empty: there is none
     std::optional<Instant> own_word_since{};  // else `said` is a guess
+    Instant guess_from{INT64_MIN};
   };
   void tell_net();
 
   Env& env_;
   Executor& home_;
   std::map<NodeId, Place> places_;
-  std::atomic<bool> some_moved_{false};
 };
 
 }  // namespace ringlet
