@@ -157,6 +157,9 @@ void encode(const RecordHeader& header, BytesView payload, SegmentId segment, ui
 
 uint64_t next_mark(BytesView bytes, uint64_t from) {
   constexpr uint64_t kOnes = 0x0101010101010101, kHighs = 0x8080808080808080;
+  static constexpr char kZeros[1024] = {};  // the unused part of a new segment
+  while (from < bytes.size() && bytes[from] == 0 && bytes.substr(from).starts_with(BytesView(kZeros, sizeof kZeros)))
+    from += sizeof kZeros;
   for (; from + 8 <= bytes.size(); from += 8) {
     const uint64_t differs = (load_little<uint64_t>(bytes.data() + from) ^ (kMark * kOnes)) & (kMarkBits * kOnes);
     if (((differs - kOnes) & ~differs & kHighs) != 0) break;  // one of the eight bytes may begin a record

@@ -197,7 +197,7 @@ class Replayer {
 
   Task<Status> replay_segment(Segment& segment) {
     report_short(segment);
-    bytes_.resize(segment.bytes);
+    resize_for_overwrite(bytes_, segment.bytes);
     CO_TRY(const size_t read, segment.file->read_now(0, bytes_));
     bytes_.resize(read);
     const auto visit = [&](const log_format::FoundRecord& record, uint64_t end) { return take(segment, record, end); };
