@@ -142,7 +142,8 @@ void ClockHistory::add(ClockStep step) {
 Timestamp ClockHistory::aged_below(Timestamp now, int64_t max_age_micros) const {
   if (now.raw <= max_age_micros) return kNoTimestamp;
   Timestamp limit{now.raw - max_age_micros};
-  if (unset_from) limit = std::min(limit, *unset_from);
+  // A believed step protects only its own rows, so it must not make the earlier steps look recent.
+  Timestamp protected_from = unset_from.value_or(limit);
   for (auto step = steps.rbegin(); step != steps.rend(); ++step) {
     if (step->at > now || limit >= step->at) continue;
     if (spares_all_rows(*step, max_age_micros)) {
@@ -152,9 +153,9 @@ Timestamp ClockHistory::aged_below(Timestamp now, int64_t max_age_micros) const 
     }
     if (limit <= step->stamps_from) continue;
     const bool is_before_all = step->micros >= limit.raw - step->stamps_from.raw;
-    limit = is_before_all ? step->stamps_from : Timestamp{limit.raw - step->micros};
+    protected_from = std::min(protected_from, is_before_all ? step->stamps_from : Timestamp{limit.raw - step->micros});
   }
-  return limit;
+  return std::min(limit, protected_from);
 }
 
 Timestamp AgreedTime::advance(Timestamp own, std::optional<Timestamp> latest_peer, int64_t monotonic_micros) {

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kRetentionSetting = "retention";
 constexpr Duration kRetentionLookEvery = seconds(10), kEvictionWarningEvery = seconds(3600);
+constexpr Duration kUntrustedLookEvery = seconds(1);  // such a clock may be set shortly before the power goes
 constexpr int64_t kSecondMicros = 1'000'000;
 // Flushes wait above this share of max_bytes. One more slice of flushes and one that a cut rewrites still fit into 120 percent.
 constexpr uint64_t kRoomPercent = 103;
@@ -44,6 +45,7 @@ Task<Status> Retention::start() {
 Task<void> Retention::stop() {
   looks_.stop();
   if (!is_started_) co_return;
+  read_clocks();  // after a restart, a step cannot be told from time without power
   auto end_waits = [](Shard& shard) -> Task<void> {
     shard.engine.cutter().end_waits();
     co_return;
@@ -55,6 +57,7 @@ Task<Status> Retention::join() {
   co_await looks_.join();
   co_await watchers_.join();
   co_await raising_.acquire();  // an adoption may be under way
+  if (is_started_ && !is_stored_) std::ignore = co_await store(horizons_);
   is_started_ = false;
   raising_.release();
   co_return Status{};
@@ -126,6 +129,7 @@ HorizonMap Retention::horizons_by_age() {
     if (limits.max_age_seconds == 0) continue;
     const int64_t step = slice_bounds(limits, 1).micros;
     if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
+    if (!parts_.env.clock.trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
     const Timestamp aged =
         clock_history_.aged_below(age_time_, static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
     const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));

@@ -327,6 +327,48 @@ TEST_CASE("sim: a clock repair loses no row under a horizon in the future, and h
   });
 }
 
+TEST_CASE("sim: fresh rows survive a restart right after the clock is set forward") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    g.world.clock.set_synchronized(false);
+    co_await g.begin("'max_age': '7d'");
+    for (const bool is_clean : {false, true}) {
+      co_await g.pass(seconds(2));
+      co_await g.write(2);
+      g.world.clock.jump_wall(seconds(int64_t{30} * 86400));
+      g.world.clock.set_synchronized(true);
+      if (is_clean) {
+        require_ok(co_await g.driver.stop());
+        require_ok(co_await g.driver.start(1));
+      } else {
+        co_await g.pass(millis(1100));
+        co_await g.cut_power(1, 1);
+      }
+      co_await g.pass(seconds(30));
+      co_await g.expect("SELECT count(*) FROM k.r", {g.written});
+    }
+  });
+}
+
+TEST_CASE("sim: max_age applies to a gateway that boots in 1970 every day and runs for seconds") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    const int64_t first_day = g.world.clock.wall().raw;
+    co_await g.begin("'max_age': '3d'");
+    for (int day = 1; day <= 12; ++day) {
+      g.world.clock.set_synchronized(false);
+      g.world.clock.set_wall(Timestamp{0});
+      co_await g.cut_power(1, 1);
+      co_await g.write(1);
+      co_await g.pass(millis(1500));
+      g.world.clock.set_wall(Timestamp{first_day + kHourMicros * 25 * day});
+      g.world.clock.set_synchronized(true);
+      co_await g.write(1);
+      co_await g.pass(seconds(4));
+    }
+    const size_t kept = check_newest(co_await g.readings(), 24);
+    CHECK((kept == 6 || kept == 7));
+  });
+}
+
 TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     struct Hold final : RetentionHold {
