@@ -55,6 +55,26 @@ TEST_CASE("sim: retention in a ring removes rows whole while nodes come and go")
   });
 }
 
+TEST_CASE("sim: replicas that missed the update which kept a row get the whole row back") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    co_await scene.run(0, create_table("'max_age': '160s'"));
+    for (const std::string p : {"1", "2", "3"})
+      co_await scene.run(0, "INSERT INTO k.r (p, c, s, a, b) VALUES (" + p + ", 0, 7, 1, 1)", Consistency::all);
+    co_await scene.pass(seconds(12));
+    for (const size_t machine : {1, 2}) co_await scene.cluster.crash(machine);
+    co_await scene.pass(seconds(130));
+    co_await scene.run(0, "UPDATE k.r SET b = 2 WHERE p = 1 AND c = 0", Consistency::one);
+    co_await scene.run(0, "INSERT INTO k.r (p, c, a, b, pad) VALUES (2, 1, 3, 4, 0x00)", Consistency::one);
+    co_await scene.run(0, "UPDATE k.r SET s = 8 WHERE p = 3", Consistency::one);
+    co_await scene.pass(seconds(50));
+    for (const size_t machine : {1, 2}) co_await scene.cluster.wake(machine, 1);
+    co_await scene.pass(seconds(20));
+    co_await scene.cluster.crash(0);
+    co_await scene.pass(seconds(5));
+    co_await scene.expect(1, "SELECT s, a, b FROM k.r WHERE p IN (1, 2, 3)", {7, 1, 2, 7, 3, 4, 8, 0, 0});
+  });
+}
+
 TEST_CASE("sim: retention works without a majority, and nodes that were away neither show nor spread what was cut") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;

@@ -5,6 +5,7 @@
 
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/cluster/repair/hinted_rows.h"
 #include "core/cluster/replicated_write.h"
 #include "core/data/timestamps.h"
 
@@ -84,6 +85,7 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
     const ReplicatedMutation what = replicas_.prepare(std::move(mutation));
     const auto taken = co_await replicas_.write(placement->ring().node(*index), what, deadline, Traffic::bulk);
     if (!taken) sent = fail(taken.error());
+    if (taken) co_await complete_hinted_rows(replicas_, placement, what.mutation);
     // Where the range moves, its transfer may have passed this partition: who takes over needs the write, too.
     for (const NodeIndex taker : taken&& is_among(nodes.owners) ? nodes.joining : std::span<const NodeIndex>()) {
       const RingNode& other = placement->ring().node(taker);
