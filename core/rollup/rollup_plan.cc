@@ -5,11 +5,11 @@
 
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
+#include "core/data/rollup_note.h"
 
 namespace ringlet {
 namespace {
 
-constexpr const char* kExtension = "ringlet.rollup";
 constexpr uint8_t kCursorsVersion = 1;
 constexpr const char *kSamples = "samples", *kTally = "rollup_tally", *kComment = "roll-up of ";
 constexpr std::string_view kAggregateNames[] = {"avg", "sum", "min", "max", "last"};  // by Aggregate
@@ -90,7 +90,7 @@ Result<std::vector<Column>> window_key(const Table& source, const Table* target,
 }
 
 int64_t noted_ticks(const Table& target) {
-  const auto found = target.options.extensions.find(kExtension);
+  const auto found = target.options.extensions.find(kRollupExtension);
   if (found == target.options.extensions.end()) return kMillisPerSecond;
   ByteReader in(found->second);
   (void)in.unsigned_vint();
@@ -231,7 +231,7 @@ std::string RollupWish::target() const { return table + "_" + std::to_string(eve
 std::string rollup_source(const Table& target) { return target.name.substr(0, target.name.rfind('_')); }
 
 uint32_t rollup_seconds(const Table& target) {
-  const auto found = target.options.extensions.find(kExtension);
+  const auto found = target.options.extensions.find(kRollupExtension);
   if (found == target.options.extensions.end()) return 0;
   // A copy that was restored under another name is an ordinary table.
   const uint64_t every = ByteReader(found->second).unsigned_vint();
@@ -240,9 +240,9 @@ uint32_t rollup_seconds(const Table& target) {
 
 TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per_second) {
   auto noted = std::make_shared<Table>(target);
-  noted->options.extensions.erase(kExtension);
+  noted->options.extensions.erase(kRollupExtension);
   if (every == 0) return noted;
-  ByteWriter out(noted->options.extensions[kExtension]);
+  ByteWriter out(noted->options.extensions[kRollupExtension]);
   out.unsigned_vint(every);
   if (ticks_per_second != kMillisPerSecond) out.unsigned_vint(static_cast<uint64_t>(ticks_per_second));
   return noted;

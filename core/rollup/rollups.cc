@@ -8,6 +8,7 @@
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/env/run_on.h"
+#include "core/local/local_store.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/rollup/rollup_window.h"
@@ -29,7 +30,7 @@ constexpr int kPlansMax = 256;
 constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
 // A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
-constexpr Duration kHoldForMost = seconds(21600);
+constexpr Duration kHoldForMost = seconds(21600), kHoldOnFullDiskMost = seconds(300);
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 // Cells of select_changes after the series.
 enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
@@ -123,7 +124,7 @@ Timestamp Rollups::needed_from(const TableId& table) const {
     const auto found = work_.find(target->id);
     if (found == work_.end()) return kNoTimestamp;
     const Work& work = found->second;
-    if (node_.env().clock.now() - work.caught_up_at > kHoldForMost) continue;
+    if (node_.env().clock.now() - work.caught_up_at > (work.lacks_space ? kHoldOnFullDiskMost : kHoldForMost)) continue;
     if (work.scans || work.scans_again) return kNoTimestamp;
     oldest = std::min(oldest, work.unread_from);
     for (const auto& [window, pending] : work.windows) oldest = std::min(oldest, pending.needed_from);
@@ -173,6 +174,7 @@ Task<void> Rollups::run() {
       if (work.trouble.empty() && !trouble.empty())
         node_.env().log.warning(kComponent, work.name + " is not being updated: " + trouble);
       work.trouble = trouble;
+      work.lacks_space = !passed && node_.local().reserve().full();
       wants_store |= work.done.has_value() != was_done;
       const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
       const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
@@ -243,6 +245,7 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
     count_omission(work, "windows may be missing: retention removed rows of the source before they were read");
   if (std::exchange(work.scans_again, false) || !is_whole) {
+    if (!work.scans) work.scan_needs_from = unread_from == kNoTimestamp ? kNothingNeeded : unread_from;
     work.scans = true;
     work.scanned.reset();
     work.settling.reset();
@@ -304,7 +307,9 @@ Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::
       note_change(rollup, work, cells, pending);
     } else {
       pending.is_from_scan = true;
-      pending.needed_from = std::min(pending.needed_from, timestamp_of(*beginning));
+      // A sensor's clock may be ahead, so its rows can be older than their window.
+      pending.needed_from =
+          std::min({pending.needed_from, timestamp_of(*beginning - rollup.every_ms), work.scan_needs_from});
     }
   }
   co_return Status{};

@@ -71,9 +71,10 @@ class Rollups final : public RetentionHold {
     RollupCursors read;
     std::optional<RollupCursors> done, settling;  // `settling` is done once no window waits that was noted before it
     Instant settled_at{}, next_pass{};
-    bool scans = false, scans_again = false, has_passed = false;
-    std::optional<Bytes> scanned;      // the scan's paging state
-    std::map<Bytes, Pending> windows;  // by series and beginning
+    bool scans = false, scans_again = false, has_passed = false, lacks_space = false;
+    Timestamp scan_needs_from = kNothingNeeded;  // the changes that the log has dropped were written since
+    std::optional<Bytes> scanned;                // the scan's paging state
+    std::map<Bytes, Pending> windows;            // by series and beginning
     size_t windows_bytes = 0;
     uint64_t written = 0, incomplete = 0;
     std::string name, trouble, caveat, omission;  // omission: of the last incomplete window

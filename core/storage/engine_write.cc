@@ -4,6 +4,7 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/logged_mutation.h"
+#include "core/data/rollup_note.h"
 #include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
@@ -100,6 +101,10 @@ Status Engine::refuse_when_full(const Mutation& mutation) {
         "DELETE a few large ranges or partitions instead, give the table a retention limit, or TRUNCATE it";
     return fail(std::move(refusal));
   }
+  // Retention waits for a roll-up's windows, so these small rows free far more than they take.
+  const StoreRef store = shard_->find(mutation.table);
+  if (store && store->table->options.extensions.contains(kRollupExtension) && shard_->tombstones.has_spare_space())
+    return {};
   shard_->flush_wanted.notify_all();  // the Flusher then looks whether the disk is still full
   return fail(shard_->local.reserve().refusal());
 }

@@ -26,6 +26,7 @@ class TombstoneAllowance {
   }
   void renew() { of_rows_ = of_ranges_ = 0; }  // space was freed
 
+  bool has_spare_space() const { return !is_space_short_; }
   bool wants_measurement() const { return since_measured_ >= kTombstones; }
   void begin_measurement() { since_measured_ = 0; }
   void set_space_short(bool is_short) { is_space_short_ = is_short; }

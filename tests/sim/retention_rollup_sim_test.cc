@@ -33,11 +33,13 @@ struct RolledUpSite : LoneSite {
     co_await site.stop();
   }
 
-  Task<void> write(int64_t at_ms, std::string usings = "", size_t pad_bytes = 0) {
+  std::string insert(int64_t at_ms, size_t pad_bytes) {
     Bytes pad;
     while (pad.size() < pad_bytes) ByteWriter(pad).big(static_cast<uint64_t>(dice()));
-    co_await site.cql.must("INSERT INTO k.r (p, at, v, pad) VALUES (0, " + std::to_string(at_ms) + ", 1, 0x" +
-                           to_hex(pad) + ")" + usings);
+    return "INSERT INTO k.r (p, at, v, pad) VALUES (0, " + std::to_string(at_ms) + ", 1, 0x" + to_hex(pad) + ")";
+  }
+  Task<void> write(int64_t at_ms, std::string usings = "", size_t pad_bytes = 0) {
+    co_await site.cql.must(insert(at_ms, pad_bytes) + usings);
   }
   Task<void> write_every_five_seconds(int count) {
     for (int i = 0; i < count; ++i) {
@@ -108,6 +110,27 @@ TEST_CASE("sim: a roll-up counts a window that retention by size has cut before 
     CHECK_LT(co_await s.source_rows(), 200);
     CHECK_GE(s.status().incomplete_windows, 1);
     CHECK_NE(s.status().warning.find("retention removed rows"), std::string::npos);
+  });
+}
+
+TEST_CASE("sim: a roll-up writes its window on a full disk, so that max_age can free the disk") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    s.site.world.disk.set_capacity(32u << 20);
+    s.site.node.set_log_segment_bytes(LogOptions{}.segment_bytes);
+    co_await s.begin("'max_age': '5s'");
+    // The sensor's clock is ahead, and the change log is too small for these rows.
+    const int64_t window_ms = s.first_ms + 5 * kMinuteMs;
+    int64_t rows = 0;
+    for (int rejections = 0; rejections < 3;) {
+      const bool is_written = (co_await s.site.cql.run(s.insert(window_ms + rows, 30000))).has_value();
+      rows += is_written ? 1 : 0;
+      rejections = is_written ? 0 : rejections + 1;
+      if (!is_written) co_await s.site.sleep(seconds(3));
+    }
+    co_await s.site.sleep(seconds(240));
+    CHECK_EQ(co_await s.sums(), Numbers{rows});
+    CHECK_EQ(co_await s.source_rows(), 0);
+    co_await s.write(s.now_ms());
   });
 }
 

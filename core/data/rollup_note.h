@@ -1,0 +1,8 @@
+// The table extension that marks the target of a roll-up. core/rollup/rollup_plan.h describes its content.
+#pragma once
+
+namespace ringlet {
+
+inline constexpr const char* kRollupExtension = "ringlet.rollup";
+
+}  // namespace ringlet
