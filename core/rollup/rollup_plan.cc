@@ -167,7 +167,12 @@ std::string find_inputs(Rollup& rollup, const Table& target) {
       const Column kept = kept_column(source, column, aggregate, true), *there = target.find(kept.name);
       if (!kept.type || there == nullptr || there->kind != ColumnKind::regular) continue;
       const bool is_double_sum = aggregate == Aggregate::sum && there->type->kind == TypeKind::double_;
-      if (!is_double_sum && !same_type(*there->type, *kept.type)) continue;
+      if (!is_double_sum && !same_type(*there->type, *kept.type)) {
+        rollup.caveat = "its column " + kept.name + " is " + to_cql(*there->type) + " but the source needs " +
+                        to_cql(*kept.type) + ", so it is not filled. Save its rows, drop " + full_name(target) +
+                        " and add the roll-up again";
+        continue;
+      }
       append(names, quote_if_needed(kept.name));
       input.outputs.push_back({aggregate, there->type, cell++});
     }
@@ -286,7 +291,8 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
   TRY_STATUS(check_target(*target, key));
   const uint32_t every = rollup_seconds(*target), source_every = rollup_seconds(*source);
   rollup.every_ms = every * kMillisPerSecond;
-  if (is_bigint(key.back())) rollup.ticks_per_second = noted_ticks(*target);
+  rollup.has_time_unit = is_bigint(key.back());
+  if (rollup.has_time_unit) rollup.ticks_per_second = noted_ticks(*target);
   rollup.series_columns = key.size() - 1;
   rollup.newest_first = key.back().descending;
   rollup.has_tally = exact && has_column(*target, kTally, TypeKind::blob);

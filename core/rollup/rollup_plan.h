@@ -84,6 +84,7 @@ struct Rollup {
   size_t series_columns = 0;
   size_t key_cells = 0;  // clustering columns from the time on, which follow the time in select_rows' result
   std::optional<size_t> source_samples, source_tally;  // cells of select_rows' result, if the source is a roll-up
+  bool has_time_unit = false;                          // the time is a bigint
   bool newest_first = false, has_tally = false;
   std::vector<Input> inputs;
   std::string caveat;  // not empty: why its windows cannot be exact

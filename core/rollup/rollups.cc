@@ -32,6 +32,7 @@ constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of 
 // A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
 constexpr Duration kHoldForMost = seconds(21600), kHoldOnFullDiskMost = seconds(300);
 constexpr int64_t kMicrosPerSecond = 1'000'000;
+constexpr int64_t kLikelyFromMs = 31'536'000'000, kLikelyUntilMs = 253'402'300'800'000;  // the years 1971 to 9999
 // Cells of select_changes after the series.
 enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
 
@@ -112,6 +113,9 @@ std::vector<RollupStatus> Rollups::status() const {
     one.incomplete_windows = work.incomplete;
     const bool is_recent = work.incomplete != 0 && node_.env().clock.now() - work.omitted_at < kWarnFor;
     one.warning = is_recent ? work.omission : work.caveat;
+    if (one.warning.empty() && work.has_odd_times && !work.has_likely_times)
+      one.warning = "all its windows are before 1971 or after 9999. If the time column has another unit, drop " +
+                    work.name + " and add the roll-up again with --time-unit";
   }
   return all;
 }
@@ -296,6 +300,8 @@ Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::
     const std::optional<Bytes>& time = cells[kTicks];  // a static row has none
     const std::optional<int64_t> beginning = time && !time->empty() ? rollup.window_of(number_in(time)) : std::nullopt;
     if (!beginning) continue;
+    if (rollup.has_time_unit)
+      (*beginning < kLikelyFromMs || *beginning >= kLikelyUntilMs ? work.has_odd_times : work.has_likely_times) = true;
     Bytes window;
     ByteWriter out(window);
     for (size_t i = 0; i < rollup.series_columns; ++i) out.sized_bytes(row[i].value_or(Bytes()));

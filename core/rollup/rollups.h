@@ -77,7 +77,8 @@ class Rollups final : public RetentionHold {
     std::map<Bytes, Pending> windows;            // by series and beginning
     size_t windows_bytes = 0;
     uint64_t written = 0, incomplete = 0;
-    std::string name, trouble, caveat, omission;  // omission: of the last incomplete window
+    bool has_odd_times = false, has_likely_times = false;  // among the windows of a bigint time
+    std::string name, trouble, caveat, omission;           // omission: of the last incomplete window
     Instant omitted_at{}, logged_at{};
     Timestamp unread_from = kNoTimestamp;  // when the log was last read; none: not since the start
     Instant caught_up_at{};                // the last pass that left nothing to do, or the start

@@ -134,6 +134,20 @@ TEST_CASE("sim: a roll-up writes its window on a full disk, so that max_age can 
   });
 }
 
+TEST_CASE("sim: a roll-up warns when its source comes back with another time unit or value type") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("");
+    for (const auto& [type, advice] : {std::pair("int", "--time-unit"), std::pair("float", "v_sum is bigint")}) {
+      co_await s.site.cql.must("DROP TABLE k.r");
+      co_await s.site.cql.must(std::string("CREATE TABLE k.r (p int, at bigint, v ") + type +
+                               ", pad blob, PRIMARY KEY (p, at)) WITH cdc = true");
+      co_await s.write(s.now_ms() / 1000);
+      co_await s.site.sleep(seconds(130));
+      CHECK_MESSAGE(s.status().warning.contains(advice), s.status().trouble);
+    }
+  });
+}
+
 TEST_CASE("sim: neither a writer with old timestamps nor a stopped roll-up holds retention back for good") {
   on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
     co_await s.begin("'max_age': '160s'");
