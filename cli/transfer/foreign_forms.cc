@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstdio>
+#include <cstring>
 #include <ctime>
 
 #include "cli/shell/cql_words.h"
@@ -67,6 +68,13 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
     if (rest == nullptr || *rest != '\0') continue;
     if (parts.tm_hour == 0 && format.contains("%I") && !format.contains("%p") && !format.contains("%P"))
       return fail(Errc::invalid, "'" + text + "' could be noon or midnight: write %H in --date-format, or add %p");
+    const bool is_pm = ::strcasestr(seconds.c_str(), "pm") != nullptr;
+    if (is_pm != (parts.tm_hour >= 12) && format.contains("%H") && (format.contains("%p") || format.contains("%P")))
+      return fail(Errc::invalid, "%H would ignore AM and PM in '" + text + "': write %I in --date-format");
+    for (const char* field : {"%m", "%M"})
+      if (format.find(field) != format.rfind(field))
+        return fail(Errc::invalid,
+                    std::string("--date-format has ") + field + " twice: %m is the month and %M the minute");
     any = true;
     if (!is_a_day(parts)) continue;
     const long east = parts.tm_gmtoff;  // timegm() forgets it

@@ -6,6 +6,8 @@
 #include "cli/client/cell_text.h"
 #include "cli/shell/cql_words.h"
 #include "core/base/ascii.h"
+#include "core/data/time_text.h"
+#include "core/data/time_zone.h"
 
 namespace ringlet::cli {
 namespace {
@@ -43,6 +45,10 @@ std::string date_advice(const Type& type, const std::string& text) {
       const std::string end = std::string(separator) + year;
       const std::string day_first = date_format_for(std::string("%d") + separator + "%m" + end, type, text);
       const std::string month_first = date_format_for(std::string("%m") + separator + "%d" + end, type, text);
+      const std::string year_first =
+          date_format_for(std::string("%y") + separator + "%m" + separator + "%d", type, text);
+      if (!day_first.empty() && month_first.empty() && !year_first.empty() && *separator == '-')
+        return "; add " + flag(day_first) + " if the day comes first, or " + flag(year_first) + " if the year does";
       if (!day_first.empty() && !month_first.empty())
         return "; add " + flag(day_first) + " if the day comes first, or " + flag(month_first) + " if the month does";
       if (!day_first.empty() || !month_first.empty()) return "; add " + flag(day_first + month_first);
@@ -65,6 +71,8 @@ std::string number_advice(const Type& type, const std::string& text) {
   if (is_read_with({.thousands = '\''}, type, text)) return "; add --thousands \"'\"";
   if (text.ends_with('-') || (text.starts_with('(') && text.ends_with(')')))
     return "; write a negative number with a minus sign in front";
+  if (text.contains("E+"))
+    return "; a spreadsheet may have rounded this number: format the column as text and save the file again";
   return "; the field must hold a plain number of type " + to_cql(type) + ", without words or units";
 }
 
@@ -82,6 +90,32 @@ bool may_be_thousands(const ForeignForms& forms, const Type& type, std::string_v
                           type.kind == TypeKind::counter;
   return is_integer && !forms.decimal_comma && forms.thousands == '\0' && text.ends_with(".000") && text != "0.000" &&
          text.size() <= std::string_view("-999.000").size();
+}
+
+// The zone is an abbreviation that several countries use, or its clocks skip that time or show it twice.
+bool has_ambiguous_zone(std::string_view text) {
+  constexpr std::string_view kShared[] = {"CST", "CDT", "IST", "BST", "AST"};
+  constexpr int64_t kHourSeconds = 3600;
+  const size_t space = text.rfind(' ');
+  if (space == text.npos || text.back() < 'A' || text[space + 1] < 'A') return false;
+  const std::string_view zone = text.substr(space + 1);
+  if (std::ranges::any_of(kShared, [zone](std::string_view name) { return equal_ignoring_case(zone, name); }))
+    return true;
+  const auto local = parse_timestamp_ms(text.substr(0, space));
+  return local && zone_offset_seconds(zone, *local / 1000) != zone_offset_seconds(zone, *local / 1000 + kHourSeconds);
+}
+
+bool overflows(const ForeignForms& forms, const Type& type, const std::string& text) {
+  constexpr size_t kFloatDigits = 38;
+  if (type.kind != TypeKind::float_ && type.kind != TypeKind::double_) return false;
+  if (text.size() <= kFloatDigits && !text.contains('e') && !text.contains('E')) return false;
+  const Bytes value = parse_cell(type, as_cql_writes(forms, type, text).value_or("0")).value_or(Bytes());
+  return value == parse_cell(type, "Infinity") || value == parse_cell(type, "-Infinity");
+}
+
+bool holds_numbers(const Type& type) {
+  return std::ranges::any_of(type.parameters,
+                             [](const TypeRef& part) { return is_number(part->kind) || holds_numbers(*part); });
 }
 
 }  // namespace
@@ -115,6 +149,25 @@ std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& c
   if (!given_[period_in_integer] && may_be_thousands(forms, type, text))
     return note(period_in_integer, text + " is read as " + text.substr(0, text.find('.')) +
                                        ". If the period separates thousands, import the file with --decimal-comma");
+  constexpr size_t kMicrosecondDigits = 16;
+  const bool is_plain_time = type.kind == TypeKind::timestamp && forms.dates.empty();
+  const std::string_view word = without_blanks(text);
+  if (!given_[far_future] && is_plain_time && word.size() >= kMicrosecondDigits &&
+      word.find_first_not_of(kDigits) == word.npos)
+    return note(far_future, text +
+                                " is read as milliseconds, which is a time after the year 30000. Store microseconds or "
+                                "nanoseconds in a bigint column, or convert them first");
+  if (!given_[ambiguous_zone] && is_plain_time && has_ambiguous_zone(word))
+    return note(ambiguous_zone, text + " is ambiguous, and is read as " +
+                                    timestamp_text(parse_timestamp_ms(word).value_or(0)) +
+                                    ". To be exact, write an offset such as +01:00");
+  if (!given_[overflow] && overflows(forms, type, text))
+    return note(overflow,
+                text + " is too large for a " + to_cql(type) + " and is stored as infinity. Use a decimal column");
+  if (!given_[nested_comma] && (forms.decimal_comma || forms.thousands == ',') && holds_numbers(type) &&
+      text.contains(','))
+    return note(nested_comma,
+                "every comma in " + text + " separates two elements. Write the numbers in a collection as 1234.5");
   if (!given_[padded_key] && column.is_key() && is_text(type) && (text.starts_with(' ') || text.ends_with(' ')))
     return note(padded_key, "'" + text + "' begins or ends with a space, which is stored as part of the key");
   return {};

@@ -20,7 +20,17 @@ class ValueNotes {
   std::string note_for(const ForeignForms& forms, const TableColumn& column, const Type& type, const std::string& text);
 
  private:
-  enum Kind : uint8_t { time_in_1970, below_millisecond, period_in_integer, padded_key, kinds };
+  enum Kind : uint8_t {
+    time_in_1970,
+    below_millisecond,
+    period_in_integer,
+    padded_key,
+    far_future,
+    ambiguous_zone,
+    overflow,
+    nested_comma,
+    kinds
+  };
   std::bitset<kinds> given_;
 };
 

@@ -44,6 +44,30 @@ TEST_SUITE("foreign forms") {
     CHECK_EQ(read({"%m/%Y"}, TypeKind::date, "02/2026"), "2026-02-01");
   }
 
+  TEST_CASE("a date format that would drop a field is rejected") {
+    CHECK(read({"%m/%d/%Y %H:%M %p"}, TypeKind::timestamp, "3/4/2026 1:05 PM").contains("write %I"));
+    CHECK(read({"%d.%m.%Y %H:%m"}, TypeKind::timestamp, "04.03.2026 10:05").contains("%m twice"));
+    CHECK(advice_for({}, Type{TypeKind::date}, "26-03-04").contains("%y-%m-%d"));
+  }
+
+  TEST_CASE("a value that may be read otherwise than it was meant gets a note") {
+    const auto note = [](const Type& type, const std::string& text, const ForeignForms& forms = {}) {
+      return ValueNotes().note_for(forms, TableColumn{}, type, text);
+    };
+    const Type time{TypeKind::timestamp};
+    CHECK(note(time, "1774346400000000").contains("microseconds"));
+    CHECK(note(time, "2026-10-25 02:30:00 Europe/Berlin").contains("2026-10-25 00:30:00"));
+    CHECK(note(time, "2026-03-04 10:00:00 CST").contains("2026-03-04 16:00:00"));
+    for (const char* clear : {"1774346400000", "2026-10-25 01:59:00 Europe/Berlin", "2026-10-25 03:00:00 Europe/Berlin",
+                              "2026-03-04 10:00:00 UTC"})
+      CHECK_EQ(note(time, clear), "");
+    CHECK(note(Type{TypeKind::float_}, "1e50").contains("infinity"));
+    CHECK_EQ(note(Type{TypeKind::double_}, "1e50"), "");
+    Type list{TypeKind::list};
+    list.parameters = {native_type(TypeKind::double_)};
+    CHECK(note(list, "[1,5, 2,5]", {.decimal_comma = true}).contains("separates two elements"));
+  }
+
   TEST_CASE("a decimal comma becomes a point, and marks between thousands go") {
     const ForeignForms forms{"", true};
     CHECK_EQ(read(forms, TypeKind::decimal, "1.234,50"), "1234.50");
