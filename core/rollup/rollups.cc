@@ -8,7 +8,6 @@
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/env/run_on.h"
-#include "core/local/local_store.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/rollup/rollup_window.h"
