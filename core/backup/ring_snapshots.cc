@@ -511,6 +511,7 @@ Task<void> RingSnapshots::hand_over(RestoreReport& report) {
                                                             : transfer_.give_away(*replicas, table.id));
       if (!given) (void)co_await stopped_.wait_until(parts_.env.clock.now() + kBetweenQuestions);
     }
+    if (given) co_await parts_.was_handed_over(table.id);
     if (given || replicas == nullptr) continue;
     report.missing.push_back("rows of " + table.keyspace + "." + table.table +
                              " that now belong to other nodes: " + given.error().detail + "; restore it again");

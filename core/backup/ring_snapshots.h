@@ -50,6 +50,8 @@ class RingSnapshots final : public PeerService {
     std::function<Replicas*()> replicas;               // null: the node is alone
     std::function<void(const TableId&)> is_kept;       // as Snapshots::Parts has it
     std::function<void(const TableId&)> wants_repair;  // soon
+    std::function<Task<void>(TableId)>
+        was_handed_over;  // its owners have the restored rows that this node does not own
   };
   explicit RingSnapshots(Parts parts) : parts_(std::move(parts)), home_(*Executor::current()) {}
   Task<Status> begin();  // goes on with a restore that was under way when the node stopped
@@ -73,6 +75,7 @@ class RingSnapshots final : public PeerService {
   };
   std::vector<Progress> progress() const;                     // of a restore that this node leads; none: there is none
   bool is_restoring() const { return own_ && !own_->ended; }  // here, whoever leads
+  bool is_committing() const { return is_restoring() && own_->asked.stage == RestorePart::Stage::commit; }
 
   Task<Bytes> answer(PeerRequest request) override;
   void stop();  // before Snapshots::stop(), which waits for this

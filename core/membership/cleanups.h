@@ -31,6 +31,7 @@ struct CleanupParts {
   NodeId self;
   const std::atomic<bool>& stopping;
   const Repairs* repairs = nullptr;  // null: the node is alone
+  bool is_handed_over = false;       // by the restore that is running
 };
 // Errc::busy: rows have yet to be handed to their owners.
 Task<Result<FileWorkReport>> clean_up(CleanupParts parts, TableRef table);

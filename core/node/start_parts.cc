@@ -1,5 +1,6 @@
 // The second half of a start: creates the parts above storage, connects them, and starts them. list_services() has their order.
 #include "core/cluster/replicas.h"
+#include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
 #include "core/node/file_watch.h"
@@ -9,6 +10,18 @@ namespace ringlet {
 namespace {
 
 // --- creating and connecting; nothing runs yet ---------------------------------------------------------------------------
+
+// Rows of other nodes would count toward max_bytes. Tables without that limit can wait for `ringlet cleanup`.
+Task<void> clean_up_restored(NodeParts& node, TableId id) {
+  const TableRef table = node.catalog->schema()->table(id);
+  if (!table || retention_limits(table->options).max_bytes == 0) co_return;
+  const std::atomic<bool> never{false};
+  const CleanupParts parts{
+      *node.catalog, *node.shards, *node.ring_snapshots, node.info.host_id, never, node.membership->repairs(), true};
+  if (const auto done = co_await clean_up(parts, table); !done)
+    node.env.log.warning("backup", "restored rows of other nodes count toward the max_bytes of " + table->keyspace +
+                                       "." + table->name + " until `ringlet cleanup` succeeds: " + done.error().detail);
+}
 
 void make_snapshot_parts(NodeParts& node, Uuid manifest) {
   const auto note_snapshot = [&node](const TableId& table) { node.catalog_applier->note_snapshot(table); };
@@ -39,7 +52,8 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                            .wants_repair =
                                [&node](const TableId& table) {
                                  if (Repairs* repairs = node.membership->repairs()) repairs->want(table);
-                               }});
+                               },
+                           .was_handed_over = [&node](TableId table) { return clean_up_restored(node, table); }});
   node.auto_snapshots = std::make_unique<AutoSnapshots>(node.env, *node.local, *node.shards, *node.snapshots,
                                                         node.options.auto_snapshot_hours);
   node.auto_snapshots->on_kept([&node](std::string name, TableScope scope) {
@@ -79,7 +93,8 @@ void make_retention(NodeParts& node, bool was_in_ring) {
                        .holds = node.retention_holds,
                        .purge_clock = node.clock_mark->purge_clock(),
                        .newest_stamp = [&node] { return node.clock_mark->newest(); },
-                       .peer_clocks = [&node, was_in_ring] { return peer_clocks(node, was_in_ring); }});
+                       .peer_clocks = [&node, was_in_ring] { return peer_clocks(node, was_in_ring); },
+                       .holds_rows_of_others = [&node] { return node.ring_snapshots->is_committing(); }});
 }
 
 Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {

@@ -141,13 +141,15 @@ HorizonMap Retention::horizons_by_age() {
 Task<void> Retention::keep_size(TableRef table) {
   const TableId id = table->id;
   const uint64_t max_bytes = retention_limits(table->options).max_bytes;
+  const bool held_other_rows = parts_.holds_rows_of_others();
   std::vector<uint64_t> shard_bytes;
   RetainedUsage total;
   auto measure = [&](Shard& shard) -> Task<void> {
     const RetainedUsage usage = shard.engine.cutter().usage(id);
-    shard_bytes.push_back(usage.bytes);
+    shard_bytes.push_back(usage.bytes - usage.duplicate_bytes);
     total.bytes += usage.bytes;
     total.bytes_on_disk += usage.bytes_on_disk;
+    total.duplicate_bytes += usage.duplicate_bytes;
     total.is_cutting |= usage.is_cutting;
     total.is_stuck |= usage.is_stuck;
     co_return;
@@ -156,10 +158,13 @@ Task<void> Retention::keep_size(TableRef table) {
   const int64_t room = static_cast<int64_t>(max_bytes / 100 * kRoomPercent) - static_cast<int64_t>(total.bytes_on_disk);
   auto grant = [&](Shard& shard) -> Task<void> {
     if (!looks_.is_stopping()) shard.engine.cutter().grant_room(id, room / parts_.shards.count());
+    if (total.bytes > max_bytes && total.duplicate_bytes > 0) shard.engine.cutter().remove_duplicates(id);
     co_return;
   };
   co_await parts_.shards.visit_all(grant);
-  if (total.bytes <= max_bytes || total.is_cutting) co_return;
+  MUST(total.duplicate_bytes <= total.bytes);
+  total.bytes -= total.duplicate_bytes;
+  if (total.bytes <= max_bytes || total.is_cutting || held_other_rows || parts_.holds_rows_of_others()) co_return;
 
   read_clocks();
   const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), size_time_, total.is_stuck};

@@ -37,6 +37,7 @@ class Retention final : public NodeService, public HorizonKeeper {
     const PurgeClock& purge_clock;
     std::function<Timestamp()> newest_stamp;  // that tells what time it was
     std::function<PeerClocks()> peer_clocks;
+    std::function<bool()> holds_rows_of_others;  // a restore is sending them to their replicas, so sizes say nothing
   };
   explicit Retention(Parts parts);
 

@@ -6,6 +6,7 @@
 #include "core/rollup/rollups.h"
 #include "core/store/disk_store.h"
 #include "tests/sim/cql_client.h"
+#include "tests/sim/retention_scene.h"
 #include "tests/sim/ring_scene.h"
 
 namespace ringlet::sim {
@@ -237,6 +238,27 @@ Task<void> restore_ring(SimCluster& cluster, const DiskState& image) {
   co_await cluster.stop();
 }
 
+// Without an image it fills k.r to most of its max_bytes on each node and backs it up. With one it restores that.
+Task<void> move_limited_table(SimCluster& cluster, int rows, std::optional<DiskState>& image) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  std::vector<Table> tables(image ? 0 : 1, backed_up_table());
+  if (image) {
+    store.crash();
+    store.restart(*image);
+  }
+  co_await found_backed_up_ring(cluster, store, std::move(tables));
+  if (!image)
+    MUST(co_await cluster.query(
+        0, "CREATE TABLE k.r (p int, c int PRIMARY KEY, a int, pad blob) WITH retention = {'max_bytes': '1M'}"));
+  for (int n = 0; !image && n < rows; ++n) MUST(co_await cluster.query(0, retention::insert_reading(n)));
+  require_ok(co_await cluster.ask(0, image ? restore_monday : back_up_monday));
+  co_await let_pass(cluster.world(0).clock, seconds(60));
+  const auto counted = co_await cluster.query(0, "SELECT count(*) FROM k.r");
+  CHECK_EQ(counted ? numbers_in(*counted).front() : -1, rows);
+  image = survivor_of(store.state(), 1, {});
+  co_await cluster.stop();
+}
+
 // Every node uploads and prunes all the time, while machines lose power.
 Task<void> schedule_under_power_cuts(SimCluster& cluster, uint64_t seed) {
   SimDisk store(cluster.scheduler, cluster.rng, {});
@@ -415,6 +437,16 @@ TEST_SUITE("remote_backup_sim") {
       DiskState image;
       run_cluster(1, source, [&image](SimCluster& cluster) { return back_up_ring(cluster, image); });
       run_cluster(2, {.machines = machines}, [&image](SimCluster& cluster) { return restore_ring(cluster, image); });
+    }
+  }
+
+  TEST_CASE("sim: a restore onto another ring keeps every row of a table that was within max_bytes") {
+    for (const auto& [factor, machines] : {std::pair(3u, 1u), std::pair(3u, 3u), std::pair(1u, 3u)}) {
+      std::optional<DiskState> image;
+      const int rows = factor == 1 ? 1150 : 400;
+      const auto play = [&](SimCluster& cluster) { return move_limited_table(cluster, rows, image); };
+      run_cluster(1, {.factor = factor}, play);
+      run_cluster(2, {.machines = machines}, play);
     }
   }
 

@@ -75,6 +75,22 @@ TEST_CASE("sim: replicas that missed the update which kept a row get the whole r
   });
 }
 
+TEST_CASE("sim: the hints of a replaced node push no row out of max_bytes") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    co_await scene.run(0, create_table("'max_bytes': '1M'"));
+    co_await scene.cluster.crash(2);
+    co_await scene.pass(seconds(5));
+    for (int n = 0; n < 400; ++n) co_await scene.run(0, insert_reading(n));
+    co_await scene.cluster.replace(2);
+    co_await settle(scene.cluster, 3);
+    co_await scene.pass(seconds(60));
+    for (const size_t machine : {0, 1, 2}) {
+      co_await scene.expect(machine, "SELECT count(*) FROM k.r", {400}, Consistency::one);
+      CHECK_LE(sstable_bytes(scene.cluster.world(machine).disk), kLimitBytes * 12 / 10);
+    }
+  });
+}
+
 TEST_CASE("sim: retention works without a majority, and nodes that were away neither show nor spread what was cut") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;

@@ -446,6 +446,23 @@ TEST_CASE("sim: a retention cut without room raises no horizon and wears no flas
   });
 }
 
+TEST_CASE("sim: restoring rows that a table still has pushes none out of max_bytes") {
+  on_gateway(1, {.shards = 2}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_bytes': '1M'");
+    co_await g.write(400);
+    REQUIRE(co_await g.driver.node().snapshots().take("all", {}));
+    for (const bool loses_power : {false, true}) {
+      REQUIRE(co_await g.driver.node().snapshots().restore({.snapshot = "all"}));
+      if (loses_power) co_await g.cut_power(1, 2);
+      co_await g.pass(seconds(30));
+      CHECK_EQ(check_newest(co_await g.readings(), 400), 400);
+    }
+    REQUIRE(co_await g.driver.node().snapshots().remove("all"));
+    g.peak = sstable_bytes(g.world.disk);
+    g.check_size();
+  });
+}
+
 TEST_CASE("sim: a restore stops before it brings rows that retention would remove") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     co_await g.begin("'max_age': '100s'");

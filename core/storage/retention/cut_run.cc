@@ -62,7 +62,7 @@ class Cut {
       const uint64_t size = fragment.position.size() + fragment.row.size() + 8;
       bytes += size;
       if (work_.progress != nullptr) work_.progress->bytes_done += size;
-      TRY_STATUS(write(fragment));
+      if (!work_.only_counts) TRY_STATUS(write(fragment));
     }
     return true;
   }

@@ -27,6 +27,7 @@ struct CutWork {
   std::vector<FileId> output_ids;  // the last one takes all that is left
   uint64_t output_bytes = UINT64_MAX;
   uint64_t workspace_bytes = UINT64_MAX;  // the cut fails with Errc::no_space when its outputs outgrow this
+  bool only_counts = false;               // nothing is written
   CompactionPause::Options pause;
   CompactionProgress* progress = nullptr;
   std::vector<FileId>* damaged = nullptr;  // gets the file that could not be read, if the cut fails for that

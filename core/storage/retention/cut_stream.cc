@@ -163,7 +163,18 @@ class CutStream final : public FragmentStream {
     holds_static_ = true;
   }
 
+  bool is_duplicate(const Fragment* witness) {
+    if (witness == nullptr || witness->position != current_.position) return false;
+    old_cells_.clear();
+    if (witness->row != current_.row) append_not_overridden(current_.row, witness->row, old_cells_);
+    return old_cells_.empty();
+  }
+
   void take_row(const Fragment* witness) {
+    if (rule_.removes_duplicates && rows_removed_ != nullptr && is_duplicate(witness)) {
+      ++*rows_removed_;
+      return;
+    }
     if (keeps(current_.row)) {
       release_marker(true);
       return pass(current_);

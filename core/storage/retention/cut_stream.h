@@ -27,6 +27,7 @@ struct CutRule {
   KeptRange kept;
   Timestamp horizon = kNoTimestamp;        // a witness's row counts unless it is below this
   uint64_t rows_removed_max = UINT64_MAX;  // after so many, everything is kept
+  bool removes_duplicates = false;         // rows that add nothing to a witness go, too
 };
 
 // For cuts. `source` and `witnesses` are forward streams of whole partitions that never wait for the disk: the files to rewrite, and the

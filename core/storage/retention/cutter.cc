@@ -8,6 +8,7 @@
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/flusher.h"
 #include "core/storage/retention/cut_run.h"
+#include "core/storage/retention/duplicates.h"
 #include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {
@@ -16,8 +17,10 @@ namespace {
 constexpr Duration kCutRetryAfter = seconds(10);
 constexpr uint64_t kCutOutputBytesMax = 256u << 20;
 constexpr uint64_t kCutOutputsMax = 64;
-constexpr size_t kSplitsMax = 8;          // beyond that, the newest two become one
-constexpr size_t kSampledFilesMax = 256;  // in one call; the rest count by their statistics
+constexpr size_t kSplitsMax = 8;                   // beyond that, the newest two become one
+constexpr size_t kSampledFilesMax = 256;           // in one call; the rest count by their statistics
+constexpr double kDuplicateShareLeast = 1.0 / 32;  // that is worth a rewrite
+constexpr CutRule kDuplicatesOnly{.removes_duplicates = true};
 
 bool has_partition_level_data(const SstableStatistics& s) {
   return s.static_rows + s.partition_deletions + s.markers > 0;
@@ -30,11 +33,12 @@ bool may_witness(const SstableStatistics& other, const SstableStatistics& input)
          (other.first_position <= input.last_position && input.first_position <= other.last_position);
 }
 
-const SstableStatistics& statistics_of(const TableStore& store, FileId id) {
+const SstableReader& file_of(const TableStore& store, FileId id) {
   const auto found = std::ranges::find(*store.files, id, [](const auto& file) { return file->id(); });
   MUST(found != store.files->end());
-  return (*found)->statistics();
+  return **found;
 }
+const SstableStatistics& statistics_of(const TableStore& store, FileId id) { return file_of(store, id).statistics(); }
 
 // Nothing of such a file can be read, and all of it is past the horizon.
 std::vector<FileId> damaged_below_horizon(const TableStore& store) {
@@ -119,6 +123,12 @@ void Cutter::evict(const TableId& table, const Eviction& eviction) {
   shard_.job_ended.notify_all();
 }
 
+void Cutter::remove_duplicates(const TableId& table) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (store && !std::exchange(store->retention.wants_comparison, true)) shard_.job_ended.notify_all();
+}
+
 void Cutter::grant_room(const TableId& table, std::optional<int64_t> bytes) {
   shard_.must_be_home();
   const StoreRef store = shard_.find(table);
@@ -136,7 +146,13 @@ RetainedUsage Cutter::usage(const TableId& table) const {
   if (!store) return {};
   const bool has_work = is_cutting(*store), is_failing = store->retention.is_failing;
   RetainedUsage usage{.is_cutting = has_work && !is_failing, .is_stuck = has_work && is_failing};
-  for (const SliceFile& file : slice_files(shard_, *store, Timestamp{INT64_MAX})) usage.bytes += file.bytes;
+  for (const SliceFile& file : slice_files(shard_, *store, Timestamp{INT64_MAX})) {
+    usage.bytes += file.bytes;
+    // Comparisons wait for cuts. While those fail, the files must count, or a smaller limit could not free the disk.
+    const bool is_unknown = !usage.is_stuck && !originals_of(*store, file_of(*store, file.id)).empty();
+    const double share = is_unknown ? 1 : store->retention.files.at(file.id).duplicate_share;
+    usage.duplicate_bytes += static_cast<uint64_t>(share * static_cast<double>(file.bytes));
+  }
   for (const auto& file : *store->files) {
     usage.bytes_on_disk += file->statistics().file_bytes;
     usage.is_cutting |= shard_.is_foreign(*file);  // it cannot be cut until it has been split
@@ -187,7 +203,7 @@ uint64_t Cutter::files_fingerprint() const {
   const auto mix = [&sum](uint64_t number) { sum = (sum ^ number) * 0x9E3779B97F4A7C15u + 1; };
   for (const auto& [id, store] : shard_.tables) {
     if (store->retention.limits.max_bytes == 0) continue;
-    for (const auto& file : *store->files) mix(file->id().raw);
+    for (const auto& [file, state] : store->retention.files) mix(2 * file.raw + (state.is_compared ? 1 : 0));
     mix(2 * store->index_files.open.size() + (is_cutting(*store) ? 1 : 0));
   }
   return sum;
@@ -218,7 +234,8 @@ Task<void> Cutter::run() {
     Instant wake_at = kNever;
     StoreRef first, next;
     for (const auto& [id, store] : shard_.tables) {
-      if (store->retention.horizon == kNoTimestamp && !store->retention.eviction) continue;
+      if (store->retention.horizon == kNoTimestamp && !store->retention.eviction && !store->retention.wants_comparison)
+        continue;
       end_split_if_done(*store);
       if (store->retention.retry_at > shard_.env.clock.now()) {
         wake_at = std::min(wake_at, store->retention.retry_at);
@@ -254,7 +271,7 @@ bool Cutter::is_due(const TableStore& store) const {
   const TableRetention& retention = store.retention;
   if (!store.admits_jobs() || store.lock.has_jobs() || !retention.is_synced) return false;
   if (!store.damaged.empty() && !damaged_below_horizon(store).empty()) return true;
-  if (!is_cutting(store)) return false;
+  if (!is_cutting(store)) return retention.wants_comparison;
   const SliceContext context = slice_context(shard_, store);
   return !plan_cut(slice_files(shard_, store, context.now), context).empty() ||
          (retention.eviction && !retention.is_split());
@@ -267,6 +284,7 @@ Task<Status> Cutter::cut_next(StoreRef store) {
     const RunningJob job(jobs_, store, damaged);
     co_return co_await compactor_.commit(store, std::move(damaged), {});
   }
+  if (!is_cutting(*store)) co_return co_await compare_next(store, workspace);
   TableRetention& retention = store->retention;
   SliceContext context = slice_context(shard_, *store);
   context.bounds.bytes = std::min(context.bounds.bytes, workspace / 2);
@@ -320,6 +338,53 @@ Task<Status> Cutter::evict_next(StoreRef store, uint64_t workspace) {
   co_return Status{};
 }
 
+// A file that cannot be compared counts in full. One that cannot be rewritten counts without its duplicates.
+Task<Status> Cutter::compare_next(StoreRef store, uint64_t workspace) {
+  auto& states = store->retention.files;
+  auto next = states.begin();
+  for (; next != states.end(); ++next) {
+    const SstableReader& file = file_of(*store, next->first);
+    if (shard_.is_foreign(file)) continue;
+    if (!originals_of(*store, file).empty()) break;
+    next->second.is_compared = true;
+  }
+  store->retention.wants_comparison = next != states.end();
+  if (next == states.end()) co_return Status{};
+  const FileId id = next->first;
+  const uint64_t rows = statistics_of(*store, id).rows;
+  Result<uint64_t> duplicates = co_await count_duplicates(store, id);
+  if (shard_.stopping || store->dropped || !states.contains(id)) co_return Status{};
+  const double share = static_cast<double>(std::min(duplicates.value_or(0), rows)) / static_cast<double>(rows);
+  const bool is_worth_removing = share >= kDuplicateShareLeast;
+  if (is_worth_removing) {
+    if (is_cutting(*store) || !is_due(*store)) co_return Status{};  // it is counted again after the other work
+    const std::vector<FileId> inputs(1, id);
+    duplicates = co_await rewrite(store, inputs, kDuplicatesOnly, workspace);
+  }
+  if (!duplicates && duplicates.error().code == Errc::cancelled) co_return fail(duplicates.error());
+  if (const auto state = states.find(id); state != states.end()) {
+    state->second.is_compared = true;
+    state->second.duplicate_share = is_worth_removing ? share : 0;
+  }
+  co_return Status{};
+}
+
+Task<Result<uint64_t>> Cutter::count_duplicates(StoreRef store, FileId file) {
+  CutWork work{.table = store->table,
+               .inputs = {file},
+               .witness_files = originals_of(*store, file_of(*store, file)),
+               .rule = kDuplicatesOnly,
+               .only_counts = true};
+  work.pause = {.budget = shard_.budget.get(), .cancelled = &store->lock.cancelled(), .small = true};
+  const RunningJob job(jobs_, store, work.inputs);
+  Executor& home = *Executor::current();
+  co_await shard_.env.background.hop();
+  const auto counted = co_await run_cut(shard_.env.disk, shard_.env.clock, std::move(work));
+  co_await home.hop();
+  if (!counted) co_return fail(counted.error());
+  co_return counted->rows_removed;
+}
+
 void Cutter::add_witnesses(const TableStore& store, CutWork& work,
                            std::vector<std::shared_ptr<const void>>& pinned) const {
   const TableRetention& retention = store.retention;
@@ -353,7 +418,10 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   std::vector<FileId> damaged;
   std::vector<std::shared_ptr<const void>> pinned;
   CutWork work{.table = store->table, .inputs = inputs, .rule = rule, .output = files_.output_options(store->table)};
-  add_witnesses(*store, work, pinned);
+  if (rule.removes_duplicates)
+    work.witness_files = originals_of(*store, file_of(*store, inputs.front()));
+  else
+    add_witnesses(*store, work, pinned);
   work.output.level = 1;
   work.output_bytes =
       std::min({slice_context(shard_, *store).bounds.bytes, shard_.options.file_bytes_max, kCutOutputBytesMax});
@@ -388,6 +456,7 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   for (const FileId id : cut->outputs) {
     RetainedFile& state = store->retention.files.at(id);
     if (rule.horizon == store->retention.cut_horizon()) state.needs_cut = false;
+    state.is_compared |= rule.removes_duplicates;
     state.was_evicted = is_eviction && cut->rows_removed < rule.rows_removed_max;
     // On a full disk the outputs would get no index files of their own, and would keep those of the inputs for good.
     if (shard_.is_disk_full()) store->index_files.by_data_file.erase(id);

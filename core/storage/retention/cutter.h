@@ -44,6 +44,7 @@ class Cutter {
   // A lower horizon than the table has is ignored. `is_synced`: metadata.db has it.
   void set_horizon(const TableId& table, Timestamp horizon, bool is_synced);
   void evict(const TableId& table, const Eviction& eviction);
+  void remove_duplicates(const TableId& table);  // in the background; see duplicates.h
   // Flushes may add so many bytes before they wait for a cut. nullopt: any number.
   void grant_room(const TableId& table, std::optional<int64_t> bytes);
 
@@ -62,6 +63,8 @@ class Cutter {
   bool is_due(const TableStore& store) const;
   Task<Status> cut_next(Store store);
   Task<Status> evict_next(Store store, uint64_t workspace);
+  Task<Status> compare_next(Store store, uint64_t workspace);
+  Task<Result<uint64_t>> count_duplicates(Store store, FileId file);
   Task<Result<uint64_t>> rewrite(Store store, std::vector<FileId> inputs, CutRule rule,
                                  uint64_t workspace);  // returns the rows removed
   void add_witnesses(const TableStore& store, CutWork& work, std::vector<std::shared_ptr<const void>>& pinned) const;

@@ -79,7 +79,7 @@ bool is_cutting(const TableStore& store) {
 
 void keep_to_slices(const ShardStore& shard, const TableStore& store, const std::vector<PlanFile>& files,
                     const CompactionOptions& options, const PlanContext& context, std::vector<CompactionJob>& jobs) {
-  if (is_cutting(store)) return jobs.clear();
+  if (is_cutting(store) || store.retention.wants_comparison) return jobs.clear();
   if (!store.retention.limits.any() || !options.enabled) return;
   std::erase_if(jobs, [](const CompactionJob& job) { return job.kind == CompactionJob::Kind::merge; });
   SliceContext slices = slice_context(shard, store);

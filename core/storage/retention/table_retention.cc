@@ -8,13 +8,14 @@ namespace ringlet {
 static constexpr Duration kFlushHoldMax = millis(500);  // well below a client's timeout
 
 void TableRetention::files_replaced(const std::vector<FileId>& removed, const Files& added) {
-  RetainedFile merged{.written_under = horizon, .needs_cut = removed.empty()};
+  RetainedFile merged{.written_under = horizon, .needs_cut = removed.empty(), .is_compared = !removed.empty()};
   for (const FileId id : removed) {
     const auto input = files.extract(id);
     if (!input) continue;
     merged.arrival = std::max(merged.arrival, input.mapped().arrival);
     merged.written_under = std::min(merged.written_under, input.mapped().written_under);
     merged.needs_cut |= input.mapped().needs_cut;
+    merged.is_compared &= input.mapped().is_compared && input.mapped().duplicate_share == 0;
   }
   for (const auto& file : added) {
     RetainedFile& state = files[file->id()] = merged;

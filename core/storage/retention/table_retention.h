@@ -25,6 +25,8 @@ struct RetainedFile {
   bool needs_cut = false;                  // it has data below cut_horizon() that no cut has looked at
   bool was_evicted = false;                // an eviction wrote it
   uint64_t needs_workspace = 0;            // after a cut under this horizon has run out of space
+  bool is_compared = false;                // with the files that may have the same rows (duplicates.h)
+  double duplicate_share = 0;              // of its rows, where there was no room to remove them
   AgeSamples ages;                         // empty until they are needed
 };
 
@@ -50,6 +52,7 @@ struct TableRetention {
       earlier_memtables;                 // and what they were written under
   std::map<FileId, RetainedFile> files;  // one for each of the table's
   std::optional<Eviction> eviction;      // requested and not done yet
+  bool wants_comparison = false;         // the table exceeds max_bytes, perhaps only by duplicates
 
   // Flushes use up the room that the node grants. Without room they wait briefly for a cut, which slows writers but rejects none.
   int64_t room_bytes = INT64_MAX;
