@@ -95,7 +95,8 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
     if (std::exchange(counted, part.evaluation->values.data()) != part.evaluation->values.data())
       for (const BoundValue& value : part.evaluation->values) modify.bound_bytes += value.bytes.size();
     CO_TRY(modify.writes.emplace_back(), part.plan->bind(*part.evaluation, defaults));
-    CO_TRY_STATUS(check_timestamp(modify.writes.back().timestamp, services_.node, services_.env.clock));
+    if (modify.writes.back().timestamp != horizon)  // a horizon in the future is not the writer's fault
+      CO_TRY_STATUS(check_timestamp(modify.writes.back().timestamp, services_.node, services_.env.clock));
     give_up_after(modify.writes.back().timeout_ns, timed);
   }
   const TableId table = request.parts.front().plan->table()->id;

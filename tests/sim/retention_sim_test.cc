@@ -310,6 +310,7 @@ TEST_CASE("sim: a single node that starts with its clock years ahead keeps its r
 TEST_CASE("sim: a clock repair loses no row under a horizon in the future, and health names the table") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     g.driver.enable_services();
+    g.driver.options().info.timestamp_ahead_seconds_max = 86400;
     g.world.clock.jump_wall(seconds(int64_t{40} * 86400));
     co_await g.begin("'max_age': '1d'");
     co_await g.write(3);
