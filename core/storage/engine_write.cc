@@ -94,11 +94,11 @@ Status Engine::refuse_when_full(const Mutation& mutation) {
   if (!shard_->is_disk_full()) [[likely]]
     return {};
   if (mutation.only_deletes()) {
-    if (shard_->tombstones.admit(mutation)) return {};
+    if (shard_->tombstones.admit(mutation, shard_->env.clock.now())) return {};
     Error refusal = shard_->local.reserve().refusal();
     refusal.detail =
-        "the disk is full, and thousands of deletions like this one have freed no space so far. Try again later, "
-        "DELETE a few large ranges or partitions instead, give the table a retention limit, or TRUNCATE it";
+        "the disk is full, and thousands of deletions have freed no space so far. Stop them for 10 seconds and then "
+        "DELETE a few large ranges or partitions. You can also give the table a retention limit, or TRUNCATE it";
     return fail(std::move(refusal));
   }
   // Retention waits for a roll-up's windows, so these small rows free far more than they take.

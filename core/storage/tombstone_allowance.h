@@ -3,28 +3,36 @@
 // Always holds
 //   - a deletion is rejected only if space is short and thousands of its kind have been accepted since a rewrite last freed space
 //   - deletions of single rows are counted apart from those of ranges and partitions, so the second kind remains as a way out
+//   - a few more are accepted once the rejected deletions have paused, so an operator can always try others
 #pragma once
 
 #include <cstdint>
 
 #include "core/data/mutation.h"
+#include "core/env/clock.h"
 
 namespace ringlet {
 
 class TombstoneAllowance {
  public:
-  static constexpr uint64_t kTombstones = 4096;
+  static constexpr uint64_t kTombstones = 4096, kAfterPause = 256;
+  static constexpr Duration kPause = seconds(10);
 
   // Counts the deletion unless it returns false.
-  bool admit(const Mutation& deletion) {
-    uint64_t& count = deletion.ranges.empty() && deletion.partition_deletion.none() ? of_rows_ : of_ranges_;
-    if (is_space_short_ && count >= kTombstones) return false;
+  bool admit(const Mutation& deletion, Instant now) {
+    auto& [count, rejected_at] = deletion.ranges.empty() && deletion.partition_deletion.none() ? of_rows_ : of_ranges_;
+    if (is_space_short_ && count >= kTombstones) {
+      const bool has_paused = rejected_at != kNever && now - rejected_at >= kPause;
+      rejected_at = has_paused ? kNever : now;
+      if (!has_paused) return false;
+      count = kTombstones - kAfterPause;
+    }
     const uint64_t tombstones = 1 + deletion.ranges.size() + (deletion.rows.empty() ? 0 : deletion.rows.size() - 1);
     count += tombstones;
     since_measured_ += tombstones;
     return true;
   }
-  void renew() { of_rows_ = of_ranges_ = 0; }  // space was freed
+  void renew() { of_rows_ = of_ranges_ = {}; }  // space was freed
 
   bool has_spare_space() const { return !is_space_short_; }
   bool wants_measurement() const { return since_measured_ >= kTombstones; }
@@ -32,7 +40,12 @@ class TombstoneAllowance {
   void set_space_short(bool is_short) { is_space_short_ = is_short; }
 
  private:
-  uint64_t of_rows_ = 0, of_ranges_ = 0, since_measured_ = 0;
+  struct Kind {
+    uint64_t count = 0;
+    Instant rejected_at = kNever;
+  };
+  Kind of_rows_, of_ranges_;
+  uint64_t since_measured_ = 0;
   bool is_space_short_ = false;
 };
 

@@ -102,12 +102,13 @@ class Gateway {
       if (const Status done = co_await driver_.write(std::move(mutation)); !done) co_return done.error();
     }
   }
+  Task<Status> delete_sensor(int32_t sensor) {
+    Mutation mutation = of_sensor(sensor);
+    mutation.partition_deletion = {next_stamp(), driver_.now()};
+    return driver_.write(std::move(mutation));
+  }
   Task<void> delete_sensors(int32_t count) {
-    for (int32_t sensor = 0; sensor < count; ++sensor) {
-      Mutation mutation = of_sensor(sensor);
-      mutation.partition_deletion = {next_stamp(), driver_.now()};
-      require_ok(co_await driver_.write(std::move(mutation)));
-    }
+    for (int32_t sensor = 0; sensor < count; ++sensor) require_ok(co_await delete_sensor(sensor));
     std::erase_if(rows_, [count](int32_t n) { return n % kSensors < count; });
   }
   // Writes a deleted row again with a timestamp from before its deletion, as a gateway does that replays old readings.
@@ -260,6 +261,10 @@ TEST_SUITE("small_disk_sim") {
       co_await gateway.start(32 * kMiB, 1);
       co_await gateway.fill();
       CHECK((co_await gateway.delete_in_vain()).detail.contains("large ranges or partitions"));
+      int32_t absent = kSensors;
+      while (co_await gateway.delete_sensor(absent)) ++absent;
+      CHECK_GT(absent, 4000);
+      co_await gateway.wait(10);
       co_await gateway.delete_sensors(kSensors * 3 / 4);
       co_await gateway.check_writes_resume();
       require_ok(co_await gateway.driver().stop());
