@@ -32,6 +32,27 @@ Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
 
 }  // namespace
 
+Invitations::Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed,
+                         const VersionGate& versions, const NodeInfo& info)
+    : env_(env),
+      local_(local),
+      keeper_(keeper),
+      missed_(missed),
+      versions_(versions),
+      info_(info),
+      home_(*Executor::current()) {
+  keeper.on_return([this](NodeId node) { return revoke_replacements_of(node); });
+}
+
+Task<void> Invitations::revoke_replacements_of(NodeId node) {
+  co_await turn_.acquire();
+  auto all = co_await load();
+  if (all && std::erase_if(*all, [&node](const Invitation& one) { return one.replaced == node; }) > 0 &&
+      co_await store(*all))
+    env_.log.info("ring", "node " + to_string(node) + " is back, so the token to replace it has expired");
+  turn_.release();
+}
+
 Task<Result<std::vector<Invitations::Invitation>>> Invitations::load() {
   CO_TRY(const auto stored, co_await local_.setting(kSetting));
   std::vector<Invitation> all;

@@ -4,6 +4,7 @@
 //   - a secret lets in as many nodes as it was made for, until its time is over. Who comes again with it is let in again: an answer that
 //     got lost costs nothing
 //   - nobody is let in whose clock is over an hour from this node's, unless neither clock was ever set. The secret is not used up then
+//   - an invitation to replace a node ends when that node is back, because it may then get rows that no other node has
 //   - they are kept in metadata.db, and known to this node alone
 // On shard 0's executor, but for answer().
 #pragma once
@@ -33,14 +34,7 @@ struct RingAuthority {
 class Invitations final : public PeerService {
  public:
   Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed, const VersionGate& versions,
-              const NodeInfo& info)
-      : env_(env),
-        local_(local),
-        keeper_(keeper),
-        missed_(missed),
-        versions_(versions),
-        info_(info),
-        home_(*Executor::current()) {}
+              const NodeInfo& info);
 
   void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
   // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
@@ -58,6 +52,7 @@ class Invitations final : public PeerService {
     std::optional<NodeId> replaced{};  // then it has one use
   };
   Task<Result<std::vector<Invitation>>> load();  // those that still count
+  Task<void> revoke_replacements_of(NodeId node);
   Task<Status> store(const std::vector<Invitation>& invitations);
   Task<AdmissionAnswer> answer_here(AdmissionQuestion question);
   Task<Result<std::optional<NodeId>>> use(const AskEntry& entry);  // whom it replaces

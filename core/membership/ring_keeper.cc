@@ -300,9 +300,11 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
 // --- who answers -----------------------------------------------------------------------------------------------------
 
 Task<void> RingKeeper::greet(NodeId node) {
-  (void)co_await replicas_->detector().heartbeat(node);
+  const bool has_replied = (co_await replicas_->detector().heartbeat(node)).has_value();
   const PeerHealth& health = replicas_->health();
   const bool answers = !health.is_down(node);
+  if (!answers) returned_.erase(node);
+  if (has_replied && returned_.insert(node).second && on_return_) running_.spawn(on_return_(node));
   if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
       serves.has_value() && has_place(ring_, node))
     tell_of_service(ring_->node(*ring_->find(node)), *serves);

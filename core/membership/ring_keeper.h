@@ -55,6 +55,9 @@ class RingKeeper {
   // Called when this node, started from an old copy of its directory, has told the ring that it is fetching the missing rows.
   void on_fetching(std::function<void()> listener) { on_fetching_ = std::move(listener); }
 
+  // Called when a peer answers for the first time since this node started, or since the peer was down.
+  void on_return(std::function<Task<void>(NodeId)> listener) { on_return_ = std::move(listener); }
+
   void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
 
   // This node begins to leave; or another one, by its address or id, which does not answer any more. Dead nodes go together:
@@ -130,6 +133,8 @@ class RingKeeper {
   bool placing_ = false, told_of_conflict_ = false;  // of an entry
   std::optional<Instant> alone_since_;               // no majority answers
   std::function<void()> on_fetching_;
+  std::function<Task<void>(NodeId)> on_return_;
+  std::set<NodeId> returned_;
   PeriodicTask task_;
   TaskGroup running_;
 };

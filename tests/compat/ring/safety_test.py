@@ -5,7 +5,7 @@ import re
 import urllib.request
 
 from members import CAN_FILL, Ring, all_up, states, until
-from suite import Skip, done, refused, ringlet, test
+from suite import Folder, Skip, done, refused, ringlet, test
 
 ROWS = 60
 ONE_REPLICA = "WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"
@@ -74,6 +74,22 @@ def last_copy():
         until("the dead node is removed", lambda: all_up(one, two))
         done(one.ask("status"))
         assert count(one, "fixed.readings") == ROWS and 0 < count(one, "plant.readings") < ROWS
+
+
+@test
+def stale_replacement():
+    """a token to replace a node ends when that node is back, since it may then get the last copy of rows"""
+    with Ring(3) as ring, Folder() as folder:
+        one, _, three = ring.members
+        three.kill()
+        until("the node is down", lambda: states(one)[three.address] == "down")
+        token = done(one.ask("invite", "--replace", three.address)).out.strip()
+        three.start()
+        until("the token is revoked", lambda: "the token to replace it has expired" in one.words())
+        three.kill()
+        until("the node is down again", lambda: states(one)[three.address] == "down")
+        joined = ringlet("serve", "--data", folder / "new", "--listen", three.address, "--join", one.address, "--token", token)
+        assert joined.code == 1 and "expired token" in joined.err, joined
 
 
 @test
