@@ -43,7 +43,8 @@ Found disk_full(Facts facts) {
       HealthLevel::bad, "The disk is full. Writes are rejected.", "Stored data is intact, and reads still work.",
       std::string(kMakeRoom) +
           " You can also limit a table with the `retention` option, `TRUNCATE` or `DROP` one, or `DELETE` old rows. An "
-          "uplink repeats a `DELETE` at its target."));
+          "uplink repeats a `DELETE` at its target." +
+          (facts.clock_trusted ? "" : " If rows have expired and the time is right, run `ringlet clock trust`.")));
 }
 
 Found disk_guardrail(Facts facts) {
@@ -335,10 +336,12 @@ Found uplinks_stuck(Facts facts) {
 
 Found uplink_losses(Facts facts) {
   if (facts.uplink_losses.empty()) return {};
-  return finding(HealthLevel::warn, "An uplink did not deliver some rows.",
-                 in_a_row(facts.uplink_losses) + ". The target lacks these rows; they were not deleted here.",
-                 "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
-                 "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
+  return finding(
+      HealthLevel::warn, "An uplink did not deliver some rows.",
+      in_a_row(facts.uplink_losses) +
+          ". The target lacks these rows. `ringlet uplink copy NAME` sends those that the tables still hold.",
+      "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
+      "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
 }
 
 Found rollups_stopped(Facts facts) {

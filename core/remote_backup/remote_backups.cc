@@ -315,6 +315,7 @@ Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds
                   "the schedule for " + target.store.url +
                       " is encrypted: specify --key-file again, or remove the schedule first to switch encryption off");
     BackupSchedule schedule = known != all.end() ? *known : BackupSchedule{.id = new_id};
+    schedule.is_requested |= schedule.target.key != target.key;  // no backup has the new key yet
     schedule.target = target;
     schedule.every_seconds = every_seconds;
     schedule.keep = keep;

@@ -366,6 +366,11 @@ Task<void> change_waiting_schedule(SimWorld& world) {
   require_ok(co_await gateway.backups().schedule(usb_stick(), 86400, 3));
   co_await let_pass(world.clock, seconds(60));
   CHECK_EQ((co_await verified_backups(world.env, gateway.store)).size(), 1);
+  BackupTarget rekeyed = usb_stick();
+  rekeyed.key.front() = 'n';
+  require_ok(co_await gateway.backups().schedule(rekeyed, 86400, 3));
+  co_await let_pass(world.clock, seconds(60));
+  CHECK(gateway.last_backup().ends_with("-000002"));
   require_ok(co_await gateway.driver.stop());
 }
 

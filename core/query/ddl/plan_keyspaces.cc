@@ -161,7 +161,9 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
   if (nodes > 1 && !keyspace->tables.empty() && put.replication != keyspace->replication)
     warnings.push_back("The nodes are streaming the rows of " + alter.name +
                        " to their new replicas, and reads may miss rows until they finish: run `ringlet repair " +
-                       alter.name + "` on every node to wait for that");
+                       alter.name +
+                       "` on every node to wait for that. If a node is down, reads miss the rows that only it has, and "
+                       "the repair fails, until it is back");
   auto plan = schema_plan(schema, std::move(put), "UPDATED", "KEYSPACE", alter.name);
   plan.warnings = std::move(warnings);
   return plan;
