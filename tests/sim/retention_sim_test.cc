@@ -447,6 +447,25 @@ TEST_CASE("sim: a retention cut without room raises no horizon and wears no flas
   });
 }
 
+TEST_CASE("sim: writers with lagging timestamps neither outrun max_bytes nor fill the memtables") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_bytes': '1M'");
+    watch_peak(g.world.disk, g.peak);
+    for (int round = 0; round < 60; ++round) {
+      TaskGroup writers;
+      for (int i = 0; i < 60; ++i, ++g.written)
+        writers.spawn(g.client.must(
+            insert_reading(g.written, using_timestamp(g.world.clock.wall().raw - int64_t{i % 10} * 1'000'000))));
+      co_await writers.join();
+      co_await g.pass(millis(20));
+      g.world.disk.forget_removed();
+    }
+    CHECK_LE(g.driver.counts().pending_flushes, 4);
+    co_await g.pass(seconds(60));
+    g.check_size();
+  });
+}
+
 TEST_CASE("sim: restoring rows that a table still has pushes none out of max_bytes") {
   on_gateway(1, {.shards = 2}, [](Gateway& g) -> Task<void> {
     co_await g.begin("'max_bytes': '1M'");

@@ -12,6 +12,7 @@ namespace {
 
 // Some reasons to stop waiting (the disk fills up, a compaction stalls) raise no event, so writers check this often.
 constexpr Duration kRecheckAfter = seconds(1);
+constexpr Duration kRetentionDelayMax = millis(500);
 
 Error compaction_behind(const TableStore& store) {
   return {Errc::overloaded, "compaction of " + store.name() +
@@ -74,11 +75,21 @@ bool WriteThrottle::must_wait(const TableId& table) const {
          !store->compaction.error && !shard_.is_disk_full() && !shard_.stopping;
 }
 
+// Every queued slice may have to be flushed before the next cut can end, so the queue must stay short.
+bool WriteThrottle::outruns_retention(const TableId& table) const {
+  const StoreRef store = shard_.find(table);
+  return store && store->retention.limits.max_bytes != 0 && store->frozen.size() >= 2 && !store->flush.error &&
+         !shard_.stopping;
+}
+
 Task<Status> WriteThrottle::delay(const Mutation& mutation, const RequestContext& context, bool promised) {
   const Clock& clock = shard_.env.clock;
   const Duration longest = promised ? kRecheckAfter : seconds(kHeldBackSecondsMax);
   const Instant deadline = std::min(context.deadline, clock.now() + longest);
-  for (bool counted = false; is_throttled(mutation.table); counted = true) {
+  const Instant patience = clock.now() + std::min(kRetentionDelayMax, Duration{(deadline - clock.now()).nanos / 2});
+  while (!promised && outruns_retention(mutation.table) && clock.now() < patience)
+    co_await shard_.flush_done.wait_until(patience);
+  for (bool counted = false; must_wait(mutation.table); counted = true) {
     const StoreRef store = shard_.find(mutation.table);
     MergeBacklog& backlog = store->compaction.backlog;
     const Instant now = clock.now();

@@ -242,6 +242,9 @@ Task<void> Cutter::run() {
       } else if (is_due(*store)) {
         if (!first) first = store;
         if (!next && id > last) next = store;
+      } else if (store->retention.is_split() && store->retention.holds_flushes() && !store->lock.has_jobs()) {
+        store->retention.flushes_held_until = kNever;  // the cut is waiting for those flushes
+        shard_.flush_wanted.notify_all();
       }
     }
     if (!next) next = first;
