@@ -448,7 +448,7 @@ TEST_SUITE("remote_backup_sim") {
   TEST_CASE("sim: a restore onto another ring keeps every row of a table that was within max_bytes") {
     for (const auto& [factor, machines] : {std::pair(3u, 1u), std::pair(3u, 3u), std::pair(1u, 3u)}) {
       std::optional<DiskState> image;
-      const int rows = factor == 1 ? 1150 : 400;
+      const int rows = factor == 1 ? 1150 : 480;
       const auto play = [&](SimCluster& cluster) { return move_limited_table(cluster, rows, image); };
       run_cluster(1, {.factor = factor}, play);
       run_cluster(2, {.machines = machines}, play);

@@ -367,7 +367,7 @@ Task<Status> Cutter::compare_next(StoreRef store, uint64_t workspace) {
   if (!duplicates && duplicates.error().code == Errc::cancelled) co_return fail(duplicates.error());
   if (const auto state = states.find(id); state != states.end()) {
     state->second.is_compared = true;
-    state->second.duplicate_share = is_worth_removing ? share : 0;
+    state->second.duplicate_share = share;
   }
   co_return Status{};
 }

@@ -9,9 +9,6 @@
 
 namespace ringlet {
 
-// Whether enough of either file's time lies within the other's for their common rows to matter. Pure.
-bool may_share_rows(const SstableStatistics& one, const SstableStatistics& other);
-
 // The files that `file` has yet to be compared with: overlapping ones that are older or have been compared themselves.
 std::vector<FileId> originals_of(const TableStore& store, const SstableReader& file);
 

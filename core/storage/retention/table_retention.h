@@ -26,7 +26,7 @@ struct RetainedFile {
   bool was_evicted = false;                // an eviction wrote it
   uint64_t needs_workspace = 0;            // after a cut under this horizon has run out of space
   bool is_compared = false;                // with the files that may have the same rows (duplicates.h)
-  double duplicate_share = 0;              // of its rows, where there was no room to remove them
+  double duplicate_share = 0;              // of its rows, if they were too few to remove or there was no room
   AgeSamples ages;                         // empty until they are needed
 };
 
