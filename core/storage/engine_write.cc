@@ -97,7 +97,7 @@ Status Engine::refuse_when_full(const Mutation& mutation) {
     if (shard_->tombstones.admit(mutation, shard_->env.clock.now())) return {};
     Error refusal = shard_->local.reserve().refusal();
     refusal.detail =
-        "the disk is full, and thousands of deletions have freed no space so far. Stop them for 10 seconds and then "
+        "the disk is full, and many deletions have freed no space so far. Stop them for 10 seconds and then "
         "DELETE a few large ranges or partitions. You can also give the table a retention limit, or TRUNCATE it";
     return fail(std::move(refusal));
   }

@@ -44,7 +44,9 @@ Task<void> ShardStore::look_for_space() {
   next_space_check = env.clock.now() + kSpaceCheckInterval;
   co_await local.look_for_space(env);
   const uint64_t workspace = std::min(uint64_t{options.memtable_bytes} * shard_count, kReserveBytesMost) / 2;
-  tombstones.set_space_short((co_await measure_disk()).free_bytes < workspace);
+  const uint64_t free_bytes = (co_await measure_disk()).free_bytes;
+  const uint64_t unflushed_bytes = uint64_t{memtable_bytes()} * shard_count;  // the other shards have about as much
+  tombstones.set_space_short(free_bytes < workspace + unflushed_bytes);
 }
 
 void ShardStore::request_compaction(TableStore& store) {

@@ -65,7 +65,7 @@ struct ShardStore {
   std::set<TableId> with_large_rows;
   std::atomic<uint64_t> large_rows_bits{0};  // with_large_rows for other threads
   Instant next_space_check{};
-  TombstoneAllowance tombstones;  // while the disk is full
+  TombstoneAllowance tombstones{shard_count};  // while the disk is full
 
   Event flush_wanted, flush_done, compaction_wanted;
   Event disk_full;  // raised about once a second while the disk is full

@@ -107,6 +107,13 @@ class Gateway {
     mutation.partition_deletion = {next_stamp(), driver_.now()};
     return driver_.write(std::move(mutation));
   }
+  Task<Status> delete_long_key() {
+    Mutation mutation = of_sensor(0);
+    mutation.partition_key = noise_.substr(dice_() % (noise_.size() - 4000), 4000);
+    mutation.token = token_of(mutation.partition_key);
+    mutation.partition_deletion = {next_stamp(), driver_.now()};
+    return driver_.write(std::move(mutation));
+  }
   Task<void> delete_sensors(int32_t count) {
     for (int32_t sensor = 0; sensor < count; ++sensor) require_ok(co_await delete_sensor(sensor));
     std::erase_if(rows_, [count](int32_t n) { return n % kSensors < count; });
@@ -264,6 +271,21 @@ TEST_SUITE("small_disk_sim") {
       int32_t absent = kSensors;
       while (co_await gateway.delete_sensor(absent)) ++absent;
       CHECK_GT(absent, 4000);
+      co_await gateway.wait(10);
+      co_await gateway.delete_sensors(kSensors * 3 / 4);
+      co_await gateway.check_writes_resume();
+      require_ok(co_await gateway.driver().stop());
+    });
+  }
+
+  TEST_CASE("sim: deletions with long keys do not use up a full disk's reserve") {
+    run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+      Gateway gateway(world, 1);
+      co_await gateway.start(32 * kMiB, 2);
+      co_await gateway.fill();
+      Status deleted;
+      while (deleted) deleted = co_await gateway.delete_long_key();
+      CHECK(deleted.error().detail.contains("large ranges or partitions"));
       co_await gateway.wait(10);
       co_await gateway.delete_sensors(kSensors * 3 / 4);
       co_await gateway.check_writes_resume();
