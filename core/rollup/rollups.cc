@@ -382,7 +382,8 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
   if ((is_news && pending.oldest < horizon.raw) || (pending.is_from_scan && !is_stored && spans_horizon))
     outcome.omission =
-        "retention removed rows before they were counted. Raise the source's limits or use shorter windows";
+        "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
+        "shorter windows";
   if (outcome.row) {
     key.insert(key.end(), outcome.row->begin(), outcome.row->end());
     key.emplace_back(
