@@ -449,15 +449,16 @@ TEST_CASE("sim: a retention cut without room raises no horizon and wears no flas
 
 TEST_CASE("sim: writers with lagging timestamps neither outrun max_bytes nor fill the memtables") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    g.driver.set_log_segment_bytes(LogOptions{}.segment_bytes);  // a small log would slow the writers
     co_await g.begin("'max_bytes': '1M'");
     watch_peak(g.world.disk, g.peak);
     for (int round = 0; round < 60; ++round) {
       TaskGroup writers;
-      for (int i = 0; i < 60; ++i, ++g.written)
+      for (int i = 0; i < 100; ++i, ++g.written)
         writers.spawn(g.client.must(
-            insert_reading(g.written, using_timestamp(g.world.clock.wall().raw - int64_t{i % 10} * 1'000'000))));
+            insert_reading(g.written, using_timestamp(g.world.clock.wall().raw - (i % 25 == 0 ? kHourMicros : 0)))));
       co_await writers.join();
-      co_await g.pass(millis(20));
+      co_await g.pass(millis(100));
       g.world.disk.forget_removed();
     }
     CHECK_LE(g.driver.counts().pending_flushes, 4);
