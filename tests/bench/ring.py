@@ -1,8 +1,9 @@
-"""Three nodes beside one, and beside three of Apache Cassandra: requests for each second of the servers' CPU, all servers and the load on one machine.
+"""Three nodes beside one, and beside three each of Apache Cassandra and etcd: requests per second of the servers' CPU, all on one machine.
 
-ring.sh [--seconds S] [--without-cassandra]     prints a table; build/bench/ring.json keeps the numbers
+ring.sh [--seconds S] [--without-cassandra] [--without-etcd] [--only OP,...]     prints a table; build/bench/ring.json keeps the numbers
 
-Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ours sync before they acknowledge, Cassandra every ten seconds.
+Each node has 64 MiB and one shard; each of Cassandra's has its usual gigabyte. Ringlet and etcd sync before they acknowledge, Cassandra every ten
+seconds. Before each row, Cassandra runs that load until its JIT compiler stops improving the rate.
 Then, of ours alone: what a stopped replica costs, and how fast a node joins and a table is repaired.
 """
 import argparse
@@ -15,12 +16,13 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests/compat/ring"), str(ROOT / "tests/compat")]
 from cassandra.cluster import Cluster  # noqa: E402
 from members import NETWORK, Ring, all_up, states, until  # noqa: E402
-from suite import done  # noqa: E402
+from suite import Folder, done  # noqa: E402
 
 WORK = ROOT / "build/bench"
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -28,6 +30,9 @@ MEASURED = [("read", "ONE"), ("read", "QUORUM"), ("write", "ONE"), ("write", "QU
 NAMES = {"condition": "conditional write", "contend": "conditional write, all of one row"}
 KEYS, LARGE = 100_000, 1000              # rows, and the bytes of a value where megabytes a second are measured
 CASSANDRA_PORT, CASSANDRA_PEER_PORT = 9042, 7000
+ETCD_PORT, ETCD_PEER_PORT = 2379, 2380
+GOALS = {"three of Cassandra": 10, "three of etcd": 3}     # Ringlet's three nodes, as a multiple of these
+WARM_UP_SECONDS, WARM_UP_ROUNDS_MAX, WARM_UP_GAIN = 20, 15, 1.03
 # Who joins waits until it has heard of the others, which a node that is alone need not.
 RING_OF_CASSANDRA = "-da -Dcassandra.ring_delay_ms=5000 -Dcassandra.skip_wait_for_gossip_to_settle=-1"
 
@@ -59,6 +64,45 @@ class Cassandra:
         subprocess.run([str(ROOT / "tests/compat/oracle/cassandra.sh"), *map(str, arguments)], check=True, env=environment, stdout=sys.stderr)
 
 
+class Etcd:
+    """A new cluster with default settings, on the same file system as Ringlet's nodes."""
+
+    def __init__(self, size):
+        addresses = [f"{NETWORK}.{210 + i}" for i in range(size)]
+        self.hosts = [f"{address}:{ETCD_PORT}" for address in addresses]
+        self.peers = {f"etcd{i}": f"http://{address}:{ETCD_PEER_PORT}" for i, address in enumerate(addresses)}
+        self.folder, self.processes = Folder(), []
+
+    def __enter__(self):
+        path = self.folder.__enter__()
+        members = ",".join(f"{name}={url}" for name, url in self.peers.items())
+        try:
+            for host, (name, url) in zip(self.hosts, self.peers.items()):
+                command = ["etcd", "--name", name, "--data-dir", path / name, "--initial-cluster", members, "--listen-peer-urls", url,
+                           "--initial-advertise-peer-urls", url, "--listen-client-urls", f"http://{host}", "--advertise-client-urls", f"http://{host}"]
+                with open(WORK / f"{name}.log", "wb") as log:
+                    self.processes.append(subprocess.Popen(command, stdout=log, stderr=log))
+            until(f"etcd is healthy (its logs are in {WORK})", lambda: all(map(self.is_healthy, self.hosts)))
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        for process in self.processes:
+            process.kill()
+            process.wait()
+        self.folder.__exit__()
+
+    @staticmethod
+    def is_healthy(host):
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{host}/health", timeout=2) as response:
+                return json.load(response)["health"] == "true"
+        except OSError:
+            return False
+
+
 def runs(pid):
     try:
         return open(f"/proc/{pid}/stat").read().rpartition(")")[2].split()[0] not in "ZX"    # ended, and nobody has asked how
@@ -74,7 +118,7 @@ def cpu_seconds(pids):
 def load(hosts, pids, op, level="ONE", **options):
     command = [os.environ["RINGLET_DRIVER"], "-hosts", ",".join(hosts), "-op", op, "-level", level, "-keys", str(KEYS)]
     for name, value in options.items():
-        command += ["-" + name.replace("_", "-"), str(value)]
+        command.append(f"-{name.replace('_', '-')}={value}")
     before = cpu_seconds(pids)
     out = subprocess.run(command, capture_output=True, text=True)
     if out.returncode != 0:
@@ -94,14 +138,31 @@ def create(hosts, copies):
     cluster.shutdown()
 
 
-def measure(hosts, pids, seconds, warm_seconds=1):
-    """By (operation, level); a virtual machine needs longer until it is warm."""
-    create(hosts, len(hosts))
-    load(hosts, pids, "fill", "QUORUM")
+def warm_up_jvm(hosts, pids, op, level):
+    """Runs the load until two rounds in a row bring no gain over the earlier ones."""
+    rates = []
+    for _ in range(WARM_UP_ROUNDS_MAX):
+        rates.append(load(hosts, pids, op, level, seconds=WARM_UP_SECONDS)["per_cpu_second"])
+        if len(rates) > 2 and max(rates[-2:]) <= WARM_UP_GAIN * max(rates[:-2]):
+            break
+    else:
+        print("  the rate was still rising at the end of the warm-up", file=sys.stderr)
+    print(f"  warm-up of {op} at {level}: " + ", ".join(f"{rate:.0f}" for rate in rates), file=sys.stderr)
+
+
+def measure(hosts, pids, rows, seconds, jvm=False, etcd=False):
+    """Results by (operation, level)."""
+    if not etcd:
+        create(hosts, len(hosts))
+    if any(op in ("read", "write") for op, _ in rows):
+        load(hosts, pids, "fill", "QUORUM", etcd=etcd)
     measured = {}
-    for op, level in MEASURED:
-        load(hosts, pids, op, level, seconds=warm_seconds)
-        measured[op, level] = load(hosts, pids, op, level, seconds=seconds)
+    for op, level in rows:
+        if jvm:
+            warm_up_jvm(hosts, pids, op, level)
+        else:
+            load(hosts, pids, op, level, seconds=1, etcd=etcd)
+        measured[op, level] = load(hosts, pids, op, level, seconds=seconds, etcd=etcd)
         print(f"  {len(hosts)} at {hosts[0]}: {op} at {level}, {measured[op, level]['per_cpu_second']:,.0f} for each CPU-second", file=sys.stderr)
         if measured[op, level]["errors"] and op != "contend":     # who fails there is part of what is measured
             raise RuntimeError(f"{op} at {level}: {measured[op, level]['errors']} errors: {measured[op, level]['error']}")
@@ -183,17 +244,21 @@ def megabytes_a_second():
         print(f"{'three equal copies are compared':44} {megabytes / (time.monotonic() - begin):>9.1f} MB/s", flush=True)
 
 
+def cell(result):
+    if result is None:
+        return "-"
+    return f"{result['per_cpu_second']:,.0f} ({result['p99_us'] / 1000:.1f} ms)" + (f", {result['errors']} failed" if result["errors"] else "")
+
+
 def show(measured):
     print(f"{'requests for each CPU-second (p99)':34}" + "".join(f"{name:>26}" for name in measured))
-    for row in MEASURED:
+    for row, ours in measured["three nodes"].items():
         op, level = row
-        name = NAMES.get(op, f"{op} at {level}")
-        cells = [f"{each[row]['per_cpu_second']:,.0f} ({each[row]['p99_us'] / 1000:.1f} ms)" + (f", {each[row]['errors']} failed" if each[row]["errors"] else "")
-                 for each in measured.values()]
-        print(f"{name:34}" + "".join(f"{cell:>26}" for cell in cells), end="")
-        theirs = measured["three of Cassandra"][row]["per_cpu_second"] if "three of Cassandra" in measured else 0
-        if theirs:
-            print(f"   {measured['three nodes'][row]['per_cpu_second'] / theirs:.1f} x (goal 10)", end="")
+        print(f"{NAMES.get(op, f'{op} at {level}'):34}" + "".join(f"{cell(each.get(row)):>26}" for each in measured.values()), end="")
+        for name, each in measured.items():
+            if name != "three nodes" and row in each and each[row]["per_cpu_second"]:
+                goal = f" (goal {GOALS[name]})" if name in GOALS else ""
+                print(f"   {ours['per_cpu_second'] / each[row]['per_cpu_second']:.2f} x {name}{goal}", end="")
         print(flush=True)
 
 
@@ -201,23 +266,35 @@ def main():
     options = argparse.ArgumentParser()
     options.add_argument("--seconds", type=float, default=5)
     options.add_argument("--without-cassandra", action="store_true")
+    options.add_argument("--without-etcd", action="store_true")
+    options.add_argument("--only", metavar="OP,...", help="measure only these rows of the table: read, write, condition, contend")
     given = options.parse_args()
+    if given.only and (unknown := set(given.only.split(",")) - {op for op, _ in MEASURED}):
+        options.error(f"--only: unknown operation {', '.join(sorted(unknown))}")
+    rows = [row for row in MEASURED if not given.only or row[0] in given.only.split(",")]
     measured = {}
     with Ring(1) as ring:
-        measured["one node"] = measure(*addresses(ring), given.seconds)
+        measured["one node"] = measure(*addresses(ring), rows, given.seconds)
     if not given.without_cassandra:
         with Cassandra(3) as cassandra:
-            measured["three of Cassandra"] = measure(cassandra.hosts, cassandra.pids, given.seconds, 4 * given.seconds)
+            measured["three of Cassandra"] = measure(cassandra.hosts, cassandra.pids, rows, given.seconds, jvm=True)
+    if not given.without_etcd:
+        with Etcd(3) as etcd:
+            supported = [row for row in rows if row != ("write", "ONE")]
+            measured["three of etcd"] = measure(etcd.hosts, [process.pid for process in etcd.processes], supported, given.seconds, etcd=True)
     with Ring() as ring:
-        measured["three nodes"] = measure(*addresses(ring), given.seconds)
+        measured["three nodes"] = measure(*addresses(ring), rows, given.seconds)
         show(measured)
+        numbers = {name: {f"{op} {level}": result for (op, level), result in each.items()} for name, each in measured.items()}
+        (WORK / "ring.json").write_text(json.dumps(numbers, indent=1))
         print(f"{'peak memory of each, --memory 64M':44} {max(peak_mib(addresses(ring)[1])):>9.1f} MiB")
+        if given.only:
+            return
         stopped_replica(ring, given.seconds)
     wrong_node(given.seconds)
     large_values(given.seconds)
     megabytes_a_second()
-    numbers = {name: {f"{op} {level}": result for (op, level), result in each.items()} for name, each in measured.items()}
-    (WORK / "ring.json").write_text(json.dumps(numbers, indent=1))
 
 
-main()
+if __name__ == "__main__":
+    main()

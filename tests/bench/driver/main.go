@@ -1,7 +1,7 @@
 // driver: load on a ring through a driver that knows which node owns what, and goes to another where one does not answer. (load.cc is the one for a
 // single server: it takes less CPU, and knows nothing of rings.)
 //
-//	driver -hosts A,B,C -op read|write|fill|condition|contend [-level ONE|QUORUM] [-clients 64] [-seconds 5] [-keys 100000] [-value-bytes 100]
+//	driver -hosts A,B,C -op read|write|fill|condition|contend [-level ONE|QUORUM] [-clients 64] [-seconds 5] [-keys 100000] [-value-bytes 100] [-etcd]
 //
 // `fill` writes every key once, `condition` inserts new keys IF NOT EXISTS, `contend` counts up in one row, which everybody changes if it is as they saw it
 // last: a refusal is an answer, too. Prints one JSON object; errors are counted, and the time from the first to the last.
@@ -32,6 +32,7 @@ var (
 	seconds    = flag.Float64("seconds", 5, "how long")
 	keys       = flag.Int64("keys", 100000, "how many keys there are")
 	valueBytes = flag.Int("value-bytes", 100, "of each value")
+	isEtcd     = flag.Bool("etcd", false, "the hosts are etcd nodes, as HOST:PORT")
 )
 
 const (
@@ -40,6 +41,40 @@ const (
 	choose = "SELECT v FROM bench.kv WHERE k = ?"
 	change = "UPDATE bench.once SET v = ? WHERE k = 'contended' IF v = ?"
 )
+
+// store is a database under load.
+type store interface {
+	read(key string) error
+	write(key string, value []byte) error
+	insertOnce(key string, value []byte) error
+	swap(expected, next []byte) (applied bool, current []byte, err error) // on the contended row
+	close()
+}
+
+type cqlStore struct{ session *gocql.Session }
+
+func (s cqlStore) read(key string) error {
+	var found []byte
+	return s.session.Query(choose, key).Scan(&found)
+}
+
+func (s cqlStore) write(key string, value []byte) error {
+	return s.session.Query(insert, key, value).Exec()
+}
+
+func (s cqlStore) insertOnce(key string, value []byte) error {
+	_, err := s.session.Query(once, key, value).MapScanCAS(map[string]interface{}{})
+	return err
+}
+
+func (s cqlStore) swap(expected, next []byte) (bool, []byte, error) {
+	row := map[string]interface{}{}
+	applied, err := s.session.Query(change, next, expected).MapScanCAS(row)
+	current, _ := row["v"].([]byte)
+	return applied, current, err
+}
+
+func (s cqlStore) close() { s.session.Close() }
 
 // client is one that waits for each answer.
 type client struct {
@@ -51,7 +86,7 @@ type client struct {
 	applied     int
 }
 
-func (c *client) run(session *gocql.Session, dice *rand.Rand, next *int64, end time.Time) {
+func (c *client) run(session store, dice *rand.Rand, next *int64, end time.Time) {
 	value := make([]byte, *valueBytes)
 	dice.Read(value)
 	for {
@@ -78,26 +113,23 @@ func (c *client) run(session *gocql.Session, dice *rand.Rand, next *int64, end t
 	}
 }
 
-func (c *client) ask(session *gocql.Session, key string, value []byte) error {
+func (c *client) ask(session store, key string, value []byte) error {
 	switch *op {
 	case "read":
-		var found []byte
-		return session.Query(choose, key).Scan(&found)
+		return session.read(key)
 	case "condition":
-		_, err := session.Query(once, key, value).MapScanCAS(map[string]interface{}{})
-		return err
+		return session.insertOnce(key, value)
 	case "contend":
 		return c.contend(session)
 	default:
-		return session.Query(insert, key, value).Exec()
+		return session.write(key, value)
 	}
 }
 
-func (c *client) contend(session *gocql.Session) error {
+func (c *client) contend(session store) error {
 	count, _ := strconv.Atoi(string(c.seen))
 	next := []byte(strconv.Itoa(count + 1))
-	held := map[string]interface{}{}
-	applied, err := session.Query(change, next, c.seen).MapScanCAS(held)
+	applied, current, err := session.swap(c.seen, next)
 	if err != nil {
 		return err
 	}
@@ -105,7 +137,7 @@ func (c *client) contend(session *gocql.Session) error {
 		c.seen = next
 		c.applied++
 	} else {
-		c.seen, _ = held["v"].([]byte)
+		c.seen = current
 	}
 	return nil
 }
@@ -119,7 +151,10 @@ func (policy others) Pick(statement gocql.ExecutableStatement) gocql.NextHost {
 	return next
 }
 
-func connect() (*gocql.Session, error) {
+func connect() (store, error) {
+	if *isEtcd {
+		return connectEtcd()
+	}
 	cluster := gocql.NewCluster(strings.Split(*hosts, ",")...)
 	cluster.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	cluster.Consistency = gocql.ParseConsistency(*level)
@@ -132,7 +167,8 @@ func connect() (*gocql.Session, error) {
 	}
 	cluster.Keyspace = "bench" // without one the driver knows the first replica alone
 	cluster.Timeout = 10 * time.Second
-	return cluster.CreateSession()
+	session, err := cluster.CreateSession()
+	return cqlStore{session}, err
 }
 
 func report(all []*client, took time.Duration) {
@@ -173,7 +209,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "driver:", err)
 		os.Exit(1)
 	}
-	defer session.Close()
+	defer session.close()
 	next := int64(0)
 	if *op == "condition" { // above the keys of earlier runs
 		next = time.Now().UnixMicro()
