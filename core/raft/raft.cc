@@ -28,6 +28,8 @@ void Raft::finish() {
   MUST(ballot_.term > stored_ballot_.term || !stored_ballot_.vote ||
        ballot_.vote == stored_ballot_.vote);  // one vote a term
   MUST(applied_ <= committed_ && committed_ <= log_.last().index);
+  MUST(!leads() || (ballot_.vote == self_ && log_.last().term == ballot_.term));
+  MUST(output_.append.empty() || output_.append.back().index == log_.last().index);
   if (ballot_ != stored_ballot_) output_.ballot = stored_ballot_ = ballot_;
   if (committed_ > applied_) {
     if (!output_.install) output_.apply = log_.between(applied_, committed_);
@@ -39,7 +41,11 @@ void Raft::finish() {
   log_.forget_applied(applied_, is_alone() ? 0 : kRaftTailEntries);
 }
 
-Checkpoint Raft::checkpoint() const { return {{committed_, *log_.term_at(committed_)}, log_.members_at(committed_)}; }
+Checkpoint Raft::checkpoint() const {
+  const std::optional<Term> term = log_.term_at(committed_);
+  MUST(term.has_value());
+  return {{committed_, *term}, log_.members_at(committed_)};
+}
 
 void Raft::take(const Tick&) {
   ++ticks_;

@@ -17,6 +17,8 @@ constexpr int kMoreForSnapshots = 8;  // times as long for these
 
 void Raft::lead() {
   MUST(ballot_.vote == self_);
+  const Canvassing* election = std::get_if<Canvassing>(&role_);
+  MUST(election != nullptr && !election->trial && is_majority(election->granted));
   role_ = Leading{};
   ticks_ = 0;
   append(Nothing{});
@@ -79,6 +81,7 @@ void Raft::commit_what_a_majority_has() {
     matches.push_back(voter == self_ ? log_.last().index : leading.peers.at(voter).match);
   MUST(!matches.empty());
   std::ranges::sort(matches, std::greater());
+  MUST(matches.front() <= log_.last().index);
   const LogIndex reached = matches[matches.size() / 2];
   if (reached <= committed_ || log_.term_at(reached) != ballot_.term) return;
   committed_ = reached;
@@ -134,6 +137,7 @@ void Raft::take(const NodeId& from, const Append& append) {
     output_.append.push_back(entry);
   }
   const LogIndex agreed{before.raw + append.entries.size()};
+  MUST(committed_ <= agreed && agreed <= log_.last().index);
   committed_ = std::max(committed_, std::min(append.committed, agreed));
   send(from, {ballot_.term, Appended{true, agreed, {}}});
 }

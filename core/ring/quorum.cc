@@ -62,8 +62,11 @@ static bool is_replaced(const Placement& placement, const ReplicaNodes& replicas
 
 Quorum Quorum::of_acceptors(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
                             const std::string& own_data_center) {
-  return is_replaced(placement, replicas) ? Quorum(level, placement, {replicas.owners, {}}, own_data_center)
-                                          : of_write(level, placement, replicas, own_data_center);
+  Quorum quorum = is_replaced(placement, replicas) ? Quorum(level, placement, {replicas.owners, {}}, own_data_center)
+                                                   : of_write(level, placement, replicas, own_data_center);
+  MUST(quorum.parts_.size() == 1);
+  MUST(2 * quorum.required() > count(quorum.parts_.front().replicas));  // any two quorums share an acceptor
+  return quorum;
 }
 
 Quorum Quorum::of_write(Consistency level, const Placement& placement, const ReplicaNodes& replicas,
