@@ -36,18 +36,21 @@ ReplicatedMutation Replicas::prepare(Mutation mutation, std::optional<paxos::Pro
     return {std::move(mutation), std::move(message), known.ring};
   }
   paxos::Request commit{paxos::Request::Kind::commit, {*decided, std::move(mutation)}, {}};
-  Bytes message = encode_paxos(known, commit);
+  Bytes message = encode_paxos_step(commit);
   return {std::move(commit.proposal.update), std::move(message), known.ring, decided};
 }
 
 ReplicatedRequest Replicas::prepare(paxos::Request request, const Ring& ring) const {
-  const KnownVersions under{ring.version(), view_.known().schema};
-  Bytes message = encode_paxos(under, request);
-  return {std::move(request), under, std::move(message)};
+  return {std::move(request), {ring.version(), view_.known().schema}};
 }
 
 Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMutation& what, Instant deadline,
                                         Traffic traffic) {
+  if (!is_self(to) && what.decided) {
+    const EncodedStep commit{paxos::Request::Kind::commit, {what.under, view_.known().schema}, what.message};
+    CO_TRY_STATUS(co_await steps_.send(to, commit, deadline));
+    co_return kNoTimestamp;
+  }
   if (!is_self(to)) {
     CO_TRY(const auto reply, co_await peers_.call<Done, Late>(to, what.message, deadline, traffic));
     const Late* late = std::get_if<Late>(&reply);
@@ -57,7 +60,7 @@ Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMuta
   Mutation copy = what.mutation;
   if (what.decided) {
     paxos::Request commit{paxos::Request::Kind::commit, {*what.decided, std::move(copy)}, {}};
-    CO_TRY_STATUS(co_await service_.run_paxos(std::move(commit), request));
+    CO_TRY_STATUS(co_await service_.run_paxos(commit, request));
   } else {
     CO_TRY_STATUS(co_await service_.replica().write(std::move(copy), request, false));
   }
@@ -81,7 +84,12 @@ Task<Result<ReplicaAnswer>> Replicas::read(const RingNode& from, const PageComma
 }
 
 Task<Result<paxos::Answer>> Replicas::ask(const RingNode& acceptor, const ReplicatedRequest& what, Instant deadline) {
-  if (!is_self(acceptor)) co_return co_await peers_.call<paxos::Answer>(acceptor, what.message, deadline);
+  if (is_self(acceptor)) return ask_self(what, deadline);
+  if (what.step.empty()) what.step = encode_paxos_step(what.request);
+  return steps_.send(acceptor, {what.request.kind, what.known, what.step}, deadline);
+}
+
+Task<Result<paxos::Answer>> Replicas::ask_self(const ReplicatedRequest& what, Instant deadline) {
   CO_TRY_STATUS(view_.check_versions(what.known));
   const RequestContext request = context_.request_until(deadline);
   CO_TRY(paxos::Answer answer, co_await service_.run_paxos(what.request, request));

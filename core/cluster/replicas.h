@@ -9,6 +9,8 @@
 #include "core/cluster/driver_order.h"
 #include "core/cluster/failure_detector.h"
 #include "core/cluster/paxos/ballot_source.h"
+#include "core/cluster/paxos/conditional_write.h"
+#include "core/cluster/paxos/step_batcher.h"
 #include "core/cluster/replication_load.h"
 #include "core/cluster/rpc/peer_client.h"
 #include "core/cluster/rpc/replica_service.h"
@@ -29,7 +31,7 @@ struct ReplicatedMutation {
 struct ReplicatedRequest {
   paxos::Request request;
   KnownVersions known;
-  Bytes message;
+  mutable Bytes step{};  // filled when the first peer is asked
 };
 
 class Replicas {
@@ -60,6 +62,8 @@ class Replicas {
   FailureDetector& detector() { return detector_; }
   PeerClient& peers() { return peers_; }
   ReplicaService& service() { return service_; }
+  StepBatcher& steps() { return steps_; }
+  ConditionalWrites& conditional_writes() { return conditional_writes_; }
   BallotSource& ballots() { return ballots_; }
   ReplicationLoad& load() { return load_; }
   RowTrips& row_trips() { return row_trips_; }
@@ -81,12 +85,16 @@ class Replicas {
   Timestamp horizon_of(const TableId& table) const { return context_.shard().horizons.current->of(table); }
 
  private:
+  Task<Result<paxos::Answer>> ask_self(const ReplicatedRequest& what, Instant deadline);
+
   ShardContext context_;
   ShardView view_{context_};
   HorizonExchange horizons_{context_};
   FailureDetector detector_{context_, view_, horizons_};
   PeerClient peers_{context_, view_, detector_, horizons_};
   ReplicaService service_{context_, view_, horizons_, *this};
+  StepBatcher steps_{context_, peers_};
+  ConditionalWrites conditional_writes_{*this};
   BallotSource ballots_{context_};
   ReplicationLoad load_;
   RowTrips row_trips_{*this, context_.shards, context_.home};

@@ -21,10 +21,13 @@ namespace ringlet {
 // Is awaited before streaming or repair writes these to a node, on the executor of the caller. They outlive the call.
 using CopyObserver = std::function<Task<void>(NodeId to, const std::vector<Mutation>& mutations)>;
 
+class Catalog;
+
 struct RingMember {
-  RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve)
+  RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve, const Catalog& shared)
       : info(own),
         space(reserve),
+        catalog(shared),
         paxos(medium),
         places(env),
         hints(env, &reserve),
@@ -32,6 +35,7 @@ struct RingMember {
         work(env.shards.size()) {}
   const NodeInfo& info;
   const DiskReserve& space;
+  const Catalog& catalog;  // for its format(), which gates new messages
   const PaxosMedium paxos;
   PeerPlaces places;
   Hints hints;

@@ -33,7 +33,7 @@ class Peers final : public PeerService {
         snapshots_(snapshots),
         versions_(versions),
         services_(services),
-        member_(env, own, paxos, local.reserve()),
+        member_(env, own, paxos, local.reserve(), catalog),
         cleanups_(env, local, catalog, shards, snapshots, member_),
         watch_(env.clock, seconds(1), [this] { return watch(); }) {}
 

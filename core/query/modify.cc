@@ -4,8 +4,7 @@
 
 #include <algorithm>
 
-#include "core/base/planted.h"
-#include "core/cluster/paxos/paxos_turns.h"
+#include "core/cluster/replicas.h"
 #include "core/query/batch_size.h"
 #include "core/query/conditional_answer.h"
 #include "core/query/existing_partition.h"
@@ -85,7 +84,7 @@ Task<Result<ExistingPartition>> read_first_row(const ModifyRequest& request, con
 }
 
 // One request's partitions, and the locks of those that are read first.
-class ModifyRun {
+class ModifyRun final : Condition {
  public:
   ModifyRun(const ModifyRequest& request, std::vector<PartitionWork> work, Coordinator& coordinator,
             const RequestContext& context)
@@ -125,27 +124,28 @@ class ModifyRun {
     partition.table = work.table->id;
     partition.token = work.token;
     partition.partition_key = work.key;
-    PaxosTurns turns(*coordinator_.replicas(), partition, request_.serial_consistency, request_.client_default,
-                     context_);
-    auto done = co_await take_turns(turns, partition);
-    if (!done) co_return turns.failed(std::move(done).error());
-    co_return done;
+    partition.schema = work.table->version;
+    const ConditionalWrite write{.condition = *this,
+                                 .context = context_,
+                                 .partition = std::move(partition),
+                                 .rows = command_for(work),
+                                 .serial = request_.serial_consistency,
+                                 .level = request_.consistency,
+                                 .may_combine = !work.table->options.cdc && !shows_first_row(work)};
+    CO_TRY(const auto outcome, co_await coordinator_.replicas()->conditional_writes().run(write));
+    co_return outcome == ConditionalWrites::Outcome::applied ? applied_answer(work) : std::move(evaluated_);
   }
 
-  Task<Result<QueryResult>> take_turns(PaxosTurns& turns, const Mutation& nothing) {
-    for (;;) {
-      CO_TRY(const bool was_applied, co_await turns.begin());
-      if (was_applied) co_return applied_answer(work_.front());
-      turn_ = turns.stamp();
-      read_bytes_ = 0;
-      CO_TRY_STATUS(co_await read(0, PLANTED(condition_read_from_one) ? Consistency::one : turns.read_level()));
-      CO_TRY(Judged judged, co_await judge(turns.read_level()));
-      CO_TRY(const bool decided,
-             co_await turns.propose(judged.mutations.empty() ? nothing : std::move(judged.mutations.front())));
-      if (!decided) continue;
-      CO_TRY_STATUS(co_await turns.commit(request_.consistency));
-      co_return std::move(judged.result);
-    }
+  Task<Result<ReadAnswer>> read_rows(const ReadCommand& rows, Consistency level) override {
+    return coordinator_.lock_and_read(rows, level, locks_.front(), context_);
+  }
+
+  Task<Result<Mutation>> evaluate(const FragmentPage& rows, Timestamp stamp, Consistency level) override {
+    read_bytes_ = 0;
+    CO_TRY_STATUS(use_rows(0, rows, stamp));
+    CO_TRY(Judged judged, co_await judge(level));
+    evaluated_ = std::move(judged.result);
+    co_return judged.mutations.empty() ? Mutation() : std::move(judged.mutations.front());
   }
 
   // What was read, as conditions see it, and what is to be written then.
@@ -187,21 +187,31 @@ class ModifyRun {
     PartitionWork& work = work_[i];
     if (work.table->is_counter && coordinator_.is_shared(work.table->id))
       co_return Status{};  // who counts the increments reads first
+    const ReadCommand command = command_for(work);
+    CO_TRY(const ReadAnswer answer, co_await coordinator_.lock_and_read(command, level, locks_[i], context_));
+    co_return use_rows(i, answer.page, answer.stamp);
+  }
+
+  ReadCommand command_for(const PartitionWork& work) const {
     ReadCommand command = rows_of(work, kReadTimesMutation * request_.mutation_bytes_max);
     command.client_default = request_.client_default;
-    CO_TRY(const ReadAnswer answer, co_await coordinator_.lock_and_read(command, level, locks_[i], context_));
-    read_bytes_ += answer.page.bytes();
+    return command;
+  }
+
+  Status use_rows(size_t i, const FragmentPage& rows, Timestamp stamp) {
+    PartitionWork& work = work_[i];
+    read_bytes_ += rows.bytes();
     if (const size_t most = bytes_of_all_max(kReadTimesMutation); i > 0 && read_bytes_ > most)
-      co_return fail(Errc::invalid, "the rows that this write must read first exceed " + std::to_string(most >> 10) +
-                                        " KiB: write fewer partitions per statement");
-    CO_TRY_STATUS(hold(read_bytes_));
+      return fail(Errc::invalid, "the rows that this write must read first exceed " + std::to_string(most >> 10) +
+                                     " KiB: write fewer partitions per statement");
+    TRY_STATUS(hold(read_bytes_));
     // As in Cassandra: increments count no tombstones, conditions and lists do.
     const uint32_t tombstones_max = work.table->is_counter ? UINT32_MAX : request_.tombstones_max;
-    CO_TRY(existing_[i], existing_partition(answer.page, request_.now, tombstones_max));
+    TRY(existing_[i], existing_partition(rows, request_.now, tombstones_max));
     // A timestamp from before the lock was taken could be older than what the lock's last holder wrote.
     if (work.conditional() || work.table->is_counter)
-      work.stamp(std::max({answer.stamp, turn_, Timestamp{existing_[i].newest.raw + 1}}));
-    co_return Status{};
+      work.stamp(std::max(stamp, Timestamp{existing_[i].newest.raw + 1}));
+    return {};
   }
 
   // Of all partitions together: `times` what one may have, where the shard's memory for requests has so much.
@@ -245,8 +255,8 @@ class ModifyRun {
   Coordinator& coordinator_;
   const RequestContext& context_;
   MemoryShare memory_;
-  size_t read_bytes_ = 0;          // of existing_
-  Timestamp turn_ = kNoTimestamp;  // what a turn at a partition of several nodes has to be stamped at least
+  size_t read_bytes_ = 0;  // of existing_
+  QueryResult evaluated_;  // by the last evaluate()
 };
 
 }  // namespace

@@ -41,6 +41,13 @@ Bytes encoded(const PeerMessage& message, bool reversed) {
   if (const auto* late = std::get_if<Late>(&message.body)) return encode_late(message.known, *late);
   if (const auto* request = std::get_if<paxos::Request>(&message.body)) return encode_paxos(message.known, *request);
   if (const auto* answer = std::get_if<paxos::Answer>(&message.body)) return encode_agreed(message.known, *answer);
+  if (const auto* answers = std::get_if<PaxosAnswers>(&message.body))
+    return encode_paxos_answers(message.known, *answers);
+  if (const auto* batch = std::get_if<PaxosSteps>(&message.body)) {
+    std::vector<Bytes> steps;
+    for (const paxos::Request& step : batch->steps) steps.push_back(encode_paxos_step(step));
+    return encode_paxos_steps(message.known, std::vector<BytesView>(steps.begin(), steps.end()));
+  }
   if (std::holds_alternative<Owing>(message.body)) return encode_owing(message.known);
   if (const auto* greeting = std::get_if<Greeting>(&message.body)) return encode_greeting(message.known, *greeting);
   return encode_done(message.known);

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "core/cluster/paxos/paxos_acceptor.h"
+#include "core/membership/version_gate.h"
 #include "tests/sim/cluster_trouble.h"
 #include "tests/sim/conditional_history.h"
 #include "tests/sim/cql_client.h"
@@ -28,6 +29,7 @@ struct Scene {
   bool loses_messages = false;               // and nothing else happens: many proposals reach one machine alone
   size_t asked = cluster.size();             // the first machines, so many: clients ask no others
   Consistency serial = Consistency::serial;  // LOCAL_SERIAL: the clients are those of the first data centre
+  bool bursts = false;                       // clients send several writes at once, which may share a round
   bool ending = false;
   int64_t numbers = 0;
   size_t applied = 0, refused = 0, read = 0, unknown = 0;
@@ -41,12 +43,13 @@ int64_t next_value(ByteReader& cells) {
   return bytes == 4 ? cells.big<int32_t>() : ConditionalHistory::kEmpty;
 }
 
-Task<void> write(Scene& scene, size_t machine, int partition) {
+Task<void> write(Scene& scene, size_t machine, int partition, bool follows_last = false) {
   Register& at = scene.registers[partition];
-  const int64_t expected = at.known, number = ++scene.numbers;
+  const int64_t expected = follows_last ? scene.numbers : at.known, number = ++scene.numbers;
   const size_t operation = at.history.begin_write(expected, number);
-  const auto level =
-      roll(scene.dice, 2) == 0 ? Consistency::local_one : Consistency::local_quorum;  // neither loses anything
+  const auto level = (scene.bursts ? machine % 2 : roll(scene.dice, 2)) == 0
+                         ? Consistency::local_one
+                         : Consistency::local_quorum;  // neither loses anything
   const auto done = co_await scene.cluster.query(machine,
                                                  "UPDATE k.r SET v = " + std::to_string(number) + " WHERE k = " +
                                                      std::to_string(partition) + " IF v = " + value_text(expected),
@@ -76,12 +79,20 @@ Task<void> read(Scene& scene, size_t machine, int partition, Consistency level) 
   ++scene.read;
 }
 
+Task<void> write_burst(Scene& scene, size_t machine, int partition) {
+  TaskGroup writes;
+  for (int i = 0; i < 5; ++i) writes.spawn(write(scene, machine, partition, i > 0 && roll(scene.dice, 4) != 0));
+  co_await writes.join();
+}
+
 Task<void> ask_something(Scene& scene) {
   size_t machine = roll(scene.dice, scene.asked);
   if (scene.serial == Consistency::local_serial) machine -= machine % 2;
   const int partition = static_cast<int>(roll(scene.dice, kPartitions));
   if (roll(scene.dice, 3) == 0)
     co_await read(scene, machine, partition, scene.serial);
+  else if (scene.bursts)
+    co_await write_burst(scene, machine, partition);
   else
     co_await write(scene, machine, partition);
   co_await scene.trouble.sleep(millis(50));
@@ -147,6 +158,59 @@ TEST_CASE("sim: conditional writes and serial reads have one order, whatever fai
   CHECK_GT(applied, 500);
   CHECK_GT(refused, 100);
   CHECK_GT(read, 500);
+}
+
+TEST_CASE("sim: bursts of conditional writes are linearizable, whatever fails") {
+  size_t applied = 0;
+  for (const uint64_t seed : seeds(20, 2)) {
+    run_cluster(seed, {.machines = 3 + seed % 3, .shards = 1 + seed / 2 % 2}, [&](SimCluster& cluster) -> Task<void> {
+      NodeDriver::Wishes wishes = cluster.node(0).wishes();
+      wishes.patience = seconds(8);  // enough to retry a proposal
+      cluster.wish(wishes);
+      Scene scene(cluster, seed);
+      scene.bursts = true;
+      scene.loses_messages = seed % 2 == 0;
+      CHECK_EQ(co_await live_through_it(scene), "");
+      applied += scene.applied;
+    });
+  }
+  if (every_seed()) CHECK_GT(applied, 500);
+}
+
+static Task<Status> finalize_ring(Node& node) {
+  CO_TRY_STATUS(co_await node.version_gate().finalize());
+  co_return Status{};
+}
+
+TEST_CASE("sim: conditional writes stay linearizable while their ring is upgraded and finalized") {
+  for (const uint64_t seed : seeds(3)) {
+    run_cluster(seed, {.shards = 1 + seed % 2}, [&](SimCluster& cluster) -> Task<void> {
+      Scene scene(cluster, seed);
+      scene.bursts = true;
+      for (const size_t machine : {0, 1, 2}) cluster.node(machine).options().versions.supported = kFirstFormat;
+      co_await cluster.found({table_of(1, "r", native_type(TypeKind::int_))});
+      for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+      co_await settle(cluster, 3);
+      TaskGroup clients;
+      for (int client = 0; client < 4; ++client) clients.spawn(be_client_until_ended(scene));
+      cluster.network.weather = {.late_percent = 2, .lost_percent = 2, .twice_percent = 5};
+      for (const size_t machine : {0, 1, 2}) {
+        co_await cluster.crash(machine);
+        cluster.node(machine).options().versions.supported = kNewestFormat;
+        co_await cluster.wake(machine, seed);
+        co_await be_client(scene, 20);
+      }
+      co_await cluster.heal();
+      co_await be_client(scene, 20);
+      CHECK_GT(std::exchange(scene.applied, 0), 0);
+      require_ok(co_await cluster.ask(0, finalize_ring));
+      co_await be_client(scene, 40);
+      scene.ending = true;
+      co_await clients.join();
+      CHECK_GT(scene.applied, 0);
+      for (Register& at : scene.registers) CHECK_EQ(at.history.judge(), "");
+    });
+  }
 }
 
 static Task<void> contend(Scene& scene, size_t machine, int requests) {

@@ -1,6 +1,7 @@
 # Optimisation by folder. Folders that a request's execution passes through keep -O2. Folders whose code runs once per statement text,
 # schema change or command are built for size, which leaves less to flash and to page in.
-set(RINGLET_SMALL_FOLDERS core/compression core/lake core/parquet net/http)
+# Paxos spends its time on the disk and on cache misses, and its coroutines are large at -O2.
+set(RINGLET_SMALL_FOLDERS core/cluster/paxos core/compression core/lake core/parquet net/http)
 set(RINGLET_SMALLEST_FOLDERS
     cli net/admin net/client core/access core/backup core/cassandra core/cql/syntax core/dataset core/health core/local core/membership core/meta
     core/migrate core/node core/query/ddl core/query/system core/raft core/recovery core/remote_backup core/retention core/rollup

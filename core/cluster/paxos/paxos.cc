@@ -78,9 +78,12 @@ bool take(Acceptor& acceptor, const Request& request) {
     learn(acceptor, request);
     return true;
   }
-  if (request.proposal.id.ballot < acceptor.promised) return false;
-  acceptor.promised = request.proposal.id.ballot;
-  if (request.kind == Request::Kind::propose) acceptor.accepted = request.proposal;
+  const Ballot ballot = request.proposal.id.ballot;
+  const bool proposes = request.kind == Request::Kind::propose;
+  // A duplicate must not be rejected: its proposer would conclude that this acceptor does not have the proposal.
+  if (ballot < acceptor.promised) return proposes && acceptor.accepted && acceptor.accepted->id.ballot == ballot;
+  acceptor.promised = proposes && request.keeps_promise ? successor(ballot) : ballot;
+  if (proposes) acceptor.accepted = request.proposal;
   return true;
 }
 
@@ -102,6 +105,13 @@ Unfinished unfinished(std::span<const Acceptor> promised) {
   const auto is_there = [&](const Acceptor& acceptor) { return acceptor.decided.ballot >= last->id.ballot; };
   if (std::ranges::all_of(promised, is_there)) return {};
   return {last, last->id.ballot == decided};
+}
+
+bool are_in_step(std::span<const Acceptor> promised) {
+  const auto last = [](const Acceptor& acceptor) {
+    return acceptor.accepted ? acceptor.accepted->id.ballot : Ballot{};
+  };
+  return std::ranges::all_of(promised, [&](const Acceptor& each) { return last(each) == last(promised.front()); });
 }
 
 // --- bytes -----------------------------------------------------------------------------------------------------------

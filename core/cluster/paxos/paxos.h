@@ -20,10 +20,12 @@
 // newest timestamp of that], proposal. Answer: u8 whether it agrees, signed vint stamp, state.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <optional>
 #include <span>
 
+#include "core/cluster/fragment_page.h"
 #include "core/data/mutation.h"
 
 namespace ringlet::paxos {
@@ -32,6 +34,7 @@ inline constexpr uint8_t kStateVersion = 1;
 inline constexpr int64_t kInFlightSecondsMax =
     3 * 3600;                                    // what was proposed and not decided; the rest is known as long again
 inline constexpr int64_t kPauseMillisMax = 100;  // before somebody whom others have overtaken tries again
+inline constexpr size_t kSmallBytes = 4u << 10;  // limit of the rows in a promise, and of a proposal in a batch
 
 // No two are the same; whose is higher has nothing to do with when anything was written.
 struct Ballot {
@@ -39,6 +42,9 @@ struct Ballot {
   uint64_t by = 0;  // dice
   friend auto operator<=>(const Ballot&, const Ballot&) = default;
 };
+
+// The ballot of the same proposer's next round.
+inline Ballot successor(const Ballot& ballot) { return {std::min(ballot.at, INT64_MAX - 1) + 1, ballot.by}; }
 
 struct ProposalId {
   Ballot ballot;
@@ -57,6 +63,11 @@ struct Acceptor {
   std::optional<Proposal> accepted;  // last; in flight unless it is decided
 };
 
+struct RowSelection {
+  std::vector<Slice> slices;
+  bool static_row = true;
+};
+
 struct Request {
   enum class Kind : uint8_t { prepare, propose, commit, learn, wait, leave };  // frozen values
   Kind kind = Kind::prepare;
@@ -65,15 +76,19 @@ struct Request {
   // `learn`: `proposal` is what the other replica has accepted last, and this what it has written.
   ProposalId decided{};
   Timestamp written{0};
-  bool is_of_acceptors() const { return kind <= Kind::learn; }
+  // An acceptor may ignore these two. Only batches carry them (rpc/messages.h).
+  std::optional<RowSelection> read{};  // `prepare`: return these rows with the promise
+  bool keeps_promise = false;          // `propose`: also promise the ballot's successor()
+  static bool is_of_acceptors(Kind kind) { return kind <= Kind::learn; }
   bool is_decided() const {
     return kind == Kind::commit || (kind == Kind::learn && decided.ballot == proposal.id.ballot);
   }
 };
 struct Answer {
   bool agrees = false;
-  Timestamp stamp{0};  // what is written now has to have this one at least
-  Acceptor acceptor;   // as it is then; without what it has accepted, unless it was asked to prepare
+  Timestamp stamp{0};                  // of a promise: what is written now has to have this one at least
+  Acceptor acceptor;                   // as it is then; without what it has accepted, unless it was asked to prepare
+  std::optional<FragmentPage> rows{};  // all of Request::read, as of the promise; none if they are large
 };
 
 // Carries the request out on what the replica knows. False: it has promised not to.
@@ -87,6 +102,10 @@ struct Unfinished {
   bool is_decided = false;             // only written on too few
 };
 Unfinished unfinished(std::span<const Acceptor> promised);
+
+// Whether all have accepted the same proposal last. Each then answered after that proposal was made, when every earlier decision was
+// already written on a majority. Otherwise one may have answered just before a commit that the others never received.
+bool are_in_step(std::span<const Acceptor> promised);
 
 void encode_acceptor(const Acceptor& acceptor, ByteWriter& out);
 Result<Acceptor> decode_acceptor(BytesView bytes);  // Errc::corrupt, as the others

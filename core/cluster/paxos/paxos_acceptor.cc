@@ -10,14 +10,10 @@ namespace ringlet {
 namespace {
 
 constexpr ColumnId kState{3};
+constexpr size_t kIdlePartitionsMax = 128, kCachedBytesMax = 1024;
+constexpr int64_t kCachedSecondsMax = 10;  // expiry is applied only when a state is read
 
-struct Stored {
-  paxos::Acceptor acceptor;
-  Seconds expires = kNoExpiry;
-  Timestamp newest{0};  // of the cell, or of what is left of it
-};
-
-Bytes position_of(const TableId& table) { return make_position(*paxos_table(), {table.bytes()}); }
+using Stored = Acceptors::Stored;
 
 // A proposal that is in flight for too long is forgotten.
 Status read_row(BytesView row_bytes, Seconds now, Stored& stored) {
@@ -44,78 +40,52 @@ Result<Stored> stored_in(const FragmentPage& page, Seconds now) {
   return stored;
 }
 
-Task<Result<Stored>> read_state(Shard& shard, const Mutation& partition, Seconds now, const RequestContext& context) {
-  ReadRange range;
-  append_partition_prefix(partition.token, partition.partition_key, range.first_prefix);
-  range.one_partition = true;
-  const Bytes position = position_of(partition.table);
-  range.slices = {Slice{position, position + kPositionEnd}};
-  const TableId table = paxos_table()->id;
+// Takes a copy of the range, since it suspends.
+Task<Result<FragmentPage>> read_all(Shard& shard, TableId table, ReadRange range, size_t bytes_max,
+                                    const RequestContext& context) {
   CO_TRY(const auto read, co_await shard.engine.read_in_turn(table, range, context));
-  CO_TRY(const FragmentPage page, co_await take_all(read->stream(), SIZE_MAX, context));
-  co_return stored_in(page, now);
+  co_return co_await take_all(read->stream(), bytes_max, context);
 }
 
-Mutation state_row(const Mutation& partition, const paxos::Acceptor& acceptor, Timestamp at, Seconds expires) {
-  Bytes state;
-  ByteWriter out(state);
-  paxos::encode_acceptor(acceptor, out);
-  Mutation mutation;
-  mutation.table = paxos_table()->id;
-  mutation.token = partition.token;
-  mutation.partition_key = partition.partition_key;
-  RowWrite row{position_of(partition.table), {}};
-  RowBuilder builder(row.row);
-  builder.cell({.column = kState,
-                .kind = CellKind::expiring,
-                .at = at,
-                .ttl = 2 * paxos::kInFlightSecondsMax,
-                .local = expires,
-                .value = state});
-  builder.finish();
-  mutation.rows.push_back(std::move(row));
-  return mutation;
+// None if the read needs the disk, fails or is large.
+std::optional<FragmentPage> try_read(Shard& shard, const TableId& table, const ReadRange& range) {
+  const auto read = shard.engine.read(table, range);
+  if (!read) return std::nullopt;
+  FragmentPage page;
+  for (Fragment fragment;; page.add(fragment)) {
+    const auto step = (*read)->stream().next(fragment);
+    if (step && *step == Step::end) return page;
+    if (!step || *step == Step::blocked || page.bytes() + fragment.row.size() > paxos::kSmallBytes) return std::nullopt;
+  }
+}
+
+const TableId& state_table() {
+  static const TableId kId = paxos_table()->id;
+  return kId;
+}
+
+size_t accepted_bytes(const Stored& stored) {
+  return stored.acceptor.accepted ? stored.acceptor.accepted->update.bytes() : 0;
+}
+
+enum class Effect : uint8_t { rejected, already_stored, changed };
+
+Effect apply_step(Stored& stored, const paxos::Request& request, Seconds now) {
+  const bool prepares = request.kind == paxos::Request::Kind::prepare;
+  if (prepares && stored.acceptor.promised == request.proposal.id.ballot &&
+      stored.expires.raw > now.raw + paxos::kInFlightSecondsMax)
+    return Effect::already_stored;
+  if (!paxos::take(stored.acceptor, request)) return Effect::rejected;
+  // A promise alone keeps no proposal in flight any longer.
+  if (!prepares || !paxos::is_in_flight(stored.acceptor))
+    stored.expires = Seconds{now.raw + 2 * paxos::kInFlightSecondsMax};
+  ++stored.newest.raw;
+  return Effect::changed;
 }
 
 class NobodyWaits final : public WriteWaiter {
   void written(const Status&) override {}
 };
-
-class WritesAwaited final : public WriteWaiter {
- public:
-  void written(const Status& status) override {
-    if (status_) status_ = status;
-    ++written_;
-    told_.notify_all();
-  }
-  Task<Status> wait(int writes) {
-    while (written_ < writes) co_await told_.wait();
-    co_return status_;
-  }
-
- private:
-  Status status_;
-  int written_ = 0;
-  Event told_;
-};
-
-// What was decided, if anything, as any replica's copy, and the acceptor's state. Both enter the log in one group where neither has to wait: that is
-// one sync, and both are on the medium then, or neither. A full disk takes what was promised.
-Task<Status> write_down(Shard& shard, Mutation decided, Mutation state, const RequestContext& context, bool promised) {
-  WritesAwaited both;
-  if (!decided.empty()) {
-    shard.order.place(decided);
-    if (!shard.engine.enter(decided, both))
-      CO_TRY_STATUS(co_await shard.engine.apply(std::move(decided), context, promised));
-    else if (!PLANTED(paxos_not_on_medium) && shard.engine.enter(state, both))
-      co_return co_await both.wait(2);
-    else
-      CO_TRY_STATUS(co_await both.wait(1));
-  }
-  static NobodyWaits nobody;
-  if (PLANTED(paxos_not_on_medium)) co_return shard.engine.enter(state, nobody);
-  co_return co_await shard.engine.apply(std::move(state), context, promised);
-}
 
 }  // namespace
 
@@ -151,32 +121,202 @@ Result<std::vector<paxos::Request>> lessons_of(const FragmentPage& page, Seconds
   return lessons;
 }
 
-Task<Result<paxos::Answer>> take_on_medium(Shard& shard, const Clock& clock, const PaxosMedium& medium,
-                                           paxos::Request request, const RequestContext& context) {
-  const Mutation& partition = request.proposal.update;
-  Bytes lock(paxos_table()->id.bytes());
-  lock += partition.table.bytes();
-  lock += partition.partition_key;
-  CO_TRY(const auto guard, co_await shard.locks.lock(std::move(lock), context));
-  const Seconds now = medium.now(clock);
-  CO_TRY(Stored stored, co_await read_state(shard, partition, now, context));
-  // A promise alone keeps no proposal in flight any longer.
-  const bool keeps_age = request.kind == paxos::Request::Kind::prepare && paxos::is_in_flight(stored.acceptor);
-  const Seconds expires = keeps_age ? stored.expires : Seconds{now.raw + 2 * paxos::kInFlightSecondsMax};
-  paxos::Answer answer;
-  answer.agrees = paxos::take(stored.acceptor, request);
-  if (answer.agrees) {
-    const Timestamp at{stored.newest.raw + 1};
-    Mutation state = state_row(partition, stored.acceptor, at, expires);
-    Mutation decided = request.is_decided() ? partition : Mutation();
-    const bool commits = request.kind == paxos::Request::Kind::commit;
-    CO_TRY_STATUS(co_await write_down(shard, std::move(decided), std::move(state), context, commits));
-    if (medium.unsynced != nullptr) CO_TRY_STATUS(co_await medium.unsynced->sync());
+// One step's reference to a partition, and its lock. The cached state is dropped unless the step calls keep_state().
+class Acceptors::Use {
+ public:
+  Use(Acceptors& all, const Mutation& partition) : all_(all), at_(all.find_or_add(partition)) {
+    if (at_->second.users++ == 0) --all_.idle_;
   }
-  answer.stamp = shard.order.next_for(partition.token, request.client_default);
-  answer.acceptor = std::move(stored.acceptor);
-  if (request.kind != paxos::Request::Kind::prepare || !answer.agrees) answer.acceptor.accepted.reset();
-  co_return answer;
+  Use(const Use&) = delete;
+  ~Use() {
+    Partition& partition = at_->second;
+    if (has_lock_) {
+      if (!keeps_state_) partition.stored.reset();
+      partition.is_locked = false;
+      partition.unlocked.notify_all();
+    }
+    if (--partition.users > 0) return;
+    if (partition.stored)
+      ++all_.idle_;
+    else
+      all_.partitions_.erase(at_);
+  }
+
+  Partition* operator->() const { return &at_->second; }
+  bool try_lock() { return has_lock_ = !std::exchange(at_->second.is_locked, true); }
+  void keep_state() { keeps_state_ = true; }
+
+ private:
+  Acceptors& all_;
+  const Partitions::iterator at_;
+  bool has_lock_ = false, keeps_state_ = false;
+};
+
+// Awaits the writes that have entered the log, and gives the first error.
+class Acceptors::Writes final : public WriteWaiter {
+ public:
+  bool enter(Shard& shard, const Mutation& mutation) {
+    if (!shard.engine.enter(mutation, *this)) return false;
+    ++entered_;
+    return true;
+  }
+  bool any() const { return entered_ > 0; }
+  void written(const Status& status) override {
+    if (status_) status_ = status;
+    if (++written_ == entered_ && waiting_) Executor::current()->post(std::exchange(waiting_, nullptr));
+  }
+  bool await_ready() const { return written_ == entered_; }
+  void await_suspend(std::coroutine_handle<> waiting) { waiting_ = waiting; }
+  Status await_resume() const { return status_; }
+
+ private:
+  Status status_;
+  int entered_ = 0, written_ = 0;
+  std::coroutine_handle<> waiting_;
+};
+
+Acceptors::Partitions::iterator Acceptors::find_or_add(const Mutation& partition) {
+  if (idle_ > kIdlePartitionsMax) {
+    idle_ -= std::erase_if(partitions_, [](const auto& entry) { return entry.second.users == 0; });
+    MUST(idle_ == 0);
+  }
+  auto at = partitions_.lower_bound(partition.token);
+  for (; at != partitions_.end() && at->first == partition.token; ++at)
+    if (at->second.table == partition.table && at->second.key == partition.partition_key) return at;
+  at = partitions_.emplace_hint(at, std::piecewise_construct, std::tuple(partition.token), std::tuple());
+  at->second.table = partition.table;
+  at->second.key = partition.partition_key;
+  ++idle_;
+  return at;
+}
+
+// Reading that clock takes a system call.
+Seconds Acceptors::now(const PaxosMedium& medium, const Clock& clock) {
+  if (const Instant instant = clock.now(); instant >= now_until_) {
+    now_ = medium.now(clock);
+    now_until_ = instant + millis(100);
+  }
+  return now_;
+}
+
+const Bytes& Acceptors::position_of(const TableId& table) {
+  if (position_.empty() || position_table_ != table) position_ = make_position(*paxos_table(), {table.bytes()});
+  position_table_ = table;
+  return position_;
+}
+
+const ReadRange& Acceptors::range_of(const Mutation& partition, const paxos::RowSelection* rows) {
+  range_.first_prefix.clear();
+  append_partition_prefix(partition.token, partition.partition_key, range_.first_prefix);
+  range_.static_row = rows != nullptr && rows->static_row;
+  if (rows != nullptr) {
+    range_.slices = rows->slices;
+    return range_;
+  }
+  range_.slices.resize(1);
+  Slice& slice = range_.slices.front();
+  slice.end = slice.start = position_of(partition.table);
+  slice.end += kPositionEnd;
+  return range_;
+}
+
+const Mutation& Acceptors::state_row(const Mutation& partition, const Stored& stored) {
+  encoded_.clear();
+  ByteWriter out(encoded_);
+  paxos::encode_acceptor(stored.acceptor, out);
+  row_.table = state_table();
+  row_.token = partition.token;
+  row_.partition_key = partition.partition_key;
+  row_.rows.resize(1);
+  RowWrite& row = row_.rows.front();
+  row.position = position_of(partition.table);
+  row.row.clear();
+  RowBuilder builder(row.row);
+  builder.cell({.column = kState,
+                .kind = CellKind::expiring,
+                .at = stored.newest,
+                .ttl = 2 * paxos::kInFlightSecondsMax,
+                .local = stored.expires,
+                .value = encoded_});
+  builder.finish();
+  return row_;
+}
+
+// The decided update, if any, and the state enter the log in one group: one sync makes both durable, or neither. False if they are large
+// or must wait; the update alone may have entered.
+bool Acceptors::try_write(Shard& shard, const paxos::Request& request, const Stored& stored, Writes& writes) {
+  const Mutation& update = request.proposal.update;
+  if (std::max(update.bytes(), accepted_bytes(stored)) > paxos::kSmallBytes) return false;
+  if (request.is_decided() && !update.empty()) {
+    decided_ = update;
+    shard.order.place(decided_);
+    if (!writes.enter(shard, decided_)) return false;
+  }
+  static NobodyWaits nobody;
+  if (PLANTED(paxos_not_on_medium)) return shard.engine.enter(state_row(update, stored), nobody).has_value();
+  return writes.enter(shard, state_row(update, stored));
+}
+
+// Finishes what try_write() has left. A full disk still takes a commit.
+Task<Status> Acceptors::write_when_admitted(Shard& shard, const paxos::Request& request, const Stored& stored,
+                                            Writes& writes, const RequestContext& context) {
+  const Mutation& update = request.proposal.update;
+  const bool commits = request.kind == paxos::Request::Kind::commit;
+  (void)state_row(update, stored);
+  Mutation state = std::exchange(row_, {});  // the buffers must not stay large
+  Bytes().swap(encoded_);
+  if (request.is_decided() && !update.empty() && !writes.any()) {
+    Mutation decided = update;
+    shard.order.place(decided);
+    if (!writes.enter(shard, decided))
+      CO_TRY_STATUS(co_await shard.engine.apply(std::move(decided), context, commits));
+    else if (writes.enter(shard, state))
+      co_return co_await writes;
+  }
+  CO_TRY_STATUS(co_await writes);
+  co_return co_await shard.engine.apply(std::move(state), context, commits);
+}
+
+Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& medium, const paxos::Request& request,
+                                            const RequestContext& context) {
+  const Mutation& update = request.proposal.update;
+  Use partition(*this, update);
+  while (!partition.try_lock())
+    if (!co_await partition->unlocked.wait_until(context.deadline))
+      co_return fail(Errc::timeout, "timed out waiting for another write to the same partition");
+  const Seconds time = now(medium, context.clock);
+  if (!partition->stored || std::abs(time.raw - partition->read_at.raw) > kCachedSecondsMax) {
+    std::optional<FragmentPage> page = try_read(shard, state_table(), range_of(update, nullptr));
+    if (!page) {
+      CO_TRY(page, co_await read_all(shard, state_table(), range_, SIZE_MAX, context));
+    }
+    CO_TRY(partition->stored, stored_in(*page, time));
+    partition->read_at = time;
+  }
+  Stored& stored = *partition->stored;
+  const Effect effect = apply_step(stored, request, time);
+  const bool agrees = effect != Effect::rejected, promises = agrees && request.kind == paxos::Request::Kind::prepare;
+  if (effect == Effect::changed) {
+    Writes writes;
+    if (!try_write(shard, request, stored, writes))
+      CO_TRY_STATUS(co_await write_when_admitted(shard, request, stored, writes, context));
+    CO_TRY_STATUS(co_await writes);
+  }
+  if (agrees && medium.unsynced != nullptr) CO_TRY_STATUS(co_await medium.unsynced->sync());
+
+  std::optional<FragmentPage> rows;  // if there are none, the proposer reads them itself
+  if (promises && request.read) rows = try_read(shard, update.table, range_of(update, &*request.read));
+  if (promises && request.read && !rows)
+    if (auto read = co_await read_all(shard, update.table, range_, paxos::kSmallBytes, context))
+      rows = *std::move(read);
+  if (request.kind < paxos::Request::Kind::commit &&
+      update.partition_key.size() + accepted_bytes(stored) <= kCachedBytesMax)
+    partition.keep_state();
+  const paxos::Acceptor& known = stored.acceptor;
+  co_return paxos::Answer{agrees,
+                          promises ? shard.order.next_for(update.token, request.client_default) : Timestamp{0},
+                          {known.promised, known.decided, known.written, promises ? known.accepted : std::nullopt},
+                          std::move(rows)};
 }
 
 }  // namespace ringlet

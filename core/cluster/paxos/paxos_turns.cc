@@ -1,5 +1,5 @@
-// Each round asks all replicas that count and goes on with the first majority. A round belongs to its tasks, since the slowest may outlive
-// the request.
+// A round asks the nearest quorum of the acceptors, and the others if one of those fails, refuses or is slow. A round belongs to its
+// tasks, since the slowest may outlive the request.
 #include "core/cluster/paxos/paxos_turns.h"
 
 #include <algorithm>
@@ -7,10 +7,14 @@
 #include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
+#include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
+#include "core/data/data_set.h"
 #include "core/data/keys.h"
 
 namespace ringlet {
+
+constexpr Duration kSlowAcceptor = millis(50);
 
 struct PaxosTurns::Round {
   PlacementRef placement;
@@ -18,6 +22,8 @@ struct PaxosTurns::Round {
   ReplicatedRequest what;
   Instant deadline;
   std::vector<paxos::Acceptor> agreed{};
+  std::optional<FragmentPage> rows{};  // if all who agreed sent the same
+  bool has_failure = false;
   Timestamp stamp{0};
   paxos::Ballot highest{};
   size_t unanswered = 0, refused = 0;  // unanswered: they may have agreed
@@ -49,8 +55,14 @@ Task<void> PaxosTurns::leave(Replicas& replicas, Place place) {
   (void)co_await replicas.ask(ring.node(place.keeper), what, replicas.now() + millis(kTurnMillisMax));
 }
 
+Status PaxosTurns::update_placement() {
+  placement_ = replicas_.placement_of(partition_.table);
+  return placement_ ? Status{} : fail(Errc::invalid, "the table was dropped or truncated");
+}
+
 // At the first replica that is not known to be silent: the same for all, as far as they know the same.
 Task<Status> PaxosTurns::wait_in_line() {
+  CO_TRY_STATUS(update_placement());
   const ReplicaNodes nodes = placement_->replicas_of(partition_.token);
   const Ring& ring = placement_->ring();
   const auto keeps_line = [&, quorum = acceptors(nodes)](NodeIndex node) {
@@ -81,6 +93,10 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
   if (answer || was_not_heard(answer.error().code)) --round->unanswered;
   if (answer && answer->agrees) {
     round->stamp = std::max({round->stamp, answer->stamp, Timestamp{answer->acceptor.written.raw + 1}});
+    if (round->agreed.empty())
+      round->rows = std::move(answer->rows);
+    else if (round->rows != answer->rows && !PLANTED(promised_rows_not_compared))
+      round->rows.reset();
     round->agreed.push_back(std::move(answer->acceptor));
     round->quorum.answered(from);
   } else {
@@ -93,22 +109,36 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
     if (answer) round->highest = std::max(round->highest, answer->acceptor.promised);
     if (!answer && round->problem.empty()) round->problem = answer.error().detail;
     round->quorum.failed(from, code);
+    round->has_failure = true;
   }
-  round->told.notify_all();
+  if (round->has_failure || round->quorum.verdict() != Quorum::Verdict::wait) round->told.notify_all();
 }
 
-Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request::Kind kind, paxos::Proposal proposal) {
+Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request request) {
   const ReplicaNodes nodes = placement_->replicas_of(partition_.token);
   Quorum quorum = acceptors(nodes);
   const Status alive = quorum.check_alive(replicas_.health().alive(placement_->ring()));
   const bool asks_later = !alive && waits_for_newcomer(replicas_, *placement_, nodes, serial_);
   if (!alive && !asks_later) co_return fail(alive.error());
-  ReplicatedRequest what = replicas_.prepare({kind, std::move(proposal), client_default_}, placement_->ring());
+  ReplicatedRequest what = replicas_.prepare(std::move(request), placement_->ring());
   const auto round = std::make_shared<Round>(placement_, std::move(quorum), std::move(what), deadline_);
   if (asks_later) co_return round;
-  for (const std::span<const NodeIndex> group : {nodes.owners, nodes.joining})
-    for (const NodeIndex node : group)
-      if (round->quorum.counts(node)) replicas_.behind().spawn(ask_one(replicas_, round, node));
+  std::vector<NodeIndex> order = replicas_.in_order(placement_->ring(), nodes.owners);
+  order.insert(order.end(), nodes.joining.begin(), nodes.joining.end());
+  std::erase_if(order, [&](NodeIndex node) { return !round->quorum.counts(node); });
+  round->agreed.reserve(order.size());
+  const auto is_open = [&] { return round->quorum.verdict() == Quorum::Verdict::wait; };
+  const bool asks_all = asks_all_ || !nodes.joining.empty() || replicas_.ballots().asks_all();
+  for (size_t asked = 0; asked < order.size(); ++asked) {
+    if (asked == round->quorum.required() && !asks_all) {
+      const Instant slow = std::min(deadline_, replicas_.now() + kSlowAcceptor);
+      if (is_open() && !round->has_failure && !co_await round->told.wait_until(slow))
+        replicas_.ballots().record_slow_round();
+      if (!is_open()) break;
+      asks_all_ = true;
+    }
+    replicas_.behind().spawn(ask_one(replicas_, round, order[asked]));
+  }
   while (round->quorum.verdict() == Quorum::Verdict::wait) {
     // Where somebody refuses, a higher ballot gets further than waiting for who may be gone.
     const Instant soon = std::min(deadline_, replicas_.now() + millis(paxos::kPauseMillisMax));
@@ -160,16 +190,29 @@ Task<Status> PaxosTurns::pause() {
   co_return context_.check();
 }
 
-Task<Result<bool>> PaxosTurns::begin() {
+paxos::Request PaxosTurns::prepare_request(const ReadRange* read) const {
+  paxos::Request request{paxos::Request::Kind::prepare, {{ballot_, ballot_}, partition_}, client_default_};
+  // A future owner may not have the rows yet, and an owner may be left out of a data set.
+  if (read != nullptr && !read->reversed && !read->slices_of_first && replicas_.steps().is_enabled() &&
+      placement_->replicas_of(partition_.token).joining.empty() && !is_data_set(partition_.table))
+    request.read = {read->slices, read->static_row};
+  return request;
+}
+
+Task<Result<bool>> PaxosTurns::begin(const ReadRange* read) {
   for (;;) {
-    placement_ = replicas_.placement_of(partition_.table);  // the ring may be a newer one
-    if (!placement_) co_return fail(Errc::invalid, "the table was dropped or truncated");
     if (!place_) CO_TRY_STATUS(co_await wait_in_line());
-    ballot_ = replicas_.ballots().next_above(highest_);
+    CO_TRY_STATUS(update_placement());  // the ring may be a newer one
+    const auto kept = highest_ == paxos::Ballot{} ? replicas_.ballots().take_kept(partition_.token) : std::nullopt;
+    ballot_ = kept ? *kept : replicas_.ballots().next_above(highest_);
     highest_ = ballot_;
-    CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::prepare, {{ballot_, ballot_}, partition_}));
+    CO_TRY(RoundRef round, co_await ask(prepare_request(read)));
+    // These answers may have missed the commit of this request's earlier proposal. A second set is too late to miss it.
+    if (round->quorum.verdict() == Quorum::Verdict::done && !open_.empty() && !paxos::are_in_step(round->agreed)) {
+      CO_TRY(round, co_await ask(prepare_request(read)));
+    }
     if (round->quorum.verdict() != Quorum::Verdict::done) {
-      CO_TRY_STATUS(co_await pause());
+      if (!kept) CO_TRY_STATUS(co_await pause());
       continue;
     }
     stamp_ = std::max(stamp_, round->stamp);
@@ -177,6 +220,8 @@ Task<Result<bool>> PaxosTurns::begin() {
                                                [](const paxos::Acceptor& acceptor) { return acceptor.decided.ballot; });
     decided_ = last->decided.first;
     const paxos::Unfinished left = paxos::unfinished(round->agreed);
+    const bool is_current = left.proposal == nullptr && paxos::are_in_step(round->agreed);
+    rows_ = is_current || PLANTED(outdated_promised_rows_used) ? std::move(round->rows) : std::nullopt;
     if (left.proposal != nullptr) {
       context_.note("Finishing an incomplete Paxos round of another request");
       CO_TRY(const bool has_turn, co_await finish(left));
@@ -192,7 +237,7 @@ Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
   CO_TRY_STATUS(co_await replicas_.view().wait_for_peer_schema(deadline_));
   if (!left.is_decided) {
     proposal.id.ballot = ballot_;
-    CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::propose, proposal));
+    CO_TRY(const RoundRef round, co_await ask({paxos::Request::Kind::propose, proposal, client_default_}));
     if (round->quorum.verdict() != Quorum::Verdict::done) {
       CO_TRY_STATUS(co_await pause());
       co_return false;
@@ -224,8 +269,13 @@ Task<Result<bool>> PaxosTurns::propose(Mutation update) {
     CO_TRY_STATUS(co_await turn.begin(kCopies * update.bytes(), context_));
   own_ = {{ballot_, ballot_}, std::move(update)};
   if (open_.empty()) decided_before_ = decided_;
-  CO_TRY(const RoundRef round, co_await ask(paxos::Request::Kind::propose, own_));
-  if (round->quorum.verdict() == Quorum::Verdict::done) co_return true;
+  paxos::Request request{paxos::Request::Kind::propose, own_, client_default_};
+  request.keeps_promise = replicas_.steps().is_enabled();
+  CO_TRY(const RoundRef round, co_await ask(std::move(request)));
+  if (round->quorum.verdict() == Quorum::Verdict::done) {
+    if (round->what.request.keeps_promise) replicas_.ballots().keep(partition_.token, paxos::successor(ballot_));
+    co_return true;
+  }
   if (!own_.update.empty() && round->agreed.size() + round->unanswered > 0) open_.push_back(ballot_);
   CO_TRY_STATUS(co_await pause());
   co_return false;
@@ -255,10 +305,15 @@ Task<Result<ReplicaPage>> read_serial_page(Replicas& replicas, PlacementRef plac
   if (PLANTED(serial_read_finishes_nothing))
     co_return co_await read_quorum_page(replicas, placement, nodes, turns.read_level(), command, context);
   for (;;) {
-    CO_TRY(const bool nothing, co_await turns.begin());
+    CO_TRY(const bool nothing, co_await turns.begin(&command.range));
     MUST(!nothing);  // a read proposes no change
-    CO_TRY(ReplicaPage page,
-           co_await read_quorum_page(replicas, placement, nodes, turns.read_level(), command, context));
+    ReplicaPage page;
+    if (auto rows = turns.take_rows()) {
+      page.fragments = *std::move(rows);
+      page = merge_pages({&page, 1}, command.table, false).page;  // applies its deletions
+    } else {
+      CO_TRY(page, co_await read_quorum_page(replicas, placement, nodes, turns.read_level(), command, context));
+    }
     CO_TRY(const bool alone, co_await turns.propose(partition));
     if (alone) co_return page;
   }

@@ -2,7 +2,7 @@
 //
 //   for (;;) {                                                 // until nobody comes between
 //     if (co_await turns.begin()) break;                       // an earlier round of this loop has done it after all
-//     ... read the partition at turns.read_level(), judge, stamp with turns.stamp() or later ...
+//     ... take_rows(), or read at turns.read_level(); judge, stamp with turns.stamp() or later ...
 //     if (!co_await turns.propose(update)) continue;           // empty: nothing is to change
 //     co_await turns.commit(level); break;
 //   }
@@ -28,9 +28,14 @@ class PaxosTurns {
              const RequestContext& context);
   ~PaxosTurns();
 
+  Task<Status> wait_in_line();  // optional: begin() calls it otherwise
   // Until more than half of the replicas have promised this request its turn, and nothing is in flight any more. True: what it had
-  // proposed before has been decided meanwhile, and is written.
-  Task<Result<bool>> begin();
+  // proposed before has been decided meanwhile, and is written. The acceptors return the rows of `read` with their promises.
+  Task<Result<bool>> begin(const ReadRange* read = nullptr);
+  // None if the rows are large, differ between the acceptors or may be out of date.
+  std::optional<FragmentPage> take_rows() { return std::exchange(rows_, std::nullopt); }
+  paxos::Ballot ballot() const { return ballot_; }    // of the next propose()
+  paxos::Ballot decided() const { return decided_; }  // after begin() gave true: the ballot() of that proposal
   Timestamp stamp() const { return stamp_; }
   Consistency read_level() const;
 
@@ -39,6 +44,7 @@ class PaxosTurns {
 
   // An error as a client may hear it: not that nothing was done, where something may have been.
   std::unexpected<Error> failed(Error error) const;
+  std::unexpected<Error> give_up(uint32_t received, std::string detail, bool outcome_unknown = false) const;
 
  private:
   struct Round;
@@ -49,17 +55,17 @@ class PaxosTurns {
     paxos::Proposal who;
   };
   static Task<void> leave(Replicas& replicas, Place place);
-  Task<Status> wait_in_line();
+  Status update_placement();
   Quorum acceptors(const ReplicaNodes& nodes) const {
     return Quorum::of_acceptors(serial_, *placement_, nodes, replicas_.data_center());
   }
   static Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from);
-  Task<Result<RoundRef>> ask(paxos::Request::Kind kind, paxos::Proposal proposal);
+  Task<Result<RoundRef>> ask(paxos::Request request);
+  paxos::Request prepare_request(const ReadRange* read) const;
   Task<Status> write(paxos::Proposal proposal, Consistency level);
   Task<Status> pause();
   Task<Result<bool>> finish(paxos::Unfinished left);
   Result<bool> look_for_own();
-  std::unexpected<Error> give_up(uint32_t received, std::string detail, bool outcome_unknown = false) const;
   std::unexpected<Error> too_few(const Round& round) const;
   uint32_t required() const { return replicas_needed(serial_, placement_->factors().total); }
 
@@ -76,6 +82,8 @@ class PaxosTurns {
   paxos::Ballot decided_;           // under which the partition's last change was proposed first
   paxos::Ballot decided_before_;    // the same, as it was when this request proposed
   Timestamp stamp_{0};
+  std::optional<FragmentPage> rows_;
+  bool asks_all_ = false;  // a quorum was not enough in an earlier round
   paxos::Proposal own_;
   std::vector<paxos::Ballot> open_;  // of this request's proposals that a replica may have accepted
   int overtaken_ = 0;

@@ -7,7 +7,7 @@ namespace ringlet {
 
 Task<Result<paxos::Answer>> TurnLines::answer(const paxos::Request& request, const RequestContext& context) {
   const Mutation& partition = request.proposal.update;
-  const auto line = lines_.try_emplace(Bytes(partition.table.bytes()) + partition.partition_key).first;
+  const auto line = lines_.try_emplace({partition.token, partition.table}).first;
   paxos::Answer answer{.agrees = true};
   if (request.kind == paxos::Request::Kind::leave)
     leave(line, request.proposal.id.ballot, context.clock.now());

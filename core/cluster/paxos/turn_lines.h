@@ -7,7 +7,7 @@
 // On the executor of the shard that owns the partitions.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <map>
 #include <memory>
 
@@ -35,10 +35,10 @@ class TurnLines {
     Event news{};
   };
   struct Line {
-    std::deque<std::shared_ptr<Place>> places;  // the first has its turn
+    std::list<std::shared_ptr<Place>> places;  // the first has its turn
     Instant turn_ends;
   };
-  using Lines = std::map<Bytes, Line>;
+  using Lines = std::map<std::pair<Token, TableId>, Line>;  // partitions with the same token share a line
   Task<bool> wait(Lines::iterator line, paxos::Ballot who, const RequestContext& context);
   void leave(Lines::iterator line, paxos::Ballot who, Instant now);
   void call_next(Lines::iterator line, Instant now);

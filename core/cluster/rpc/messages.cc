@@ -31,8 +31,12 @@ enum class Kind : uint8_t {
   rows = 16,
   found = 17,
   writes = 18,
-  taken = 19
+  taken = 19,
+  steps = 20,
+  answers = 21
 };
+enum class AnswerTag : uint8_t { plain, with_rows, refused, send_alone };
+constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;                           // of a Paxos step
 constexpr uint8_t kOnePartition = 1, kStaticRow = 2, kReversed = 4, kFirstApart = 8, kDigest = 16;  // of a read
 constexpr uint8_t kPageReversed = 1, kMore = 2;                                                     // of a page
 constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;            // of a welcome
@@ -217,6 +221,39 @@ Result<WritesTaken> read_writes_taken(ByteReader& in) {
   return taken;
 }
 
+Result<PaxosSteps> read_paxos_steps(ByteReader& in) {
+  size_t count = 0;
+  for (ByteReader ahead = in; !ahead.done() && count <= kPaxosStepsMax; ++count) (void)ahead.sized_bytes();
+  if (count == 0 || count > kPaxosStepsMax) return malformed("invalid number of Paxos steps");
+  PaxosSteps batch;
+  batch.steps.reserve(count);
+  while (count-- > 0) {
+    TRY(paxos::Request step, decode_paxos_step(in.sized_bytes()));
+    batch.steps.push_back(std::move(step));
+  }
+  return batch;
+}
+
+Result<PaxosAnswers> read_paxos_answers(ByteReader& in) {
+  constexpr size_t kAnswerBytesMin = 40;  // a guess for reserve()
+  PaxosAnswers batch;
+  batch.answers.reserve(std::min(in.left() / kAnswerBytesMin + 1, kPaxosStepsMax));
+  while (!in.done()) {
+    const auto tag = static_cast<AnswerTag>(in.u8());
+    if (tag > AnswerTag::send_alone || batch.answers.size() == kPaxosStepsMax)
+      return malformed("invalid batch of Paxos answers");
+    Result<paxos::Answer>& answer = batch.answers.emplace_back();
+    if (tag >= AnswerTag::refused) {
+      answer = fail(tag == AnswerTag::refused ? read_refusal(in) : Error{Errc::would_block, {}, {}});
+      continue;
+    }
+    TRY(*answer, paxos::decode_answer(in.sized_bytes()));
+    if (tag == AnswerTag::plain) continue;
+    TRY(answer->rows, FragmentPage::checked(in.sized_bytes(), false));
+  }
+  return batch;
+}
+
 Result<Greeting> read_greeting(ByteReader& in, bool moved) {
   Greeting greeting;
   if (moved) greeting.address = in.sized_bytes();
@@ -328,6 +365,60 @@ Bytes encode_paxos(const KnownVersions& known, const paxos::Request& request) {
 
 Bytes encode_agreed(const KnownVersions& known, const paxos::Answer& answer) {
   return message(Kind::agreed, known, [&](ByteWriter& out) { paxos::encode_answer(answer, out); });
+}
+
+Bytes encode_paxos_step(const paxos::Request& step) {
+  constexpr size_t kHeaderBytes = 96;
+  Bytes bytes;
+  bytes.reserve(kHeaderBytes + step.proposal.update.bytes());
+  ByteWriter out(bytes);
+  out.u8(static_cast<uint8_t>((step.keeps_promise ? kKeepsPromise : 0) | (step.read ? kReadsRows : 0) |
+                              (step.read && step.read->static_row ? kReadsStaticRow : 0)));
+  if (step.read) write_slices(step.read->slices, out);
+  paxos::encode_request(step, out);
+  return bytes;
+}
+
+Result<paxos::Request> decode_paxos_step(BytesView bytes) {
+  ByteReader in(bytes);
+  const uint8_t flags = in.u8();
+  std::optional<paxos::RowSelection> read;
+  if ((flags & kReadsRows) != 0) {
+    TRY(std::vector<Slice> slices, read_slices(in));
+    read = {std::move(slices), (flags & kReadsStaticRow) != 0};
+  }
+  if (in.bad() || flags >= (read ? 2 * kReadsStaticRow : kReadsRows)) return malformed("invalid Paxos step");
+  auto step = paxos::decode_request(in.rest());
+  if (!step) return step;
+  step->read = std::move(read);
+  step->keeps_promise = (flags & kKeepsPromise) != 0;
+  return step;
+}
+
+Bytes encode_paxos_steps(const KnownVersions& known, std::span<const BytesView> steps) {
+  return message(Kind::steps, known, [&](ByteWriter& out) {
+    for (const BytesView step : steps) out.sized_bytes(step);
+  });
+}
+
+Bytes encode_paxos_answers(const KnownVersions& known, const PaxosAnswers& answers) {
+  return message(Kind::answers, known, [&](ByteWriter& out) {
+    Bytes encoded;
+    for (const Result<paxos::Answer>& answer : answers.answers) {
+      if (!answer) {
+        const bool is_refused = answer.error().code != Errc::would_block;
+        out.u8(static_cast<uint8_t>(is_refused ? AnswerTag::refused : AnswerTag::send_alone));
+        if (is_refused) write_refusal(answer.error(), out);
+        continue;
+      }
+      encoded.clear();
+      ByteWriter one(encoded);
+      paxos::encode_answer(*answer, one);
+      out.u8(static_cast<uint8_t>(answer->rows ? AnswerTag::with_rows : AnswerTag::plain));
+      out.sized_bytes(encoded);
+      if (answer->rows) out.sized_bytes(answer->rows->packed());
+    }
+  });
 }
 
 Bytes encode_greeting(const KnownVersions& known, const Greeting& greeting) {
@@ -455,6 +546,14 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
     case Kind::agreed: {
       TRY(message.body, paxos::decode_answer(in.rest()));
       return message;
+    }
+    case Kind::steps: {
+      TRY(message.body, read_paxos_steps(in));
+      break;
+    }
+    case Kind::answers: {
+      TRY(message.body, read_paxos_answers(in));
+      break;
     }
     case Kind::refused:
       message.body = read_refusal(in);

@@ -26,6 +26,9 @@
 //   18 writes   up to 128 sized mutations (write_trips.h)
 //   19 taken    all of them are durable and none is late, but for, ascending: u8 its number from 0, u8 1 where it is not known to be durable,
 //               signed vint timestamp as of `late`
+// From format version 2 on, these two replace 11 and 12:
+//   20 steps    1 to 64 sized Paxos steps: u8 flags (bit 0 keeps the promise, 1 reads rows, 2 with the static row), [slices], a request (paxos.h)
+//   21 answers  for each step a u8 tag, then: 0 sized answer (paxos.h); 1 sized answer, sized fragments; 2 as `refused`; 3 nothing: send it alone
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
 // vint m, m x (sized first, sized last)).
 //
@@ -49,6 +52,8 @@ namespace ringlet {
 
 inline constexpr uint8_t kMessageVersion = 4;
 inline constexpr uint8_t kHorizonEnvelopeTag = 0x30;
+
+inline constexpr size_t kPaxosStepsMax = 64;
 
 struct CountCommand {
   uint64_t id = 0;  // counted once, however often it comes
@@ -96,6 +101,12 @@ struct Writes {
 struct WritesTaken {
   std::vector<WriteRemark> remarks;
 };
+struct PaxosSteps {
+  std::vector<paxos::Request> steps;
+};
+struct PaxosAnswers {
+  std::vector<Result<paxos::Answer>> answers;  // Errc::would_block: send the step again, alone
+};
 struct HorizonNote {
   uint64_t digest = 0;  // 0: the sender has no horizons
   HorizonMap horizons{};
@@ -103,7 +114,8 @@ struct HorizonNote {
 struct PeerMessage {
   KnownVersions known;
   std::variant<Mutation, PageCommand, Done, ReplicaPage, Error, Greeting, PageDigest, CountCommand, BatchBegun,
-               BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome, RowsAsked, RowsTold, Writes, WritesTaken>
+               BatchDone, Late, paxos::Request, paxos::Answer, Owing, Welcome, RowsAsked, RowsTold, Writes, WritesTaken,
+               PaxosSteps, PaxosAnswers>
       body;
   HorizonNote retention{};
 };
@@ -120,6 +132,9 @@ Bytes encode_done(const KnownVersions& known);
 Bytes encode_late(const KnownVersions& known, Late late);
 Bytes encode_paxos(const KnownVersions& known, const paxos::Request& request);
 Bytes encode_agreed(const KnownVersions& known, const paxos::Answer& answer);
+Bytes encode_paxos_step(const paxos::Request& step);  // a part of the next one
+Bytes encode_paxos_steps(const KnownVersions& known, std::span<const BytesView> steps);
+Bytes encode_paxos_answers(const KnownVersions& known, const PaxosAnswers& answers);
 Bytes encode_greeting(const KnownVersions& known, const Greeting& greeting = {});
 Bytes encode_welcome(const KnownVersions& known, Welcome welcome);
 Bytes encode_owing(const KnownVersions& known);
@@ -129,6 +144,7 @@ Bytes encode_refusal(const KnownVersions& known, const Error& error);  // withou
 
 Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them);
 
+Result<paxos::Request> decode_paxos_step(BytesView bytes);
 Result<PeerMessage> decode_message(BytesView bytes);  // Errc::corrupt
 
 }  // namespace ringlet

@@ -4,6 +4,7 @@
 //   batches      logged ones of other nodes, whose records are in this node's log. Their coordinator says when all of a batch is written;
 //                from kBatchHeldSeconds on it has failed, and the batch counts as left (left_batches.h)
 //   turns        who waits here for a turn at a partition
+//   acceptors    the Paxos rounds in progress on its partitions
 // On its shard's executor. What is held when the node stops is found in the log by the next start.
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <map>
 #include <set>
 
+#include "core/cluster/paxos/paxos_acceptor.h"
 #include "core/cluster/paxos/turn_lines.h"
 #include "core/shard/shard.h"
 #include "core/storage/log/batch_record.h"
@@ -26,6 +28,7 @@ class PeerWork {
   void leave_overdue(Shard& shard, Instant now);
 
   TurnLines turns;
+  Acceptors acceptors;
 
  private:
   struct Held {

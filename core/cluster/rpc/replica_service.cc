@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/page_digest.h"
+#include "core/cluster/paxos/version4.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/rpc/heartbeat.h"
@@ -28,11 +29,37 @@ bool needs_same_ring(const PeerMessage& message) {
 // The error for a request during which the ring changed, or nullopt if its reply stays valid. A write can be repeated under the new ring.
 // A Paxos step before the commit may have taken effect, which Errc::cancelled tells the proposer.
 std::optional<Errc> error_on_ring_change(const PeerMessage& message) {
+  if (std::holds_alternative<PaxosSteps>(message.body)) return Errc::cancelled;
   if (const auto* step = std::get_if<paxos::Request>(&message.body))
     return step->kind < paxos::Request::Kind::commit ? Errc::cancelled : Errc::stale_ring;
   if (std::holds_alternative<Mutation>(message.body) || std::holds_alternative<Writes>(message.body))
     return Errc::stale_ring;
   return std::nullopt;
+}
+
+Task<Result<paxos::Answer>> run_step_here(ShardContext& context, Shard& owner, const paxos::Request& step,
+                                          const RequestContext& request) {
+  return paxos::Request::is_of_acceptors(step.kind)
+             ? context.member.work[owner.id.raw].acceptors.take(owner, context.member.paxos, step, request)
+             : context.member.work[owner.id.raw].turns.answer(step, request);
+}
+
+Task<Result<paxos::Answer>> run_step_on(ShardContext& context, ShardId owner, const paxos::Request& step,
+                                        const RequestContext& request) {
+  auto run = [&](Shard& shard) { return run_step_here(context, shard, step, request); };
+  co_return co_await context.shards.run_on(owner, run);
+}
+
+// A step that shares its message may neither wait in a line nor have a large answer. Both kinds can be repeated.
+Task<void> run_batched_step(ReplicaService& service, const paxos::Request& step, bool is_alone, RequestContext request,
+                            Result<paxos::Answer>& answer) {
+  const bool waits = step.kind == paxos::Request::Kind::wait;
+  if (waits && !is_alone) request.deadline = request.clock.now();
+  answer = co_await service.run_paxos(step, request);
+  if (is_alone || !answer) co_return;
+  const std::optional<paxos::Proposal>& accepted = answer->acceptor.accepted;
+  if ((waits && !answer->agrees) || (accepted && accepted->update.bytes() > paxos::kSmallBytes))
+    answer = fail(Errc::would_block, "");
 }
 
 ShardId holder_of_batch(const Shards& shards, const Uuid& batch) {
@@ -154,19 +181,25 @@ Task<Result<ReplicaAnswer>> ReplicaService::digest_range(const PageCommand& comm
 // --- Paxos and counters ----------------------------------------------------------------------------------------------
 
 Task<Result<Bytes>> ReplicaService::handle(paxos::Request& step, const RequestContext& request) {
-  const bool commits = step.kind == paxos::Request::Kind::commit;
-  CO_TRY(const paxos::Answer answer, co_await run_paxos(std::move(step), request));
-  co_return commits ? encode_done(view_.known()) : encode_agreed(view_.known(), answer);
+  return serve_version4_step(*this, view_, step, request);
 }
 
-Task<Result<paxos::Answer>> ReplicaService::run_paxos(paxos::Request step, const RequestContext& request) {
+Task<Result<Bytes>> ReplicaService::handle(PaxosSteps& batch, const RequestContext& request) {
+  PaxosAnswers reply{std::vector<Result<paxos::Answer>>(batch.steps.size())};
+  TaskGroup running;
+  for (size_t i = 0; i < batch.steps.size(); ++i) {
+    const paxos::Request& step = batch.steps[i];
+    if (paxos::Request::is_of_acceptors(step.kind)) replicas_.ballots().forget_kept(step.proposal.update.token);
+    running.spawn(run_batched_step(*this, step, batch.steps.size() == 1, request, reply.answers[i]));
+  }
+  co_await running.join();
+  co_return encode_paxos_answers(view_.known(), reply);
+}
+
+Task<Result<paxos::Answer>> ReplicaService::run_paxos(const paxos::Request& step, const RequestContext& request) {
   const ShardId owner = context_.shards.owner_of(step.proposal.update.token);
-  RingMember& member = context_.member;
-  auto run = [&](Shard& shard) {
-    return step.is_of_acceptors() ? take_on_medium(shard, context_.env.clock, member.paxos, std::move(step), request)
-                                  : member.work[owner.raw].turns.answer(step, request);
-  };
-  co_return co_await context_.shards.run_on(owner, run);
+  return owner == context_.home ? run_step_here(context_, context_.shard(), step, request)
+                                : run_step_on(context_, owner, step, request);
 }
 
 Task<Result<Bytes>> ReplicaService::handle(CountCommand& command, const RequestContext& request) {

@@ -29,7 +29,7 @@ class ReplicaService {
 
   Replica& replica() { return replica_; }
   Task<Result<ReplicaAnswer>> read(const PageCommand& command, Instant deadline);
-  Task<Result<paxos::Answer>> run_paxos(paxos::Request step, const RequestContext& request);
+  Task<Result<paxos::Answer>> run_paxos(const paxos::Request& step, const RequestContext& request);
   // Applies the increments and returns the mutation that all replicas need. Errc::timeout for a duplicate, whose outcome is not known yet.
   Task<Result<Mutation>> increment(CountCommand command, const RequestContext& request);
 
@@ -40,6 +40,7 @@ class ReplicaService {
   Task<Result<Bytes>> handle(RowsAsked& asked, const RequestContext& request);
   Task<Result<Bytes>> handle(PageCommand& command, const RequestContext& request);
   Task<Result<Bytes>> handle(paxos::Request& step, const RequestContext& request);
+  Task<Result<Bytes>> handle(PaxosSteps& batch, const RequestContext& request);
   Task<Result<Bytes>> handle(CountCommand& command, const RequestContext& request);
   Task<Result<Bytes>> handle(BatchBegun& batch, const RequestContext& request);
   Task<Result<Bytes>> handle(BatchDone& batch, const RequestContext& request);

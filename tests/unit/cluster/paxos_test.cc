@@ -45,6 +45,26 @@ TEST_SUITE("paxos") {
     CHECK_EQ(promised.written, Timestamp{7});
   }
 
+  TEST_CASE("a kept promise excludes lower ballots, and a duplicate of its proposal is still confirmed") {
+    Request proposal = request(kPropose, 5, "a");
+    proposal.keeps_promise = true;
+    Acceptor kept = acceptor({proposal, proposal, request(kCommit, 5, "a")});
+    CHECK_EQ(kept.promised, Ballot{6, 0});
+    CHECK_FALSE(take(kept, request(kPrepare, 5)));
+    CHECK(take(kept, request(kPrepare, 9)));
+    CHECK(take(kept, proposal));
+    CHECK_EQ(kept.promised, Ballot{9, 0});
+  }
+
+  TEST_CASE("promises that may both have missed a commit are not in step, although nothing is unfinished") {
+    const Acceptor early = acceptor({request(kPropose, 5, "a"), request(kPrepare, 9)});
+    const Acceptor late = acceptor({request(kPropose, 7), request(kPrepare, 9)});
+    CHECK_EQ(unfinished(std::vector{early, late}).proposal, nullptr);
+    CHECK_FALSE(are_in_step(std::vector{early, late}));
+    CHECK_FALSE(are_in_step(std::vector{Acceptor{}, late}));
+    CHECK(are_in_step(std::vector{late, late}));
+  }
+
   TEST_CASE("what was decided is heard of late, and takes nothing back") {
     Acceptor later = acceptor({request(kPrepare, 9), request(kPropose, 9, "b"), request(kCommit, 5, "a")});
     CHECK(is_in_flight(later));

@@ -20,6 +20,7 @@ struct Scene {
   Task<bool> ask(Request::Kind kind, char name, Duration patience, const char* key = "k") {
     Mutation partition;
     partition.partition_key = key;
+    partition.token = Token{key[0]};
     const Request request{kind, {{{name, 0}, {name, 0}}, std::move(partition)}, {}};
     RequestContext context{world.clock};
     context.deadline = world.clock.now() + patience;

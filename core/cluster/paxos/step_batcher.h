@@ -1,0 +1,62 @@
+// StepBatcher: sends one shard's Paxos steps to its peers. Steps of any partitions and phases share a message, and the peer syncs them
+// in one log group.
+//
+// Always holds
+//   - a step ends at most kStepDeadlinesApart after its deadline
+//   - a batch is sent under the versions that its steps were made under
+//   - a step that is large, has a large answer or must wait in a line travels alone
+//   - at most kPeerRequestsMax steps are pending in a lane
+//   - before the ring is finalized, every step goes through version4.h instead
+// Used only on the shard's executor.
+#pragma once
+
+#include <map>
+
+#include "core/cluster/rpc/batcher.h"
+#include "core/cluster/rpc/peer_client.h"
+
+namespace ringlet {
+
+inline constexpr Duration kStepDeadlinesApart = millis(250);
+
+struct EncodedStep {
+  paxos::Request::Kind kind;
+  KnownVersions known;
+  BytesView bytes;  // of encode_paxos_step()
+};
+
+class StepBatcher {
+ public:
+  StepBatcher(ShardContext& context, PeerClient& peers) : context_(context), peers_(peers) {}
+
+  // `peer` and the step's bytes must outlive the task.
+  Task<Result<paxos::Answer>> send(const RingNode& peer, EncodedStep step, Instant deadline);
+  bool is_enabled() const;  // whether the active format version has batches
+
+ private:
+  struct Pending;
+  struct Batch {
+    using Owner = PeerClient;
+    explicit Batch(PeerClient& owner) : peers(owner) {}
+    bool takes(const Pending& next) const;
+    Bytes encode() const;
+    Task<void> run();
+
+    PeerClient& peers;
+    std::vector<Pending*> steps;
+    size_t bytes = 0;
+    Instant earliest, latest;  // of the deadlines
+  };
+  // A peer has two lanes, so that the steps of its lines (turn_lines.h) and those that need its disk do not wait for each other.
+  struct Lane {
+    size_t destination = 0, steps = 0;
+  };
+  void add(size_t destination, Pending& pending);
+
+  ShardContext& context_;
+  PeerClient& peers_;
+  std::map<std::pair<NodeId, bool>, Lane> lanes_;  // never erased: pending steps refer to them
+  Batcher<Batch> batches_{context_.background, peers_};
+};
+
+}  // namespace ringlet
