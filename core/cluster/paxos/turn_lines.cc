@@ -18,7 +18,8 @@ Task<Result<paxos::Answer>> TurnLines::answer(const paxos::Request& request, con
 
 Task<bool> TurnLines::wait(Lines::iterator line, paxos::Ballot who, const RequestContext& context) {
   const Clock& clock = context.clock;
-  const Instant begun = clock.now(), until{begun.nanos + (context.deadline - begun).nanos / 2};
+  // Rounded up, so that a caller that keeps asking reaches its deadline.
+  const Instant begun = clock.now(), until{begun.nanos + ((context.deadline - begun).nanos + 1) / 2};
   auto& places = line->second.places;
   const auto old = std::ranges::find(places, who, &Place::who);
   const auto place = old != places.end() ? *old : places.emplace_back(std::make_shared<Place>(who));

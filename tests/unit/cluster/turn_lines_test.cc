@@ -56,6 +56,16 @@ TEST_SUITE("turn_lines") {
     });
   }
 
+  TEST_CASE("a wait with one nanosecond left reaches its deadline") {
+    sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
+      Scene scene{world};
+      CHECK(co_await scene.ask(Request::Kind::wait, 'a', millis(10)));
+      const Instant before = world.clock.now();
+      CHECK_FALSE(co_await scene.ask(Request::Kind::wait, 'b', Duration{1}));
+      CHECK_GT(world.clock.now().nanos, before.nanos);
+    });
+  }
+
   TEST_CASE("nobody waits for long behind one who has died, with a turn or without") {
     sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
       Scene scene{world};
