@@ -159,6 +159,28 @@ TEST_CASE("sim: concurrent conditional writes to many partitions get their own r
   });
 }
 
+// The first write holds the partition for a second. The other two share a round, which times out while the third still has time.
+TEST_CASE("sim: a conditional write whose shared round times out is not applied twice") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE TABLE k.w (k int PRIMARY KEY, v int, l list<int>)");
+    for (int key = 0; key < 6; ++key) {
+      co_await scene.run(0, on_partition("INSERT INTO k.w (k, l) VALUES (#, [1, 2, 3, 4, 5])", key), Consistency::all);
+      scene.cut_off(2);
+      std::array<Status, 3> outcomes;
+      TaskGroup clients;
+      for (Status& outcome : outcomes) {
+        clients.spawn(scene.attempt(0, on_partition("DELETE l[0] FROM k.w WHERE k = # IF EXISTS", key),
+                                    Consistency::all, outcome));
+        co_await scene.pass(millis(400));
+      }
+      scene.cluster.network.mend();
+      co_await clients.join();
+      co_await scene.pass(seconds(15));
+      co_await scene.expect(1, on_partition("UPDATE k.w SET v = 1 WHERE k = # IF l = [4, 5]", key), {1});
+    }
+  });
+}
+
 TEST_CASE("sim: conditional writes succeed right after any one replica falls silent") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     for (int key = 0; key < 6; ++key) {

@@ -221,7 +221,7 @@ Task<Result<bool>> PaxosTurns::begin(const ReadRange* read) {
     decided_ = last->decided.first;
     const paxos::Unfinished left = paxos::unfinished(round->agreed);
     const bool is_current = left.proposal == nullptr && paxos::are_in_step(round->agreed);
-    rows_ = is_current || PLANTED(outdated_promised_rows_used) ? std::move(round->rows) : std::nullopt;
+    rows_ = is_current ? std::move(round->rows) : std::nullopt;
     if (left.proposal != nullptr) {
       context_.note("Finishing an incomplete Paxos round of another request");
       CO_TRY(const bool has_turn, co_await finish(left));
