@@ -1,5 +1,5 @@
 // The one refusal that more memory would have avoided: an answer that does not fit the memory its request was given.
-// Clients see Errc::invalid; the CQL port first asks again with the node's memory for large requests (net/cql/large_request_memory.h).
+// Clients see Errc::invalid; the CQL port first asks again with the node's memory for large requests (net/cql/session.h).
 #pragma once
 
 #include "core/base/error_payload.h"

@@ -50,8 +50,9 @@ inline constexpr int64_t kHeldBackSecondsMax = 5;               // so long, or u
 inline constexpr uint64_t kHeldBackBytesPerSecond = 16u << 20;  // together at kBacklogSlow, less with each file
 inline constexpr int64_t kNoMergeSecondsMax = 30;  // at the bound, without a merge that ends: they go on, but slowly
 inline constexpr size_t kMergeFilesMax = 64;       // over one token in one merge: one of more files goes in passes
-inline constexpr int64_t kReadTurnSecondsMax = 5;  // for memory to read with (core/storage/read_turns.h): Overloaded
-inline constexpr size_t kReadAloneTimes = 4;       // of that memory: a read that would hold more is Overloaded at once
+inline constexpr int64_t kReadTurnSecondsMax =
+    5;                                        // for memory to read with (core/storage/read_admission.h): Overloaded
+inline constexpr size_t kReadAloneTimes = 4;  // of that memory: a read that would hold more is Overloaded at once
 // --- one connection and one shard ------------------------------------------------------------------------------------
 // Past it the oldest connection goes that has not sent STARTUP; where all have, the new one's first request is answered
 // Overloaded, and it is closed.
@@ -65,8 +66,12 @@ inline constexpr size_t kConnectionRequestsMax = 1024;      // further ones are 
 inline constexpr size_t kConnectionBytesMax = 4u << 20;     // bytes of answers not yet taken: the socket is not read
 inline constexpr int64_t kAnswerSecondsMax =
     60;  // without a byte of its answers taken: closed, what it asked is cancelled
-// What a small request counts for in its shard's memory. Larger ones wait, unread, until there is memory for them.
+// What a small request counts for in its shard's memory.
 inline constexpr size_t kRequestBytesCharged = 4u << 10;
+// What that charge covers. Anything larger is accounted for separately.
+inline constexpr size_t kSmallFrameBytesMax = kRequestBytesCharged;  // larger ones wait, unread, for memory
+inline constexpr size_t kSmallWriteBytesMax = kRequestBytesCharged;  // larger ones need a permit, and are not batched
+inline constexpr size_t kSmallReadBytesMax = kRequestBytesCharged;   // the same for a row or a page
 inline constexpr size_t kLargeRequestBytes = 64u << 10;  // larger ones are carried out where they were read, not copied
 // A request that was begun must arrive within a time that goes by its size: protocol error, connection closed, its memory given
 // back.

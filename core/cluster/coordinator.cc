@@ -126,7 +126,7 @@ bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Co
   if (shards_[owner].engine.may_have_large_rows(mutation.table)) [[unlikely]]
     return false;
   if (replicas_) {
-    if (mutation.bytes() > kRequestBytesCharged ||
+    if (mutation.bytes() > kSmallWriteBytesMax ||
         replicas_->member().info.guardrails.bounds(Guardrail::data_disk_usage_percentage))
       return false;
     PlacementRef placement =

@@ -16,6 +16,7 @@
 #include "core/cluster/rpc/replica_service.h"
 #include "core/cluster/rpc/row_trips.h"
 #include "core/cluster/rpc/write_trips.h"
+#include "core/ring/quorum.h"
 
 namespace ringlet {
 
@@ -96,7 +97,7 @@ class Replicas {
   StepBatcher steps_{context_, peers_};
   ConditionalWrites conditional_writes_{*this};
   BallotSource ballots_{context_};
-  ReplicationLoad load_;
+  ReplicationLoad load_{context_};
   RowTrips row_trips_{*this, context_.shards, context_.home};
   WriteTrips write_trips_{*this};
   DriverOrder driver_order_;

@@ -74,8 +74,7 @@ class ReplicatedStream final : public FragmentStream {
     }
     drop_page();
     const size_t of_late = replicas_.load().expected_page_bytes(table_, range_.one_partition);
-    if (const size_t expected = of_late == 0 ? 2 * kPeerPageBytes : of_late; LargeTurns::is_large(expected, context))
-      CO_TRY_STATUS(co_await turn_.begin(expected, context));
+    CO_TRY(permit_, co_await replicas_.load().admit_page(of_late == 0 ? 2 * kPeerPageBytes : of_late, context));
     while (true) {
       const Part part = first_part(*placement_, range_);
       PageCommand command{table_, range_, rows_wanted_};
@@ -105,7 +104,7 @@ class ReplicatedStream final : public FragmentStream {
   void skip_partition() override { skipping_ = true; }
   void drop_page() {
     (void)std::exchange(page_, {});
-    turn_.end();
+    permit_.release();
   }
 
  private:
@@ -127,7 +126,7 @@ class ReplicatedStream final : public FragmentStream {
   ReadRange range_;  // what is still to be fetched
   const Consistency level_;
   uint32_t rows_wanted_;
-  LargeTurns::Turn turn_ = replicas_.load().large_page_turn();  // for page_
+  ByteSemaphore::Permit permit_;  // for page_
   ReplicaPage page_;
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in

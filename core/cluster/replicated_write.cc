@@ -299,11 +299,9 @@ Status begun_before(Status written) {
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                const RequestContext& context, WriteManner manner) {
   CO_TRY_STATUS(check_write(level, 0, UINT32_MAX));
-  LargeTurns::Turn turn = replicas.load().large_write_turn();
-  if (const size_t bytes = mutation.bytes(); LargeTurns::is_large(bytes, context)) {
-    replicas.load().record_large_write(mutation.table, bytes);
-    CO_TRY_STATUS(co_await turn.begin(manner.decided ? 2 * bytes : bytes, context));
-  }
+  const size_t bytes = mutation.bytes();
+  if (bytes > kSmallWriteBytesMax) replicas.load().record_large_write(mutation.table, bytes);
+  CO_TRY(const auto permit, co_await replicas.load().admit_write(bytes, manner.decided ? 2 : 1, context));
   context.note("Sending the write to its replicas");
   co_return co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner);
 }

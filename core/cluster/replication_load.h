@@ -7,12 +7,15 @@
 #include <array>
 #include <map>
 
-#include "core/cluster/large_turns.h"
+#include "core/cluster/shard_context.h"
+#include "core/env/byte_semaphore.h"
 
 namespace ringlet {
 
 class ReplicationLoad {
  public:
+  explicit ReplicationLoad(const ShardContext& context);
+
   // Writes that a peer has not yet acknowledged although their clients have a response. kPeerLagBytesMax applies to each peer.
   const std::map<NodeId, size_t>& lag_bytes() const { return lag_bytes_; }
   void add_lag(const NodeId& peer, size_t bytes) { lag_bytes_[peer] += bytes; }
@@ -37,8 +40,10 @@ class ReplicationLoad {
     expected = std::max(expected, bytes);
   }
 
-  LargeTurns::Turn large_write_turn() { return LargeTurns::Turn(large_writes_); }
-  LargeTurns::Turn large_page_turn() { return LargeTurns::Turn(large_pages_); }
+  // A large write or page is in memory several times on its way between nodes, and needs a permit for those copies. The permit is empty
+  // for a small one, and for the node's own requests, which limit themselves. Errc::timeout at the request's deadline.
+  Task<Result<ByteSemaphore::Permit>> admit_write(size_t bytes, size_t copies, const RequestContext& context);
+  Task<Result<ByteSemaphore::Permit>> admit_page(size_t bytes, const RequestContext& context);
 
  private:
   static size_t slot_of(const TableId& table, bool one_partition) {
@@ -52,7 +57,7 @@ class ReplicationLoad {
   std::map<NodeId, size_t> lag_bytes_;
   size_t repair_bytes_ = 0;
   std::array<size_t, 512> page_bytes_{};
-  LargeTurns large_writes_, large_pages_;
+  ByteSemaphore large_writes_, large_pages_;
 };
 
 }  // namespace ringlet

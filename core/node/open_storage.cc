@@ -119,7 +119,7 @@ Task<Result<RingEntry>> open_catalog(NodeParts& node) {
 void make_shards(NodeParts& node) {
   const auto count = static_cast<uint16_t>(node.env.shards.size());
   node.compaction_budget = std::make_shared<CompactionBudget>(node.options.compaction_bytes_per_second);
-  node.large_blocks = std::make_unique<LargeBlocks>(*Executor::current(), node.memory.read_bytes * count / 2);
+  node.large_blocks = std::make_unique<ByteSemaphore>(*Executor::current(), node.memory.read_bytes * count / 2);
   node.services.add_steps({.join = [&node]() -> Task<Status> {
     co_await node.large_blocks->join();
     co_return Status{};

@@ -223,7 +223,7 @@ class ModifyRun final : Condition {
   // Counts bytes that are allocated already. A request may overdraw the memory, so that each can run alone; a large one that finds
   // the memory overdrawn is refused, for it could not wait without keeping its bytes and locks.
   Status hold(size_t bytes) {
-    if (context_.memory == nullptr || bytes <= kRequestBytesCharged) return {};
+    if (context_.memory == nullptr || bytes <= kSmallWriteBytesMax) return {};
     memory_.set(0);
     if (bytes > kLargeRequestBytes && context_.memory->short_of(0))
       return fail(Errc::overloaded, "concurrent writes are using all the request memory: try again later");

@@ -110,7 +110,7 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   const auto* modify = std::get_if<cql::ModifyPlan>(&statement.plan);
   if (modify == nullptr || !modify->plain()) return Direct::declined;
   // Values in the text are copied by each execution, and only the long way counts those copies.
-  if (statement.text.size() > kRequestBytesCharged) return Direct::declined;
+  if (statement.text.size() > kSmallWriteBytesMax) return Direct::declined;
   if (services_.node.guardrails.any() && may_be_guarded(*modify->table(), begun)) return Direct::declined;
   if (!modify->build_plain(evaluation, write_defaults(options, client.clock, false), plain_write_))
     return Direct::declined;

@@ -28,8 +28,8 @@ Engine::Engine(Env& env, ShardId shard, uint16_t shard_count, LocalStore& local,
       reclaimer_(std::make_unique<SpaceReclaimer>(*shard_, *flusher_, *compactor_)),
       cutter_(std::make_unique<Cutter>(*shard_, *files_, *jobs_, *throttle_, *flusher_, *compactor_)),
       large_rows_bits_(shard_->large_rows_bits),
-      scan_turns_(shard_->options.read_bytes / 2),
-      partition_turns_(shard_->options.read_bytes / 2) {}
+      scan_memory_(*env.shards[shard.raw], shard_->options.read_bytes / 2),
+      partition_memory_(*env.shards[shard.raw], shard_->options.read_bytes / 2) {}
 
 Engine::~Engine() { MUST(pins_.empty()); }
 
@@ -219,7 +219,6 @@ EngineCounts Engine::counts() const {
       if (!store->damaged.contains(file->id()))
         counts.future_sstables += file->statistics().max_timestamp > soon ? 1 : 0;
   }
-  counts.reads_refused = scan_turns_.refused() + partition_turns_.refused();
   counts.left_batches = left_batches_.size();
   return counts;
 }

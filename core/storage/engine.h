@@ -23,6 +23,7 @@
 
 #include "core/base/must.h"
 #include "core/data/mutation.h"
+#include "core/env/byte_semaphore.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "core/env/task_group.h"
@@ -32,7 +33,6 @@
 #include "core/storage/log/batch_record.h"
 #include "core/storage/log/commit_log.h"
 #include "core/storage/memtable/memtable.h"
-#include "core/storage/read_turns.h"
 #include "core/storage/stream/fragment.h"
 #include "core/storage/write_group.h"
 
@@ -68,8 +68,7 @@ class EngineRead : public Pooled {
  private:
   friend class Engine;
   EngineRead(Engine& engine, Sequence at) : engine_(engine), at_(at) {}
-  ReadTurns* turns_ = nullptr;  // where this read has reserved its memory: given back by the destructor
-  size_t turn_bytes_ = 0;
+  ByteSemaphore::Permit memory_;
   Engine& engine_;
   const Sequence at_;
   std::shared_ptr<const Memtable> active_;
@@ -160,7 +159,7 @@ class Engine {
   // without waiting.
   Result<std::unique_ptr<EngineRead>> read(TableId table, const ReadRange& range);
 
-  // Like read(), but first waits until there is memory for the read (read_turns.h). Errc::overloaded: there was none in
+  // Like read(), but first waits until there is memory for the read (read_admission.h). Errc::overloaded: there was none in
   // time. The range must outlive the read.
   Task<Result<std::unique_ptr<EngineRead>>> read_in_turn(TableId table, const ReadRange& range,
                                                          const RequestContext& context);
@@ -221,7 +220,7 @@ class Engine {
   std::vector<LoggedBatch> left_batches_;
   size_t left_batch_bytes_ = 0;
   std::vector<Sequence> pins_;
-  ReadTurns scan_turns_, partition_turns_;
+  ByteSemaphore scan_memory_, partition_memory_;
   std::vector<std::unique_ptr<FragmentStream>> sources_;  // scratch of read()
   std::vector<FilterLook> looks_;                         // scratch of read(), too
 };

@@ -8,6 +8,7 @@
 #include "core/data/shard_of.h"
 #include "core/storage/engine.h"
 #include "core/storage/index/index_lookup.h"
+#include "core/storage/read_admission.h"
 #include "core/storage/retention/cut_stream.h"
 #include "core/storage/shard_store.h"
 #include "core/storage/stream/merge_stream.h"
@@ -192,21 +193,18 @@ Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, co
   for (size_t i = 0; i < files && !range.one_partition; ++i)
     rows_bytes += 2 * std::max(row_bytes, static_cast<size_t>((*store->files)[i]->statistics().largest_block_bytes));
   bytes = std::max(bytes, std::min(bytes + rows_bytes, shard_->options.read_bytes / 2));
-  ReadTurns& turns = range.one_partition ? partition_turns_ : scan_turns_;
-  if (!turns.try_begin(bytes)) CO_TRY_STATUS(co_await turns.begin(bytes, files, context));
-  auto begun = read(table, range);
-  if (!begun) {
-    turns.end(bytes);
-    co_return fail(std::move(begun.error()));
+  ByteSemaphore& memory = range.one_partition ? partition_memory_ : scan_memory_;
+  auto permit = bytes <= memory.capacity() ? memory.try_acquire({bytes}) : ByteSemaphore::Permit();
+  if (!permit) {
+    CO_TRY(permit, co_await admit_read(memory, bytes, files, context, shard_->counts.reads_refused));
   }
-  (*begun)->turns_ = &turns;
-  (*begun)->turn_bytes_ = bytes;
-  co_return *std::move(begun);
+  CO_TRY(auto begun, read(table, range));
+  begun->memory_ = std::move(permit);
+  co_return begun;
 }
 
 EngineRead::~EngineRead() {
   stream_.reset();
-  if (turns_ != nullptr) turns_->end(turn_bytes_);
   engine_.unpin(at_);
 }
 

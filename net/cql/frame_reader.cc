@@ -118,7 +118,7 @@ FrameReader::Next FrameReader::next() {
 
 FrameReader::Next FrameReader::announce(size_t whole_bytes) {
   incomplete_bytes_ = whole_bytes;
-  if (announced_ || !ready_ || whole_bytes <= kRequestBytesCharged) return Next::more_bytes;
+  if (announced_ || !ready_ || whole_bytes <= kSmallFrameBytesMax) return Next::more_bytes;
   announced_ = true;
   return Next::large;
 }

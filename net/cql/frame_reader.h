@@ -4,7 +4,7 @@
 // requests larger than a v5 segment cost a copy. One per connection, on the connection's own thread.
 //
 //   - Call next() until it says more_bytes, and only then prepare() and commit(). Views live until the next such call.
-//   - After ready(), next() says `large` once for each request or segment of more than kRequestBytesCharged that has yet to
+//   - After ready(), next() says `large` once for each request or segment of more than kSmallFrameBytesMax that has yet to
 //     arrive or to be unpacked: have memory for incomplete_bytes(), then go on.
 //   - Handle STARTUP before calling next() again: start() decides how the following bytes are cut.
 //   - Before ready() a connection holds at most kUnauthenticatedBytesMax, whatever lengths it declares; after it at most

@@ -48,7 +48,7 @@ CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
     parts_.push_back(std::make_unique<ShardPart>(node_, *loops_[s], ShardId{s}));
     ShardPart* part = parts_.back().get();
     part->host.shard = part->id;
-    if (large_memory_.bytes() != 0) part->host.large_memory = &large_memory_;
+    if (large_memory_.capacity() != 0) part->host.large_memory = &large_memory_;
     node_.client_events().on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
       for (wire::Session* session : part->sessions) session->announce(change);
     });
@@ -183,6 +183,9 @@ Task<void> CqlServer::stop(Instant patience) {
     co_await part->serving.join();
     co_await home.hop();
   }
+  co_await loops_.front()->hop();
+  co_await large_memory_.join();
+  co_await home.hop();
 }
 
 Task<uint64_t> CqlServer::requests() {

@@ -42,7 +42,7 @@ class CqlServer {
   TlsServer* tls_ = nullptr;
   std::vector<LoopExecutor*> loops_;
   std::unique_ptr<TcpListener> listener_;
-  wire::LargeRequestMemory large_memory_;
+  ByteSemaphore large_memory_;
   std::vector<std::unique_ptr<ShardPart>> parts_;
   std::atomic<size_t> connections_{0};
   size_t next_shard_ = 0, refusing_ = 0;

@@ -14,7 +14,7 @@ Session::Session(SessionHost& host, std::unique_ptr<Stream> stream)
       answers_(&host.memory, MemoryShare::For::answer),
       arrival_(host.env.clock, *stream_, PeerDeadline::Ends::reading),
       taking_(host.env.clock, *stream_, PeerDeadline::Ends::all) {
-  reader_.limit_requests((host_.large_memory != nullptr ? host_.large_memory->bytes() : host_.memory.bytes()) / 2);
+  reader_.limit_requests((host_.large_memory != nullptr ? host_.large_memory->capacity() : host_.memory.bytes()) / 2);
   const std::string& peer = stream_->peer();
   client_.address = host_of(peer);
   const size_t colon = peer.rfind(':');
@@ -33,7 +33,7 @@ Task<void> Session::run() {
   reader_ = FrameReader();
   reading_.set(0);
   note_room();
-  if (std::exchange(reads_large_request_, false)) co_await give_large_memory_back();
+  if (std::exchange(reads_large_request_, false)) large_memory_.release();
   co_await in_flight_.join();
   if (stopping_) co_await send_the_last();
   co_await taking_.join();
@@ -80,7 +80,7 @@ Task<Status> Session::read_loop() {
       expect_arrival();
       if (in_flight_.running() == 0 && out_.empty()) {
         reader_.release_idle_memory();
-        if (out_.capacity() > kRequestBytesCharged) Bytes().swap(out_);
+        if (out_.capacity() > kIdleOutputBytesMax) Bytes().swap(out_);
         count_answers();
       }
       CO_TRY_STATUS(co_await stream_->wait_readable());
@@ -136,17 +136,12 @@ Task<void> Session::wait_for_memory() {
 }
 
 Task<bool> Session::take_large_memory(Instant deadline) {
-  const bool taken = co_await host_.large_memory->take(deadline);
-  if (!taken) co_return false;
-  holds_large_memory_ = true;
+  auto permit = co_await host_.large_memory->acquire({host_.large_memory->capacity()}, deadline);
+  if (!permit) co_return false;
+  MUST(!large_memory_);
+  large_memory_ = std::move(permit);
   progress_at_ = host_.env.clock.now();
   co_return true;
-}
-
-Task<void> Session::give_large_memory_back() {
-  MUST(holds_large_memory_);
-  holds_large_memory_ = false;
-  co_await host_.large_memory->give_back();
 }
 
 // Sets the time by which the rest of a request must have come, once for each request of which a part is here.
@@ -163,7 +158,7 @@ void Session::expect_arrival() {
 
 // Called before each wait for a client for whom memory is held.
 void Session::note_progress() {
-  const bool trickles = holds_large_memory_ && watching_.running() != 0 && moved_bytes_ < kRequestBytesPerSecond;
+  const bool trickles = large_memory_ && watching_.running() != 0 && moved_bytes_ < kRequestBytesPerSecond;
   if (trickles) return;
   moved_bytes_ = 0;
   progress_at_ = host_.env.clock.now();
@@ -186,7 +181,7 @@ Task<void> Session::watch_for_stall() {
 
 // Reads that wait for memory do not say whose they are: they count as soon as another session has a request under way.
 bool Session::others_wait_for_memory() const {
-  if (holds_large_memory_ && host_.large_memory->has_waiters()) return true;
+  if (large_memory_ && host_.large_memory->has_waiters()) return true;
   const size_t own_requests = in_flight_.running() - (sending_ && in_flight_.running() != 0 ? 1 : 0);
   return host_.waiting_for_memory > (waits_for_memory_ ? 1 : 0) ||
          (host_.memory.freed().has_waiters() && host_.requests_in_flight > own_requests);
@@ -247,7 +242,7 @@ Task<Status> Session::take_frames() {
     if (out_.size() != answered_bytes) end_burst_wait();
     if (reads_large_request_) [[unlikely]] {  // the frame was refused, or was no statement
       reads_large_request_ = false;
-      co_await give_large_memory_back();
+      large_memory_.release();
     }
     if ((++frames_ & 15) == 0 && executor.yield_due()) {
       send_now();

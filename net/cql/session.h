@@ -8,7 +8,7 @@
 //     bound the socket is not read, so that the client feels it and memory does not
 //   - the shard's memory for requests is shared: where it is short, a session with answers or requests of its own under way
 //     is not read, and a large request waits, unread, until there is room for it; a quiet client is always served
-//   - a request or an answer that is too large for the shard's memory takes its turn at the node's LargeRequestMemory, from the
+//   - a request or an answer that is too large for the shard's memory holds all of the node's `large_memory`, from the
 //     request's header until the answer has left
 //   - every wait for the client has its time, but for the one between requests: until STARTUP and login, until a request that was begun
 //     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again. Who holds memory
@@ -23,6 +23,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/env/byte_semaphore.h"
 #include "core/env/event.h"
 #include "core/env/task_group.h"
 #include "core/membership/ring_event.h"
@@ -30,7 +31,6 @@
 #include "net/cql/error_reply.h"
 #include "net/cql/frame_reader.h"
 #include "net/cql/frame_writer.h"
-#include "net/cql/large_request_memory.h"
 #include "net/cql/metadata_cache.h"
 #include "net/cql/request.h"
 #include "net/cql/write_bursts.h"
@@ -40,6 +40,7 @@
 namespace ringlet::wire {
 
 constexpr size_t kOutputKeptBytesMax = 64u << 10;  // larger output buffers are freed once they are sent
+constexpr size_t kIdleOutputBytesMax = 4u << 10;   // the same for a connection that is idle
 
 // Without a byte of a large request or of its answers moved, while another client waits for the memory that they hold: closed.
 constexpr int64_t kStalledSecondsMax = 5;
@@ -95,9 +96,9 @@ struct SessionHost {
   size_t strangers = 0;                                      // sessions that are not ready
   std::vector<std::unique_ptr<RequestInFlight>> spare = {};  // to be used again
   std::vector<std::unique_ptr<DirectRequest>> spare_direct = {};
-  const TlsServer* tls = nullptr;              // who has to come over TLS; null: nobody
-  size_t waiting_for_memory = 0;               // sessions with a large request that is not read yet
-  LargeRequestMemory* large_memory = nullptr;  // null: `memory` is enough for the largest request
+  const TlsServer* tls = nullptr;         // who has to come over TLS; null: nobody
+  size_t waiting_for_memory = 0;          // sessions with a large request that is not read yet
+  ByteSemaphore* large_memory = nullptr;  // null: `memory` is enough for the largest request
   ShardId shard{0};
 };
 
@@ -162,7 +163,6 @@ class Session {
   Task<void> wait_for_room();
   Task<void> wait_for_memory();
   Task<bool> take_large_memory(Instant deadline);
-  Task<void> give_large_memory_back();
   Task<void> end_large_request();
   void expect_arrival();
   void note_progress();
@@ -201,8 +201,8 @@ class Session {
   Event burst_ended_;
   uint32_t logins_refused_ = 0;
   bool logging_in_ = false, waits_for_memory_ = false;
-  bool holds_large_memory_ = false;   // for the request that is being read, or for one in flight
-  bool reads_large_request_ = false;  // the former
+  ByteSemaphore::Permit large_memory_;  // for the request that is being read, or for one in flight
+  bool reads_large_request_ = false;    // the former
   TaskGroup in_flight_;
 };
 

@@ -257,7 +257,7 @@ Task<void> Session::end_large_request() {
   const Instant deadline = host_.env.clock.now() + seconds(kRequestSecondsMax + size_seconds);
   while (out_.size() - sent_ > answer_bytes_max() && !gone_)
     if (!co_await host_.room.wait_until(deadline)) abandon();
-  co_await give_large_memory_back();
+  large_memory_.release();
   note_room();
 }
 
@@ -298,7 +298,8 @@ Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
   RequestContext context{host_.env.clock};
   context.deadline = host_.env.clock.now() + kRequestTimeout;
   context.cancelled = &gone_;
-  context.memory = request.has_large_memory ? &host_.large_memory->budget() : &host_.memory;
+  std::optional<MemoryBudget> own_memory;
+  context.memory = request.has_large_memory ? &own_memory.emplace(host_.large_memory->capacity()) : &host_.memory;
   context.trace = request.trace.get();
   switch (request.header.opcode()) {
     case Opcode::query:

@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/env/task_group.h"
+#include "core/storage/read_admission.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {
@@ -304,17 +305,18 @@ TEST_SUITE("backlog_sim") {
   TEST_CASE("sim: reads over very many files take turns, none waits for ever, and too many files are told") {
     for (const uint64_t seed : seeds(4))
       run_sim(seed, [](SimWorld& world) -> Task<void> {
-        ReadTurns turns(1000);
+        ByteSemaphore memory(*Executor::current(), 1000);
+        uint64_t rejected = 0;
         const RequestContext patient{world.clock};
         const auto dice = world.env.rng.stream("readers");
         size_t reading = 0, most = 0, ended = 0;
         const auto reader = [&](size_t bytes) -> Task<void> {
-          require_ok(co_await turns.begin(bytes, 1, patient));
+          const auto permit = co_await admit_read(memory, bytes, 1, patient, rejected);
+          REQUIRE(permit);
           reading += bytes;
           most = std::max(most, reading);
           co_await Executor::current()->sleep_until(world.clock.now() + millis(1 + static_cast<int64_t>(bytes % 7)));
           reading -= bytes;
-          turns.end(bytes);
           ++ended;
         };
         TaskGroup readers;
@@ -323,22 +325,21 @@ TEST_SUITE("backlog_sim") {
         co_await readers.join();
         CHECK_EQ(ended, 201);
         CHECK_EQ(most, 3000);
-        CHECK_EQ(turns.reads() + turns.waiting(), 0);
+        CHECK(memory.try_acquire({memory.capacity() + 1}));  // nothing is held, and nobody waits
         // One that finds no room until its deadline is told so, and holds up nobody behind it.
-        require_ok(co_await turns.begin(900, 1, patient));
+        const auto held = co_await admit_read(memory, 900, 1, patient, rejected);
+        REQUIRE(held);
         RequestContext hasty{world.clock};
         hasty.deadline = world.clock.now() + millis(10);
-        const Status late = co_await turns.begin(900, 1, hasty);
+        const auto late = co_await admit_read(memory, 900, 1, hasty, rejected);
         REQUIRE_FALSE(late);
         CHECK_EQ(late.error().code, Errc::overloaded);
-        require_ok(co_await turns.begin(100, 1, patient));
-        const Status wide = co_await turns.begin(1000 * kReadAloneTimes + 1, 7777, patient);
+        REQUIRE(co_await admit_read(memory, 100, 1, patient, rejected));
+        const auto wide = co_await admit_read(memory, 1000 * kReadAloneTimes + 1, 7777, patient, rejected);
         REQUIRE_FALSE(wide);
         CHECK_EQ(wide.error().code, Errc::overloaded);
         CHECK_NE(wide.error().detail.find("7777 files"), std::string::npos);
-        CHECK_EQ(turns.refused(), 2);
-        turns.end(100);
-        turns.end(900);
+        CHECK_EQ(rejected, 2);
       });
   }
 }

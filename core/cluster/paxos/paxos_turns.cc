@@ -263,10 +263,8 @@ Result<bool> PaxosTurns::look_for_own() {
 Task<Result<bool>> PaxosTurns::propose(Mutation update) {
   if (PLANTED(nothing_proposed_by_readers) && update.empty()) co_return true;
   if (!update.empty()) CO_TRY_STATUS(co_await replicas_.service().replica().place(update));
-  LargeTurns::Turn turn = replicas_.load().large_write_turn();
   constexpr size_t kCopies = 4;  // of what a plain write has: each acceptor stores a proposal and answers with it
-  if (LargeTurns::is_large(update.bytes(), context_))
-    CO_TRY_STATUS(co_await turn.begin(kCopies * update.bytes(), context_));
+  CO_TRY(const auto permit, co_await replicas_.load().admit_write(update.bytes(), kCopies, context_));
   own_ = {{ballot_, ballot_}, std::move(update)};
   if (open_.empty()) decided_before_ = decided_;
   paxos::Request request{paxos::Request::Kind::propose, own_, client_default_};

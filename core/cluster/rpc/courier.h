@@ -19,7 +19,7 @@ namespace ringlet {
 
 class RowWaiter {
  public:
-  // The read's fragments, packed (fragment_page.h), valid during the call. nullopt: not in memory, or more than kRequestBytesCharged.
+  // The read's fragments, packed (fragment_page.h), valid during the call. nullopt: not in memory, or more than kSmallReadBytesMax.
   virtual void fetched(std::optional<BytesView> fragments) = 0;
   virtual void timed_out(Error) {
     fetched(std::nullopt);

@@ -31,7 +31,7 @@ bool RowQuestion::read(ByteReader& in) {
 bool read_row_at_once(Engine& engine, const TableId& table, const ReadRange& one_row, FragmentPage& fragments) {
   const auto read = engine.read(table, one_row);
   if (!read) return false;
-  const size_t bytes_max = fragments.bytes() + kRequestBytesCharged;
+  const size_t bytes_max = fragments.bytes() + kSmallReadBytesMax;
   for (Fragment fragment;;) {
     const auto step = (*read)->stream().next(fragment);
     if (!step || *step != Step::fragment) return step && *step == Step::end;

@@ -21,7 +21,7 @@ struct RowQuestion {
   bool read(ByteReader& in);  // the next one, into the same storage. False: that is none
 };
 
-// Appends the row's fragments. False: the disk is needed, or there are more than kRequestBytesCharged; some may have been appended.
+// Appends the row's fragments. False: the disk is needed, or there are more than kSmallReadBytesMax; some may have been appended.
 bool read_row_at_once(Engine& engine, const TableId& table, const ReadRange& one_row, FragmentPage& fragments);
 
 }  // namespace ringlet

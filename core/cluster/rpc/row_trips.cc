@@ -67,7 +67,7 @@ struct RowTrips::Trip {
 bool RowTrips::fetch(PlacementRef placement, const TableId& table, const ReadRange& one_row, Consistency level,
                      RowWaiter& waiter) {
   if (const size_t of_late = replicas_.load().expected_page_bytes(table, true);
-      of_late == 0 || of_late > kRequestBytesCharged)
+      of_late == 0 || of_late > kSmallReadBytesMax)
     return false;
   Read read{&waiter, std::move(placement), level};
   if (!board(read, table, one_row))
@@ -151,7 +151,7 @@ Task<void> RowTrips::read_from_quorum(Read read, PageCommand command, Instant de
   auto page = co_await read_quorum_page(replicas_, read.placement, nodes, read.level, command, context, slow);
   if (page) replicas_.load().record_page(command.table, true, page->fragments.bytes());
   co_await Executor::current()->yield();
-  if (page && !page->end && page->fragments.bytes() <= kRequestBytesCharged)
+  if (page && !page->end && page->fragments.bytes() <= kSmallReadBytesMax)
     read.waiter->fetched(page->fragments.packed());
   else if (!page && page.error().code == Errc::timeout)
     read.waiter->timed_out(std::move(page).error());

@@ -25,7 +25,7 @@ class RowTrips {
  public:
   RowTrips(Replicas& replicas, Shards& shards, ShardId home) : replicas_(replicas), shards_(shards), home_(home) {}
 
-  // False: the table's rows may be large, and have to take turns (large_turns.h); `waiter` is not told.
+  // False: the table's rows may be large, and have to take turns (replication_load.h); `waiter` is not told.
   bool fetch(PlacementRef placement, const TableId& table, const ReadRange& one_row, Consistency level,
              RowWaiter& waiter);
 

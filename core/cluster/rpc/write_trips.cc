@@ -25,7 +25,7 @@ struct WriteTrips::Trip {
   }
 };
 
-bool WriteTrips::takes(const Mutation& mutation) { return mutation.bytes() <= kRequestBytesCharged; }
+bool WriteTrips::takes(const Mutation& mutation) { return mutation.bytes() <= kSmallWriteBytesMax; }
 
 WriteTrips::Trip& WriteTrips::board(NodeIndex peer, Instant deadline, Traffic traffic) {
   for (const std::shared_ptr<Trip>& trip : boarding_ | std::views::reverse) {

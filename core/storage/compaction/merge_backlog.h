@@ -9,7 +9,7 @@
 // Flushes are never held: they free memory, and the log. So files of what memory held may still come on top of the bound.
 //
 // Nobody is held for what merges cannot mend. Writes go on, and the memory of reads is bounded by their own turns
-// (read_turns.h), while
+// (read_admission.h), while
 //   - compaction is off, for the table or the node: nothing is due, the backlog is 0
 //   - the disk is full or has no room for the merge, a merge of the table failed (a damaged file; tried again each minute, and by every flush)
 //   - the day's flash has no bytes for a merge that is due: that budget has its own bound, kFilesPiledUp on a level

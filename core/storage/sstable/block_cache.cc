@@ -310,7 +310,7 @@ BlockCache::Handle::~Handle() {
 }
 BytesView BlockCache::Handle::bytes() const { return block_->bytes(); }
 
-BlockCache::BlockCache(size_t capacity_bytes, LargeBlocks* large_blocks)
+BlockCache::BlockCache(size_t capacity_bytes, ByteSemaphore* large_blocks)
     : state_(std::make_unique<State>()), large_blocks_(large_blocks) {
   resize(capacity_bytes);
 }

@@ -18,7 +18,7 @@
 
 namespace ringlet {
 
-class LargeBlocks;
+class ByteSemaphore;
 
 struct CacheKey {
   FileId file;
@@ -55,7 +55,7 @@ class BlockCache {
     uint64_t pinned_bytes = 0, pins_refused = 0;  // of files that stay; blocks of them that their share had no room for
   };
 
-  explicit BlockCache(size_t capacity_bytes, LargeBlocks* large_blocks = nullptr);
+  explicit BlockCache(size_t capacity_bytes, ByteSemaphore* large_blocks = nullptr);
   ~BlockCache();
   BlockCache(const BlockCache&) = delete;
 
@@ -93,14 +93,14 @@ class BlockCache {
     BlockLayout layout;
   };
   Scratch& scratch();
-  LargeBlocks* large_blocks() const {
+  ByteSemaphore* large_blocks() const {
     return large_blocks_;
   }  // the bound on what readers pin of such blocks; null: none
 
  private:
   struct State;
   std::unique_ptr<State> state_;
-  LargeBlocks* const large_blocks_;
+  ByteSemaphore* const large_blocks_;
 };
 
 }  // namespace ringlet

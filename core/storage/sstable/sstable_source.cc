@@ -77,7 +77,7 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
   if (file_.access == SstableAccess::background) return get_background(kind, place, block);
   const CacheKey key{file_.footer.id, place.offset};
   block = file_.cache->find(key);
-  if (large_.held() && kind == BlockKind::data && place.offset != large_offset_) [[unlikely]]
+  if (large_ && kind == BlockKind::data && place.offset != large_offset_) [[unlikely]]
     large_.release();
   if (block) return true;
   for (const auto& [offset, loaded] : loaded_) {
@@ -157,17 +157,17 @@ Task<Status> SstableSource::load(const RequestContext& context) {
   CO_TRY_STATUS(context.check());
   const Wanted wanted = wanted_;
   MUST(wanted.place.bytes > 0);
-  LargeBlocks* const large_blocks = file_.cache->large_blocks();
+  ByteSemaphore* const large_blocks = file_.cache->large_blocks();
   if (wanted.kind == BlockKind::data) large_offset_ = wanted.place.offset;
   if (needs_share(wanted.kind, wanted.place.bytes))  // as stored, and unpacked
-    CO_TRY_STATUS(co_await large_.take(*large_blocks, 2 * size_t{wanted.place.bytes}, context));
+    CO_TRY_STATUS(co_await admit_large_block(*large_blocks, 2 * size_t{wanted.place.bytes}, context, large_));
   plan_window(wanted.place);
   const std::span<char> into(window_);
   const auto read = co_await file_.file->read(window_at_, into);
   CO_TRY_STATUS(accept_window(wanted.place, read));
   CO_TRY(const SealedBlock sealed, verify(wanted.kind, wanted.place, in_window(wanted.place)));
-  if (needs_share(wanted.kind, sealed.bytes) && (!large_.held() || sealed.packed))
-    CO_TRY_STATUS(co_await large_.take(*large_blocks, wanted.place.bytes + sealed.bytes, context));
+  if (needs_share(wanted.kind, sealed.bytes) && (!large_ || sealed.packed))
+    CO_TRY_STATUS(co_await admit_large_block(*large_blocks, wanted.place.bytes + sealed.bytes, context, large_));
   CO_TRY(BlockCache::Handle fresh, unpack(wanted.kind, wanted.place, sealed, file_.cache->scratch().layout));
   drop_large_window();
   const CacheKey key{file_.footer.id, wanted.place.offset};

@@ -68,7 +68,7 @@ class SstableSource final : public BlockSource {
     BlockPlace place;
   };
   Wanted wanted_;
-  LargeBlocks::Share large_;  // for the data block at large_offset_
+  ByteSemaphore::Permit large_;  // for the data block at large_offset_
   uint64_t large_offset_ = 0;
   // Loaded since the last fragment: kept, so that a cache that is too small cannot make a read go round for ever.
   std::vector<std::pair<uint64_t, BlockCache::Handle>> loaded_;

@@ -153,7 +153,7 @@ TEST_SUITE("net_cql frame_reader") {
     std::mt19937_64 dice(1);
     std::generate_n(body.begin(), 20'000, [&dice] { return static_cast<char>(dice()); });
     REQUIRE(compress_body(body, 0, scratch));
-    REQUIRE_GT(body.size(), kRequestBytesCharged);
+    REQUIRE_GT(body.size(), kSmallFrameBytesMax);
     const Bytes whole = request(Version::v4, Opcode::query, body, 1, flag::kCompression);
     FrameReader reader = started_reader(Version::v4, Compression::lz4);
     size_t announced_bytes = 0;

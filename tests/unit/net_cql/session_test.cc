@@ -167,7 +167,7 @@ struct TwoLargeSenders {
   ~TwoLargeSenders() { host.large_memory = nullptr; }
 
   SessionHost& host;
-  LargeRequestMemory large{*Executor::current(), 4 * kBudget};
+  ByteSemaphore large{*Executor::current(), 4 * kBudget};
   Bytes query;
   std::array<TestStream*, 2> streams{};
   std::array<std::optional<Session>, 2> sessions;
@@ -383,13 +383,13 @@ TEST_SUITE("session") {
         CHECK_EQ(answers[2].header.opcode(), Opcode::result);
         waiting.end();
         co_await scene.running.join();
-        CHECK(co_await scene.large.take(world.clock.now()));  // nobody kept the turn
+        CHECK(scene.large.try_acquire({scene.large.capacity()}));  // nobody kept the turn
       });
   }
 
   TEST_CASE("a large answer and a large request of one client do not wait for each other") {
     with_session([](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
-      LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+      ByteSemaphore large(*Executor::current(), 4 * kBudget);
       host.large_memory = &large;
       static_cast<NoQueries&>(host.processor).answer_needs_bytes = 2 * kBudget;
       auto owned = std::make_unique<TestStream>();
@@ -414,7 +414,7 @@ TEST_SUITE("session") {
 
   TEST_CASE("an answer too large for its shard is made with the node's memory for large requests, or refused") {
     with_session([](sim::SimWorld& world, SessionHost& host, TestStream& stream) -> Task<void> {
-      LargeRequestMemory large(*Executor::current(), 4 * kBudget);
+      ByteSemaphore large(*Executor::current(), 4 * kBudget);
       host.large_memory = &large;
       const auto ask =
           [&](size_t needs_bytes) -> Task<Bytes> {  // the first four bytes: a result's kind, an error's code
@@ -425,7 +425,8 @@ TEST_SUITE("session") {
       };
       CHECK_EQ(co_await ask(2 * kBudget), hex("00000001"));
       CHECK_EQ(co_await ask(5 * kBudget), hex("00002200"));
-      REQUIRE(co_await large.take(kNever));
+      const auto permit = large.try_acquire({large.capacity()});
+      REQUIRE(permit);
       CHECK_EQ(co_await ask(2 * kBudget), hex("00001001"));
       CHECK_EQ(co_await ask(kBudget), hex("00000001"));
       CHECK_FALSE(large.has_waiters());
