@@ -30,7 +30,6 @@ inline constexpr size_t kPeerRequestsMax = 2048;           // of one shard under
 inline constexpr size_t kCopyWritesAtOnce = kPeerRequestsMax / 4;  // of one repair or transfer: further ones wait
 inline constexpr size_t kTripBytes =
     32u << 10;  // of small writes in one message: it ends after the one that reaches this
-inline constexpr size_t kTripsBoardingMax = 32;            // of one shard in one turn: then they leave at once
 inline constexpr int64_t kTripDeadlinesApartMillis = 100;  // of the writes in one message
 // Of memory, for writes that their clients have an answer to and one peer has not taken yet: further ones become hints.
 inline constexpr size_t kPeerLagBytesMax = 4u << 20;

@@ -52,14 +52,44 @@ Task<Status> place_for_good(Replicas& replicas, Replica& own, std::vector<Mutati
   co_return Status{};
 }
 
+// A write on its way to the replicas, first without and then with its timestamps.
+struct OutgoingWrite {
+  void send(Mutation& placed) {
+    follow_earlier_writes(placed, manner);
+    start_replicated_write(replicas, std::move(placement), placed, level, context, std::move(manner), waiter);
+  }
+
+  Replicas& replicas;
+  PlacementRef placement;
+  Consistency level;
+  const RequestContext* context;
+  WriteManner manner;
+  WriteWaiter& waiter;
+};
+
+Task<void> place_and_send(OutgoingWrite write, Mutation mutation) {
+  AwaitedWrite placed;
+  write.replicas.context().replica.start_place(mutation, placed);
+  (void)co_await placed;
+  write.send(mutation);
+}
+
+Task<void> send_increments(OutgoingWrite write, Mutation increments) {
+  Replicas& replicas = write.replicas;
+  const RequestContext own = replicas.context().request_until(replicas.now() + seconds(kPeerSecondsMax));
+  CountCommand command{replicas.new_id(), write.level, std::move(increments)};
+  write.waiter.written(co_await count_on_replicas(replicas, std::move(write.placement), std::move(command),
+                                                  write.context != nullptr ? *write.context : own));
+}
+
 }  // namespace
 
 Coordinator::Coordinator(const Clock& clock, Shards& shards, ShardId home)
-    : shards_(shards), replica_(shards), courier_(clock, shards), home_(home) {}
+    : shards_(shards), replica_(clock, shards, home), home_(home) {}
 Coordinator::~Coordinator() = default;
 
 void Coordinator::take_part(Env& env, RingMember& self, RingRef ring) {
-  if (!replicas_) replicas_ = std::make_unique<Replicas>(env, shards_, home_, self);
+  if (!replicas_) replicas_ = std::make_unique<Replicas>(env, shards_, home_, self, replica_);
   replicas_->view().set_ring(std::move(ring));
 }
 
@@ -91,7 +121,6 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
 
 // Alone, the writes get their timestamps first: what arrives while rows are read has to win over them.
 Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const RequestContext& context) {
-  courier_.send_writes();
   if (!replicas_) CO_TRY_STATUS(co_await replica_.place_all(mutations));
   for (const Mutation& mutation : mutations)
     if (replica_.may_outgrow(mutation)) CO_TRY_STATUS(co_await replica_.check_growth(mutation, context));
@@ -101,63 +130,40 @@ Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const R
 Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, Consistency level,
                                 const RequestContext& context, PartitionLock* lock) {
   MUST(home().executor.is_current());
-  courier_.send_writes();
   CO_TRY_STATUS(check_write(level, replication_factor, alive()));
+  AwaitedWrite written;
+  start_write(mutation, level, {&context, lock}, written);
+  co_return co_await written;
+}
+
+bool Coordinator::can_write_directly(const Mutation& mutation) {
+  const ShardId owner = shards_.owner_of(mutation.token);
+  if (shards_[owner].engine.may_have_large_rows(mutation.table)) return false;
+  if (!replicas_) return owner != home_ || home().engine.admits_at_once(mutation);
+  return is_small(mutation) && !replicas_->member().info.guardrails.bounds(Guardrail::data_disk_usage_percentage);
+}
+
+void Coordinator::start_write(Mutation& mutation, Consistency level, const WriteOptions& options, WriteWaiter& waiter) {
   PlacementRef placement = placement_of(mutation.table);
   count_hop(placement.get(), mutation.token);
-  if (placement) {
-    MUST(lock == nullptr || !lock->held());
-    CO_TRY_STATUS(replicas_->view().check_member(level));
-    if (const TableRef table = replicas_->table(mutation.table); table->is_counter && has_increments(mutation)) {
-      CountCommand command{replicas_->new_id(), level, std::move(mutation)};
-      co_return co_await count_on_replicas(*replicas_, std::move(placement), std::move(command), context);
-    }
-    WriteManner manner = manner_of(*replicas_, mutation, true);
-    CO_TRY_STATUS(co_await replica_.place(mutation));
-    follow_earlier_writes(mutation, manner);
-    co_return co_await write_to_replicas(*replicas_, std::move(placement), std::move(mutation), level, context, manner);
-  }
-  co_return co_await replica_.write(std::move(mutation), context, false, lock);
-}
-
-bool Coordinator::write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter) {
-  if (!check_write(level, replication_factor, alive())) return false;
-  const ShardId owner = shards_.owner_of(mutation.token);
-  if (shards_[owner].engine.may_have_large_rows(mutation.table)) [[unlikely]]
-    return false;
-  if (replicas_) {
-    if (mutation.bytes() > kSmallWriteBytesMax ||
-        replicas_->member().info.guardrails.bounds(Guardrail::data_disk_usage_percentage))
-      return false;
-    PlacementRef placement =
-        owner == home_ && replicas_->view().check_member(level) ? placement_of(mutation.table) : nullptr;
-    if (!placement || replicas_->table(mutation.table)->is_counter) {
-      replicas_->behind().spawn(write_and_tell(mutation, replication_factor, level, waiter));
-      return true;
-    }
-    count_hop(placement.get(), mutation.token);
-    WriteManner manner = manner_of(*replicas_, mutation, true);
-    Replica::place_on(home(), mutation);
-    follow_earlier_writes(mutation, manner);
-    write_to_replicas(*replicas_, std::move(placement), mutation, level, std::move(manner), waiter);
-    return true;
-  }
-  if (owner == home_) return home().order.in_place(mutation) && home().engine.enter(mutation, waiter);
-  ++home().requests.statements.shard_hops;
-  courier_.write(owner, mutation, waiter);
-  return true;
-}
-
-Task<void> Coordinator::write_and_tell(Mutation mutation, uint32_t replication_factor, Consistency level,
-                                       WriteWaiter& waiter) {
-  const RequestContext context = replicas_->context().request_until(replicas_->now() + seconds(kPeerSecondsMax));
-  waiter.written(co_await write(std::move(mutation), replication_factor, level, context));
+  if (!placement) return replica_.start_write(mutation, options, waiter);
+  MUST(options.lock == nullptr || !options.lock->held());
+  if (const Status member = replicas_->view().check_member(level); !member) return waiter.written(member);
+  OutgoingWrite write{*replicas_, std::move(placement), level, options.context, {}, waiter};
+  if (replicas_->table(mutation.table)->is_counter && has_increments(mutation))
+    return replicas_->behind().spawn(send_increments(std::move(write), retain(mutation)));
+  write.manner = manner_of(*replicas_, mutation, true);
+  if (shards_.owner_of(mutation.token) != home_)
+    return replicas_->behind().spawn(place_and_send(std::move(write), retain(mutation)));
+  Replica::place_on(home(), mutation);
+  write.send(mutation);
 }
 
 Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool logged, const RequestContext& context,
                                    Status& first_error) {
-  Status written = replicas_ ? co_await write(std::move(mutation), 1, level, context)
-                             : co_await replica_.write(std::move(mutation), context, logged);
+  AwaitedWrite part;
+  start_write(mutation, level, {.context = &context, .promised = logged}, part);
+  Status written = co_await part;
   if (logged) written = begun_before(std::move(written));
   if (!written && first_error) first_error = std::move(written);
 }
@@ -165,7 +171,6 @@ Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool lo
 Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t replication_factor, Consistency level,
                                     bool logged, const RequestContext& context) {
   MUST(home().executor.is_current());
-  courier_.send_writes();
   CO_TRY_STATUS(check_write(level, replication_factor, alive()));
   for (const Mutation& mutation : mutations)
     if (const PlacementRef placement = placement_of(mutation.table)) {
@@ -203,7 +208,6 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
 Task<Result<ReadAnswer>> Coordinator::lock_and_read(const ReadCommand& command, Consistency level, PartitionLock& lock,
                                                     const RequestContext& context) {
   MUST(home().executor.is_current());
-  courier_.send_writes();
   PlacementRef placement = placement_of(command.table);
   if (!placement) co_return co_await replica_.lock_and_read(command, lock, context);
   CO_TRY_STATUS(replicas_->view().check_member(level));
@@ -255,14 +259,14 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
         replicas_->view().is_owner(*placement, token) &&
         !(is_data_set(table) && nodes_left_out(*replicas_->table(table), placement->ring()).any());
     if (!own_copy_does) {
-      if (!replicas_->row_trips().fetch(placement, table, range, level, waiter)) return {};
+      if (!replicas_->peer_reads().fetch(placement, table, range, level, waiter)) return {};
       count_hop(placement.get(), token);
       return {.here = nullptr, .is_fetched = true, .asks_replicas = true};
     }
   }
   if (const ShardId owner = shards_.owner_of(token); owner != home_) {
     ++home().requests.statements.shard_hops;
-    courier_.fetch(owner, table, range, waiter);
+    replica_.start_read(owner, table, range, waiter);
     return {.here = nullptr, .is_fetched = true};
   }
   auto read = home().engine.read(table, range);

@@ -1,6 +1,6 @@
 // Coordinator: carries a write or a read to whoever owns the data and counts answers against the consistency level. One for
-// each shard, for the requests that arrive there. A node that is alone owns all data, and goes short ways of its own; in a ring of
-// several the ways are those of replicated_write.h and replicated_read.h.
+// each shard, for the requests that arrive there. Every write goes through start_write(). If the only replica is local it continues in
+// replica.h, and otherwise in replicated_write.h. Reads divide in the same way, into replica.h and replicated_read.h.
 //
 // What a level needs is counted against the keyspace's replication factor, as Cassandra does: QUORUM of a factor of three
 // is Unavailable (2 required, 1 alive) while the ring has one node.
@@ -11,7 +11,6 @@
 
 #include "core/cluster/coordinated_read.h"
 #include "core/cluster/replica.h"
-#include "core/cluster/rpc/courier.h"
 #include "core/data/mutation.h"
 #include "core/data/read_range.h"
 #include "core/data/schema.h"
@@ -39,14 +38,14 @@ class Coordinator {
   // Before a client's write (replica.h). In a ring this node judges by its own copy: by none, of a partition that others hold.
   bool may_outgrow(const Mutation& mutation) { return replica_.may_outgrow(mutation); }
   Task<Status> check_growth(std::vector<Mutation>& mutations, const RequestContext& context);
-  // Durable by the table's rules on as many replicas as the level asks for.
+  // Calls `waiter` once, perhaps before it returns: with success when as many replicas as the level needs have the write. May retain() the
+  // mutation. REQUIRES: can_write(), and without a context also can_write_directly().
+  void start_write(Mutation& mutation, Consistency level, const WriteOptions& options, WriteWaiter& waiter);
+  // False: the write needs a request's context, to be measured, to be charged for its copies or to wait for the engine.
+  bool can_write_directly(const Mutation& mutation);
+  // Checks the level and awaits start_write().
   Task<Status> write(Mutation mutation, uint32_t replication_factor, Consistency level, const RequestContext& context,
                      PartitionLock* lock = nullptr);
-
-  // Like write(), but never suspends: `waiter` is told the outcome, perhaps before this returns. False: the
-  // write would have to wait for room or to be measured, or the level cannot be met. Nothing was done then, and `waiter`
-  // is not told: call write(). In a ring small writes are always taken, and wait on their way.
-  bool write_here(Mutation& mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter);
 
   // Several partitions, each whole. `logged`: once the first is applied all will be, after a crash too. `replication_factor`: the
   // largest of their keyspaces.
@@ -86,13 +85,11 @@ class Coordinator {
   std::shared_ptr<const Placement> placement_of(const TableId& table);  // null: this node's copy is the only one
   uint32_t alive() const;  // replicas, as far as that is known before they are asked
   void count_hop(const Placement* placement, Token token);
-  Task<void> write_and_tell(Mutation mutation, uint32_t replication_factor, Consistency level, WriteWaiter& waiter);
   Task<void> write_part(Mutation mutation, Consistency level, bool logged, const RequestContext& context,
                         Status& first_error);
   Shard& home() { return shards_[home_]; }
   Shards& shards_;
   Replica replica_;
-  Courier courier_;
   std::unique_ptr<Replicas> replicas_;  // null: this node is alone
   const ShardId home_;
 };

@@ -1,4 +1,4 @@
-// This node's copy: one hop for each call.
+// This node's copy: one hop for each call or batch.
 #include "core/cluster/replica.h"
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include "core/base/ring_limits.h"
 #include "core/cluster/counted.h"
 #include "core/cluster/remote_read.h"
+#include "core/cluster/rpc/shard_batches.h"
 #include "core/data/keys.h"
 #include "core/data/timestamps.h"
 
@@ -82,7 +83,32 @@ Task<void> enter_copies(Shards& shards, ShardId owner, std::span<Mutation> mutat
   if (&shard.executor != &home) co_await home.hop();
 }
 
+// Whether the write needs more than Engine::enter() does.
+bool needs_task(const Mutation& mutation, const WriteOptions& options) {
+  const RequestContext* const context = options.context;
+  return options.lock != nullptr || options.promised ||
+         (context != nullptr && (context->trace != nullptr || !is_small(mutation) || !context->check()));
+}
+
 }  // namespace
+
+Replica::Replica(const Clock& clock, Shards& shards, ShardId home)
+    : clock_(clock), shards_(shards), home_(shards[home]), batches_(std::make_unique<ShardBatches>(tasks_, *this)) {}
+Replica::~Replica() = default;
+
+// Every unbatched hop that depends on the order of writes goes through here.
+template <class Work>
+auto Replica::run_on(ShardId owner, Work& work) {
+  MUST(home_.executor.is_current());
+  batches_->places.flush(owner.raw);
+  batches_->writes.flush(owner.raw);
+  return shards_.run_on(owner, work);
+}
+
+void Replica::start_read(ShardId owner, const TableId& table, const ReadRange& one_row, RowWaiter& waiter) {
+  MUST(owner != home_.id);
+  batch_for(batches_->reads, shards_[owner]).add(table, one_row, waiter);
+}
 
 Task<Result<ReplicaPage>> Replica::read_page(ShardId home, const PageCommand& command, const RequestContext& context) {
   CO_TRY(const auto read,
@@ -98,24 +124,40 @@ Bytes Replica::lock_order(const TableId& table, BytesView partition_prefix) {
   return key;
 }
 
-Task<Status> Replica::write(Mutation mutation, const RequestContext& context, bool promised, PartitionLock* lock) {
+void Replica::start_write(Mutation& mutation, const WriteOptions& options, WriteWaiter& waiter) {
+  if (!needs_task(mutation, options)) {
+    if (const ShardId owner = shards_.owner_of(mutation.token); owner != home_.id)
+      return batch_for(batches_->writes, shards_[owner]).add(mutation, options.context, waiter);
+    place_on(home_, mutation);
+    if (home_.engine.enter(mutation, waiter)) return;
+  }
+  tasks_.spawn(write_in_task(retain(mutation), options, waiter));
+}
+
+Task<void> Replica::write_in_task(Mutation mutation, WriteOptions options, WriteWaiter& waiter) {
+  const RequestContext own{clock_, clock_.now() + seconds(kPeerSecondsMax)};
+  const RequestContext& context = options.context != nullptr ? *options.context : own;
+  waiter.written(co_await write(mutation, context, options.promised, options.lock));
+}
+
+Task<Status> Replica::write(Mutation& mutation, const RequestContext& context, bool promised, PartitionLock* lock) {
   const ShardId owner = shards_.owner_of(mutation.token);
   auto apply = [&](Shard& shard) -> Task<Status> {
     shard.order.place(mutation);
-    Status written = co_await shard.engine.apply(std::move(mutation), context, promised);
+    Status written = co_await shard.engine.apply_borrowed(mutation, context, promised);
     if (lock != nullptr) lock->drop();
     co_return written;
   };
-  co_return co_await shards_.run_on(owner, apply);
+  co_return co_await run_on(owner, apply);
 }
 
 Task<Result<Timestamp>> Replica::write_copy(Mutation mutation, const RequestContext& context) {
   auto apply = [&](Shard& shard) -> Task<Result<Timestamp>> {
     const Timestamp above = place_copy(shard, mutation);
-    CO_TRY_STATUS(co_await shard.engine.apply(std::move(mutation), context, false));
+    CO_TRY_STATUS(co_await shard.engine.apply_borrowed(mutation, context, false));
     co_return above;
   };
-  co_return co_await shards_.run_on(shards_.owner_of(mutation.token), apply);
+  co_return co_await run_on(shards_.owner_of(mutation.token), apply);
 }
 
 Task<std::vector<WriteRemark>> Replica::write_copies(std::vector<Mutation> mutations) {
@@ -137,12 +179,17 @@ void Replica::place_on(Shard& owner, Mutation& mutation) {
   mutation.stamped_by = StampedBy::statement;
 }
 
+void Replica::start_place(Mutation& mutation, WriteWaiter& waiter) {
+  if (const ShardId owner = shards_.owner_of(mutation.token); owner != home_.id)
+    return batch_for(batches_->places, shards_[owner]).add(mutation, waiter);
+  place_on(home_, mutation);
+  waiter.written({});
+}
+
 Task<Status> Replica::place(Mutation& mutation) {
-  auto place = [&mutation](Shard& shard) -> Task<Status> {
-    place_on(shard, mutation);
-    co_return Status{};
-  };
-  co_return co_await shards_.run_on(shards_.owner_of(mutation.token), place);
+  AwaitedWrite placed;
+  start_place(mutation, placed);
+  co_return co_await placed;
 }
 
 Task<Status> Replica::place_all(std::vector<Mutation>& mutations) {
@@ -156,7 +203,7 @@ Task<Status> Replica::place_all(std::vector<Mutation>& mutations) {
   // To all owners at once, or writes that come later would get their places first.
   Status all;
   auto visit = [&](ShardId owner) -> Task<void> {
-    if (Status placed = co_await shards_.run_on(owner, place); !placed) all = std::move(placed);
+    if (Status placed = co_await run_on(owner, place); !placed) all = std::move(placed);
   };
   TaskGroup visits;
   for (const ShardId owner : owners) visits.spawn(visit(owner));
@@ -166,7 +213,7 @@ Task<Status> Replica::place_all(std::vector<Mutation>& mutations) {
 
 Task<Status> Replica::check_growth(const Mutation& mutation, const RequestContext& context) {
   auto check = [&](Shard& shard) { return shard.engine.check_growth(mutation, context); };
-  co_return co_await shards_.run_on(shards_.owner_of(mutation.token), check);
+  co_return co_await run_on(shards_.owner_of(mutation.token), check);
 }
 
 Task<Result<ReadAnswer>> Replica::lock_and_read(const ReadCommand& command, PartitionLock& lock,
@@ -181,7 +228,7 @@ Task<Result<ReadAnswer>> Replica::lock_and_read(const ReadCommand& command, Part
     lock.take(shard, std::move(guard));
     co_return answer;
   };
-  co_return co_await shards_.run_on(shards_.owner_of(command.token), work);
+  co_return co_await run_on(shards_.owner_of(command.token), work);
 }
 
 static ReadCommand rows_under(const Mutation& mutation) {
@@ -205,11 +252,10 @@ Task<Result<Mutation>> Replica::count(Mutation increments, const Uuid& replica, 
     all.stamped_by = StampedBy::owner;
     shard.order.place(all);
     all.stamped_by = StampedBy::statement;
-    Mutation own = all;
-    CO_TRY_STATUS(co_await shard.engine.apply(std::move(own), context, false));
+    CO_TRY_STATUS(co_await shard.engine.apply_borrowed(all, context, false));
     co_return all;
   };
-  co_return co_await shards_.run_on(shards_.owner_of(command.token), work);
+  co_return co_await run_on(shards_.owner_of(command.token), work);
 }
 
 Task<void> Replica::unlock(PartitionLock& lock) {

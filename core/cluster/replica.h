@@ -1,9 +1,13 @@
 // Replica: the one door to a copy of the data. Values go in and values come out, so that a copy may be another machine's too.
 //
 // This node's copy lies on its shards: a call hops to the shard that owns the partition, works there and hops back, and does not
-// hop where that is the caller's own. Nothing is encoded for it.
+// hop where that is the caller's own. Nothing is encoded for it. Small requests share their hop (rpc/shard_batches.h).
+//
+// Each shard has one Replica. A write, lock or timestamp assignment never overtakes an earlier write on the way to its owner.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/cluster/replica_page.h"
@@ -51,14 +55,44 @@ class PartitionLock {
   KeyLocks::Guard guard_;
 };
 
+class RowWaiter {
+ public:
+  // The packed fragments (fragment_page.h), valid during the call. nullopt: the row is not in memory, or exceeds kSmallReadBytesMax.
+  virtual void fetched(std::optional<BytesView> fragments) = 0;
+  // Called instead of fetched() if the deadline passed while other nodes were asked.
+  virtual void timed_out(Error) { fetched(std::nullopt); }
+
+ protected:
+  ~RowWaiter() = default;
+};
+
+// What the pointers refer to must live until the write's waiter is called.
+struct WriteOptions {
+  const RequestContext* context = nullptr;  // null: the write has kPeerSecondsMax and cannot be cancelled
+  PartitionLock* lock = nullptr;            // released after the write, unless that never reached the partition's owner
+  bool promised = false;                    // part of a logged batch whose record is durable
+};
+
+inline bool is_small(const Mutation& mutation) { return mutation.bytes() <= kSmallWriteBytesMax; }
+// Copies a small mutation, whose caller reuses its buffers, and moves a large one.
+inline Mutation retain(Mutation& mutation) {
+  return is_small(mutation) ? Mutation(mutation) : Mutation(std::move(mutation));
+}
+
+struct ShardBatches;
+
 class Replica {
  public:
-  explicit Replica(Shards& shards) : shards_(shards) {}
+  Replica(const Clock& clock, Shards& shards, ShardId home);
+  ~Replica();  // REQUIRES: every waiter has been called
 
-  // Durable by the table's rules and visible when this returns; after an error perhaps as well. `promised`: the
-  // mutation belongs to a logged batch whose record is durable. `lock` is released after the write, unless the write
-  // never got to the partition's owner.
-  Task<Status> write(Mutation mutation, const RequestContext& context, bool promised, PartitionLock* lock = nullptr);
+  // Calls `waiter` once, perhaps before it returns. On success the write is visible, and durable by its table's rules; after an error it
+  // may be as well. May retain() the mutation.
+  void start_write(Mutation& mutation, const WriteOptions& options, WriteWaiter& waiter);
+  // The same in a hop of its own, without a copy. A mutation that has its timestamps is not changed.
+  Task<Status> write(Mutation& mutation, const RequestContext& context, bool promised, PartitionLock* lock = nullptr);
+  // Reads one row from another shard's memory. Calls `waiter` once, after it returns.
+  void start_read(ShardId owner, const TableId& table, const ReadRange& one_row, RowWaiter& waiter);
 
   // A write that has its timestamps. Returns where it would have to lie to win over what came here before; kNoTimestamp: it does.
   Task<Result<Timestamp>> write_copy(Mutation mutation, const RequestContext& context);
@@ -69,6 +103,7 @@ class Replica {
   // Gives a write its timestamps by what this node has seen of its partition, before it goes to several replicas: none of them
   // changes it any more. The same for the parts of a batch before its record is written: whoever carries out the record later
   // writes what would have been written now.
+  void start_place(Mutation& mutation, WriteWaiter& waiter);  // borrows the mutation; cannot fail
   Task<Status> place(Mutation& mutation);
   static void place_on(Shard& owner, Mutation& mutation);  // on the owner's thread
   Task<Status> place_all(std::vector<Mutation>& mutations);
@@ -94,7 +129,16 @@ class Replica {
   static Bytes lock_order(const TableId& table, BytesView partition_prefix);
 
  private:
+  friend struct ShardWriteBatch;
+  template <class Work>
+  auto run_on(ShardId owner, Work& work);
+  Task<void> write_in_task(Mutation mutation, WriteOptions options, WriteWaiter& waiter);
+
+  const Clock& clock_;
   Shards& shards_;
+  Shard& home_;
+  TaskGroup tasks_;
+  const std::unique_ptr<ShardBatches> batches_;
 };
 
 }  // namespace ringlet

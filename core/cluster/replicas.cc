@@ -62,7 +62,7 @@ Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMuta
     paxos::Request commit{paxos::Request::Kind::commit, {*what.decided, std::move(copy)}, {}};
     CO_TRY_STATUS(co_await service_.run_paxos(commit, request));
   } else {
-    CO_TRY_STATUS(co_await service_.replica().write(std::move(copy), request, false));
+    CO_TRY_STATUS(co_await service_.replica().write(copy, request, false));
   }
   CO_TRY_STATUS(view_.check_ring_unchanged(what.under, Errc::stale_ring));
   co_return kNoTimestamp;
@@ -95,13 +95,6 @@ Task<Result<paxos::Answer>> Replicas::ask_self(const ReplicatedRequest& what, In
   CO_TRY(paxos::Answer answer, co_await service_.run_paxos(what.request, request));
   CO_TRY_STATUS(view_.check_ring_unchanged(what.known.ring, Errc::cancelled));
   co_return answer;
-}
-
-bool Replicas::enter_own(Mutation& placed, WriteWaiter& waiter) {
-  if (context_.shards.owner_of(placed.token) != context_.home || placed.stamped_by != StampedBy::statement)
-    return false;
-  context_.shard().order.place(placed);
-  return context_.shard().engine.enter(placed, waiter).has_value();
 }
 
 Task<Status> Replicas::store_hint(const RingNode& node, const Mutation& mutation, Hints::Until until) {

@@ -13,9 +13,9 @@
 #include "core/cluster/paxos/step_batcher.h"
 #include "core/cluster/replication_load.h"
 #include "core/cluster/rpc/peer_client.h"
+#include "core/cluster/rpc/peer_reads.h"
+#include "core/cluster/rpc/peer_writes.h"
 #include "core/cluster/rpc/replica_service.h"
-#include "core/cluster/rpc/row_trips.h"
-#include "core/cluster/rpc/write_trips.h"
 #include "core/ring/quorum.h"
 
 namespace ringlet {
@@ -37,7 +37,8 @@ struct ReplicatedRequest {
 
 class Replicas {
  public:
-  Replicas(Env& env, Shards& shards, ShardId home, RingMember& member) : context_{env, shards, home, member} {}
+  Replicas(Env& env, Shards& shards, ShardId home, RingMember& member, Replica& own)
+      : context_{env, shards, home, member, own} {}
   Task<void> stop();  // waits for the background tasks. REQUIRES: the Net has stopped
 
   // --- any replica ---
@@ -50,9 +51,6 @@ class Replicas {
                                 Traffic traffic = Traffic::data);
   Task<Result<ReplicaAnswer>> read(const RingNode& from, const PageCommand& command, Instant deadline);
   Task<Result<paxos::Answer>> ask(const RingNode& acceptor, const ReplicatedRequest& what, Instant deadline);
-  // Starts a write to this shard's engine without a task. False if another shard owns the partition or the write would have to wait;
-  // `waiter` is then not called.
-  bool enter_own(Mutation& placed, WriteWaiter& waiter);
   Task<Status> store_hint(const RingNode& node, const Mutation& mutation, Hints::Until until);  // fails for this node
   uint64_t new_id();                                                                            // unique in the ring
 
@@ -67,8 +65,8 @@ class Replicas {
   ConditionalWrites& conditional_writes() { return conditional_writes_; }
   BallotSource& ballots() { return ballots_; }
   ReplicationLoad& load() { return load_; }
-  RowTrips& row_trips() { return row_trips_; }
-  WriteTrips& write_trips() { return write_trips_; }
+  PeerReads& peer_reads() { return peer_reads_; }
+  PeerWrites& peer_writes() { return peer_writes_; }
   DriverOrder& driver_order() { return driver_order_; }
 
   // --- shorthands for what most callers need of the parts ---
@@ -98,8 +96,8 @@ class Replicas {
   ConditionalWrites conditional_writes_{*this};
   BallotSource ballots_{context_};
   ReplicationLoad load_{context_};
-  RowTrips row_trips_{*this, context_.shards, context_.home};
-  WriteTrips write_trips_{*this};
+  PeerReads peer_reads_{*this};
+  PeerWrites peer_writes_{*this};
   DriverOrder driver_order_;
 };
 

@@ -20,7 +20,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   WriteRound(Replicas& all, PlacementRef where, Quorum enough, Consistency asked, WriteManner how)
       : replicas(all), placement(std::move(where)), quorum(std::move(enough)), level(asked), manner(std::move(how)) {}
   void copied(NodeIndex replica, const Result<Timestamp>& outcome) override;
-  void written(const Status& status) override;  // by this shard's engine
+  void written(const Status& status) override;  // by this node's copy
   bool hints_count() const { return level == Consistency::any; }
 
   Replicas& replicas;
@@ -28,7 +28,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   Quorum quorum;
   const Consistency level;
   const WriteManner manner;
-  ReplicatedMutation what;  // without its message where all peers get the write by trips
+  ReplicatedMutation what;  // has a message only if it commits a Paxos proposal
   Instant deadline;
   Timestamp above = kNoTimestamp;  // where a replica would put it that has seen later ones
   bool range_moves = false;        // a further node is getting the partition
@@ -40,6 +40,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   size_t lag_bytes = 0;  // what the round costs each of those once its request has gone on
   // Who waits without a task, as long as a peer is open whose call ends by the deadline.
   WriteWaiter* client = nullptr;
+  const RequestContext* context = nullptr;  // the client's, if it has one
   Event told;
 };
 using RoundRef = std::shared_ptr<WriteRound>;
@@ -54,7 +55,7 @@ NodeSet lagging(Replicas& replicas, const WriteRound& round) {
     if (const auto index = bytes > kPeerLagBytesMax ? ring.find(node) : std::nullopt) {
       slow.set(index->raw);
       hopeless[index->raw] = bytes > 2 * kPeerLagBytesMax + 3 * replicas.member().info.mutation_bytes_max() &&
-                             WriteTrips::takes(round.what.mutation);
+                             is_small(round.what.mutation);
     }
   return slow.any() && round.quorum.check_alive(replicas.health().alive(ring) & ~slow) ? slow : hopeless;
 }
@@ -125,15 +126,23 @@ Task<void> write_alone(RoundRef round, NodeIndex to) {
   round->copied(to, co_await round->replicas.write(round->placement->ring().node(to), round->what, round->deadline));
 }
 
+// The round still needs the mutation for hints and retries, so it lends a large one.
+Task<void> lend_to_own_copy(WriteRound& round) {
+  const RequestContext context = round.replicas.context().request_until(round.deadline);
+  round.written(co_await round.replicas.context().replica.write(round.what.mutation, context, false));
+}
+
 void write_own(const RoundRef& round, NodeIndex own) {
   Replicas& replicas = round->replicas;
   round->own = own;
+  if (round->what.decided) return replicas.behind().spawn(write_alone(round, own));
+  MUST(round->what.mutation.stamped_by == StampedBy::statement);  // or the copies could get different timestamps
   round->held_for_engine = round;
   replicas.behind().enter();
-  if (!round->what.decided && replicas.enter_own(round->what.mutation, *round)) return;
-  round->held_for_engine.reset();
-  replicas.behind().spawn(write_alone(round, own));
-  replicas.behind().leave();
+  if (is_small(round->what.mutation))
+    replicas.context().replica.start_write(round->what.mutation, {}, *round);
+  else
+    replicas.behind().spawn(lend_to_own_copy(*round));
 }
 
 void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
@@ -142,10 +151,8 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   if (lags) return round->copied(peer, fail(Errc::overloaded, node.address + " is lagging too far behind"));
   MUST(!round->open[peer.raw]);
   round->open.set(peer.raw);
-  if (round->what.message.empty())
-    return replicas.write_trips().send(peer, round->what.mutation, round->deadline, Traffic::data, round);
-  if (!round->what.decided) replicas.write_trips().depart();
-  replicas.behind().spawn(write_alone(round, peer));
+  if (round->what.decided) return replicas.behind().spawn(write_alone(round, peer));
+  replicas.peer_writes().send(peer, round->what.mutation, round->deadline, Traffic::data, round);
 }
 
 // REQUIRES: the placement is current.
@@ -154,7 +161,7 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
   const auto round = std::make_shared<WriteRound>(replicas, placement, std::move(quorum), level, manner);
   round->deadline = deadline;
   round->range_moves = !nodes.joining.empty();
-  if (!manner.decided && WriteTrips::takes(mutation))
+  if (!manner.decided)
     round->what = {std::move(mutation), {}, placement->ring().version()};
   else
     round->what = replicas.prepare(std::move(mutation), manner.decided);
@@ -260,14 +267,19 @@ Task<Status> write_above_all(Replicas& replicas, PlacementRef placement, Mutatio
 }
 
 Task<void> finish_for(WriteWaiter& client, RoundRef round) {
-  const RequestContext context = round->replicas.context().request_until(round->deadline);
+  const RequestContext context =
+      round->context != nullptr ? *round->context : round->replicas.context().request_until(round->deadline);
   client.written(
       co_await write_above_all(round->replicas, round->placement, {}, round->level, context, round->manner, round));
 }
 
-Task<void> write_above_all_and_tell(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
-                                    WriteManner manner, WriteWaiter& client) {
-  const RequestContext context = replicas.context().request_until(replicas.now() + seconds(kPeerSecondsMax));
+// For a write that may have to wait before its first round: for a permit, or for a newer ring.
+Task<void> admit_and_write(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
+                           RequestContext context, WriteManner manner, WriteWaiter& client) {
+  const size_t bytes = mutation.bytes();
+  if (!is_small(mutation)) replicas.load().record_large_write(mutation.table, bytes);
+  const auto permit = co_await replicas.load().admit_write(bytes, manner.decided ? 2 : 1, context);
+  if (!permit) co_return client.written(fail(permit.error()));
   client.written(co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner));
 }
 
@@ -299,24 +311,27 @@ Status begun_before(Status written) {
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                const RequestContext& context, WriteManner manner) {
   CO_TRY_STATUS(check_write(level, 0, UINT32_MAX));
-  const size_t bytes = mutation.bytes();
-  if (bytes > kSmallWriteBytesMax) replicas.load().record_large_write(mutation.table, bytes);
-  CO_TRY(const auto permit, co_await replicas.load().admit_write(bytes, manner.decided ? 2 : 1, context));
-  context.note("Sending the write to its replicas");
-  co_return co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner);
+  AwaitedWrite written;
+  start_replicated_write(replicas, std::move(placement), mutation, level, &context, std::move(manner), written);
+  co_return co_await written;
 }
 
-void write_to_replicas(Replicas& replicas, PlacementRef placement, const Mutation& mutation, Consistency level,
-                       WriteManner manner, WriteWaiter& client) {
-  MUST(replicas.view().is_current(*placement));
+void start_replicated_write(Replicas& replicas, PlacementRef placement, Mutation& mutation, Consistency level,
+                            const RequestContext* context, WriteManner manner, WriteWaiter& client) {
+  if (context != nullptr) context->note("Sending the write to its replicas");
+  const Instant deadline =
+      std::min(context != nullptr ? context->deadline : kNever, replicas.now() + seconds(kPeerSecondsMax));
   const ReplicaNodes nodes = placement->replicas_of(mutation.token);
   Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
-  if (!quorum.check_alive(replicas.health().alive(placement->ring())))
-    return replicas.behind().spawn(
-        write_above_all_and_tell(replicas, std::move(placement), mutation, level, manner, client));
-  const RoundRef round = begin_round(replicas, placement, nodes, std::move(quorum), mutation, level,
-                                     replicas.now() + seconds(kPeerSecondsMax), manner);
+  if (!is_small(mutation) || !replicas.view().is_current(*placement) ||
+      !quorum.check_alive(replicas.health().alive(placement->ring())))
+    return replicas.behind().spawn(admit_and_write(
+        replicas, std::move(placement), retain(mutation), level,
+        context != nullptr ? *context : replicas.context().request_until(deadline), std::move(manner), client));
+  const RoundRef round =
+      begin_round(replicas, placement, nodes, std::move(quorum), mutation, level, deadline, std::move(manner));
   round->client = &client;
+  round->context = context;
   tell(*round);
 }
 

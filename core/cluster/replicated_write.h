@@ -33,9 +33,9 @@ void restamp(Mutation& mutation, Timestamp at);
 // whether the mutation was written.
 Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                                const RequestContext& context, WriteManner manner = {});
-// The same for a small write, within kPeerSecondsMax and mostly without a task: `client` is told, perhaps before this returns.
-// REQUIRES: the placement is current, and the level one for writes.
-void write_to_replicas(Replicas& replicas, PlacementRef placement, const Mutation& mutation, Consistency level,
-                       WriteManner manner, WriteWaiter& client);
+// The callback form, which write_to_replicas() wraps. It may retain() the mutation, and calls `client` once, perhaps before it returns.
+// `context` is as in WriteOptions. REQUIRES: the mutation has its timestamps, and the level is one for writes.
+void start_replicated_write(Replicas& replicas, PlacementRef placement, Mutation& mutation, Consistency level,
+                            const RequestContext* context, WriteManner manner, WriteWaiter& client);
 
 }  // namespace ringlet

@@ -10,6 +10,8 @@
 
 namespace ringlet {
 
+class Replica;
+
 struct ShardContext {
   Shard& shard() const { return shards[home]; }
   Instant now() const { return env.clock.now(); }
@@ -25,6 +27,7 @@ struct ShardContext {
   Shards& shards;
   const ShardId home;
   RingMember& member;
+  Replica& replica;  // this node's copy
   bool stopping = false;
   Event stopped{};  // notified when `stopping` is set; background tasks sleep on it
   TaskGroup background{};

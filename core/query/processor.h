@@ -22,7 +22,6 @@
 
 #include "core/access/logins.h"
 #include "core/cluster/coordinator.h"
-#include "core/cluster/rpc/courier.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"
 #include "core/meta/catalog.h"

@@ -119,16 +119,17 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
       !check_timestamp(mutation.stamp, services_.node, clock))
     return Direct::declined;
   if (mutation.stamp < home().horizons.current->of(mutation.table)) return Direct::declined;
+  Coordinator& coordinator = services_.coordinator;
+  if (!coordinator.can_write(statement.replication_factor, options.consistency) ||
+      !coordinator.can_write_directly(mutation))
+    return Direct::declined;
   waiter.kind = kind_of(*modify);
   TimedWrite* timing = timed ? new TimedWrite({waiter, client, entry->statement, counts, services_.troubles, clock},
                                               mutation.table, begun)
                              : nullptr;
   WriteWaiter& told = timing != nullptr ? static_cast<WriteWaiter&>(*timing) : waiter;
-  if (!services_.coordinator.write_here(mutation, statement.replication_factor, options.consistency, told)) {
-    delete timing;
-    return Direct::declined;
-  }
   counts.count_direct(mutation.table, RequestKind::write, waiter.kind);
+  coordinator.start_write(mutation, options.consistency, {}, told);
   return Direct::entered;
 }
 

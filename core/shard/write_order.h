@@ -33,13 +33,7 @@ class WriteOrder {
   WriteOrder(const Clock& clock, Stamps& stamps) : clock_(clock), stamps_(stamps) {}
   void begin(Timestamp newest);  // before the first write
 
-  // Gives a write its place before it is applied. False: that takes other timestamps than it has; place() moves them.
-  bool in_place(Mutation& mutation) {
-    if (mutation.stamped_by == StampedBy::statement) return true;
-    if (settle(mutation) != mutation.stamp.raw) return false;
-    note(mutation);
-    return true;
-  }
+  // Gives a write its place before it is applied, and moves its timestamps there.
   void place(Mutation& mutation);
 
   // For a write that depends on what is there (StampedBy::owner), drawn while its partition is locked. It has to lie above what is

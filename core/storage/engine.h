@@ -135,6 +135,8 @@ class Engine {
   // Everything in `mutation` becomes durable and visible, or (error) perhaps not: timeouts and failed logs are unknowns.
   // `promised`: the mutation belongs to a logged batch whose record is durable, so a full disk does not refuse it.
   Task<Status> apply(Mutation mutation, const RequestContext& context, bool promised = false);
+  Task<Status> apply_borrowed(const Mutation& mutation, const RequestContext& context, bool promised);
+  bool admits_at_once(const Mutation& mutation) const;  // false: it would wait for room, merges or space
   // Like apply(), but never suspends: `waiter` is told what came of it, possibly before this returns. An error returned means that
   // nothing was done and `waiter` is not told: Errc::would_block where apply() would wait for room, merges or space.
   Status enter(const Mutation& mutation, WriteWaiter& waiter);
@@ -186,7 +188,6 @@ class Engine {
   friend class EngineRead;
   using Files = std::vector<std::shared_ptr<SstableReader>>;
 
-  bool admits_at_once(const Mutation& mutation) const;
   Task<Status> wait_for_admission(const Mutation& mutation, const RequestContext& context, bool promised);
   Status refuse_when_full(const Mutation& mutation);  // the disk: deletions alone are taken
   Status join_group(const Mutation& mutation, WriteWaiter& waiter);

@@ -10,26 +10,6 @@
 #include "core/storage/flusher.h"
 
 namespace ringlet {
-namespace {
-
-class AwaitedWrite final : public WriteWaiter {
- public:
-  void written(const Status& status) override {
-    status_ = status;
-    done_ = true;
-    if (waiting_) Executor::current()->post(waiting_);
-  }
-  bool await_ready() const { return done_; }
-  void await_suspend(std::coroutine_handle<> waiting) { waiting_ = waiting; }
-  Status await_resume() { return std::move(status_); }
-
- private:
-  Status status_;
-  bool done_ = false;
-  std::coroutine_handle<> waiting_;
-};
-
-}  // namespace
 
 bool Engine::admits_at_once(const Mutation& mutation) const {
   return shard_->has_memtable_room() && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
@@ -47,6 +27,10 @@ Task<Status> Engine::wait_for_admission(const Mutation& mutation, const RequestC
 }
 
 Task<Status> Engine::apply(Mutation mutation, const RequestContext& context, bool promised) {
+  co_return co_await apply_borrowed(mutation, context, promised);
+}
+
+Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestContext& context, bool promised) {
   shard_->must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
     CO_TRY_STATUS(co_await wait_for_admission(mutation, context, promised));

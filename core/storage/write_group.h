@@ -25,6 +25,24 @@ class WriteWaiter {
   ~WriteWaiter() = default;
 };
 
+// Lets a coroutine start a write with a waiter and then `co_await` its status.
+class AwaitedWrite final : public WriteWaiter {
+ public:
+  void written(const Status& status) override {
+    status_ = status;
+    done_ = true;
+    if (waiting_) Executor::current()->post(waiting_);
+  }
+  bool await_ready() const { return done_; }
+  void await_suspend(std::coroutine_handle<> waiting) { waiting_ = waiting; }
+  Status await_resume() { return std::move(status_); }
+
+ private:
+  Status status_;
+  bool done_ = false;
+  std::coroutine_handle<> waiting_;
+};
+
 class WriteGroup {
  public:
   struct Write {

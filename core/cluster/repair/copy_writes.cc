@@ -27,9 +27,9 @@ Task<void> CopyWrites::send(const RingNode& to, std::vector<Mutation> mutations)
     if (!problem_) co_return;
     mark_clock_stamps(replicas_.context(), mutation);
     const auto peer = replicas_.is_self(to) ? std::nullopt : replicas_.ring()->find(to.id);
-    if (peer && WriteTrips::takes(mutation)) {
+    if (peer) {
       under_way_.enter();
-      replicas_.write_trips().send(*peer, mutation, deadline_, traffic_, told);
+      replicas_.peer_writes().send(*peer, std::exchange(mutation, {}), deadline_, traffic_, told);
     } else {
       under_way_.spawn(write(to, std::move(mutation)));
     }

@@ -23,7 +23,7 @@
 //               not all 0]: the answer to a greeting
 //   16 rows     up to 128 questions for single rows (row_questions.h)
 //   17 found    for each of them that could be answered at once: u8 its number from 0, sized fragments
-//   18 writes   up to 128 sized mutations (write_trips.h)
+//   18 writes   up to 128 sized mutations (peer_writes.h)
 //   19 taken    all of them are durable and none is late, but for, ascending: u8 its number from 0, u8 1 where it is not known to be durable,
 //               signed vint timestamp as of `late`
 // From format version 2 on, these two replace 11 and 12:

@@ -23,7 +23,7 @@ class ReplicaService {
  public:
   // The service needs `replicas` for counter updates only: the replica that applies one also replicates the result.
   ReplicaService(ShardContext& context, ShardView& view, HorizonExchange& horizons, Replicas& replicas)
-      : context_(context), view_(view), horizons_(horizons), replicas_(replicas), replica_(context.shards) {}
+      : context_(context), view_(view), horizons_(horizons), replicas_(replicas), replica_(context.replica) {}
 
   Task<Bytes> respond(PeerRequest request);
 
@@ -54,7 +54,7 @@ class ReplicaService {
   ShardView& view_;
   HorizonExchange& horizons_;
   Replicas& replicas_;
-  Replica replica_;
+  Replica& replica_;
 };
 
 }  // namespace ringlet

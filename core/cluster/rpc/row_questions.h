@@ -1,5 +1,5 @@
 // Questions for single rows, packed one behind the other, and what one shard's engine has of each without waiting. Shards of a node ask each
-// other so (courier.h), and so do nodes (row_trips.h).
+// other so (shard_batches.h), and so do nodes (peer_reads.h).
 //
 // Bytes of a question: table 16 bytes, u8 1: with the static row, sized partition prefix, sized position.
 #pragma once
