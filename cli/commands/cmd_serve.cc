@@ -171,6 +171,7 @@ Status check_files(const ServeConfig& config) {
 int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   if (const Status named = resolve_addresses(config); !named) return fail_with(named.error());
   const std::optional<uint64_t> host_memory_bytes = OsHostProbe().read_now().memory_total_bytes;
+  const std::string cgroup_warning = fit_memory_to_cgroup(config);
   const bool lacks_peer_port = yield_default_peer_port(config);
   // A node that has data starts even with a --memory that the machine lacks: the limit is rarely reached, and there may be no operator.
   if (const Status status = check(config, holds_node(config.data) ? std::nullopt : host_memory_bytes); !status)
@@ -200,6 +201,7 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   }
   if (const Status fits = check(config, host_memory_bytes); !fits)
     (*machine)->env().log.warning("node", fits.error().detail + "; lower it, or the node may run out of memory");
+  if (!cgroup_warning.empty()) (*machine)->env().log.warning("node", cgroup_warning);
   if (lacks_peer_port)
     (*machine)->env().log.warning(
         "ring", "the default peer port is used for CQL or HTTP; set --peer-port so that other nodes can connect");

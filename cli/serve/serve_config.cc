@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <climits>
-#include <thread>
 
 #include "cli/commands/password_file.h"
+#include "cli/serve/process_limits.h"
 #include "cli/serve/serve_settings.h"
 #include "cli/sizes.h"
 #include "cli/version.h"
@@ -106,8 +106,19 @@ void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& optio
 
 uint16_t shard_count(const ServeConfig& config) {
   if (config.shards != 0) return config.shards;
-  const int spare_cores = std::clamp(static_cast<int>(std::thread::hardware_concurrency()) - 1, 1, 64);
-  return shards_within(parse_size(config.memory).value_or(0), static_cast<uint16_t>(spare_cores));
+  return default_shards(read_process_limits(), parse_size(config.memory).value_or(0));
+}
+
+std::string fit_memory_to_cgroup(ServeConfig& config) {
+  const ProcessLimits limits = read_process_limits();
+  size_t bytes = parse_size(config.memory).value_or(0);
+  if (!is_given(config, "memory")) {
+    bytes = default_memory_bytes(limits, bytes, config.shards);
+    config.memory = std::to_string(bytes >> 20) + "M";
+  }
+  if (bytes <= limits.memory_bytes) return {};
+  return "--memory " + config.memory + " is more than the " + byte_size(limits.memory_bytes) +
+         " that this process's cgroup allows; the node may run out of memory";
 }
 
 constexpr uint16_t kPeerPort = 7000;

@@ -61,6 +61,8 @@ bool yield_default_peer_port(ServeConfig& config);
 void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& options);
 Result<NodeOptions> node_options(const ServeConfig& config);
 uint16_t shard_count(const ServeConfig& config);
+// Lowers the default of --memory to fit the process's cgroup. Returns a warning if --memory exceeds that limit, and otherwise "".
+std::string fit_memory_to_cgroup(ServeConfig& config);
 bool is_loopback(const std::string& host);
 bool is_guarded(const ServeConfig& config);  // others can reach a port: then they need TLS and a password
 std::string http_address(const ServeConfig& config);
