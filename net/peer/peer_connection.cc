@@ -38,15 +38,14 @@ void PeerConnection::stop() {
 Task<Result<Bytes>> PeerConnection::call(Traffic traffic, Bytes request, Instant deadline) {
   if (ended_) co_return fail(Errc::unavailable, "the connection was closed");
   const size_t bytes = request.size();
-  if (std::max(asked_bytes_, unsent_.size()) + bytes > kPeerBytesMax)
+  if (std::max(asked_bytes_, unsent_bytes()) + bytes > kPeerBytesMax)
     co_return fail(Errc::overloaded, "too many requests in flight to this peer");
   asked_bytes_ += bytes;
   const auto call = std::make_shared<Call>();
   const uint32_t number = ++last_call_;
   calls_[number] = call;
   const uint32_t milliseconds = milliseconds_until(deadline, clock_.now());
-  send({PeerFrame::Kind::request, number, traffic, milliseconds, request});
-  Bytes().swap(request);
+  send({PeerFrame::Kind::request, number, traffic, milliseconds, {}}, std::move(request));
   while (!call->answer && co_await call->told.wait_until(deadline)) {
   }
   calls_.erase(number);
@@ -61,7 +60,9 @@ Task<Status> PeerConnection::read() {
   Bytes received;
   while (true) {
     const size_t before = received.size();
-    resize_for_overwrite(received, before + kReadBytes);
+    const size_t announced = frame_bytes(received);
+    const bool is_large = announced > kReadBytes;  // then `received` gets this frame and nothing else
+    resize_for_overwrite(received, is_large ? announced : before + kReadBytes);
     const auto got = co_await stream_->read_some(std::span(received).subspan(before));
     received.resize(before + got.value_or(0));
     if (!got) co_return fail(got.error());
@@ -70,43 +71,54 @@ Task<Status> PeerConnection::read() {
     while (true) {
       CO_TRY(const auto frame, decode_frame(in, message_bytes_max_));
       if (!frame) break;
-      CO_TRY_STATUS(take(*frame));
-      while (answering_bytes_ + unsent_.size() > kPeerBytesMax && !ended_) co_await less_.wait();
+      if (is_large) {
+        MUST(in.empty());
+        received.erase(0, announced - frame->message.size());
+      }
+      CO_TRY_STATUS(take(*frame, is_large ? std::exchange(received, {}) : Bytes(frame->message)));
+      while (answering_bytes_ + unsent_bytes() > kPeerBytesMax && !ended_) co_await less_.wait();
     }
     received.erase(0, received.size() - in.size());
-    if (received.empty() && received.capacity() > 4 * kReadBytes) Bytes().swap(received);
   }
 }
 
-Status PeerConnection::take(const PeerFrame& frame) {
+Status PeerConnection::take(const PeerFrame& frame, Bytes message) {
   if (frame.kind == PeerFrame::Kind::answer) {
     const auto found = calls_.find(frame.call);
     if (found == calls_.end()) return {};  // its caller has given up
-    found->second->answer = Bytes(frame.message);
+    found->second->answer = std::move(message);
     found->second->told.notify_all();
     return {};
   }
   if (service_ == nullptr)
     return fail(Errc::protocol, "a peer sent a request on a connection that only carries responses");
-  answering_bytes_ += frame.message.size();
+  answering_bytes_ += message.size();
   const Instant deadline = clock_.now() + millis(frame.milliseconds);
-  behind_.spawn(answer({peer_, frame.traffic, Bytes(frame.message), deadline}, frame.call));
+  behind_.spawn(answer({peer_, frame.traffic, std::move(message), deadline}, frame.call));
   return {};
 }
 
 Task<void> PeerConnection::answer(PeerRequest request, uint32_t call) {
   const size_t bytes = request.bytes.size();
-  const Bytes message = co_await service_->answer(std::move(request));
+  Bytes message = co_await service_->answer(std::move(request));
   answering_bytes_ -= bytes;
   less_.notify_all();
-  send({.kind = PeerFrame::Kind::answer, .call = call, .message = message});
+  send({.kind = PeerFrame::Kind::answer, .call = call, .message = {}}, std::move(message));
 }
 
 // --- writing ---------------------------------------------------------------------------------------------------------
 
-void PeerConnection::send(const PeerFrame& frame) {
+void PeerConnection::send(PeerFrame frame, Bytes message) {
   if (ended_) return;
-  encode_frame(frame, unsent_);
+  frame.message = message;
+  if (message.size() <= kReadBytes) {
+    encode_frame(frame, unsent_);
+  } else {
+    encode_frame_head(frame, unsent_);
+    queued_bytes_ += unsent_.size() + message.size();
+    queued_.push_back(std::exchange(unsent_, {}));
+    queued_.push_back(std::move(message));
+  }
   to_send_.notify_all();
 }
 
@@ -114,7 +126,13 @@ Task<void> PeerConnection::write() {
   for (Bytes sending; !ended_;) {
     sending.clear();
     if (sending.capacity() > kKeptBytesMax) Bytes().swap(sending);
-    sending.swap(unsent_);
+    if (queued_.empty()) {
+      sending.swap(unsent_);
+    } else {
+      sending.swap(queued_.front());
+      queued_.pop_front();
+      queued_bytes_ -= sending.size();
+    }
     if (sending.empty()) {
       co_await to_send_.wait();
     } else if (!co_await stream_->write_all(sending)) {

@@ -4,10 +4,12 @@
 //   - answers come in any order, each to its call; a call whose caller has given up is forgotten
 //   - what is under way is bounded: own calls are refused past kPeerBytesMax, and from a peer that asks for more, or does not take its
 //     answers, nothing is read
+//   - a large message keeps its buffer in both directions, and is not copied
 //   - when run() returns every call has failed and no request is being answered
 // On its stream's loop.
 #pragma once
 
+#include <list>
 #include <map>
 #include <memory>
 
@@ -40,10 +42,11 @@ class PeerConnection {
     std::optional<Result<Bytes>> answer;
   };
   Task<Status> read();
-  Status take(const PeerFrame& frame);
+  Status take(const PeerFrame& frame, Bytes message);
   Task<void> answer(PeerRequest request, uint32_t call);
   Task<void> write();
-  void send(const PeerFrame& frame);
+  void send(PeerFrame frame, Bytes message);
+  size_t unsent_bytes() const { return queued_bytes_ + unsent_.size(); }
 
   const Clock& clock_;
   const std::unique_ptr<Stream> stream_;
@@ -53,6 +56,8 @@ class PeerConnection {
   std::map<uint32_t, std::shared_ptr<Call>> calls_;
   uint32_t last_call_ = 0;
   size_t asked_bytes_ = 0, answering_bytes_ = 0;
+  std::list<Bytes> queued_;  // large messages and what preceded them; sent before unsent_
+  size_t queued_bytes_ = 0;
   Bytes unsent_;
   Event to_send_, less_;  // is under way
   bool ended_ = false;

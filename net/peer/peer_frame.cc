@@ -8,7 +8,7 @@ constexpr size_t kLengthBytes = 4, kAnswerHeadBytes = 5, kRequestHeadBytes = 10;
 
 }  // namespace
 
-void encode_frame(const PeerFrame& frame, Bytes& out) {
+void encode_frame_head(const PeerFrame& frame, Bytes& out) {
   const bool asks = frame.kind == PeerFrame::Kind::request;
   ByteWriter writer(out);
   writer.little(static_cast<uint32_t>((asks ? kRequestHeadBytes : kAnswerHeadBytes) + frame.message.size()));
@@ -18,7 +18,15 @@ void encode_frame(const PeerFrame& frame, Bytes& out) {
     writer.u8(static_cast<uint8_t>(frame.traffic));
     writer.little(frame.milliseconds);
   }
-  writer.bytes(frame.message);
+}
+
+void encode_frame(const PeerFrame& frame, Bytes& out) {
+  encode_frame_head(frame, out);
+  out += frame.message;
+}
+
+size_t frame_bytes(BytesView in) {
+  return in.size() < kLengthBytes ? 0 : kLengthBytes + load_little<uint32_t>(in.data());
 }
 
 Result<std::optional<PeerFrame>> decode_frame(BytesView& in, size_t message_bytes_max) {

@@ -23,6 +23,9 @@ struct PeerFrame {
 };
 
 void encode_frame(const PeerFrame& frame, Bytes& out);
+void encode_frame_head(const PeerFrame& frame, Bytes& out);  // all but the message
+// The size of the frame that `in` begins with, or 0 if that is not known yet. REQUIRES: decode_frame() found no error.
+size_t frame_bytes(BytesView in);
 // Takes one off the front of `in`. nullopt: not all of it is there yet. Errc::corrupt: these bytes are no frame, or its message is larger.
 Result<std::optional<PeerFrame>> decode_frame(BytesView& in, size_t message_bytes_max = kPeerMessageBytesMax);
 
