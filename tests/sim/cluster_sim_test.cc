@@ -114,7 +114,7 @@ TEST_CASE("sim: what was acknowledged at QUORUM is read at QUORUM, and reads nev
 TEST_CASE("sim: the oracle notices who asks for too little, and reads that repair nothing") {
   const auto found_by = [](const std::function<void(Scene&)>& plant) {
     size_t wrong = 0;
-    for (uint64_t seed = 1; seed <= 20 && wrong == 0; ++seed) {
+    for (uint64_t seed = 1; seed <= 100 && wrong == 0; ++seed) {
       run_cluster(seed, {}, [&](SimCluster& cluster) -> Task<void> {
         Scene scene(cluster, seed);
         scene.planted = true;
