@@ -139,18 +139,19 @@ TEST_CASE("sim: a row of a faster clock that a read has just spread loses to the
 }
 
 TEST_CASE("sim: a prepared read at QUORUM shows what one of its replicas has missed") {
-  in_ring({}, [](StatementScene& scene) -> Task<void> {
-    co_await read_once_everywhere(scene);
-    for (int k = 0; k < 12; ++k) {
-      co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = " + to_string(k), Consistency::all);
-      scene.cut_off(2);
-      co_await scene.run(
-          0, (k % 2 == 0 ? "UPDATE k.t SET v = 2 WHERE k = " : "DELETE FROM k.t WHERE k = ") + to_string(k));
-      co_await scene.pass(millis(1));
-      scene.cluster.network.mend();
-      co_await expect(scene, k % 3, k, k % 2 == 0 ? Numbers{2} : Numbers{});
-    }
-  });
+  for (const size_t shards : {1, 2})
+    in_ring({.shards = shards}, [](StatementScene& scene) -> Task<void> {
+      co_await read_once_everywhere(scene);
+      for (int k = 0; k < 12; ++k) {
+        co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = " + to_string(k), Consistency::all);
+        scene.cut_off(2);
+        co_await scene.run(
+            0, (k % 2 == 0 ? "UPDATE k.t SET v = 2 WHERE k = " : "DELETE FROM k.t WHERE k = ") + to_string(k));
+        co_await scene.pass(millis(1));
+        scene.cluster.network.mend();
+        co_await expect(scene, k % 3, k, k % 2 == 0 ? Numbers{2} : Numbers{});
+      }
+    });
 }
 
 TEST_CASE(

@@ -28,6 +28,15 @@ struct RowRequest {
   Consistency level;
 };
 
+struct AwaitedRow final : RowWaiter {
+  void fetched(std::optional<BytesView> found) override {
+    fragments = found;
+    arrived.notify_all();
+  }
+  std::optional<Bytes> fragments;
+  Event arrived;
+};
+
 // nullopt: one peer does not meet the level. A peer of this data centre counts for every level. One that `has_batch` saves a message.
 std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement& placement, Token token,
                                       Consistency level, const auto& has_batch) {
@@ -47,7 +56,6 @@ std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement&
   const uint32_t needed = replicas_needed(level, is_local ? factors.in(replicas.data_center()) : factors.total);
   if (!peer || level == Consistency::each_quorum || needed != (with_own_copy ? 2 : 1)) return std::nullopt;
   if (needed > 1 && !joining.empty()) return std::nullopt;  // a range that moves may need one more response
-  if (with_own_copy && replicas.context().shards.owner_of(token) != replicas.context().home) return std::nullopt;
   return ReadRoute{*peer, with_own_copy, owners.size() > needed};
 }
 
@@ -72,6 +80,10 @@ class PeerReads::Batch {
   using Owner = Replicas;
   explicit Batch(Replicas& replicas) : replicas_(replicas) {}
 
+  // Adds the read to a batch if it can be. `own_row` is set if another shard has already read this node's copy.
+  static void submit(PeerReads& all, RowRequest request, const TableId& table, const ReadRange& one_row,
+                     std::optional<BytesView> own_row);
+
   void begin(NodeIndex peer) {
     MUST(reads_.empty());
     ring_ = replicas_.ring();
@@ -83,11 +95,16 @@ class PeerReads::Batch {
 
   bool accepts() const { return ring_ == replicas_.ring() && reads_.size() < kTripRequestsMax; }
 
-  // False: this shard's copy of the row is large or not in memory.
-  bool add(RowRequest request, const TableId& table, const ReadRange& one_row, const ReadRoute& route) {
+  // Moves from `request`, unless it returns false: this shard's copy of the row is large or not in memory.
+  bool add(RowRequest& request, const TableId& table, const ReadRange& one_row, const ReadRoute& route,
+           std::optional<BytesView> own_row) {
     const size_t own_begin = own_.bytes();
-    if (route.with_own_copy && !read_row_at_once(replicas_.context().shard().engine, table, one_row, own_))
+    if (own_row) {
+      PageReader reader(*own_row);
+      for (Fragment fragment; !reader.at_end(); own_.add(fragment)) reader.next(fragment);
+    } else if (route.with_own_copy && !read_row_at_once(replicas_.context().shard().engine, table, one_row, own_)) {
       return false;
+    }
     if (route.has_spare && std::exchange(timed_table_, table) != table)
       if (const auto timeout =
               replicas_.peers().speculation().patience(replicas_.table(table)->options.speculative_retry))
@@ -120,6 +137,8 @@ class PeerReads::Batch {
     bool with_own_copy;
     size_t own_begin, own_bytes;  // in own_
   };
+
+  static Task<void> read_own_row_first(PeerReads& all, RowRequest request, PageCommand command, ShardId owner);
 
   Task<void> ask() {
     if (ring_ != replicas_.ring()) co_return;
@@ -170,6 +189,39 @@ class PeerReads::Batch {
   TaskGroup call_;
 };
 
+void PeerReads::Batch::submit(PeerReads& all, RowRequest request, const TableId& table, const ReadRange& one_row,
+                              std::optional<BytesView> own_row) {
+  Replicas& replicas = all.replicas_;
+  const Token token = token_of_prefix(one_row.first_prefix);
+  const auto has_batch = [&all](NodeIndex peer) { return all.batcher_->find(peer.raw) != nullptr; };
+  const auto route = choose_route(replicas, *request.placement, token, request.level, has_batch);
+  if (route && !is_data_set(table)) {  // some owners of a data set may not hold it
+    const ShardId owner = replicas.context().shards.owner_of(token);
+    if (route->with_own_copy && owner != replicas.context().home && !own_row)
+      return replicas.behind().spawn(read_own_row_first(all, std::move(request), {table, one_row, kRowAndEnd}, owner));
+    Batch* batch = all.batcher_->find(route->peer.raw);
+    if (batch == nullptr || !batch->accepts()) {
+      batch = &all.batcher_->open(route->peer.raw);
+      batch->begin(route->peer);
+    }
+    if (batch->add(request, table, one_row, *route, own_row)) return;
+  }
+  replicas.behind().spawn(
+      read_unbatched(replicas, std::move(request), {table, one_row, kRowAndEnd}, replicas.now(), {}));
+}
+
+Task<void> PeerReads::Batch::read_own_row_first(PeerReads& all, RowRequest request, PageCommand command,
+                                                ShardId owner) {
+  Replicas& replicas = all.replicas_;
+  AwaitedRow own;
+  replicas.context().replica.start_read(owner, command.table, command.range, own);
+  co_await own.arrived.wait();
+  if (own.fragments && replicas.view().is_current(*request.placement) && replicas.table(command.table))
+    submit(all, std::move(request), command.table, command.range, own.fragments);
+  else
+    co_await read_unbatched(replicas, std::move(request), std::move(command), replicas.now(), {});
+}
+
 PeerReads::PeerReads(Replicas& replicas)
     : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
 PeerReads::~PeerReads() = default;
@@ -178,18 +230,7 @@ bool PeerReads::fetch(const PlacementRef& placement, const TableId& table, const
                       RowWaiter& waiter) {
   const size_t expected_bytes = replicas_.load().expected_page_bytes(table, true);
   if (expected_bytes == 0 || expected_bytes > kSmallReadBytesMax) return false;
-  const auto has_batch = [this](NodeIndex peer) { return batcher_->find(peer.raw) != nullptr; };
-  const auto route = choose_route(replicas_, *placement, token_of_prefix(one_row.first_prefix), level, has_batch);
-  if (route && !is_data_set(table)) {  // some owners of a data set may not hold it
-    Batch* batch = batcher_->find(route->peer.raw);
-    if (batch == nullptr || !batch->accepts()) {
-      batch = &batcher_->open(route->peer.raw);
-      batch->begin(route->peer);
-    }
-    if (batch->add({&waiter, placement, level}, table, one_row, *route)) return true;
-  }
-  replicas_.behind().spawn(
-      read_unbatched(replicas_, {&waiter, placement, level}, {table, one_row, kRowAndEnd}, replicas_.now(), {}));
+  Batch::submit(*this, {&waiter, placement, level}, table, one_row, std::nullopt);
   return true;
 }
 
