@@ -273,6 +273,17 @@ Task<void> finish_for(WriteWaiter& client, RoundRef round) {
       co_await write_above_all(round->replicas, round->placement, {}, round->level, context, round->manner, round));
 }
 
+// Null if the placement is outdated or too few replicas are alive. Otherwise it has retained the mutation.
+RoundRef try_first_round(Replicas& replicas, const PlacementRef& placement, Mutation& mutation, Consistency level,
+                         Instant deadline, const WriteManner& manner) {
+  if (!replicas.view().is_current(*placement)) return nullptr;
+  const ReplicaNodes nodes = placement->replicas_of(mutation.token);
+  Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
+  if (!quorum.check_alive(replicas.health().alive(placement->ring()))) return nullptr;
+  return begin_round(replicas, placement, nodes, std::move(quorum), retain(mutation), level,
+                     std::min(deadline, replicas.now() + seconds(kPeerSecondsMax)), manner);
+}
+
 // For a write that may have to wait before its first round: for a permit, or for a newer ring.
 Task<void> admit_and_write(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                            RequestContext context, WriteManner manner, WriteWaiter& client) {
@@ -280,7 +291,15 @@ Task<void> admit_and_write(Replicas& replicas, PlacementRef placement, Mutation 
   if (!is_small(mutation)) replicas.load().record_large_write(mutation.table, bytes);
   const auto permit = co_await replicas.load().admit_write(bytes, manner.decided ? 2 : 1, context);
   if (!permit) co_return client.written(fail(permit.error()));
-  client.written(co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner));
+  const RoundRef round = try_first_round(replicas, placement, mutation, level, context.deadline, manner);
+  client.written(
+      co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner, round));
+  if (!round || bytes <= kLargeRequestBytes) co_return;
+  // The copies stay in memory until the last replica has responded, so the permit waits for a replica that is only a little slower.
+  constexpr Duration kSlowReplicaWait = millis(250);
+  const Instant until = replicas.now() + kSlowReplicaWait;
+  while ((round->own || round->open.any()) && co_await round->told.wait_until(until)) {
+  }
 }
 
 }  // namespace
@@ -319,17 +338,14 @@ Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutat
 void start_replicated_write(Replicas& replicas, PlacementRef placement, Mutation& mutation, Consistency level,
                             const RequestContext* context, WriteManner manner, WriteWaiter& client) {
   if (context != nullptr) context->note("Sending the write to its replicas");
-  const Instant deadline =
-      std::min(context != nullptr ? context->deadline : kNever, replicas.now() + seconds(kPeerSecondsMax));
-  const ReplicaNodes nodes = placement->replicas_of(mutation.token);
-  Quorum quorum = Quorum::of_write(level, *placement, nodes, replicas.data_center());
-  if (!is_small(mutation) || !replicas.view().is_current(*placement) ||
-      !quorum.check_alive(replicas.health().alive(placement->ring())))
-    return replicas.behind().spawn(admit_and_write(
-        replicas, std::move(placement), retain(mutation), level,
-        context != nullptr ? *context : replicas.context().request_until(deadline), std::move(manner), client));
+  const Instant deadline = context != nullptr ? context->deadline : kNever;
   const RoundRef round =
-      begin_round(replicas, placement, nodes, std::move(quorum), mutation, level, deadline, std::move(manner));
+      is_small(mutation) ? try_first_round(replicas, placement, mutation, level, deadline, manner) : nullptr;
+  if (!round) {
+    const RequestContext own = replicas.context().request_until(replicas.now() + seconds(kPeerSecondsMax));
+    return replicas.behind().spawn(admit_and_write(replicas, std::move(placement), retain(mutation), level,
+                                                   context != nullptr ? *context : own, std::move(manner), client));
+  }
   round->client = &client;
   round->context = context;
   tell(*round);

@@ -1,6 +1,7 @@
 // The engine's writes: durable first, visible then, many at a time.
 #include <algorithm>
 
+#include "core/base/limits.h"
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/logged_mutation.h"
@@ -34,6 +35,12 @@ Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestConte
   shard_->must_be_home();
   if (!admits_at_once(mutation)) [[unlikely]]
     CO_TRY_STATUS(co_await wait_for_admission(mutation, context, promised));
+  ByteSemaphore::Permit permit;
+  if (const size_t bytes = mutation.bytes(); bytes > kLargeRequestBytes) [[unlikely]] {
+    permit = co_await shard_->large_writes.acquire({bytes}, context.deadline);
+    if (!permit) co_return fail(Errc::overloaded, "timed out waiting for earlier large writes: try again later");
+    CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
+  }
   CO_TRY_STATUS(context.check());
   AwaitedWrite write;
   context.note("Appending to the commit log");

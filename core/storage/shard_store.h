@@ -11,6 +11,7 @@
 #include <set>
 
 #include "core/base/must.h"
+#include "core/env/byte_semaphore.h"
 #include "core/env/env.h"
 #include "core/env/event.h"
 #include "core/env/task_group.h"
@@ -57,6 +58,7 @@ struct ShardStore {
   Executor* home = nullptr;  // set by Engine::run()
   Uuid manifest{};
   BlockCache cache;
+  ByteSemaphore large_writes;  // on their way through the log, where the memtables do not count them yet
   std::map<TableId, StoreRef> tables;
   size_t active_bytes = 0, frozen_bytes = 0;
   bool stopping = false;

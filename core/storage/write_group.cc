@@ -28,11 +28,12 @@ std::span<LogAppend> WriteGroup::records() {
 }
 
 void WriteGroup::clear() {
+  const bool had_large_writes = encoded_.size() / kLargeRequestBytes > writes_.size();
   writes_.clear();
   records_.clear();
   stores_.clear();
   encoded_.clear();
-  if (encoded_.capacity() > 2 * kLogBatchBytesMax) Bytes().swap(encoded_);
+  if (had_large_writes || encoded_.capacity() > 2 * kLogBatchBytesMax) Bytes().swap(encoded_);
 }
 
 }  // namespace ringlet

@@ -30,11 +30,12 @@ std::span<char> FrameReader::prepare(size_t read_bytes) {
   // A whole unit always fits below the bound (its length was judged), so a full buffer means next() was not called.
   const size_t bound = bytes_max() + (ready_ ? read_bytes : 0);
   MUST(end_ < bound);
-  const size_t wanted = std::min(end_ + read_bytes, bound);
-  if (buffer_.size() < wanted) {
-    const size_t whole = incomplete_bytes_ > sliced_bytes_ ? incomplete_bytes_ : 0;  // of a bare envelope
+  const size_t whole = incomplete_bytes_ > sliced_bytes_ ? incomplete_bytes_ : 0;  // of a bare envelope
+  // Room beyond the end of a large request would cost a copy of it.
+  const bool ends_with_request = whole > 2 * kLargeRequestBytes && whole > end_;
+  const size_t wanted = std::min({end_ + read_bytes, bound, ends_with_request ? whole : bound});
+  if (buffer_.size() < wanted)
     resize_for_overwrite(buffer_, std::min(bound, std::max({wanted, whole, whole == 0 ? buffer_.size() * 2 : 0})));
-  }
   return {buffer_.data() + end_, std::min(buffer_.size(), bound) - end_};
 }
 

@@ -220,7 +220,8 @@ class Writer final : public SstableWriter, BlockSink {
     TRY_STATUS(file_->write_now(written_, BytesView(buffer_).substr(0, bytes)));
     written_ += bytes;
     buffer_.erase(0, bytes);
-    if (buffer_.capacity() > 4 * kWriteBytes) buffer_.shrink_to_fit();  // after a large block
+    // After a large block. shrink_to_fit() does nothing in code that is built without exceptions.
+    if (buffer_.capacity() > 4 * kWriteBytes) Bytes(buffer_).swap(buffer_);
     return {};
   }
 
