@@ -226,6 +226,7 @@ Task<void> Session::serve(std::unique_ptr<RequestInFlight> request) {
     reader_.note_good_message();
     auto result = co_await run_request(*request);
     if (!result && is_answer_too_large(result.error()) && host_.large_memory != nullptr && !request->has_large_memory) {
+      note_room();  // the holder may be waiting for the memory that the first attempt has freed
       request->has_large_memory = co_await take_large_memory(host_.env.clock.now() + kRequestTimeout);
       if (request->has_large_memory)
         result = co_await run_request(*request);

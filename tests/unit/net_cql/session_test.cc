@@ -102,6 +102,8 @@ class NoQueries final : public QueryProcessor {
   Task<Result<QueryResult>> query(std::string_view, const QueryOptions&, ClientState&,
                                   const RequestContext& context) override {
     if (context.memory->bytes() < answer_needs_bytes) {
+      MemoryShare partial_answer(context.memory);
+      partial_answer.set(context.memory->bytes() / 2);
       co_await Executor::current()->sleep_until(context.clock.now() + millis(1));  // as for the disk
       co_return answer_too_large("too large");
     }
@@ -385,6 +387,23 @@ TEST_SUITE("session") {
         co_await scene.running.join();
         CHECK(scene.large.try_acquire({scene.large.capacity()}));  // nobody kept the turn
       });
+  }
+
+  TEST_CASE("a large request gets the memory that another client's oversized response gave up") {
+    with_session([](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
+      TwoLargeSenders scene(host);
+      static_cast<NoQueries&>(host.processor).answer_needs_bytes = 2 * kBudget;
+      scene.streams[0]->send(startup_v4() + request(Version::v4, Opcode::query, hex("00000001 78 0001 00")));
+      co_await pass(world, micros(500));
+      scene.streams[1]->send(startup_v4() + scene.query);
+      co_await pass(world, seconds(1));
+      for (TestStream* stream : scene.streams) {
+        CHECK_EQ(read_answers(stream->answers, Version::v4, Compression::none, false).back().header.opcode(),
+                 Opcode::result);
+        stream->end();
+      }
+      co_await scene.running.join();
+    });
   }
 
   TEST_CASE("a large answer and a large request of one client do not wait for each other") {
