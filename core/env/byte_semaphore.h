@@ -11,6 +11,7 @@
 //   3. large writes to replicas                        one per shard   core/cluster/replication_load.h
 //   4. open reads, by ascending shard                  two per shard   core/storage/read_admission.h
 //   5. large blocks of sstables                        one per node    core/storage/sstable/large_blocks.h
+//   6. large writes into the commit log                one per shard   core/storage/shard_store.h
 // A shard's MemoryBudget (request_context.h) is charged after 1, and again as a response grows. A request whose response holds such memory
 // therefore skips the queue of 5.
 #pragma once

@@ -1,6 +1,6 @@
 // PeerReads: reads single small rows from peers, many in one message (batcher.h).
 //
-// A batch serves the reads whose level one peer meets, alone or together with this shard's copy. In the second case both must hold the same
+// A batch serves the reads whose level one peer meets, alone or together with this node's copy. In the second case both must hold the same
 // fragments. Every other read goes through quorum_page.h, which repairs, speculates and reports errors: the copies differ, the row is on
 // disk, the peer is slow or rejects the request, or the level needs more replicas.
 //
