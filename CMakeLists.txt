@@ -32,18 +32,19 @@ ringlet_folder(core/cassandra LINKS core/base core/compression core/env core/dat
 ringlet_folder(core/raft LINKS core/base core/env)
 ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft)
 ringlet_folder(core/access LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
-ringlet_folder(core/shard LINKS core/base core/env core/data core/storage)
+ringlet_folder(core/timestamp LINKS core/base core/env core/data)
+ringlet_folder(core/shard LINKS core/base core/env core/data core/timestamp core/storage)
 ringlet_folder(core/retention LINKS core/base core/env core/data core/local core/storage core/meta core/shard)
 ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
-ringlet_folder(core/cluster LINKS core/base core/env core/data core/local core/storage core/raft core/meta core/shard core/ring)
-ringlet_folder(core/query LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
+ringlet_folder(core/cluster LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/shard core/ring)
+ringlet_folder(core/query LINKS core/base core/env core/data core/timestamp core/cql core/local core/storage core/meta core/access core/shard core/ring
                                 core/cluster)
 ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query)
 ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
 ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
                                  core/recovery)
 ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/storage core/meta core/backup)
-ringlet_folder(core/membership LINKS core/base core/env core/data core/local core/raft core/meta core/access core/shard core/ring
+ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp core/local core/raft core/meta core/access core/shard core/ring
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)

@@ -6,7 +6,6 @@
 
 #include <string>
 
-#include "core/cluster/driver_order.h"
 #include "core/cluster/failure_detector.h"
 #include "core/cluster/paxos/ballot_source.h"
 #include "core/cluster/paxos/conditional_write.h"
@@ -17,6 +16,7 @@
 #include "core/cluster/rpc/peer_writes.h"
 #include "core/cluster/rpc/replica_service.h"
 #include "core/ring/quorum.h"
+#include "core/timestamp/driver_order.h"
 
 namespace ringlet {
 

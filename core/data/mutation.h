@@ -27,7 +27,7 @@ struct RangeWrite {
   Deletion deletion;
 };
 
-// Whose word a write's timestamp is. Which write came last is decided by its partition's owner (core/shard/write_order.h).
+// Whose word a write's timestamp is. Which write came last is decided by its partition's owner (core/timestamp/write_order.h).
 enum class StampedBy : uint8_t {
   statement,  // USING TIMESTAMP: stays as it is
   client,     // the driver's default
@@ -49,7 +49,7 @@ struct Mutation {
   // Of what no statement stamped; `mixed`: there is more in it, from a batch.
   Timestamp stamp{0};
   StampedBy stamped_by = StampedBy::statement;
-  // StampedBy::client: how far the client's clock lies behind the node's, and whether it is the node's own (core/shard/client_clock.h).
+  // StampedBy::client: how far the client's clock lies behind the node's, and whether it is the node's own (core/timestamp/client_clock.h).
   int64_t client_behind_us = 0;
   bool client_has_node_time = false;
   bool mixed = false;

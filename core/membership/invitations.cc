@@ -10,7 +10,7 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/version_gate.h"
-#include "core/shard/client_clock.h"
+#include "core/timestamp/client_clock.h"
 
 namespace ringlet {
 namespace {

@@ -29,7 +29,7 @@
 #include "core/query/system/system_tables.h"
 #include "core/query/trace.h"
 #include "core/ring/node_info.h"
-#include "core/shard/client_clock.h"
+#include "core/timestamp/client_clock.h"
 
 namespace ringlet {
 

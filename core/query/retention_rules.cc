@@ -21,7 +21,7 @@ Status check_retention(const CatalogCommand& command, FormatVersion format) {
 
 bool lift_above_horizon(cql::WriteDefaults& defaults, Timestamp horizon, Stamps& stamps, Timestamp wall) {
   if (defaults.timestamp >= horizon || defaults.stamped_by == StampedBy::statement) return false;
-  // A driver may send an old default timestamp on purpose (core/shard/client_clock.h).
+  // A driver may send an old default timestamp on purpose (core/timestamp/client_clock.h).
   const bool is_deliberate = defaults.stamped_by == StampedBy::client && defaults.client_behind_us == 0 &&
                              defaults.timestamp >= kUnsetClockBelow && wall >= horizon && !stamps.behind();
   if (is_deliberate) return false;

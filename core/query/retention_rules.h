@@ -8,7 +8,7 @@
 #include "core/cql/plan/modify_plan.h"
 #include "core/meta/catalog_command.h"
 #include "core/shard/shard_horizons.h"
-#include "core/shard/stamps.h"
+#include "core/timestamp/stamps.h"
 
 namespace ringlet {
 

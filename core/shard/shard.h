@@ -12,9 +12,9 @@
 #include "core/shard/key_locks.h"
 #include "core/shard/request_counts.h"
 #include "core/shard/shard_horizons.h"
-#include "core/shard/stamps.h"
-#include "core/shard/write_order.h"
 #include "core/storage/engine.h"
+#include "core/timestamp/stamps.h"
+#include "core/timestamp/write_order.h"
 
 namespace ringlet {
 

@@ -40,7 +40,7 @@ endfunction()
 
 set(data core/data/schema.h core/data/mutation.h core/env/env.h)
 ringlet_header_set(base)
-ringlet_header_set(data    HEADERS ${data} FOR core/local core/raft core/meta core/ring core/access core/cassandra core/parquet core/lake core/uplink net/client net/cql)
+ringlet_header_set(data    HEADERS ${data} FOR core/timestamp core/local core/raft core/meta core/ring core/access core/cassandra core/parquet core/lake core/uplink net/client net/cql)
 ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/expr/row_input.h core/cql/expr/terms.h FOR core/cql)
 ringlet_header_set(storage HEADERS core/storage/engine.h core/storage/sstable/sstable.h core/storage/log/commit_log.h FOR core/storage core/shard)
 ringlet_header_set(cluster HEADERS core/cluster/replica.h core/meta/catalog.h FOR core/cluster core/recovery core/backup core/membership core/node

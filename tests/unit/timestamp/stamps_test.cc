@@ -1,4 +1,4 @@
-#include "core/shard/stamps.h"
+#include "core/timestamp/stamps.h"
 
 #include <doctest/doctest.h>
 

@@ -23,8 +23,8 @@
 #include <optional>
 
 #include "core/data/mutation.h"
-#include "core/shard/client_clock.h"
-#include "core/shard/stamps.h"
+#include "core/timestamp/client_clock.h"
+#include "core/timestamp/stamps.h"
 
 namespace ringlet {
 

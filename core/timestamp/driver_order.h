@@ -38,7 +38,7 @@ class DriverOrder {
 // Made when the write arrives, before anything is waited for.
 class DriverOrder::Write {
  public:
-  // `said`: the driver's timestamp. `behind_us`, above 0: how far the driver's clock is slow (core/shard/client_clock.h).
+  // `said`: the driver's timestamp. `behind_us`, above 0: how far the driver's clock is slow (core/timestamp/client_clock.h).
   Write(DriverOrder& order, Token token, Timestamp said, int64_t behind_us);
   Write(const Write&) = delete;
   ~Write();

@@ -1,9 +1,9 @@
-#include "core/shard/write_order.h"
+#include "core/timestamp/write_order.h"
 
 #include <doctest/doctest.h>
 
 #include "core/data/timestamps.h"
-#include "core/shard/client_clock.h"
+#include "core/timestamp/client_clock.h"
 #include "tests/unit/shard/set_clock.h"
 
 namespace ringlet {

@@ -1,5 +1,5 @@
 // The less usual cases of WriteOrder: clocks that disagree.
-#include "core/shard/write_order.h"
+#include "core/timestamp/write_order.h"
 
 #include <cstdlib>
 

@@ -1,5 +1,5 @@
 // Which of a driver's writes move to the nodes' time.
-#include "core/cluster/driver_order.h"
+#include "core/timestamp/driver_order.h"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
 // A write is in the map until it is decided. Answers mostly come in order, so that a decision finds no earlier write there.
-#include "core/cluster/driver_order.h"
+#include "core/timestamp/driver_order.h"
 
 #include <algorithm>
 
-#include "core/shard/client_clock.h"
+#include "core/timestamp/client_clock.h"
 
 namespace ringlet {
 
