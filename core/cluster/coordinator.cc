@@ -23,39 +23,18 @@ namespace {
 
 constexpr size_t kBatchPartsAtOnce = 64;  // written together: they share a sync of the log
 
-// For a write that has just arrived: who has stamped it is forgotten once it has its place. `may_go_again`: with another timestamp.
-WriteManner manner_of(Replicas& replicas, const Mutation& unplaced, bool may_go_again) {
-  may_go_again &= !unplaced.mixed;
-  if (unplaced.stamped_by != StampedBy::client || unplaced.client_behind_us == 0)
-    return {.stamped_here = may_go_again && unplaced.stamped_by == StampedBy::node};
-  const auto write = std::make_shared<DriverOrder::Write>(replicas.driver_order(), unplaced.token, unplaced.stamp,
-                                                          unplaced.client_behind_us);
-  if (!may_go_again) (void)write->moves();
-  return {.of_driver = write};
-}
-
-// A driver's write that has to follow earlier ones to the nodes' time does so before it is sent, unless its place has moved it already.
-void follow_earlier_writes(Mutation& placed, WriteManner& manner) {
-  DriverOrder::Write* const write = manner.of_driver.get();
-  if (write == nullptr || (placed.stamp == write->said() && !write->is_decided())) return;
-  if (write->is_decided() && write->moves() && placed.stamp < write->in_nodes_time())
-    restamp(placed, write->in_nodes_time());
-  manner.of_driver.reset();
-}
-
-// The parts of a logged batch never go again: who holds the batch writes them with the timestamps that they have now.
 Task<Status> place_for_good(Replicas& replicas, Replica& own, std::vector<Mutation>& parts) {
-  std::vector<WriteManner> manners;
-  for (const Mutation& part : parts) manners.push_back(manner_of(replicas, part, false));
+  std::vector<Resend> resends;
+  for (const Mutation& part : parts) resends.emplace_back(replicas.driver_order(), part, Resend::Kind::logged_batch);
   CO_TRY_STATUS(co_await own.place_all(parts));
-  for (size_t i = 0; i < parts.size(); ++i) follow_earlier_writes(parts[i], manners[i]);
+  for (size_t i = 0; i < parts.size(); ++i) resends[i].before_first_send(parts[i]);
   co_return Status{};
 }
 
 // A write on its way to the replicas, first without and then with its timestamps.
 struct OutgoingWrite {
   void send(Mutation& placed) {
-    follow_earlier_writes(placed, manner);
+    manner.resend.before_first_send(placed);
     start_replicated_write(replicas, std::move(placement), placed, level, context, std::move(manner), waiter);
   }
 
@@ -152,10 +131,10 @@ void Coordinator::start_write(Mutation& mutation, Consistency level, const Write
   OutgoingWrite write{*replicas_, std::move(placement), level, options.context, {}, waiter};
   if (replicas_->table(mutation.table)->is_counter && has_increments(mutation))
     return replicas_->behind().spawn(send_increments(std::move(write), retain(mutation)));
-  write.manner = manner_of(*replicas_, mutation, true);
+  write.manner.resend = Resend(replicas_->driver_order(), mutation, Resend::Kind::plain_write);
   if (shards_.owner_of(mutation.token) != home_)
     return replicas_->behind().spawn(place_and_send(std::move(write), retain(mutation)));
-  Replica::place_on(home(), mutation);
+  home().timestamps.place(mutation);
   write.send(mutation);
 }
 

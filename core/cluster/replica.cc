@@ -41,21 +41,6 @@ Task<Result<ReplicaPage>> take_page(FragmentStream& stream, uint32_t rows_max, c
   co_return page;
 }
 
-// Notes a write that has its timestamps. What Replica::write_copy() answers.
-Timestamp place_copy(Shard& shard, Mutation& mutation) {
-  Timestamp above = kNoTimestamp;
-  const Timestamp at = newest_timestamp(mutation);
-  if (mutation.given && (mutation.by_clock || mutation.ahead)) {
-    const Timestamp next = shard.order.above_earlier(mutation.token, at);
-    if (next > at) above = next;
-  } else if (mutation.by_clock && shard.order.is_below_given(mutation.token, at)) {
-    above =
-        Timestamp{shard.order.given(mutation.token).raw + 1};  // the coordinator knows how slow the client's clock is
-  }
-  shard.order.place(mutation);
-  return above;
-}
-
 struct EnteredCopy final : WriteWaiter {
   Timestamp above = kNoTimestamp;
   bool is_durable = false;
@@ -74,7 +59,7 @@ Task<void> enter_copies(Shards& shards, ShardId owner, std::span<Mutation> mutat
   TaskGroup entered;
   for (size_t i = 0; i < mutations.size(); ++i) {
     if (shards.owner_of(mutations[i].token) != owner) continue;
-    copies[i].above = place_copy(shard, mutations[i]);
+    copies[i].above = shard.timestamps.place_copy(mutations[i]);
     copies[i].entered = &entered;
     entered.enter();
     if (!shard.engine.enter(mutations[i], copies[i])) entered.leave();
@@ -128,7 +113,7 @@ void Replica::start_write(Mutation& mutation, const WriteOptions& options, Write
   if (!needs_task(mutation, options)) {
     if (const ShardId owner = shards_.owner_of(mutation.token); owner != home_.id)
       return batch_for(batches_->writes, shards_[owner]).add(mutation, options.context, waiter);
-    place_on(home_, mutation);
+    home_.timestamps.place(mutation);
     if (home_.engine.enter(mutation, waiter)) return;
   }
   tasks_.spawn(write_in_task(retain(mutation), options, waiter));
@@ -143,7 +128,7 @@ Task<void> Replica::write_in_task(Mutation mutation, WriteOptions options, Write
 Task<Status> Replica::write(Mutation& mutation, const RequestContext& context, bool promised, PartitionLock* lock) {
   const ShardId owner = shards_.owner_of(mutation.token);
   auto apply = [&](Shard& shard) -> Task<Status> {
-    shard.order.place(mutation);
+    shard.timestamps.place(mutation);
     Status written = co_await shard.engine.apply_borrowed(mutation, context, promised);
     if (lock != nullptr) lock->drop();
     co_return written;
@@ -153,7 +138,7 @@ Task<Status> Replica::write(Mutation& mutation, const RequestContext& context, b
 
 Task<Result<Timestamp>> Replica::write_copy(Mutation mutation, const RequestContext& context) {
   auto apply = [&](Shard& shard) -> Task<Result<Timestamp>> {
-    const Timestamp above = place_copy(shard, mutation);
+    const Timestamp above = shard.timestamps.place_copy(mutation);
     CO_TRY_STATUS(co_await shard.engine.apply_borrowed(mutation, context, false));
     co_return above;
   };
@@ -174,15 +159,10 @@ Task<std::vector<WriteRemark>> Replica::write_copies(std::vector<Mutation> mutat
   co_return remarks;
 }
 
-void Replica::place_on(Shard& owner, Mutation& mutation) {
-  owner.order.place(mutation);
-  mutation.stamped_by = StampedBy::statement;
-}
-
 void Replica::start_place(Mutation& mutation, WriteWaiter& waiter) {
   if (const ShardId owner = shards_.owner_of(mutation.token); owner != home_.id)
     return batch_for(batches_->places, shards_[owner]).add(mutation, waiter);
-  place_on(home_, mutation);
+  home_.timestamps.place(mutation);
   waiter.written({});
 }
 
@@ -197,7 +177,7 @@ Task<Status> Replica::place_all(std::vector<Mutation>& mutations) {
   for (const Mutation& mutation : mutations) owners.insert(shards_.owner_of(mutation.token));
   auto place = [this, &mutations](Shard& shard) -> Task<Status> {
     for (Mutation& mutation : mutations)
-      if (shards_.owner_of(mutation.token) == shard.id) place_on(shard, mutation);
+      if (shards_.owner_of(mutation.token) == shard.id) shard.timestamps.place(mutation);
     co_return Status{};
   };
   // To all owners at once, or writes that come later would get their places first.
@@ -223,7 +203,7 @@ Task<Result<ReadAnswer>> Replica::lock_and_read(const ReadCommand& command, Part
     CO_TRY(auto guard, co_await shard.locks.lock(lock_order(command.table, command.range.first_prefix), context));
     context.note("Locked the partition; reading its current rows");
     ReadAnswer answer;
-    answer.stamp = shard.order.next_for(command.token, command.client_default);
+    answer.stamp = shard.timestamps.next_for(command.token, command.client_default);
     CO_TRY(answer.page, co_await read_rows(shard.engine, command, context));
     lock.take(shard, std::move(guard));
     co_return answer;
@@ -245,13 +225,11 @@ Task<Result<Mutation>> Replica::count(Mutation increments, const Uuid& replica, 
   const ReadCommand command = rows_under(increments);
   auto work = [&](Shard& shard) -> Task<Result<Mutation>> {
     CO_TRY(const auto guard, co_await shard.locks.lock(lock_order(command.table, command.range.first_prefix), context));
-    const Timestamp now = shard.order.next_for(command.token, std::nullopt);
+    const Timestamp now = shard.timestamps.next_for(command.token, std::nullopt);
     CO_TRY(const FragmentPage before, co_await read_rows(shard.engine, command, context));
     Mutation all = counted(increments, before, replica, std::max(now, Timestamp{newest_in(before).raw + 1}));
-    all.stamp = newest_timestamp(all);
-    all.stamped_by = StampedBy::owner;
-    shard.order.place(all);
-    all.stamped_by = StampedBy::statement;
+    all.stamp = {.at = newest_timestamp(all), .by = StampedBy::owner};
+    shard.timestamps.place(all);
     CO_TRY_STATUS(co_await shard.engine.apply_borrowed(all, context, false));
     co_return all;
   };

@@ -105,7 +105,6 @@ class Replica {
   // writes what would have been written now.
   void start_place(Mutation& mutation, WriteWaiter& waiter);  // borrows the mutation; cannot fail
   Task<Status> place(Mutation& mutation);
-  static void place_on(Shard& owner, Mutation& mutation);  // on the owner's thread
   Task<Status> place_all(std::vector<Mutation>& mutations);
 
   // Errc::invalid: by what this copy holds, the mutation would make a row too large (core/storage/row_growth.h). Ask where

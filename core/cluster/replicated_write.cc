@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "core/base/ring_limits.h"
-#include "core/data/timestamps.h"
 
 namespace ringlet {
 namespace {
@@ -27,13 +26,12 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   const PlacementRef placement;
   Quorum quorum;
   const Consistency level;
-  const WriteManner manner;
+  WriteManner manner;
   ReplicatedMutation what;  // has a message only if it commits a Paxos proposal
   Instant deadline;
-  Timestamp above = kNoTimestamp;  // where a replica would put it that has seen later ones
-  bool range_moves = false;        // a further node is getting the partition
-  bool outdated = false;           // a replica knows a newer ring
-  std::optional<NodeIndex> own;    // this node's copy, while that is being written
+  bool range_moves = false;      // a further node is getting the partition
+  bool outdated = false;         // a replica knows a newer ring
+  std::optional<NodeIndex> own;  // this node's copy, while that is being written
   std::shared_ptr<WriteRound> held_for_engine;
   std::string problem;   // the first
   NodeSet open;          // peers that are being written to
@@ -69,17 +67,11 @@ void leave_behind(WriteRound& round) {
     if (round.open[node]) round.replicas.load().add_lag(nodes[node].id, round.lag_bytes);
 }
 
-// REQUIRES: the level is met.
-bool goes_again(WriteRound& round) {
-  if (round.manner.of_driver) return round.manner.of_driver->moves();
-  return round.manner.stamped_here && round.above != kNoTimestamp;
-}
-
 // A level that is met at the first attempt needs no task. Whatever else comes of the round does.
 void tell(WriteRound& round) {
   if (round.client == nullptr) return round.told.notify_all();
   const Quorum::Verdict verdict = round.quorum.verdict();
-  if (verdict == Quorum::Verdict::done && !goes_again(round)) {
+  if (verdict == Quorum::Verdict::done && !round.manner.resend.is_due()) {
     leave_behind(round);
     std::exchange(round.client, nullptr)->written({});
   } else if (verdict != Quorum::Verdict::wait || round.open.none() || round.range_moves) {
@@ -102,8 +94,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   if (open[replica.raw] && lag_bytes > 0) replicas.load().remove_lag(node.id, lag_bytes);
   open.reset(replica.raw);
   if (outcome) {
-    above = std::max(above, *outcome);
-    if (manner.of_driver && *outcome != kNoTimestamp) manner.of_driver->called_late(*outcome);
+    manner.resend.on_reply(*outcome);
     quorum.answered(replica);
   } else {
     const Errc why = outcome.error().code;
@@ -136,7 +127,7 @@ void write_own(const RoundRef& round, NodeIndex own) {
   Replicas& replicas = round->replicas;
   round->own = own;
   if (round->what.decided) return replicas.behind().spawn(write_alone(round, own));
-  MUST(round->what.mutation.stamped_by == StampedBy::statement);  // or the copies could get different timestamps
+  MUST(round->what.mutation.stamp.by == StampedBy::statement);  // or the copies could get different timestamps
   round->held_for_engine = round;
   replicas.behind().enter();
   if (is_small(round->what.mutation))
@@ -180,13 +171,11 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
   return round;
 }
 
-// The write with a timestamp above all that its replicas have seen, where this node has stamped it. A client's goes over to the nodes' time
-// where replicas do, which keeps the order in which that client wrote. Else nothing. Whatever was acknowledged before this write began is on
-// one of them.
+// The write to resend; empty if there is none.
 Mutation moved_above(WriteRound& round) {
-  if (!goes_again(round)) return {};
+  if (!round.manner.resend.is_due()) return {};
   Mutation later = round.what.mutation;
-  restamp(later, round.manner.of_driver ? round.manner.of_driver->in_nodes_time() : round.above);
+  round.manner.resend.restamp(later);
   return later;
 }
 
@@ -314,12 +303,6 @@ bool waits_for_newcomer(const Replicas& replicas, const Placement& placement, co
                         Consistency level) {
   return !nodes.joining.empty() && placement.ring().node(nodes.joining.front()).state == RingNode::State::joining &&
          check_alive(replicas, placement, {nodes.owners, {}}, level).has_value();
-}
-
-void restamp(Mutation& mutation, Timestamp at) {
-  move_timestamps(mutation, mutation.stamp, at);
-  mutation.stamp = at;
-  mutation.given = true;
 }
 
 Status begun_before(Status written) {

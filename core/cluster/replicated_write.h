@@ -3,14 +3,12 @@
 
 #include "core/cluster/replicas.h"
 #include "core/ring/quorum.h"
+#include "core/timestamp/resend.h"
 
 namespace ringlet {
 
 struct WriteManner {
-  // Nobody else has said when: where replicas have seen later timestamps, the write gets one above them.
-  bool stamped_here = false;
-  // A driver has said when: where replicas call the write late, it may go again in the nodes' time.
-  std::shared_ptr<DriverOrder::Write> of_driver{};
+  Resend resend{};
   bool own_copy_has_it = false;                // already
   std::optional<paxos::ProposalId> decided{};  // by Paxos: replicas note that, too
 };
@@ -24,9 +22,6 @@ bool waits_for_newcomer(const Replicas& replicas, const Placement& placement, co
 
 // For who has begun already, by a log or a count of its own: what a client takes for "nothing was done" is then a timeout.
 Status begun_before(Status written);
-
-// Gives all that has the mutation's own stamp the node's timestamp `at`.
-void restamp(Mutation& mutation, Timestamp at);
 
 // Returns once the level is met, cannot be met any more, or the time is over; the other replicas are written to all the same. Where only a node
 // that joins is missing, the ring's next version is waited for. An error other than Errc::unavailable and Errc::invalid means that nobody knows

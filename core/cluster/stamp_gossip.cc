@@ -23,8 +23,8 @@ void record_peer_stamp(ShardContext& context, Timestamp newest) {
 
 void mark_clock_stamps(const ShardContext& context, Mutation& copy) {
   const Timestamp at = newest_timestamp(copy);
-  copy.ahead = at.raw <= std::max(context.member.newest_stamp.load(), newest_local_stamp(context).raw);
-  copy.given = copy.ahead && at > context.env.clock.wall();
+  copy.marks.ahead = at.raw <= std::max(context.member.newest_stamp.load(), newest_local_stamp(context).raw);
+  copy.marks.given = copy.marks.ahead && at > context.env.clock.wall();
 }
 
 }  // namespace ringlet

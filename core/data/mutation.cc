@@ -125,8 +125,9 @@ void encode_mutation_body(const Mutation& mutation, ByteWriter& out) {
   room.unsigned_vint(mutation.schema.raw);
   room.sized_bytes(mutation.partition_key);
   room.u8(static_cast<uint8_t>((mutation.partition_deletion.none() ? 0 : kHasPartitionDeletion) |
-                               (mutation.static_row.empty() ? 0 : kHasStaticRow) | (mutation.by_clock ? kByClock : 0) |
-                               (mutation.ahead ? kAhead : 0) | (mutation.given ? kGiven : 0)));
+                               (mutation.static_row.empty() ? 0 : kHasStaticRow) |
+                               (mutation.marks.by_clock ? kByClock : 0) | (mutation.marks.ahead ? kAhead : 0) |
+                               (mutation.marks.given ? kGiven : 0)));
   if (!mutation.partition_deletion.none()) encode_deletion(mutation.partition_deletion, room);
   if (!mutation.static_row.empty()) room.sized_bytes(mutation.static_row);
   room.unsigned_vint(mutation.ranges.size());
@@ -167,9 +168,9 @@ Result<Mutation> decode_mutation_body(const TableId& table, BytesView body) {
   }
   mutation.table = table;
   mutation.token = token_of(mutation.partition_key);
-  mutation.by_clock = (flags & kByClock) != 0;
-  mutation.ahead = (flags & kAhead) != 0;
-  mutation.given = (flags & kGiven) != 0;
+  mutation.marks.by_clock = (flags & kByClock) != 0;
+  mutation.marks.ahead = (flags & kAhead) != 0;
+  mutation.marks.given = (flags & kGiven) != 0;
   if (flags & kHasPartitionDeletion) {
     mutation.partition_deletion = decode_deletion(in);
     if (mutation.partition_deletion.none()) return fail(Errc::corrupt, "mutation: empty partition tombstone");
@@ -217,11 +218,9 @@ bool MutationReader::next_row(BytesView& position, BytesView& row) {
 void merge_mutation(Mutation& into, Mutation&& from) {
   MUST(into.table == from.table && into.partition_key == from.partition_key);
   into.schema = std::max(into.schema, from.schema);
-  into.mixed |= from.mixed || into.stamped_by != from.stamped_by;
-  if (into.stamped_by == StampedBy::statement) {
-    into.stamped_by = from.stamped_by;
-    into.stamp = from.stamp;
-  }
+  const bool is_mixed = into.stamp.is_mixed || from.stamp.is_mixed || into.stamp.by != from.stamp.by;
+  if (into.stamp.by == StampedBy::statement) into.stamp = from.stamp;
+  into.stamp.is_mixed = is_mixed;
   into.partition_deletion = newer(into.partition_deletion, from.partition_deletion);
   merge_row_into(into.static_row, from.static_row);
   std::ranges::move(from.ranges, std::back_inserter(into.ranges));

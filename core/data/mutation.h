@@ -12,6 +12,7 @@
 #include "core/base/types.h"
 #include "core/base/uuid.h"
 #include "core/data/row.h"
+#include "core/data/write_stamp.h"
 
 namespace ringlet {
 
@@ -27,15 +28,6 @@ struct RangeWrite {
   Deletion deletion;
 };
 
-// Whose word a write's timestamp is. Which write came last is decided by its partition's owner (core/timestamp/write_order.h).
-enum class StampedBy : uint8_t {
-  statement,  // USING TIMESTAMP: stays as it is
-  client,     // the driver's default
-  node,       // nobody said one: the clock of the shard where the request arrived
-  owner,      // the owner itself, under the partition's lock
-  record,     // as `node`, of what this node notes about itself: that tells nobody what time it was
-};
-
 struct Mutation {
   TableId table;
   SchemaVersion schema;  // the table's version it was planned with
@@ -46,16 +38,8 @@ struct Mutation {
   std::vector<RangeWrite> ranges;
   std::vector<RowWrite> rows;  // sorted by position, each once
 
-  // Of what no statement stamped; `mixed`: there is more in it, from a batch.
-  Timestamp stamp{0};
-  StampedBy stamped_by = StampedBy::statement;
-  // StampedBy::client: how far the client's clock lies behind the node's, and whether it is the node's own (core/timestamp/client_clock.h).
-  int64_t client_behind_us = 0;
-  bool client_has_node_time = false;
-  bool mixed = false;
-  bool given = false;     // encoded: a node gave its newest timestamp, by its own clock
-  bool by_clock = false;  // encoded: its newest timestamp tells what time it was
-  bool ahead = false;  // encoded: or is ahead of that by less than clocks may differ: what comes later has to lie above
+  WriteStamp stamp;
+  StampMarks marks;
 
   bool empty() const { return partition_deletion.none() && static_row.empty() && ranges.empty() && rows.empty(); }
   size_t bytes() const;       // about what it costs in the log

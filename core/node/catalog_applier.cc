@@ -98,10 +98,8 @@ Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
       shard.engine.alter_table(table);
       // A column that is added again hides what was written up to its drop. New writes must have later timestamps, so
       // the node's stamps go on from the drop's time.
-      const Timestamp drop = newest_return(*before->table(table->id), *table), newest = shard.stamps.newest();
-      const int64_t now = std::max(node_.env.clock.wall().raw, newest.raw);
-      if (drop != kNoTimestamp && drop.raw <= now + kClocksApartMicros)
-        shard.order.begin(std::max(drop, shard.stamps.newest_ahead()));
+      const Timestamp drop = newest_return(*before->table(table->id), *table);
+      if (drop != kNoTimestamp) shard.timestamps.continue_above(drop);
     }
   };
   co_await node_.shards->visit_all(change);

@@ -54,15 +54,11 @@ Seconds Processor::now_of(const QueryOptions& options) const {
 cql::WriteDefaults Processor::write_defaults(const QueryOptions& options, ClientClock& client, bool own_stamp) {
   const bool by_client = options.timestamp && !own_stamp;
   cql::WriteDefaults defaults;
-  defaults.timestamp = by_client ? Timestamp{*options.timestamp} : home().stamps.next();
-  defaults.stamped_by = by_client ? StampedBy::client : options.own_record ? StampedBy::record : StampedBy::node;
   const Timestamp wall = services_.env.clock.wall();
-  // A timestamp before 1970 tells no clock: the protocol allows any number.
-  if (by_client && *options.timestamp >= 0) {
-    client.follow_steps(wall.raw - services_.env.clock.now().nanos / 1000);
-    defaults.client_behind_us = client.behind_by(*options.timestamp, wall.raw);
-  }
-  defaults.client_has_node_time = client.has_node_time;
+  if (by_client)
+    defaults.stamp = home().timestamps.propose(Timestamp{*options.timestamp}, client, wall);
+  else
+    defaults.stamp = {.at = home().stamps.next(), .by = options.own_record ? StampedBy::record : StampedBy::node};
   defaults.now = options.now_in_seconds ? Seconds{*options.now_in_seconds} : to_seconds(wall);
   // A clock that stands before the data: what is to live for a week must not be gone once the clock is set.
   const Timestamp newest = home().stamps.newest();

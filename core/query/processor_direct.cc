@@ -115,10 +115,10 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   if (!modify->build_plain(evaluation, write_defaults(options, client.clock, false), plain_write_))
     return Direct::declined;
   Mutation& mutation = plain_write_.mutation;
-  if (mutation.stamp.raw > home().stamps.newest().raw + kClocksApartMicros &&
-      !check_timestamp(mutation.stamp, services_.node, clock))
+  if (mutation.stamp.at.raw > home().stamps.newest().raw + kClocksApartMicros &&
+      !check_timestamp(mutation.stamp.at, services_.node, clock))
     return Direct::declined;
-  if (mutation.stamp < home().horizons.current->of(mutation.table)) return Direct::declined;
+  if (mutation.stamp.at < home().horizons.current->of(mutation.table)) return Direct::declined;
   Coordinator& coordinator = services_.coordinator;
   if (!coordinator.can_write(statement.replication_factor, options.consistency) ||
       !coordinator.can_write_directly(mutation))

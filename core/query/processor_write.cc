@@ -77,13 +77,12 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   modify.client_default = options.timestamp;
   const cql::Evaluation& own = *request.parts.front().evaluation;
   cql::WriteDefaults defaults = write_defaults(options, client, std::ranges::any_of(request.parts, stamped_by_node));
-  CO_TRY(const Timestamp of_batch, cql::evaluate_timestamp(request.timestamp, defaults.timestamp, own));
-  if (std::exchange(defaults.timestamp, of_batch) != of_batch) defaults.stamped_by = StampedBy::statement;
+  CO_TRY(const Timestamp of_batch, cql::evaluate_timestamp(request.timestamp, defaults.stamp.at, own));
+  if (std::exchange(defaults.stamp.at, of_batch) != of_batch) defaults.stamp.by = StampedBy::statement;
   Timestamp horizon = kNoTimestamp;
   for (const WriteRequest::Part& part : request.parts)
     horizon = std::max(horizon, home().horizons.current->of(part.plan->table()->id));
-  if (horizon != kNoTimestamp && lift_above_horizon(defaults, horizon, home().stamps, services_.env.clock.wall()))
-    modify.client_default.reset();
+  if (home().timestamps.lift_above(horizon, defaults.stamp)) modify.client_default.reset();
   modify.now = defaults.now;
   // Given up when the shortest of the statements' times, or the batch's own, is over.
   RequestContext timed = context;

@@ -19,19 +19,6 @@ Status check_retention(const CatalogCommand& command, FormatVersion format) {
   return {};
 }
 
-bool lift_above_horizon(cql::WriteDefaults& defaults, Timestamp horizon, Stamps& stamps, Timestamp wall) {
-  if (defaults.timestamp >= horizon || defaults.stamped_by == StampedBy::statement) return false;
-  // A driver may send an old default timestamp on purpose (core/timestamp/client_clock.h).
-  const bool is_deliberate = defaults.stamped_by == StampedBy::client && defaults.client_behind_us == 0 &&
-                             defaults.timestamp >= kUnsetClockBelow && wall >= horizon && !stamps.behind();
-  if (is_deliberate) return false;
-  // A clock that is behind the data counts on from the horizon, so that the writes keep their order.
-  if (stamps.behind() && stamps.next() < horizon) stamps.begin(std::max(stamps.newest(), horizon));
-  defaults.timestamp = std::max(stamps.next(), horizon);
-  if (defaults.stamped_by == StampedBy::client) defaults.stamped_by = StampedBy::node;
-  return true;
-}
-
 Status check_retention(std::span<const cql::BoundModify> writes, ShardHorizons& horizons,
                        std::vector<std::string>& warnings) {
   bool has_warned = false;

@@ -67,8 +67,8 @@ Task<Status> ClockMark::load(bool has_files) {
 }
 
 void ClockMark::replayed(const Mutation& mutation, LogPosition end) {
-  if (!(mutation.by_clock || mutation.ahead) || pack(end) <= log_counts_from_) return;
-  std::atomic<int64_t>& found = mutation.by_clock ? found_ : found_ahead_;
+  if (!mutation.marks.orders_later_writes() || pack(end) <= log_counts_from_) return;
+  std::atomic<int64_t>& found = mutation.marks.by_clock ? found_ : found_ahead_;
   found = std::max(found.load(), newest_timestamp(mutation).raw);
 }
 
@@ -83,9 +83,7 @@ Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {
   if (env_.clock.wall() < built_) found_ = std::max(found_.load(), built_.raw);
   auto begin = [newest = Timestamp{PLANTED(time_begins_anew) ? 0 : found_.load()},
                 ahead = Timestamp{found_ahead_}](Shard& shard) -> Task<Status> {
-    shard.stamps.begin(newest);
-    shard.stamps.note_ahead(ahead);
-    shard.order.begin(shard.stamps.newest_ahead());
+    shard.timestamps.begin(newest, ahead);
     co_return Status{};
   };
   CO_TRY_STATUS(co_await shards.run_on_all(begin));
@@ -129,7 +127,7 @@ Task<Status> ClockMark::settle() {
                                    ", which new writes cannot overwrite. Run `ringlet clock repair` to lower such "
                                    "timestamps to the current time");
   auto forget = [now](Shard& shard) -> Task<Status> {
-    shard.order.forget_future(now);
+    shard.timestamps.forget_future(now);
     co_return Status{};
   };
   CO_TRY_STATUS(co_await shards_->run_on_all(forget));

@@ -13,8 +13,7 @@
 #include "core/shard/request_counts.h"
 #include "core/shard/shard_horizons.h"
 #include "core/storage/engine.h"
-#include "core/timestamp/stamps.h"
-#include "core/timestamp/write_order.h"
+#include "core/timestamp/timestamp_policy.h"
 
 namespace ringlet {
 
@@ -24,14 +23,14 @@ struct Shard {
         executor(*env.shards[shard.raw]),
         engine(env, shard, shard_count, local, options),
         stamps(env.clock, shard, shard_count, &executor),
-        order(env.clock, stamps) {}
+        timestamps(env.clock, stamps) {}
 
   const ShardId id;
   Executor& executor;
   Engine engine;
   KeyLocks locks;
   Stamps stamps;
-  WriteOrder order;                   // of writes to partitions that this shard owns
+  TimestampPolicy timestamps;
   RequestCounts requests;             // that arrived here
   ShardHorizons horizons;             // of tables with retention
   SchemaRef schema;                   // the newest snapshot; requests keep the one they began with

@@ -1,7 +1,7 @@
 // DriverOrder: keeps the order of drivers' writes to one partition that are under way together. Pure.
 //
 // A replica may call one of the writes late, for a timestamp that a node has given, and the late write moves to the nodes' time and goes again
-// (replicated_write.h). The other writes may meet their level without that replica.
+// (resend.h). The other writes may meet their level without that replica.
 //
 // Always holds, for the writes that one shard coordinates
 //   - a write that moves takes all later ones along: those under way, and those to come until their driver's clock has passed the moved ones

@@ -5,7 +5,7 @@
 //   - a jump of the wall clock forward is followed at once
 //   - one back is followed too, unless there is data from later: then stamps go on above that, over restarts as well, until the
 //     clock is trusted; nobody knows before which of the two times is wrong
-// The shard's thread only, newest() and newest_ahead() apart. What a write gets in the end is for write_order.h to say; README.md has all the rules.
+// The shard's thread only, newest() and newest_ahead() apart. What a write gets in the end is for write_order.h to say.
 #pragma once
 
 #include <algorithm>
@@ -41,7 +41,8 @@ class Stamps {
     return Timestamp{last_};
   }
   // The wall clock is wrong, or was: there is data from later than it says.
-  bool behind() { return stands_before_data(clock_.wall().raw); }
+  bool behind(Timestamp wall) { return stands_before_data(wall.raw); }
+  bool behind() { return behind(clock_.wall()); }
 
   // The newest timestamp in the data that tells what time it was: by this clock, or by a client's that goes with it.
   Timestamp newest() const { return Timestamp{newest_.load(std::memory_order_relaxed)}; }

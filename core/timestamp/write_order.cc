@@ -1,133 +1,134 @@
-// The less usual cases of WriteOrder: clocks that disagree.
+// The rules of write_order.h, one function for each source.
 #include "core/timestamp/write_order.h"
 
+#include <algorithm>
 #include <cstdlib>
 
+#include "core/base/must.h"
 #include "core/base/planted.h"
-#include "core/data/timestamps.h"
+#include "core/timestamp/client_clock.h"
+#include "core/timestamp/stamps.h"
 
 namespace ringlet {
 namespace {
 
-// While the node's clock is certainly wrong clients know the time better, and nobody knows how long the node was off.
-constexpr int64_t kTenYearsMicros = int64_t{3653} * 86400 * 1'000'000;
-constexpr int64_t kSameTimeMicros = 200'000, kForgottenMicros = 10'000'000;
-// What a client sends in one go may be moved to a little beyond the wall clock (client_clock.h).
-constexpr int64_t kMovedAheadMicros = 10'000;
+// While the node's clock is behind the data, clients know the time better, and the node may have been off for this long.
+constexpr int64_t kLongestOffMicros = int64_t{3653} * 86400 * 1'000'000;
+constexpr int64_t kSameDistanceMicros = 200'000, kDissentCountsMicros = 2'000'000, kDissentEndsMicros = 10'000'000;
+// A burst of writes may be translated to slightly beyond the wall clock (client_clock.h).
+constexpr int64_t kBurstMicros = 10'000;
+
+// Clients may send any number, so the difference can overflow.
+bool is_far_below(int64_t older, int64_t newer) {
+  int64_t distance = 0;
+  return older < newer && (__builtin_sub_overflow(newer, older, &distance) || distance > kClocksApartMicros);
+}
+
+void raise_to(int64_t& mark, int64_t at) { mark = std::max(mark, at); }
+
+StampMarks marks_of(const WriteStamp& stamp, int64_t at, const NodeTime& time) {
+  StampMarks marks{.given = !stamp.is_from_client() || at != stamp.at.raw};
+  if (stamp.by == StampedBy::record || stamp.is_mixed) return marks;
+  const int64_t present = time.is_behind_data ? time.newest + kLongestOffMicros : time.wall + kClockStepMicros;
+  marks.by_clock = at <= present;
+  marks.ahead = !marks.by_clock && !is_far_below(present, at);
+  return marks;
+}
 
 }  // namespace
 
-void WriteOrder::begin(Timestamp newest) { places_.fill({newest.raw, newest.raw}); }
-
-void WriteOrder::place(Mutation& mutation) {
-  if (mutation.stamped_by == StampedBy::statement) return hear_of_replica(mutation);
-  const Timestamp at{settle(mutation)};
-  mutation.given = mutation.stamped_by != StampedBy::client || at != mutation.stamp;
-  if (at != mutation.stamp) move_timestamps(mutation, mutation.stamp, at);
-  mutation.stamp = at;
-  note(mutation);
-}
-
-int64_t WriteOrder::settle_own(Place& place, int64_t at, StampedBy by) {
-  if (by == StampedBy::record) return at;
-  // A conditional write or counter update lies above its own partition's data, which a statement may have dated far ahead. Other
-  // partitions share this place, and must not inherit that.
-  const int64_t known = std::max({place.newest, stamps_.newest().raw, clock_.wall().raw});
-  if (by == StampedBy::owner && at > known && micros_between(known, at) > kClocksApartMicros) return at;
-  if (by == StampedBy::node && place.newest >= at && is_mistake(micros_between(at, place.newest)))
-    at = place.newest + 1;
-  place.given = std::max(place.given, at);
-  place.newest = std::max(place.newest, at);
-  return at;
-}
-
-// Such a client tells nothing of whether the node's clock is right.
-int64_t WriteOrder::settle_imported(Place& place, const Mutation& mutation) {
-  if (place.newest > std::max({place.moved, place.passed, place.imported})) place.given = place.newest;
-  const int64_t at = mutation.stamp.raw <= place.newest ? settle_late(place, mutation) : mutation.stamp.raw;
-  place.newest = std::max(place.newest, at);
-  place.imported = std::max(place.imported, at);
-  return at;
-}
-
-int64_t WriteOrder::settle_late(Place& place, const Mutation& mutation) {
-  int64_t at = mutation.stamp.raw;
-  const int64_t behind_us = mutation.client_behind_us, wall = clock_.wall().raw;
-  if (const int64_t was_past = std::max({place.moved, place.passed, place.imported});
-      was_past > wall + kMovedAheadMicros)
-    place.given = std::max(place.given, was_past);  // the clock has stepped back
-  if (!mutation.client_has_node_time) place.given = std::max(place.given, place.imported);
-  const int64_t above = std::max(place.given, place.moved);
-  if (at > above || PLANTED(late_write_keeps_its_time))
-    return at;  // only drivers are above it, and their order is theirs
-  if (clock_is_wrong()) return place.given = ++place.newest;
-  if (micros_between(at, above) > kClocksApartMicros && behind_us <= kClocksApartMicros) return at;
-  at += behind_us;  // when it was sent, by this node's clock
-  if (at <= place.given && place.given > wall)
-    at = ++place.given;
-  else
-    place.moved = std::max(place.moved, at);
-  place.newest = std::max(place.newest, at);
-  return at;
-}
-
-Timestamp WriteOrder::next_for(Token token, std::optional<int64_t> client_default) {
-  const int64_t now = stamps_.next().raw;
-  const int64_t at = client_default ? std::min(*client_default, now) : now;
-  const Place& place = place_of(token);
-  return Timestamp{place.newest >= at && is_mistake(micros_between(at, place.newest)) ? place.newest + 1 : at};
-}
-
-Timestamp WriteOrder::above_earlier(Token token, Timestamp at) {
-  const int64_t newest = place_of(token).newest;
-  return newest >= at.raw && is_mistake(micros_between(stamps_.next().raw, newest)) ? Timestamp{newest + 1} : at;
-}
-
-// Old or coming times that are meant tell nothing: they stand still or leap, and are soon over.
-void WriteOrder::hear_other_time(int64_t at) {
-  if (at < 0) return;  // before 1970: no clock says that
-  look_at_clock();
-  const int64_t wall = clock_.wall().raw, apart = at - wall;
-  if (std::abs(apart) <= kClocksApartMicros) {
-    heard_apart_ = 0;
-  } else if (heard_apart_ != 0 && std::abs(apart - heard_apart_) <= kSameTimeMicros) {
-    heard_until_ = wall;
-  } else if (heard_apart_ == 0 || std::abs(wall - heard_until_) > kForgottenMicros) {
-    heard_apart_ = apart;
-    heard_since_ = heard_until_ = wall;
-  }
-}
-
-void WriteOrder::look_at_clock() {
-  soon_ = clock_.wall().raw + kClockStepMicros;
-  if (stamps_.behind()) soon_ = stamps_.newest().raw + kTenYearsMicros;
-}
-
-// Another node has given a write its place, or this one before it went to several: what comes later has to lie above.
-void WriteOrder::hear_of_replica(const Mutation& mutation) {
-  if (!mutation.by_clock && !mutation.ahead) return;
-  const Timestamp newest = newest_timestamp(mutation);
-  Place& place = place_of(mutation.token);
-  place.newest = std::max(place.newest, newest.raw);
-  if (mutation.given) place.given = std::max(place.given, newest.raw);
-  if (mutation.by_clock) stamps_.note(newest);
-  if (mutation.ahead) stamps_.note_ahead(newest);
-}
-
-void WriteOrder::note(Mutation& mutation) {
-  if (mutation.stamped_by == StampedBy::record || mutation.mixed) return;
-  if (mutation.stamp.raw > soon_) look_at_clock();
-  mutation.by_clock = mutation.stamp.raw <= soon_;
-  mutation.ahead = !mutation.by_clock && mutation.stamp.raw <= soon_ + kClocksApartMicros;
-  if (mutation.by_clock) stamps_.note(mutation.stamp);
-  if (mutation.ahead) stamps_.note_ahead(mutation.stamp);
-}
+void WriteOrder::begin(Timestamp newest) { slots_.fill({.newest = newest.raw, .assigned = newest.raw}); }
 
 void WriteOrder::forget_future(Timestamp now) {
-  soon_ = 0;
-  stamps_.forget_future(now);
-  for (Place& place : places_)
-    if (place.newest > now.raw) place = {now.raw, std::min(place.given, now.raw)};
+  for (Slot& slot : slots_)
+    if (slot.newest > now.raw) slot = {.newest = now.raw, .assigned = std::min(slot.assigned, now.raw)};
+}
+
+WriteOrder::Placed WriteOrder::place(Token token, const WriteStamp& stamp, const NodeTime& time) {
+  MUST(stamp.by != StampedBy::statement && stamp.client_behind_us >= 0);
+  Slot& slot = slots_[slot_of(token)];
+  const int64_t at = stamp.is_from_client() ? place_client(slot, stamp, time) : place_own(token, stamp, time);
+  MUST(at >= stamp.at.raw);
+  MUST(slot.assigned <= slot.newest && slot.past <= slot.newest);
+  return {Timestamp{at}, marks_of(stamp, at, time)};
+}
+
+int64_t WriteOrder::place_own(Token token, const WriteStamp& stamp, const NodeTime& time) {
+  if (stamp.by == StampedBy::record) return stamp.at.raw;
+  Slot& slot = slots_[slot_of(token)];
+  // An owner's write lies above its partition's data, which a statement may have dated far ahead. The slot's other partitions must not
+  // inherit that.
+  if (stamp.by == StampedBy::owner && is_far_below(std::max({slot.newest, time.newest, time.wall}), stamp.at.raw))
+    return stamp.at.raw;
+  const int64_t at = (stamp.by == StampedBy::node ? above_newest(token, stamp.at, time) : stamp.at).raw;
+  raise_to(slot.assigned, at);
+  raise_to(slot.newest, at);
+  return at;
+}
+
+int64_t WriteOrder::place_client(Slot& slot, const WriteStamp& stamp, const NodeTime& time) {
+  const bool is_import = stamp.by == StampedBy::importer, is_late = stamp.at.raw <= slot.newest;
+  if (!is_import) observe_client(stamp.at.raw, time.wall);
+  if (is_import && slot.newest > slot.past) slot.assigned = slot.newest;
+  const int64_t at = is_late ? place_late(slot, stamp, time) : stamp.at.raw;
+  raise_to(slot.newest, at);
+  if (is_import) raise_to(slot.imported, at);
+  if (is_import || (!is_late && stamp.client_behind_us > 0)) raise_to(slot.past, at);
+  return at;
+}
+
+int64_t WriteOrder::place_late(Slot& slot, const WriteStamp& stamp, const NodeTime& time) const {
+  if (slot.past > time.wall + kBurstMicros) raise_to(slot.assigned, slot.past);  // the clock has stepped back
+  if (stamp.by != StampedBy::importer) raise_to(slot.assigned, slot.imported);
+  const int64_t at = stamp.at.raw, to_pass = std::max(slot.assigned, slot.translated);
+  if (at > to_pass || PLANTED(late_write_keeps_its_time)) return at;
+  if (is_in_doubt(time)) return slot.assigned = slot.newest + 1;
+  if (is_far_below(at, to_pass) && stamp.client_behind_us <= kClocksApartMicros) return at;
+  const int64_t sent = at + stamp.client_behind_us;
+  if (sent <= slot.assigned && slot.assigned > time.wall) return ++slot.assigned;
+  raise_to(slot.translated, sent);
+  raise_to(slot.past, sent);
+  return sent;
+}
+
+Timestamp WriteOrder::above_newest(Token token, Timestamp at, const NodeTime& time) const {
+  const int64_t newest = slots_[slot_of(token)].newest;
+  return newest >= at.raw && (!is_far_below(at.raw, newest) || is_in_doubt(time)) ? Timestamp{newest + 1} : at;
+}
+
+// A node never means an old time, however far its clock is behind. For a driver's write, the coordinator knows how slow that clock is.
+std::optional<Timestamp> WriteOrder::needed_by(Token token, const Placed& copy, const NodeTime& time) const {
+  const Slot& slot = slots_[slot_of(token)];
+  if (copy.marks.given && copy.marks.orders_later_writes()) {
+    const bool is_late = slot.newest >= copy.at.raw && (!is_far_below(time.wall, slot.newest) || is_in_doubt(time));
+    return is_late ? std::optional(Timestamp{slot.newest + 1}) : std::nullopt;
+  }
+  const bool is_late = copy.marks.by_clock && copy.at.raw <= slot.assigned && !is_far_below(copy.at.raw, slot.assigned);
+  return is_late ? std::optional(Timestamp{slot.assigned + 1}) : std::nullopt;
+}
+
+void WriteOrder::record(Token token, const Placed& copy) {
+  MUST(copy.marks.orders_later_writes());
+  Slot& slot = slots_[slot_of(token)];
+  raise_to(slot.newest, copy.at.raw);
+  if (copy.marks.given) raise_to(slot.assigned, copy.at.raw);
+}
+
+// Deliberate timestamps stand still or leap, so only a running clock keeps its distance.
+void WriteOrder::observe_client(int64_t at, int64_t wall) {
+  if (at < 0) return;  // no clock shows a time before 1970
+  const int64_t distance = at - wall;
+  if (std::abs(distance) <= kClocksApartMicros)
+    dissent_.reset();
+  else if (dissent_ && distance - kSameDistanceMicros <= dissent_->distance &&
+           dissent_->distance - kSameDistanceMicros <= distance)
+    dissent_->until = wall;
+  else if (!dissent_ || std::abs(wall - dissent_->until) > kDissentEndsMicros)
+    dissent_ = Dissent{distance, wall, wall};
+}
+
+bool WriteOrder::is_in_doubt(const NodeTime& time) const {
+  return time.is_behind_data || (dissent_ && dissent_->until - dissent_->since >= kDissentCountsMicros);
 }
 
 }  // namespace ringlet

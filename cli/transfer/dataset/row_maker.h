@@ -23,7 +23,7 @@ class RowMaker {
   Status make(const CqlValues& values, const Take& take);
 
  private:
-  RowMaker(const TableFile& file, Timestamp written) : file_(file) { defaults_.timestamp = written; }
+  RowMaker(const TableFile& file, Timestamp written) : file_(file) { defaults_.stamp.at = written; }
   Result<cql::ModifyPlan> plan(const std::string& statement) const;
   Status run(const cql::ModifyPlan& plan, const Take& take);
   Status give(const Mutation& mutation, const Take& take);

@@ -128,7 +128,7 @@ class ConditionalWrites::Group {
       const bool is_last = i + 1 == members_.size() || !update->ranges.empty() || update->bytes() > kGroupBytesMax;
       if (!is_last && !PLANTED(group_ignores_earlier_update))
         rows = with_update(rows, first_.rows.range.first_prefix, *update);
-      stamp = std::max(stamp, update->stamp);
+      stamp = std::max(stamp, update->stamp.at);
       if (!combined.empty()) merge_mutation(*update, std::move(combined));  // keeps the stamp of the later update
       combined = *std::move(update);
       if (is_last) break;

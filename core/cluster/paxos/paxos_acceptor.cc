@@ -249,7 +249,7 @@ bool Acceptors::try_write(Shard& shard, const paxos::Request& request, const Sto
   if (std::max(update.bytes(), accepted_bytes(stored)) > paxos::kSmallBytes) return false;
   if (request.is_decided() && !update.empty()) {
     decided_ = update;
-    shard.order.place(decided_);
+    shard.timestamps.place(decided_);
     if (!writes.enter(shard, decided_)) return false;
   }
   static NobodyWaits nobody;
@@ -267,7 +267,7 @@ Task<Status> Acceptors::write_when_admitted(Shard& shard, const paxos::Request& 
   Bytes().swap(encoded_);
   if (request.is_decided() && !update.empty() && !writes.any()) {
     Mutation decided = update;
-    shard.order.place(decided);
+    shard.timestamps.place(decided);
     if (!writes.enter(shard, decided))
       CO_TRY_STATUS(co_await shard.engine.apply(std::move(decided), context, commits));
     else if (writes.enter(shard, state))
@@ -314,7 +314,7 @@ Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& med
     partition.keep_state();
   const paxos::Acceptor& known = stored.acceptor;
   co_return paxos::Answer{agrees,
-                          promises ? shard.order.next_for(update.token, request.client_default) : Timestamp{0},
+                          promises ? shard.timestamps.next_for(update.token, request.client_default) : Timestamp{0},
                           {known.promised, known.decided, known.written, promises ? known.accepted : std::nullopt},
                           std::move(rows)};
 }

@@ -58,7 +58,7 @@ Task<void> ShardWriteBatch::run() {
   co_await destination->executor.hop();
   TaskGroup entered;
   for (Write& write : writes) {
-    Replica::place_on(*destination, write.mutation);
+    destination->timestamps.place(write.mutation);
     write.entered = &entered;
     entered.enter();
     if (!destination->engine.enter(write.mutation, write)) std::exchange(write.entered, nullptr)->leave();
@@ -82,7 +82,7 @@ void ShardPlaceBatch::add(Mutation& mutation, WriteWaiter& waiter) {
 Task<void> ShardPlaceBatch::run() {
   Executor& home = *Executor::current();
   co_await destination->executor.hop();
-  for (const auto& [mutation, waiter] : writes_) Replica::place_on(*destination, *mutation);
+  for (const auto& [mutation, waiter] : writes_) destination->timestamps.place(*mutation);
   co_await home.hop();
   for (const auto& [mutation, waiter] : writes_) waiter->written({});
   writes_.clear();

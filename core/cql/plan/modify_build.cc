@@ -78,7 +78,7 @@ class PartitionEdit {
   const BoundModify::Existing& existing_;
   const Mutation* so_far_;
   const OperationWatch& watch_;
-  const WriteStamp stamp_;
+  const CellStamp stamp_;
 };
 
 // DELETE of no column in particular: the partition, ranges of rows, or rows.
@@ -103,11 +103,8 @@ void delete_rows(const BoundModify& bound, bool whole_partition, Mutation& mutat
 
 // USING TIMESTAMP that says what is the default anyway changes nothing.
 void stamp_mutation(Timestamp at, const WriteDefaults& defaults, Mutation& mutation) {
-  mutation.stamp = at;
-  mutation.stamped_by = at == defaults.timestamp ? defaults.stamped_by : StampedBy::statement;
-  mutation.client_behind_us = defaults.client_behind_us;
-  mutation.client_has_node_time = defaults.client_has_node_time;
-  mutation.mixed = mutation.given = mutation.by_clock = mutation.ahead = false;
+  mutation.stamp = at == defaults.stamp.at ? defaults.stamp : WriteStamp{.at = at};
+  mutation.marks = {};
 }
 
 Mutation beside(const Mutation& mutation) {
@@ -143,7 +140,7 @@ Status BoundModify::build(size_t i, const Existing& existing, Mutation& mutation
 }
 
 bool ModifyPlan::build_plain(const Evaluation& evaluation, const WriteDefaults& defaults, PlainWrite& out) const {
-  const auto timestamp = evaluate_timestamp(timestamp_, defaults.timestamp, evaluation);
+  const auto timestamp = evaluate_timestamp(timestamp_, defaults.stamp.at, evaluation);
   const auto ttl = evaluate_ttl(ttl_, table_->options.default_time_to_live, evaluation);
   if (!timestamp || !ttl || !restrictions_->bind_plain(evaluation, out.where)) return false;
   if (table_->is_compact && is_empty_component(out.where.position)) return false;

@@ -258,7 +258,7 @@ Result<BoundModify> ModifyPlan::bind(const Evaluation& evaluation, const WriteDe
   bound.plan = this;
   bound.defaults = defaults;
   bound.evaluation = &evaluation;
-  TRY(bound.timestamp, evaluate_timestamp(timestamp_, defaults.timestamp, evaluation));
+  TRY(bound.timestamp, evaluate_timestamp(timestamp_, defaults.stamp.at, evaluation));
   TRY(bound.ttl, evaluate_ttl(ttl_, table_->options.default_time_to_live, evaluation));
   TRY(bound.timeout_ns, evaluate_timeout_ns(timeout_, evaluation));
   if (json_) {

@@ -26,10 +26,7 @@ struct JsonValues;
 
 // What writes of this execution are stamped with where the statement does not say, and how large they may be.
 struct WriteDefaults {
-  Timestamp timestamp;  // the client's, else a stamp of the shard's clock
-  StampedBy stamped_by = StampedBy::statement;
-  int64_t client_behind_us = 0;                   // of Mutation
-  bool client_has_node_time = false;              // of Mutation
+  WriteStamp stamp;
   Seconds now;                                    // when TTLs begin and deletions are made
   uint32_t boot = 0;                              // not 0: the clock is not trusted yet (core/data/row.h)
   Uuid counter_replica;                           // whose counter shard an increment belongs to

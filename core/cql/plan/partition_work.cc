@@ -166,8 +166,8 @@ std::vector<Bytes> PartitionWork::positions() const {
 
 void PartitionWork::stamp(Timestamp timestamp) {
   for (const Part& part : parts) {
-    part.write->timestamp = part.write->defaults.timestamp = timestamp;
-    part.write->defaults.stamped_by = StampedBy::owner;
+    part.write->timestamp = part.write->defaults.stamp.at = timestamp;
+    part.write->defaults.stamp.by = StampedBy::owner;
   }
 }
 

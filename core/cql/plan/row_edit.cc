@@ -11,7 +11,7 @@
 
 namespace ringlet::cql {
 
-void RowEdit::begin_again(const WriteStamp& stamp) {
+void RowEdit::begin_again(const CellStamp& stamp) {
   stamp_ = stamp;
   live_ = false;
   bytes_ = 0;

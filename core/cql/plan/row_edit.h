@@ -16,7 +16,7 @@
 
 namespace ringlet::cql {
 
-struct WriteStamp {
+struct CellStamp {
   Timestamp at;
   uint32_t ttl = 0;  // seconds; 0: none
   Seconds now;
@@ -28,11 +28,11 @@ struct WriteStamp {
 class RowEdit {
  public:
   // `context` says how much memory there is; null: enough for any small write.
-  RowEdit(const WriteStamp& stamp, size_t cells, const EvaluationContext* context = nullptr)
+  RowEdit(const CellStamp& stamp, size_t cells, const EvaluationContext* context = nullptr)
       : stamp_(stamp), context_(context) {
     cells_.reserve(cells);
   }
-  void begin_again(const WriteStamp& stamp);  // as if new; the storage stays
+  void begin_again(const CellStamp& stamp);   // as if new; the storage stays
   Status expect(size_t cells, size_t bytes);  // of a collection: is there room for them?
 
   BytesView keep(TermValue&& value);           // must have bytes
@@ -74,7 +74,7 @@ class RowEdit {
   CellView view(const Cell& cell) const;
   void sort_cells();
 
-  WriteStamp stamp_;
+  CellStamp stamp_;
   const EvaluationContext* context_;
   bool live_ = false;
   size_t bytes_ = 0;  // about what the row will take

@@ -149,7 +149,7 @@ inline Result<std::unique_ptr<Bound>> bind_statement(const std::string& text, co
   for (const Bind& bind : out->binds) out->values.push_back({bind.kind, bind.bytes});
   out->evaluation = std::make_shared<Evaluation>(Evaluation{out->values, context});
   const WriteDefaults defaults{
-      .timestamp = Timestamp{stamp}, .now = Seconds{kNow}, .boot = boot, .counter_replica = name_uuid("replica")};
+      .stamp = {Timestamp{stamp}}, .now = Seconds{kNow}, .boot = boot, .counter_replica = name_uuid("replica")};
   TRY(out->bound, out->plan->bind(*out->evaluation, defaults));
   return out;
 }

@@ -3,8 +3,8 @@
 
 #include "core/cluster/rpc/messages.h"
 #include "core/data/retention_limits.h"
-#include "core/query/retention_rules.h"
 #include "core/retention/retention_record.h"
+#include "core/timestamp/timestamp_policy.h"
 
 namespace ringlet {
 
@@ -77,11 +77,8 @@ TEST_CASE("retention: only a timestamp from a wrong clock is lifted above the ho
   Stamps stamps(clock, ShardId{0}, 1);
   const Timestamp horizon{clock.wall().raw - 1000};
   const auto is_lifted = [&](StampedBy by, int64_t at, int64_t client_behind_us = 0) {
-    cql::WriteDefaults defaults;
-    defaults.timestamp = Timestamp{at};
-    defaults.stamped_by = by;
-    defaults.client_behind_us = client_behind_us;
-    return lift_above_horizon(defaults, horizon, stamps, clock.wall()) && defaults.timestamp >= clock.wall();
+    WriteStamp stamp{Timestamp{at}, client_behind_us, by};
+    return TimestampPolicy(clock, stamps).lift_above(horizon, stamp) && stamp.at >= clock.wall();
   };
   CHECK(is_lifted(StampedBy::client, 5));
   CHECK(is_lifted(StampedBy::client, horizon.raw - 1, 1001));

@@ -1,9 +1,7 @@
-#include "core/timestamp/write_order.h"
-
 #include <doctest/doctest.h>
 
 #include "core/data/timestamps.h"
-#include "core/timestamp/client_clock.h"
+#include "core/timestamp/timestamp_policy.h"
 #include "tests/unit/shard/set_clock.h"
 
 namespace ringlet {
@@ -14,22 +12,21 @@ constexpr int64_t kMilli = 1000, kSecond = 1'000'000, kYear = int64_t{365} * 864
 struct Scene {
   SetClock clock;
   Stamps stamps{clock, ShardId{0}, 1};
-  WriteOrder order{clock, stamps};
+  TimestampPolicy order{clock, stamps};
   ClientClock client{};
 
   // Writes one cell; returns the timestamp that it has in the end.
   int64_t write(int64_t at, StampedBy by, int64_t token = 7) {
     Mutation mutation;
     mutation.token = Token{token};
-    mutation.stamp = Timestamp{at};
-    mutation.stamped_by = by;
-    if (by == StampedBy::client && at >= 0) mutation.client_behind_us = client.behind_by(at, clock.wall().raw);
-    mutation.client_has_node_time = client.has_node_time;
+    mutation.stamp = {.at = Timestamp{at}, .by = by};
+    if (by == StampedBy::client && at >= 0) mutation.stamp.client_behind_us = client.behind_by(at, clock.wall().raw);
+    if (by == StampedBy::client && client.has_node_time) mutation.stamp.by = StampedBy::importer;
     RowBuilder row(mutation.rows.emplace_back().row);
     row.cell({.column = ColumnId{1}, .at = Timestamp{at}, .value = "v"});
     row.finish();
     order.place(mutation);
-    CHECK_EQ(newest_timestamp(mutation), mutation.stamped_by == StampedBy::statement ? Timestamp{at} : mutation.stamp);
+    CHECK_EQ(newest_timestamp(mutation), by == StampedBy::statement ? Timestamp{at} : mutation.stamp.at);
     clock.pass(millis(1));
     return newest_timestamp(mutation).raw;
   }
@@ -42,7 +39,8 @@ struct Scene {
 TEST_SUITE("write_order") {
   TEST_CASE("a conditional write above a timestamp of the far future does not cost other partitions their writes") {
     Scene scene;
-    scene.order.begin(Timestamp{scene.clock.at + 600 * kSecond});  // as after a restart, if a driver's clock was fast
+    scene.order.begin(Timestamp{0},
+                      Timestamp{scene.clock.at + 600 * kSecond});  // as after a restart, if a driver's clock was fast
     const int64_t before = scene.by_client(0);
     scene.write(scene.clock.at + 70 * kYear, StampedBy::owner);
     const int64_t after = scene.by_client(0);
@@ -140,7 +138,9 @@ TEST_SUITE("write_order") {
     const int64_t now = scene.by_node();
     for (const int64_t oldest : {INT64_MIN + 1, INT64_MIN + now, int64_t{-1}})
       for (const StampedBy by : {StampedBy::client, StampedBy::statement}) CHECK_EQ(scene.write(oldest, by), oldest);
-    CHECK_FALSE(scene.order.is_below_given(Token{7}, Timestamp{INT64_MIN + 1}));
+    Mutation copy{.token = Token{7}, .marks = {.by_clock = true}};
+    copy.partition_deletion.at = Timestamp{INT64_MIN + 1};
+    CHECK_EQ(scene.order.place_copy(copy), kNoTimestamp);
     CHECK_LT(scene.order.next_for(Token{7}, INT64_MIN + 1).raw, 0);
     CHECK_GT(scene.by_node(), now);
   }
@@ -206,8 +206,7 @@ TEST_SUITE("write_order") {
     Scene scene;
     const int64_t newest = scene.clock.at;
     scene.clock.at -= 30 * kYear;
-    scene.stamps.begin(Timestamp{newest});
-    scene.order.begin(Timestamp{newest});
+    scene.order.begin(Timestamp{newest}, Timestamp{newest});
     int64_t last = newest;
     for (const int64_t off : {int64_t{0}, 30 * kYear + 90 * kSecond, int64_t{0}, 30 * kYear, -kSecond}) {
       for (const int64_t at : {scene.by_client(off), scene.by_node(), scene.conditional(off)}) {
