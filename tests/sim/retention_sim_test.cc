@@ -461,7 +461,13 @@ TEST_CASE("sim: writers with lagging timestamps neither outrun max_bytes nor fil
       co_await g.pass(millis(100));
       g.world.disk.forget_removed();
     }
-    CHECK_LE(g.driver.counts().pending_flushes, 4);
+    g.world.disk.on_operation = nullptr;
+    TaskGroup burst;  // of many slices, which all have to be flushed before the cut can end
+    for (int i = 0; i < 600; ++i, ++g.written)
+      burst.spawn(g.client.must(insert_reading(g.written, i % 25 == 0 ? using_timestamp(1) : "")));
+    co_await burst.join();
+    co_await g.pass(seconds(1));
+    CHECK_EQ(g.driver.counts().pending_flushes, 0);
     co_await g.pass(seconds(60));
     g.check_size();
   });
