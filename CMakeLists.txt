@@ -100,16 +100,16 @@ ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINK
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about.
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
                                         tests/unit/peer/*.cc
-                                        tests/unit/local/*.cc tests/unit/storage/*log*.cc tests/unit/storage/memory_disk.cc
-                                        tests/unit/storage/compaction_pause_test.cc
+                                        tests/unit/local/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
+                                        tests/unit/storage/compaction/compaction_pause_test.cc
                    LINKS core/storage core/os net/transport net/peer)
 # And those that another architecture can fail: the width of words, alignment, vector instructions, system calls.
 ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/*.cc tests/unit/compression/*.cc tests/unit/os/*.cc
                                           tests/unit/loop/*.cc tests/unit/local/*.cc
                                           tests/unit/transport/aes_gcm_test.cc tests/unit/transport/tls_channel_test.cc tests/unit/transport/tcp_test.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
-                                          tests/unit/storage/*log*.cc tests/unit/storage/sstable_test.cc tests/unit/storage/sstable_block_test.cc
-                                          tests/unit/storage/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
+                                          tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
+                                          tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
                    LINKS core/compression core/storage core/os net/transport)
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc LINKS core/node net/cql tests/sim)
 ringlet_planted_tests(LINKS core/node net/cql tests/sim)

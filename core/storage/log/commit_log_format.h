@@ -1,4 +1,4 @@
-// Bytes of a commit log segment. Frozen: version 3, golden bytes in tests/unit/storage/commit_log_format_test.cc.
+// Bytes of a commit log segment. Frozen: version 3, golden bytes in tests/unit/storage/log/commit_log_format_test.cc.
 //
 // Little-endian; vints are those of core/base/bytes.h. A segment is its header, then records that touch. What follows the last
 // record is whatever an earlier life of the file left there.
