@@ -3,6 +3,7 @@
 
 #include "core/cluster/rpc/messages.h"
 #include "core/data/retention_limits.h"
+#include "core/query/retention_rules.h"
 #include "core/retention/retention_record.h"
 #include "core/timestamp/timestamp_policy.h"
 
