@@ -177,7 +177,7 @@ def from_backup():
         until("a hint is kept", lambda: any("writes" in ringlet("inspect", file).out for file in one.data.glob("hints/*/*")))
 
         four = ring.member()
-        four.start("--join", one.address, "--token", done(one.ask("invite", "--replace", three.address)).out.strip())
+        four.start("--join", one.address, "--token", done(one.ask("invite", "--replace", three.address, "--accept-data-loss")).out.strip())
         until("it has the third's place", lambda: all_up(one, two, four))
         shutil.copytree(three.data / "snapshots/monday", four.data / "snapshots/monday")
         done(four.ask("restore", "monday"))
