@@ -256,6 +256,21 @@ TEST_CASE("sim: rows reach their new replicas soon after a keyspace's replicatio
   });
 }
 
+TEST_CASE("sim: conditional writes that share a message each see their own row") {
+  in_ring({.factor = 1}, [](Scene& scene) -> Task<void> {
+    constexpr int kRows = 30;
+    for (int k = 0; k < kRows; ++k)
+      co_await scene.run(0, "UPDATE k.t SET v = " + to_string(k + 2) + " WHERE k = " + to_string(k));
+    std::vector<Status> outcomes(kRows);
+    TaskGroup clients;
+    for (int k = 0; k < kRows; ++k)
+      clients.spawn(scene.attempt(0, update_of(k) + " IF v = " + to_string(k + 2), Consistency::quorum, outcomes[k]));
+    co_await clients.join();
+    for (const Status& outcome : outcomes) CHECK(outcome);
+    co_await scene.expect(0, "SELECT v FROM k.t", Numbers(kRows, 1));
+  });
+}
+
 TEST_CASE("sim: raising the replication factor while a node is down hides no row of the live nodes") {
   in_ring({.factor = 1}, [](Scene& scene) -> Task<void> {
     co_await scene.cluster.crash(2);
