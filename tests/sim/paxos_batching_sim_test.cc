@@ -24,8 +24,8 @@ Task<void> record(StatementScene& scene, size_t machine, std::string text, std::
 }
 
 // A write to one row. '#' stands for the partition key.
-std::string random_write(Dice& dice) {
-  const std::string value = std::to_string(roll(dice, 3)), expected = std::to_string(roll(dice, 3));
+std::string random_write(Dice& rng) {
+  const std::string value = std::to_string(roll(rng, 3)), expected = std::to_string(roll(rng, 3));
   const std::string where = " WHERE k = # AND c = 0";
   const std::string test = "UPDATE k.w SET v = " + value + where + " IF v != " + expected;
   const std::vector<std::string> writes{
@@ -38,7 +38,7 @@ std::string random_write(Dice& dice) {
       "UPDATE k.w SET s = " + value + ", v = null" + where + " IF s != " + expected + " AND v != 0",
       "BEGIN BATCH DELETE FROM k.w WHERE k = #; " + test + "; APPLY BATCH",
       "BEGIN BATCH DELETE FROM k.w WHERE k = # AND c >= 0; " + test + "; APPLY BATCH"};
-  return writes[roll(dice, writes.size())];
+  return writes[roll(rng, writes.size())];
 }
 
 std::string on_partition(std::string text, int key) {
@@ -57,10 +57,10 @@ TEST_CASE("sim: conditional writes that share a round have the results that they
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     scene.be_patient(seconds(10));
     co_await scene.run(0, "CREATE TABLE k.w (k int, c int, s int STATIC, v int, l list<int>, PRIMARY KEY (k, c))");
-    Dice dice(1);
+    Dice rng(1);
     for (int key = 0; key < 120; key += 2) {
       std::vector<std::string> writes(12), together(writes.size());
-      for (std::string& write : writes) write = random_write(dice);
+      for (std::string& write : writes) write = random_write(rng);
       TaskGroup clients;
       for (size_t i = 0; i < writes.size(); ++i)
         clients.spawn(record(scene, 0, on_partition(writes[i], key), together[i]));
