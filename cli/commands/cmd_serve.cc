@@ -185,6 +185,7 @@ int serve(ServeConfig config, bool only_checks, SelfRestart& restart) {
   options->versions.slots = std::make_shared<http::GatewaySlots>();
   const sigset_t signals = block_stop_signals();
   tune_allocator();
+  options->trim_heap = [] { malloc_trim(0); };
   raise_descriptor_limit();
   const OsLog::Options log = log_options(config);
   config.data = absolute_path(config.data);  // a log is read from anywhere

@@ -21,7 +21,7 @@ class RowWalk {
   Status next() {
     for (LiveItem item;;) {
       TRY(const Step step, rows_.next(item));
-      MUST(step != Step::blocked);  // files read in the background do not wait
+      if (step == Step::blocked) continue;  // the merge only offers to yield: files read in the background do not wait
       at_end_ = step == Step::end;
       if (at_end_) return {};
       if (item.kind == LiveItem::Kind::partition) prefix_ = item.prefix;

@@ -1,4 +1,4 @@
-// Where this node is alone each partition has one replica, on one of its shards. Levels are checked before anything is done.
+// Levels are checked before anything is done.
 // Once the record of a logged batch is in the log every part of the batch is tried, whatever becomes of the others.
 #include "core/cluster/coordinator.h"
 
@@ -98,9 +98,9 @@ Status Coordinator::can_write(uint32_t replication_factor, Consistency level) co
   return check_write(level, replication_factor, alive());
 }
 
-// Alone, the writes get their timestamps first: what arrives while rows are read has to win over them.
+// Local writes get their timestamps first: what arrives while rows are read has to win over them.
 Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const RequestContext& context) {
-  if (!replicas_) CO_TRY_STATUS(co_await replica_.place_all(mutations));
+  if (!is_shared(mutations.front().table)) CO_TRY_STATUS(co_await replica_.place_all(mutations));
   for (const Mutation& mutation : mutations)
     if (replica_.may_outgrow(mutation)) CO_TRY_STATUS(co_await replica_.check_growth(mutation, context));
   co_return Status{};
@@ -118,8 +118,9 @@ Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, 
 bool Coordinator::can_write_directly(const Mutation& mutation) {
   const ShardId owner = shards_.owner_of(mutation.token);
   if (shards_[owner].engine.may_have_large_rows(mutation.table)) return false;
-  if (!replicas_) return owner != home_ || home().engine.admits_at_once(mutation);
-  return is_small(mutation) && !replicas_->member().info.guardrails.bounds(Guardrail::data_disk_usage_percentage);
+  const bool admits = owner != home_ || home().engine.admits_at_once(mutation), small = is_small(mutation);
+  if (admits == small) return admits;
+  return is_shared(mutation.table) ? small : admits;
 }
 
 void Coordinator::start_write(Mutation& mutation, Consistency level, const WriteOptions& options, WriteWaiter& waiter) {
@@ -159,17 +160,17 @@ Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t re
   std::optional<LoggedBatch> record;
   BatchHolders holders;
   Uuid id;
-  if (logged) id = time_uuid(ticks_of(home().stamps.next()), replicas_ ? replicas_->new_id() : home_.raw);
+  const bool shared = is_shared(mutations.front().table);
+  if (logged) id = time_uuid(ticks_of(home().stamps.next()), shared ? replicas_->new_id() : home_.raw);
   if (logged)
-    CO_TRY_STATUS(
-        co_await (replicas_ ? place_for_good(*replicas_, replica_, mutations) : replica_.place_all(mutations)));
-  if (logged && is_shared(mutations.front().table)) {
+    CO_TRY_STATUS(co_await (shared ? place_for_good(*replicas_, replica_, mutations) : replica_.place_all(mutations)));
+  if (logged && shared) {
     CO_TRY(holders, co_await leave_batch_with_others(*replicas_, encode_batch(id, mutations), context));
   }
   if (logged && holders.confirmed < kBatchHolders) {
     CO_TRY(record, co_await home().engine.log_batch(mutations, id, context));
   }
-  if (PLANTED(batch_forgotten_too_early) && replicas_) end_batch(*replicas_, id, holders);
+  if (PLANTED(batch_forgotten_too_early) && shared) end_batch(*replicas_, id, holders);
   // After this line every part must be tried: a batch that is in a log is carried out, if not now then by who has it.
   Status status;
   TaskGroup parts;
@@ -197,6 +198,23 @@ Task<Result<ReadAnswer>> Coordinator::lock_and_read(const ReadCommand& command, 
   ReadAnswer answer;
   CO_TRY(answer.page, co_await take_all(read->stream(), command.bytes_max, context));
   co_return answer;
+}
+
+Task<Result<ConditionalWrites::Outcome>> Coordinator::write_conditionally(const ConditionalWrite& write) {
+  return replicas_->conditional_writes().run(write);
+}
+
+DiskLevel Coordinator::disk_level(const TableId& table, Token token, DiskLevel own) {
+  const PlacementRef placement = placement_of(table);
+  if (!placement) return own;
+  DiskLevel fullest = DiskLevel::fine;
+  for (const NodeIndex node : placement->replicas_of(token).owners)
+    fullest = std::max(fullest, replicas_->member().disks[node.raw].load(std::memory_order_relaxed));
+  return fullest;
+}
+
+std::string Coordinator::gap_warning(const Table& table) {
+  return is_shared(table.id) ? telemetry_gap_warning(*replicas_, table) : std::string();
 }
 
 Task<Status> Coordinator::truncate(TableId table) {
@@ -230,9 +248,8 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
 Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const ReadRange& range,
                                            uint32_t replication_factor, Consistency level, RowWaiter& waiter) {
   if (!check_read(level, replication_factor, alive())) return {};
-  if (replicas_) {
-    PlacementRef placement = placement_of(table);
-    if (!placement || is_serial(level) || !replicas_->view().check_member(level)) return {};
+  if (const PlacementRef placement = placement_of(table)) {
+    if (is_serial(level) || !replicas_->view().check_member(level)) return {};
     const bool own_copy_does =
         (level == Consistency::one || level == Consistency::local_one) &&
         replicas_->view().is_owner(*placement, token) &&

@@ -1,6 +1,7 @@
 // Coordinator: carries a write or a read to whoever owns the data and counts answers against the consistency level. One for
 // each shard, for the requests that arrive there. Every write goes through start_write(). If the only replica is local it continues in
-// replica.h, and otherwise in replicated_write.h. Reads divide in the same way, into replica.h and replicated_read.h.
+// replica.h, and otherwise in replicated_write.h. Reads divide in the same way, into replica.h and replicated_read.h. That one test,
+// placement_of(), is all that tells a single node from a ring on the path of a request.
 //
 // What a level needs is counted against the keyspace's replication factor, as Cassandra does: QUORUM of a factor of three
 // is Unavailable (2 required, 1 alive) while the ring has one node.
@@ -10,11 +11,13 @@
 #include <vector>
 
 #include "core/cluster/coordinated_read.h"
+#include "core/cluster/paxos/conditional_write.h"
 #include "core/cluster/replica.h"
 #include "core/data/mutation.h"
 #include "core/data/read_range.h"
 #include "core/data/schema.h"
 #include "core/ring/consistency.h"
+#include "core/ring/disk_level.h"
 #include "core/shard/shard.h"
 
 namespace ringlet {
@@ -59,6 +62,13 @@ class Coordinator {
   Task<Result<ReadAnswer>> lock_and_read(const ReadCommand& command, Consistency level, PartitionLock& lock,
                                          const RequestContext& context);
   Task<void> unlock(PartitionLock& lock) { return replica_.unlock(lock); }
+
+  // REQUIRES: is_shared().
+  Task<Result<ConditionalWrites::Outcome>> write_conditionally(const ConditionalWrite& write);
+
+  // Of the partition's fullest replica. `own` counts if the only replica is local.
+  DiskLevel disk_level(const TableId& table, Token token, DiskLevel own);
+  std::string gap_warning(const Table& table);  // for a read of telemetry while a node is down; empty: none
 
   // On success, all rows that were visible in the table are gone for good.
   Task<Status> truncate(TableId table);

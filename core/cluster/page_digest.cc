@@ -29,6 +29,7 @@ class Digest {
         return;
       case Fragment::Kind::static_row:
       case Fragment::Kind::row:
+        if (fragment.row.size() >= kLargeRowBytes && !may_be_purged(fragment.row, table_)) return count(fragment);
         row_.clear();
         purge_row(fragment.row, table_, rule_, row_);
         if (PLANTED(digest_without_a_column)) leave_out_a_column();
@@ -51,6 +52,9 @@ class Digest {
     packed_.clear();
     packed_.add(fragment);
     hash_ = hash64(packed_.packed(), hash_);
+    if (packed_.bytes() < kLargeRowBytes) return;
+    (void)std::exchange(packed_, {});
+    Bytes().swap(row_);
   }
 
   const Table& table_;

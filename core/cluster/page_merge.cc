@@ -66,10 +66,10 @@ FragmentPage up_to(const End& end, std::unique_ptr<FragmentStream> stream, bool 
 
 // --- what a replica lacks --------------------------------------------------------------------------------------------
 
-struct Pieces {
+struct Pieces {  // views of a page
   Deletion deletion;
-  Bytes static_row;
-  std::map<Bytes, Bytes> rows;
+  BytesView static_row;
+  std::map<BytesView, BytesView> rows;
   std::vector<RangeWrite> ranges;
 };
 
@@ -136,7 +136,7 @@ Mutation difference(const Pieces& wanted, const Pieces& there) {
   for (const auto& [position, row] : wanted.rows) {
     const auto found = there.rows.find(position);
     if (found != there.rows.end() && found->second == row) continue;
-    mutation.rows.push_back({position, PLANTED(half_a_row_repaired) ? without_first_column(row) : row});
+    mutation.rows.push_back({Bytes(position), PLANTED(half_a_row_repaired) ? without_first_column(row) : Bytes(row)});
   }
   return mutation;
 }
@@ -170,7 +170,7 @@ std::vector<Mutation> writes_of(const FragmentPage& merged, const TableId& table
   return missing(pieces_of(merged, false), FragmentPage(), table, false);
 }
 
-MergedPage merge_pages(std::span<const ReplicaPage> pages, const TableId& table, bool reversed) {
+MergedPage merge_pages(std::vector<ReplicaPage> pages, const TableId& table, bool reversed) {
   MergedPage merged;
   merged.page.end = first_end(pages, reversed);
   merged.lacking.resize(pages.size());
@@ -184,6 +184,7 @@ MergedPage merge_pages(std::span<const ReplicaPage> pages, const TableId& table,
   std::optional<std::map<Bytes, Pieces>> wanted;
   for (size_t i = 0; i < pages.size(); ++i) {
     const FragmentPage own = up_to(merged.page.end, applied(pages[i], reversed), reversed);
+    (void)std::exchange(pages[i], {});
     if (own == merged.page.fragments) continue;
     if (!wanted) wanted = pieces_of(merged.page.fragments, reversed);
     merged.lacking[i] = missing(*wanted, own, table, reversed);

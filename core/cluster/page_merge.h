@@ -19,8 +19,8 @@ struct MergedPage {
   std::vector<std::vector<Mutation>> lacking;  // by replica, in the order of the pages
 };
 
-// REQUIRES: one page at least, all of the same command.
-MergedPage merge_pages(std::span<const ReplicaPage> pages, const TableId& table, bool reversed);
+// REQUIRES: one page at least, all of the same command. Each is freed once it has been compared, because it may hold a large row.
+MergedPage merge_pages(std::vector<ReplicaPage> pages, const TableId& table, bool reversed);
 
 // What a replica that has nothing yet lacks of a merged page that is not reversed.
 std::vector<Mutation> writes_of(const FragmentPage& merged, const TableId& table);

@@ -24,8 +24,9 @@ struct Round {
   std::vector<ReplicaPage> pages{};  // and which
   std::vector<PageDigest> digests{};
   size_t failures = 0;
-  bool outdated = false;  // a replica knows a newer ring, or this node does by now
-  std::string problem{};  // the first
+  bool outdated = false;      // a replica knows a newer ring, or this node does by now
+  bool is_too_large = false;  // a page, for the memory that the caller has
+  std::string problem{};      // the first
   Event told{};
 };
 using RoundRef = std::shared_ptr<Round>;
@@ -42,6 +43,7 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
     answer = fail(Errc::stale_ring, "the ring has changed");
   if (!answer) {
     if (answer.error().code == Errc::stale_ring) round->outdated = true;
+    if (answer.error().code == Errc::would_block) round->is_too_large = true;
     round->quorum.failed(from, answer.error().code);
     ++round->failures;
     if (round->problem.empty()) round->problem = answer.error().detail;
@@ -62,11 +64,11 @@ Task<void> ask(Replicas& replicas, RoundRef round, std::vector<NodeIndex> order,
                std::optional<Duration> patience) {
   const size_t needed = round->quorum.required();
   size_t asked = 0, slow = 0;
-  while (round->quorum.verdict() == Quorum::Verdict::wait) {
+  while (round->quorum.verdict() == Quorum::Verdict::wait && !round->is_too_large) {
     const size_t wanted = std::min(order.size(), needed + round->failures + slow);
     for (; asked < wanted; ++asked)
       replicas.behind().spawn(ask_one(replicas, round, order[asked], digests && asked > 0 && asked < needed));
-    if (round->quorum.verdict() != Quorum::Verdict::wait) break;
+    if (round->quorum.verdict() != Quorum::Verdict::wait || round->is_too_large) break;
     const bool all_asked = asked == order.size() || !patience;
     const Instant until = all_asked ? round->deadline : std::min(round->deadline, replicas.now() + *patience);
     if (co_await round->told.wait_until(until)) continue;
@@ -206,12 +208,13 @@ Task<Result<ReplicaPage>> read_again(Replicas& replicas, PlacementRef placement,
   if (all.end && finds_partitions(command.range) && !commands.empty() &&
       commands.back().range.first_prefix == all.end->prefix)
     all.end->row.reset();
+  const size_t at_once = found.fragments.bytes() > kOrdinaryPageBytesMax ? 1 : kPartitionsAtOnce;
   for (size_t next = 0; next < commands.size();) {
     if (all.fragments.bytes() >= kPeerPageBytes) {
       all.end = ReadPosition{commands[next - 1].range.first_prefix, std::nullopt};
       break;
     }
-    std::vector<Result<ReplicaPage>> pages(std::min(commands.size() - next, kPartitionsAtOnce));
+    std::vector<Result<ReplicaPage>> pages(std::min(commands.size() - next, at_once));
     TaskGroup reads;
     for (Result<ReplicaPage>& page : pages)
       reads.spawn(read_one(replicas, placement, nodes, level, commands[next++], context, page));
@@ -231,11 +234,19 @@ Task<Result<ReplicaPage>> read_again(Replicas& replicas, PlacementRef placement,
   co_return all;
 }
 
+// A large page takes longer than the reads that `speculative_retry` goes by, and one more copy of it costs much memory.
+Duration transfer_time(const PageCommand& command) {
+  constexpr size_t kBytesPerMicro = 10;
+  const bool is_large = command.bytes_max > kOrdinaryPageBytesMax && command.bytes_max != SIZE_MAX;
+  return micros(is_large ? static_cast<int64_t>(command.bytes_max / kBytesPerMicro) : 0);
+}
+
 std::unexpected<Error> too_few(const Round& round) {
   const uint32_t received = round.quorum.received(), required = round.quorum.required();
   auto late = round.quorum.timed_out(
       round.placement->ring(), std::to_string(received) + " of " + std::to_string(required) + " replicas responded",
       round.problem);
+  if (round.is_too_large) late.error().code = Errc::would_block;
   if (round.outdated) late.error().code = Errc::stale_ring;
   return late;
 }
@@ -248,7 +259,8 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
   const TableRef table = replicas.table(command.table);
   if (!table) co_return fail(Errc::invalid, "the table was dropped or truncated");
   const Instant deadline = std::min(context.deadline, replicas.now() + seconds(kPeerSecondsMax));
-  const auto patience = replicas.peers().speculation().patience(table->options.speculative_retry);
+  auto patience = replicas.peers().speculation().patience(table->options.speculative_retry);
+  if (patience) patience->nanos += transfer_time(command).nanos;
   const NodeSet left_out = nodes_left_out(*table, placement->ring());
   std::vector<NodeIndex> others;
   if (left_out.any()) {
@@ -288,7 +300,7 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
       digests = false;
       continue;
     }
-    MergedPage merged = merge_pages(round->pages, command.table, command.range.reversed);
+    MergedPage merged = merge_pages(std::exchange(round->pages, {}), command.table, command.range.reversed);
     const bool differ = std::ranges::any_of(merged.lacking, [](const auto& writes) { return !writes.empty(); });
     if (differ && !command.range.values.empty())
       co_return co_await read_again(replicas, placement, nodes, level, command, merged.page, context);

@@ -182,11 +182,16 @@ Task<Status> RangeTransfer::teach_from(Replicas& replicas, const Placement& plac
     const TableRef table = schema.table(lesson.proposal.update.table);
     return table && schema.keyspace(table->keyspace)->replication == placement.replication();
   };
+  PagePermit permit(replicas.load(), kOrdinaryPageBytesMax);
   while (true) {
     if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+    CO_TRY_STATUS(co_await permit.acquire(command, replicas.now() + kPatience));
     const Instant deadline = replicas.now() + kPatience;
-    CO_TRY(const ReplicaAnswer answer, co_await replicas.read(placement.ring().node(from), command, deadline));
-    const auto& page = std::get<ReplicaPage>(answer);
+    auto answer = co_await replicas.read(placement.ring().node(from), command, deadline);
+    if (!answer && permit.is_too_small(answer.error())) continue;
+    if (!answer) co_return fail(std::move(answer).error());
+    const auto& page = std::get<ReplicaPage>(*answer);
+    permit.record(command, page.fragments.bytes());
     CO_TRY(std::vector<paxos::Request> lessons,
            lessons_of(page.fragments, replicas.member().paxos.now(replicas.context().env.clock)));
     std::vector<ReplicatedRequest> prepared;
@@ -215,20 +220,26 @@ Task<void> RangeTransfer::keep_rate(Replicas& replicas, const Placement& placeme
 
 Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, PageCommand command,
                                         TransferMark* mark) {
+  PagePermit permit(replicas.load(), kOrdinaryPageBytesMax);
   while (true) {
     if (mark != nullptr && (stopping_ || replicas.now() >= store_at_)) co_await store_marks(replicas);
     if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+    CO_TRY_STATUS(co_await permit.acquire(command, replicas.now() + kPatience));
     const Instant began = replicas.now();
     const RequestContext context = replicas.context().request_until(began + kPatience);
-    CO_TRY(const ReplicaPage page,
-           co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context));
+    auto read = co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context);
+    if (!read && permit.is_too_small(read.error())) continue;
+    CO_TRY(ReplicaPage page, std::move(read));
     if (!replicas.view().is_current(*range.placement)) co_return fail(Errc::stale_ring, "the ring has changed");
     CopyWrites writes(replicas, replicas.now() + kPatience, Traffic::bulk);
     for (const NodeIndex node : range.nodes.joining)
       co_await writes.send(range.placement->ring().node(node), writes_of(page.fragments, command.table));
     CO_TRY_STATUS(co_await writes.finish());
     if (mark != nullptr && page.end) mark->next = token_of_prefix(page.end->prefix);
-    co_await keep_rate(replicas, *range.placement, began, page.fragments.bytes() * range.nodes.joining.size());
+    const size_t bytes = std::exchange(page.fragments, {}).bytes();
+    permit.record(command, bytes);
+    permit.release();
+    co_await keep_rate(replicas, *range.placement, began, bytes * range.nodes.joining.size());
     if (!page.end || !resume_after(command.range, *page.end)) co_return Status{};
   }
 }

@@ -61,11 +61,10 @@ class RemoteStream final : public FragmentStream {
     if (page_.bytes() > 2 * kPageBytes) (void)std::exchange(page_, FragmentPage());  // frees a large row's memory
     page_.clear();
     uint32_t rows = 0;
-    bool begins_partition = false;  // the page's last fragment
     for (Fragment fragment; page_.bytes() < kPageBytes && rows < rows_wanted_;) {
       CO_TRY(const Step step, read_->stream().next(fragment));
-      // The partition's rows may be large, and the partitions of all other shards may come first.
-      if (step == Step::blocked && begins_partition && !range_.one_partition) break;
+      // The next row may be large, and the partitions of all other shards may come first.
+      if (step == Step::blocked && !page_.empty() && !range_.one_partition) break;
       if (step == Step::blocked) {
         CO_TRY_STATUS(co_await read_->stream().load(context));
         continue;
@@ -76,7 +75,6 @@ class RemoteStream final : public FragmentStream {
         break;
       }
       page_.add(fragment);
-      begins_partition = fragment.kind == Fragment::Kind::partition;
       rows += fragment.kind == Fragment::Kind::row ? 1 : 0;
     }
     rows_wanted_ = std::min(rows_wanted_ * 2, 1024u);

@@ -4,10 +4,14 @@
 
 #include <optional>
 
+#include "core/base/ring_limits.h"
 #include "core/cluster/fragment_page.h"
 #include "core/env/net.h"
 
 namespace ringlet {
+
+// A page ends after the row that reaches kPeerPageBytes, so only a large row makes it larger than this.
+inline constexpr size_t kOrdinaryPageBytesMax = 2 * kPeerPageBytes;
 
 struct PageCommand {
   TableId table;
@@ -15,6 +19,7 @@ struct PageCommand {
   uint32_t rows_max = 1;            // about; the page ends after one row at least, or where the range does
   bool digest = false;              // of the page, instead of it
   Traffic traffic = Traffic::data;  // how the command travels, and what mends replicas for it
+  size_t bytes_max = SIZE_MAX;      // that the coordinator has memory for (replication_load.h); it is not sent
 };
 
 struct ReplicaPage {

@@ -29,71 +29,62 @@ std::vector<NodeIndex> Replicas::in_order(const Ring& ring, std::span<const Node
   return order;
 }
 
-ReplicatedMutation Replicas::prepare(Mutation mutation, std::optional<paxos::ProposalId> decided) const {
-  const KnownVersions known = view_.known();
-  if (!decided) {
-    Bytes message = encode_write(known, mutation);
-    return {std::move(mutation), std::move(message), known.ring};
-  }
-  paxos::Request commit{paxos::Request::Kind::commit, {*decided, std::move(mutation)}, {}};
-  Bytes message = encode_paxos_step(commit);
-  return {std::move(commit.proposal.update), std::move(message), known.ring, decided};
-}
-
 ReplicatedRequest Replicas::prepare(paxos::Request request, const Ring& ring) const {
   return {std::move(request), {ring.version(), view_.known().schema}};
 }
 
-Task<Result<Timestamp>> Replicas::write(const RingNode& to, const ReplicatedMutation& what, Instant deadline,
-                                        Traffic traffic) {
-  if (!is_self(to) && what.decided) {
-    const EncodedStep commit{paxos::Request::Kind::commit, {what.under, view_.known().schema}, what.message};
-    CO_TRY_STATUS(co_await steps_.send(to, commit, deadline));
-    co_return kNoTimestamp;
+Task<Status> Replicas::write(const RingNode& to, Mutation& mutation, Instant deadline, Traffic traffic) {
+  if (is_self(to)) {
+    const RingVersion under = view_.known().ring;
+    const RequestContext request = context_.request_until(deadline);
+    CO_TRY_STATUS(co_await context_.replica.write(mutation, request, false));
+    co_return view_.check_ring_unchanged(under, Errc::stale_ring);
   }
-  if (!is_self(to)) {
-    CO_TRY(const auto reply, co_await peers_.call<Done, Late>(to, what.message, deadline, traffic));
-    const Late* late = std::get_if<Late>(&reply);
-    co_return late != nullptr ? late->above : kNoTimestamp;
-  }
-  const RequestContext request = context_.request_until(deadline);
-  Mutation copy = what.mutation;
-  if (what.decided) {
-    paxos::Request commit{paxos::Request::Kind::commit, {*what.decided, std::move(copy)}, {}};
-    CO_TRY_STATUS(co_await service_.run_paxos(commit, request));
-  } else {
-    CO_TRY_STATUS(co_await service_.replica().write(copy, request, false));
-  }
-  CO_TRY_STATUS(view_.check_ring_unchanged(what.under, Errc::stale_ring));
-  co_return kNoTimestamp;
+  struct AwaitedCopy final : CopyWaiter {
+    void copied(NodeIndex /*replica*/, const Result<Timestamp>& above) override {
+      write.written(above ? Status{} : fail(above.error()));
+    }
+    AwaitedWrite write;
+  };
+  const std::optional<NodeIndex> peer = ring()->find(to.id);
+  if (!peer) co_return fail(Errc::stale_ring, "the ring has changed");
+  const auto copy = std::make_shared<AwaitedCopy>();
+  peer_writes_.send(*peer, mutation, deadline, traffic, copy);
+  co_return co_await copy->write;
 }
 
 Task<Result<ReplicaAnswer>> Replicas::read(const RingNode& from, const PageCommand& command, Instant deadline) {
+  const Instant sent = now();
+  Result<ReplicaAnswer> answer;
   if (is_self(from)) {
     CO_TRY_STATUS(view_.check_versions(view_.known()));
-    co_return co_await service_.read(command, deadline);
+    const RequestContext request = context_.request_until(deadline);
+    answer = co_await service_.read(command, request);
+  } else {
+    answer = co_await peers_.call<ReplicaPage, PageDigest>(from, encode_read(view_.known(), command), deadline,
+                                                           command.traffic);
+    if (answer && command.traffic == Traffic::data) peers_.record_read_latency(now() - sent);
   }
-  const Instant sent = now();
-  CO_TRY(ReplicaAnswer answer, co_await peers_.call<ReplicaPage, PageDigest>(from, encode_read(view_.known(), command),
-                                                                             deadline, command.traffic));
-  if (command.traffic == Traffic::data) peers_.record_read_latency(now() - sent);
-  const auto* page = std::get_if<ReplicaPage>(&answer);
+  if (!answer) co_return answer;
+  const auto* page = std::get_if<ReplicaPage>(&*answer);
   if (command.digest != (page == nullptr)) co_return unexpected_reply();
-  if (page != nullptr && !PLANTED(copy_of_unknown_clock)) record_peer_stamp(context_, page->newest_stamp);
-  co_return answer;
+  if (page == nullptr) co_return answer;
+  if (!is_self(from) && !PLANTED(copy_of_unknown_clock)) record_peer_stamp(context_, page->newest_stamp);
+  if (page->fragments.bytes() <= command.bytes_max) co_return answer;
+  load_.record_page(command.table, command.range.one_partition, page->fragments.bytes());
+  co_return fail(Errc::would_block, "the page is larger than expected");
 }
 
 Task<Result<paxos::Answer>> Replicas::ask(const RingNode& acceptor, const ReplicatedRequest& what, Instant deadline) {
-  if (is_self(acceptor)) return ask_self(what, deadline);
-  if (what.step.empty()) what.step = encode_paxos_step(what.request);
-  return steps_.send(acceptor, {what.request.kind, what.known, what.step}, deadline);
+  return is_self(acceptor) ? ask_self(what, deadline) : steps_.send(acceptor, what, deadline);
 }
 
 Task<Result<paxos::Answer>> Replicas::ask_self(const ReplicatedRequest& what, Instant deadline) {
-  CO_TRY_STATUS(view_.check_versions(what.known));
+  const bool commits = what.request.kind == paxos::Request::Kind::commit;  // which can be repeated under a new ring
+  if (!commits) CO_TRY_STATUS(view_.check_versions(what.known));
   const RequestContext request = context_.request_until(deadline);
   CO_TRY(paxos::Answer answer, co_await service_.run_paxos(what.request, request));
-  CO_TRY_STATUS(view_.check_ring_unchanged(what.known.ring, Errc::cancelled));
+  CO_TRY_STATUS(view_.check_ring_unchanged(what.known.ring, commits ? Errc::stale_ring : Errc::cancelled));
   co_return answer;
 }
 

@@ -1,5 +1,5 @@
-// Replicas: one shard's access to any replica of the ring's data. write(), read() and ask() go to ReplicaService for this node's replica
-// and through PeerClient for the others. Replicas also owns the parts that the coordinator's algorithms share.
+// Replicas: one shard's access to any replica of the ring's data. write(), read() and ask() go to this node's replica directly,
+// and through PeerClient to the others. Replicas also owns the parts that the coordinator's algorithms share.
 //
 // Used only on the shard's executor.
 #pragma once
@@ -20,21 +20,6 @@
 
 namespace ringlet {
 
-// A write for several replicas, encoded once.
-struct ReplicatedMutation {
-  Mutation mutation;
-  Bytes message;
-  RingVersion under{};                         // the ring that chose the replicas
-  std::optional<paxos::ProposalId> decided{};  // set if the write commits a Paxos proposal
-};
-
-// A Paxos request for several acceptors, encoded once.
-struct ReplicatedRequest {
-  paxos::Request request;
-  KnownVersions known;
-  mutable Bytes step{};  // filled when the first peer is asked
-};
-
 class Replicas {
  public:
   Replicas(Env& env, Shards& shards, ShardId home, RingMember& member, Replica& own)
@@ -44,11 +29,10 @@ class Replicas {
   // --- any replica ---
   // Sorts replicas by preference: this node, then its data centre. Full disks come after those, and silent peers last.
   std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes) const;
-  ReplicatedMutation prepare(Mutation mutation, std::optional<paxos::ProposalId> decided = {}) const;
   ReplicatedRequest prepare(paxos::Request request, const Ring& ring) const;
-  // Returns what Replica::write_copy() returns on a peer. This node assigned the timestamps, so its own replica gives kNoTimestamp.
-  Task<Result<Timestamp>> write(const RingNode& to, const ReplicatedMutation& what, Instant deadline,
-                                Traffic traffic = Traffic::data);
+  // One copy of a write that has its timestamps, outside any consistency level. The mutation is not changed.
+  Task<Status> write(const RingNode& to, Mutation& mutation, Instant deadline, Traffic traffic);
+  // Errc::would_block: the page exceeds the command's `bytes_max`, and its size has been recorded in load().
   Task<Result<ReplicaAnswer>> read(const RingNode& from, const PageCommand& command, Instant deadline);
   Task<Result<paxos::Answer>> ask(const RingNode& acceptor, const ReplicatedRequest& what, Instant deadline);
   Task<Status> store_hint(const RingNode& node, const Mutation& mutation, Hints::Until until);  // fails for this node

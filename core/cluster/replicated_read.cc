@@ -43,7 +43,8 @@ class ReplicatedStream final : public FragmentStream {
         table_(table),
         range_(std::move(range)),
         level_(level),
-        rows_wanted_(std::clamp(rows_hint, 1u, kRowsAtOnceMax)) {
+        rows_wanted_(std::clamp(rows_hint, 1u, kRowsAtOnceMax)),
+        permit_(replicas.load(), kSmallReadBytesMax) {
     range_.counts = nullptr;
     if (is_serial(level)) range_.values.clear();
     // Each replica may hold the newest value of another column: a row that meets all conditions on none of them alone has to be found.
@@ -73,20 +74,21 @@ class ReplicatedStream final : public FragmentStream {
       co_return Status{};
     }
     drop_page();
-    const size_t of_late = replicas_.load().expected_page_bytes(table_, range_.one_partition);
-    CO_TRY(permit_, co_await replicas_.load().admit_page(of_late == 0 ? 2 * kPeerPageBytes : of_late, context));
     while (true) {
       const Part part = first_part(*placement_, range_);
       PageCommand command{table_, range_, rows_wanted_};
       if (!part.next_prefix.empty()) command.range.last_prefix = part.next_prefix;
+      CO_TRY_STATUS(co_await permit_.acquire(command, context.deadline, &context));
       auto page =
           co_await (is_serial(level_) ? read_serial_page(replicas_, placement_, part.nodes, level_, command, context)
                                       : read_quorum_page(replicas_, placement_, part.nodes, level_, command, context));
       if (page) {
         page_ = *std::move(page);
+        permit_.record(command, page_.fragments.bytes());
         at_end_ = !go_on(part);
         break;
       }
+      if (permit_.is_too_small(page.error())) continue;
       PlacementRef newer;
       if (page.error().code == Errc::stale_ring) {
         page.error().code = Errc::timeout;
@@ -95,7 +97,6 @@ class ReplicatedStream final : public FragmentStream {
       if (!newer) co_return fail(std::move(page).error());
       placement_ = std::move(newer);
     }
-    replicas_.load().record_page(table_, range_.one_partition, page_.fragments.bytes());
     reader_.open(page_.fragments);
     rows_wanted_ = std::min(rows_wanted_ * 2, kRowsAtOnceMax);
     co_return Status{};
@@ -126,7 +127,7 @@ class ReplicatedStream final : public FragmentStream {
   ReadRange range_;  // what is still to be fetched
   const Consistency level_;
   uint32_t rows_wanted_;
-  ByteSemaphore::Permit permit_;  // for page_
+  PagePermit permit_;  // for page_
   ReplicaPage page_;
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in

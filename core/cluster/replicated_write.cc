@@ -20,6 +20,7 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
       : replicas(all), placement(std::move(where)), quorum(std::move(enough)), level(asked), manner(std::move(how)) {}
   void copied(NodeIndex replica, const Result<Timestamp>& outcome) override;
   void written(const Status& status) override;  // by this node's copy
+  Mutation& mutation() { return commit ? commit->request.proposal.update : plain; }
   bool hints_count() const { return level == Consistency::any; }
 
   Replicas& replicas;
@@ -27,7 +28,9 @@ struct WriteRound final : CopyWaiter, WriteWaiter, std::enable_shared_from_this<
   Quorum quorum;
   const Consistency level;
   WriteManner manner;
-  ReplicatedMutation what;  // has a message only if it commits a Paxos proposal
+  Mutation plain;
+  SharedMessage message;
+  std::unique_ptr<ReplicatedRequest> commit;  // holds the mutation instead, if that is a Paxos proposal
   Instant deadline;
   bool range_moves = false;      // a further node is getting the partition
   bool outdated = false;         // a replica knows a newer ring
@@ -46,22 +49,22 @@ using RoundRef = std::shared_ptr<WriteRound>;
 Task<void> finish_for(WriteWaiter& client, RoundRef round);
 
 // Peers that lag too far and get a hint instead. Where the level cannot be met without them, they may lag twice as far, and by the largest write.
-NodeSet lagging(Replicas& replicas, const WriteRound& round) {
+NodeSet lagging(Replicas& replicas, WriteRound& round) {
   const Ring& ring = round.placement->ring();
   NodeSet slow, hopeless;
   for (const auto& [node, bytes] : replicas.load().lag_bytes())
     if (const auto index = bytes > kPeerLagBytesMax ? ring.find(node) : std::nullopt) {
       slow.set(index->raw);
-      hopeless[index->raw] = bytes > 2 * kPeerLagBytesMax + 3 * replicas.member().info.mutation_bytes_max() &&
-                             is_small(round.what.mutation);
+      hopeless[index->raw] =
+          bytes > 2 * kPeerLagBytesMax + 3 * replicas.member().info.mutation_bytes_max() && is_small(round.mutation());
     }
   return slow.any() && round.quorum.check_alive(replicas.health().alive(ring) & ~slow) ? slow : hopeless;
 }
 
 void leave_behind(WriteRound& round) {
   if (round.open.none()) return;
-  MUST(round.lag_bytes == 0);                                // a round is charged once
-  round.lag_bytes = 3 * round.what.mutation.bytes() + 2048;  // mutation, message, a socket's buffer; the round
+  MUST(round.lag_bytes == 0);                             // a round is charged once
+  round.lag_bytes = 3 * round.mutation().bytes() + 2048;  // mutation, message, a socket's buffer; the round
   const auto nodes = round.placement->ring().nodes();
   for (size_t node = 0; node < nodes.size(); ++node)
     if (round.open[node]) round.replicas.load().add_lag(nodes[node].id, round.lag_bytes);
@@ -81,8 +84,7 @@ void tell(WriteRound& round) {
 
 Task<void> keep_hint(RoundRef round, NodeIndex to, Errc why) {
   const Hints::Until until = round->hints_count() ? Hints::Until::on_medium : Hints::Until::taken;
-  const Status kept =
-      co_await round->replicas.store_hint(round->placement->ring().node(to), round->what.mutation, until);
+  const Status kept = co_await round->replicas.store_hint(round->placement->ring().node(to), round->mutation(), until);
   if (!round->hints_count()) co_return;
   kept ? round->quorum.hinted(to) : round->quorum.failed(to, why);
   tell(*round);
@@ -108,30 +110,32 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
 
 void WriteRound::written(const Status& status) {
   const RoundRef held = std::move(held_for_engine);
-  const Status outcome = status ? replicas.view().check_ring_unchanged(what.under, Errc::stale_ring) : status;
+  const Status outcome =
+      status ? replicas.view().check_ring_unchanged(placement->ring().version(), Errc::stale_ring) : status;
   copied(*own, outcome ? Result<Timestamp>(kNoTimestamp) : fail(outcome.error()));
   replicas.behind().leave();
 }
 
-Task<void> write_alone(RoundRef round, NodeIndex to) {
-  round->copied(to, co_await round->replicas.write(round->placement->ring().node(to), round->what, round->deadline));
+Task<void> send_commit(RoundRef round, NodeIndex to) {
+  const auto answer = co_await round->replicas.ask(round->placement->ring().node(to), *round->commit, round->deadline);
+  round->copied(to, answer ? Result<Timestamp>(kNoTimestamp) : fail(answer.error()));
 }
 
 // The round still needs the mutation for hints and retries, so it lends a large one.
 Task<void> lend_to_own_copy(WriteRound& round) {
   const RequestContext context = round.replicas.context().request_until(round.deadline);
-  round.written(co_await round.replicas.context().replica.write(round.what.mutation, context, false));
+  round.written(co_await round.replicas.context().replica.write(round.mutation(), context, false));
 }
 
 void write_own(const RoundRef& round, NodeIndex own) {
   Replicas& replicas = round->replicas;
   round->own = own;
-  if (round->what.decided) return replicas.behind().spawn(write_alone(round, own));
-  MUST(round->what.mutation.stamp.by == StampedBy::statement);  // or the copies could get different timestamps
+  if (round->commit) return replicas.behind().spawn(send_commit(round, own));
+  MUST(round->mutation().stamp.by == StampedBy::statement);  // or the copies could get different timestamps
   round->held_for_engine = round;
   replicas.behind().enter();
-  if (is_small(round->what.mutation))
-    replicas.context().replica.start_write(round->what.mutation, {}, *round);
+  if (is_small(round->mutation()))
+    replicas.context().replica.start_write(round->mutation(), {}, *round);
   else
     replicas.behind().spawn(lend_to_own_copy(*round));
 }
@@ -142,8 +146,8 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   if (lags) return round->copied(peer, fail(Errc::overloaded, node.address + " is lagging too far behind"));
   MUST(!round->open[peer.raw]);
   round->open.set(peer.raw);
-  if (round->what.decided) return replicas.behind().spawn(write_alone(round, peer));
-  replicas.peer_writes().send(peer, round->what.mutation, round->deadline, Traffic::data, round);
+  if (round->commit) return replicas.behind().spawn(send_commit(round, peer));
+  replicas.peer_writes().send(peer, round->mutation(), round->deadline, Traffic::data, round, &round->message);
 }
 
 // REQUIRES: the placement is current.
@@ -152,10 +156,11 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
   const auto round = std::make_shared<WriteRound>(replicas, placement, std::move(quorum), level, manner);
   round->deadline = deadline;
   round->range_moves = !nodes.joining.empty();
-  if (!manner.decided)
-    round->what = {std::move(mutation), {}, placement->ring().version()};
+  if (manner.decided)
+    round->commit = std::make_unique<ReplicatedRequest>(replicas.prepare(
+        {paxos::Request::Kind::commit, {*manner.decided, std::move(mutation)}, {}}, placement->ring()));
   else
-    round->what = replicas.prepare(std::move(mutation), manner.decided);
+    round->plain = std::move(mutation);
   const NodeSet slow = lagging(replicas, *round);
   for (const std::span<const NodeIndex> group : {nodes.owners, nodes.joining}) {
     for (const NodeIndex node : group) {
@@ -174,7 +179,7 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
 // The write to resend; empty if there is none.
 Mutation moved_above(WriteRound& round) {
   if (!round.manner.resend.is_due()) return {};
-  Mutation later = round.what.mutation;
+  Mutation later = round.mutation();
   round.manner.resend.restamp(later);
   return later;
 }
@@ -235,7 +240,7 @@ Task<Result<Mutation>> write_by_newest_ring(Replicas& replicas, PlacementRef pla
       last = std::move(written).error();
       last->code = Errc::timeout;
       has_begun = true;
-      mutation = std::exchange(round, nullptr)->what.mutation;
+      mutation = std::exchange(round, nullptr)->mutation();
     }
     placement = co_await replicas.view().placement_after(std::move(placement), mutation.table, context.deadline);
   }
@@ -277,8 +282,13 @@ RoundRef try_first_round(Replicas& replicas, const PlacementRef& placement, Muta
 Task<void> admit_and_write(Replicas& replicas, PlacementRef placement, Mutation mutation, Consistency level,
                            RequestContext context, WriteManner manner, WriteWaiter& client) {
   const size_t bytes = mutation.bytes();
-  if (!is_small(mutation)) replicas.load().record_large_write(mutation.table, bytes);
-  const auto permit = co_await replicas.load().admit_write(bytes, manner.decided ? 2 : 1, context);
+  Result<ByteSemaphore::Permit> permit;
+  if (!is_small(mutation)) {
+    replicas.load().record_large_write(mutation.table, bytes);
+    const ByteSemaphore::Claim claim{.bytes = ReplicationLoad::kCopiesOfWrite * bytes,
+                                     .skips_queue = manner.is_admitted};
+    permit = co_await replicas.load().admit(claim, context.deadline);
+  }
   if (!permit) co_return client.written(fail(permit.error()));
   const RoundRef round = try_first_round(replicas, placement, mutation, level, context.deadline, manner);
   client.written(

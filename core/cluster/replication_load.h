@@ -7,6 +7,7 @@
 #include <array>
 #include <map>
 
+#include "core/cluster/replica_page.h"
 #include "core/cluster/shard_context.h"
 #include "core/env/byte_semaphore.h"
 
@@ -14,7 +15,7 @@ namespace ringlet {
 
 class ReplicationLoad {
  public:
-  explicit ReplicationLoad(const ShardContext& context);
+  explicit ReplicationLoad(const ShardContext& context) : large_requests_(context.member.large_requests) {}
 
   // Writes that a peer has not yet acknowledged although their clients have a response. kPeerLagBytesMax applies to each peer.
   const std::map<NodeId, size_t>& lag_bytes() const { return lag_bytes_; }
@@ -40,10 +41,10 @@ class ReplicationLoad {
     expected = std::max(expected, bytes);
   }
 
-  // A large write or page is in memory several times on its way between nodes, and needs a permit for those copies. The permit is empty
-  // for a small one, and for the node's own requests, which limit themselves. Errc::timeout at the request's deadline.
-  Task<Result<ByteSemaphore::Permit>> admit_write(size_t bytes, size_t copies, const RequestContext& context);
-  Task<Result<ByteSemaphore::Permit>> admit_page(size_t bytes, const RequestContext& context);
+  // A large write or page is in memory several times on its way between nodes, and needs a permit for those copies: a write once for each
+  // peer, and a page from each replica that was asked, as merged, and as a repair. Errc::timeout at the deadline.
+  static constexpr size_t kCopiesOfWrite = 2, kCopiesOfPage = 4;
+  Task<Result<ByteSemaphore::Permit>> admit(ByteSemaphore::Claim claim, Instant deadline);
 
  private:
   static size_t slot_of(const TableId& table, bool one_partition) {
@@ -57,7 +58,27 @@ class ReplicationLoad {
   std::map<NodeId, size_t> lag_bytes_;
   size_t repair_bytes_ = 0;
   std::array<size_t, 512> page_bytes_{};
-  ByteSemaphore large_writes_, large_pages_;
+  ByteSemaphore& large_requests_;
+};
+
+// The permit of a read that fetches one page after the other. A page's size is not known before it arrives, so the read is admitted for the
+// expected size. Replicas::read() drops a page that is much larger and gives Errc::would_block, and the read is then admitted again.
+class PagePermit {
+ public:
+  // `free_bytes`: pages that are expected to be no larger need no permit.
+  PagePermit(ReplicationLoad& load, size_t free_bytes) : load_(load), free_bytes_(free_bytes) {}
+
+  // Releases the last permit, and sets `bytes_max`. `owner` is that of ByteSemaphore::Claim.
+  Task<Status> acquire(PageCommand& command, Instant deadline, const void* owner = nullptr);
+  bool is_too_small(const Error& error);  // true: acquire() again, and repeat the command
+  void record(const PageCommand& command, size_t page_bytes);
+  void release() { permit_.release(); }
+
+ private:
+  ReplicationLoad& load_;
+  const size_t free_bytes_;
+  size_t admitted_bytes_ = 0, needed_bytes_ = 0;
+  ByteSemaphore::Permit permit_;
 };
 
 }  // namespace ringlet

@@ -12,6 +12,7 @@
 #include "core/cluster/repair/hints.h"
 #include "core/cluster/rpc/peer_places.h"
 #include "core/cluster/rpc/peer_work.h"
+#include "core/env/byte_semaphore.h"
 #include "core/local/disk_reserve.h"
 #include "core/ring/disk_level.h"
 #include "core/ring/node_info.h"
@@ -32,7 +33,9 @@ struct RingMember {
         places(env),
         hints(env, &reserve),
         generations(env, own.counter_epoch),
-        work(env.shards.size()) {}
+        work(env.shards.size()),
+        large_requests(*env.shards.front(), own.mutation_bytes_max()),
+        large_messages(*env.shards.front(), own.mutation_bytes_max()) {}
   const NodeInfo& info;
   const DiskReserve& space;
   const Catalog& catalog;  // for its format(), which gates new messages
@@ -56,8 +59,10 @@ struct RingMember {
   std::atomic<uint64_t> cleaned_up_ring{0};  // the newest under which no cleanup was owed
   std::atomic<DiskLevel> own_disk{};
   std::array<std::atomic<DiskLevel>, kRingNodesMax>
-      disks{};                 // by NodeIndex of the newest ring, as of the last greetings
-  std::vector<PeerWork> work;  // by shard, each on its shard's executor
+      disks{};                   // by NodeIndex of the newest ring, as of the last greetings
+  std::vector<PeerWork> work;    // by shard, each on its shard's executor
+  ByteSemaphore large_requests;  // that this node coordinates (replication_load.h)
+  ByteSemaphore large_messages;  // that it serves (core/env/large_message.h)
 };
 
 }  // namespace ringlet

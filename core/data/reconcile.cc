@@ -166,6 +166,24 @@ const Liveness& winner(const Liveness& a, const Liveness& b) {
   return a.boot >= b.boot ? a : b;
 }
 
+bool supersedes(BytesView row, BytesView other) {
+  Cursor own{row}, theirs{other};
+  const auto has_deletions = [](const RowReader& reader) {
+    return !reader.deletion().none() || !reader.complex_deletions().empty();
+  };
+  if (has_deletions(own.reader) || has_deletions(theirs.reader) ||
+      own.reader.clustering_as_written() != theirs.reader.clustering_as_written() ||
+      winner(own.reader.liveness(), theirs.reader.liveness()) != own.reader.liveness())
+    return false;
+  for (; theirs.live; theirs.advance()) {
+    while (own.live && compare_place(own.cell, theirs.cell) < 0) own.advance();
+    if (!own.live || compare_place(own.cell, theirs.cell) != 0 || theirs.cell.kind == CellKind::counter ||
+        !first_wins(own.cell, theirs.cell))
+      return false;
+  }
+  return true;
+}
+
 // A large row that grows cell by cell is in memory twice at each doubling of its buffer.
 static constexpr size_t kReservedFromBytes = 64u << 10;
 

@@ -28,6 +28,10 @@ const Liveness& winner(const Liveness& a, const Liveness& b);
 // among them shadows. Appends nothing when all is empty. One input is copied through.
 void merge_rows(std::span<const BytesView> rows, Bytes& out);
 
+// True if merging the two rows would give `row` unchanged, as after an overwrite. It may be false although that is so. Large rows use it
+// to avoid a copy.
+bool supersedes(BytesView row, BytesView other);
+
 // What is kept of a row when `covering` (the partition's and ranges' newest deletion over it) is applied.
 void apply_deletion(BytesView row, const Deletion& covering, Bytes& out);
 

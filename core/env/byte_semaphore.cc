@@ -50,9 +50,15 @@ Task<ByteSemaphore::Permit> ByteSemaphore::acquire(Claim claim, Instant deadline
   co_return permit;
 }
 
+void ByteSemaphore::observe_permits(size_t bytes, std::function<void()> observer) {
+  observed_bytes_ = bytes;
+  observer_ = std::move(observer);
+}
+
 ByteSemaphore::Permit ByteSemaphore::grant(Claim claim) {
   held_ += claim.bytes;
   ++permits_;
+  if (claim.bytes >= observed_bytes_) observer_();
   if (claim.owner != nullptr) owners_.push_back(claim.owner);
   Permit permit;
   permit.semaphore_ = this;

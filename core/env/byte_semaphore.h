@@ -7,16 +7,17 @@
 //
 // The order of acquisition. A request may wait for a semaphore only while it holds none that is further down:
 //   1. a request or response too large for its shard   one per node    net/cql/session.h
-//   2. large pages from replicas                       one per shard   core/cluster/replication_load.h
-//   3. large writes to replicas                        one per shard   core/cluster/replication_load.h
+//   2. large writes and pages that a node coordinates  one per node    core/cluster/replication_load.h
+//   3. large messages from peers, and their replies    one per node    core/env/large_message.h
 //   4. open reads, by ascending shard                  two per shard   core/storage/read_admission.h
-//   5. large blocks of sstables                        one per node    core/storage/sstable/large_blocks.h
-//   6. large writes into the commit log                one per shard   core/storage/shard_store.h
-// A shard's MemoryBudget (request_context.h) is charged after 1, and again as a response grows. A request whose response holds such memory
-// therefore skips the queue of 5.
+//   5. large rows in reads, writes and compactions     one per node    core/storage/sstable/large_blocks.h
+// A holder of 3 or 5 never waits for another node, so the order also holds across the ring. There are two exceptions, which deadlines limit:
+// a peer's read takes 3 only when it meets a large row, and so after 4; and a shard's MemoryBudget (request_context.h) is charged after 1,
+// and again as a response grows. A request whose response holds such memory skips the queue of 5.
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <list>
 #include <utility>
 #include <vector>
@@ -61,6 +62,9 @@ class ByteSemaphore {
   // Waits for the permits of other executors. If there were any, await it on the home executor before destruction.
   Task<void> join() { return proxies_.join(); }
 
+  // Calls `observer` on the home executor for each permit of at least `bytes`.
+  void observe_permits(size_t bytes, std::function<void()> observer);
+
   size_t capacity() const { return capacity_; }
   bool has_waiters() const { return waiters_.load(std::memory_order_relaxed) != 0; }  // from any thread
 
@@ -78,6 +82,8 @@ class ByteSemaphore {
   std::list<Event> queue_;
   std::atomic<size_t> waiters_{0};
   TaskGroup proxies_;
+  size_t observed_bytes_ = SIZE_MAX;
+  std::function<void()> observer_;
 };
 
 }  // namespace ringlet

@@ -10,6 +10,7 @@
 // the bound. A ring of one has a Net without peers.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,11 @@
 
 namespace ringlet {
 
+class ByteSemaphore;
+class LargeRowGate;
+
 using NodeId = Uuid;
+using SharedBytes = std::shared_ptr<const Bytes>;
 
 enum class Traffic : uint8_t {
   control,  // heartbeats, consensus: small, never behind anything else
@@ -33,14 +38,16 @@ struct PeerRequest {
   NodeId from;
   Traffic traffic = Traffic::data;
   Bytes bytes;
-  Instant deadline;  // by this node's clock: afterwards nobody waits for the answer
+  Instant deadline;                      // by this node's clock: afterwards nobody waits for the answer
+  LargeRowGate* reply_memory = nullptr;  // large_message.h; null: there is no limit
 };
 
 // The receiving side. An error is part of the answer's bytes.
 class PeerService {
  public:
   virtual ~PeerService() = default;
-  virtual Task<Bytes> answer(PeerRequest request) = 0;  // on one of the shards' executors
+  virtual Task<Bytes> answer(PeerRequest request) = 0;         // on one of the shards' executors
+  virtual ByteSemaphore* large_messages() { return nullptr; }  // the limit of large_message.h; null: none
 };
 
 // Where a peer listens.
@@ -55,6 +62,11 @@ class Net {
 
   // From any shard's executor, and back on it with the answer. REQUIRES a deadline.
   virtual Task<Result<Bytes>> call(NodeId to, Traffic traffic, Bytes request, Instant deadline) = 0;
+  // The request is `head` followed by `body`. A large request for several peers is then in memory only once.
+  virtual Task<Result<Bytes>> call_with_body(NodeId to, Traffic traffic, Bytes head, SharedBytes body,
+                                             Instant deadline) {
+    return call(to, traffic, std::move(head.append(*body)), deadline);
+  }
 
   // Takes requests for `self` from now on. The service outlives stop(), which fails calls under way and later ones, and returns once
   // no request is being answered.

@@ -8,6 +8,7 @@
 #include "core/base/result.h"
 #include "core/env/clock.h"
 #include "core/env/event.h"
+#include "core/env/task.h"
 
 namespace ringlet {
 
@@ -92,6 +93,18 @@ class MemoryShare {
   size_t held_ = 0;
 };
 
+struct RequestContext;
+
+// Whatever is about to load or copy a large row for a request asks the request's gate first. The gate decides how long the memory stays
+// reserved. Called from any shard's thread.
+class LargeRowGate {
+ public:
+  virtual Task<Status> admit(size_t row_bytes, const RequestContext& context) = 0;
+
+ protected:
+  ~LargeRowGate() = default;
+};
+
 struct RequestContext {
   const Clock& clock;
   Instant deadline = kNever;
@@ -100,7 +113,8 @@ struct RequestContext {
   MemoryBudget* memory = nullptr;  // of the shard that the client is connected to; used on that shard
   Priority priority = Priority::interactive;
   const std::atomic<bool>* has_large_answer =
-      nullptr;  // of a SELECT: set once its answer holds memory that others may wait for
+      nullptr;                         // of a SELECT: set once its answer holds memory that others may wait for
+  LargeRowGate* large_rows = nullptr;  // null: the caller has accounted for them
 
   bool holds_answer_memory() const {
     return has_large_answer != nullptr && has_large_answer->load(std::memory_order_relaxed);

@@ -73,6 +73,8 @@ Task<void> Peers::join() {
   auto settle = [this](Shard& shard) { return coordinators_[shard.id.raw]->replicas()->stop(); };
   co_await shards_.visit_all(settle);
   co_await member_.hints.stop();
+  co_await member_.large_requests.join();
+  co_await member_.large_messages.join();
 }
 
 // For batches that their coordinators have forgotten. And for space: who has none gets no writes that would look for it.

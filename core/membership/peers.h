@@ -48,6 +48,7 @@ class Peers final : public PeerService {
   Cleanups& cleanups() { return cleanups_; }
 
   Task<Bytes> answer(PeerRequest request) override;
+  ByteSemaphore* large_messages() override { return &member_.large_messages; }
 
  private:
   Task<void> watch();

@@ -46,6 +46,7 @@ Result<MemoryPlan> plan_memory(size_t memory_bytes, uint16_t shards) {
   const size_t large_bytes = std::min(quarter, std::min(kMutationBytesMax, memory_bytes / 16) / 2 * 5);
   plan.large_request_bytes = large_bytes > plan.request_bytes ? large_bytes : 0;
   plan.read_bytes = quarter / 2 / shards;
+  plan.large_row_bytes = quarter / 2;
   plan.row_bytes = memory_bytes / 12;
   plan.log_bytes = std::clamp<size_t>(quarter, 16u << 20, 256u << 20);
   const size_t of_each_shard =

@@ -20,9 +20,10 @@ struct MemoryPlan {
   size_t prepared_text_bytes = 0;  // of the node: their texts; likewise, and its client then hears UNPREPARED
   size_t request_bytes = 0;        // of each shard: requests and answers in flight
   size_t large_request_bytes =
-      0;                  // of the node: for one request at a time that is too large for request_bytes; 0: none is
-  size_t read_bytes = 0;  // of each shard: what reads under way hold of files, beside the cache
-  size_t row_bytes = 0;   // of the largest row that writes may make: a read or a merge holds the row two to four times
+      0;                       // of the node: for one request at a time that is too large for request_bytes; 0: none is
+  size_t read_bytes = 0;       // of each shard: what reads under way hold of files, beside the cache
+  size_t large_row_bytes = 0;  // of the node: the copies of large rows in reads, writes and compactions
+  size_t row_bytes = 0;  // of the largest row that writes may make: a read or a merge holds the row two to four times
   size_t background_bytes = 0;  // of the node: flush, compaction, SQLite
   size_t fixed_bytes = 0;       // program, threads, schema, connections
   DiskPlan disk;                // set by fit_to_disk()

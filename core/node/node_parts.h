@@ -65,7 +65,7 @@ struct NodeParts {
   std::unique_ptr<CommitLog> log;
   std::unique_ptr<ClockMark> clock_mark;
   std::shared_ptr<CompactionBudget> compaction_budget;
-  std::unique_ptr<ByteSemaphore> large_blocks;
+  std::unique_ptr<ByteSemaphore> large_rows;
   std::unique_ptr<Backups> backups;
   std::unique_ptr<Shards> shards;
   std::unique_ptr<KnownDamage> known_damage;

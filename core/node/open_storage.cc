@@ -119,9 +119,9 @@ Task<Result<RingEntry>> open_catalog(NodeParts& node) {
 void make_shards(NodeParts& node) {
   const auto count = static_cast<uint16_t>(node.env.shards.size());
   node.compaction_budget = std::make_shared<CompactionBudget>(node.options.compaction_bytes_per_second);
-  node.large_blocks = std::make_unique<ByteSemaphore>(*Executor::current(), node.memory.read_bytes * count / 2);
+  node.large_rows = std::make_unique<ByteSemaphore>(*Executor::current(), node.memory.large_row_bytes);
   node.services.add_steps({.join = [&node]() -> Task<Status> {
-    co_await node.large_blocks->join();
+    co_await node.large_rows->join();
     co_return Status{};
   }});
   node.backups = std::make_unique<Backups>(node.env, *node.local);
@@ -133,7 +133,7 @@ void make_shards(NodeParts& node) {
   engine.read_bytes = node.memory.read_bytes;
   engine.row_bytes_max = node.memory.row_bytes;
   engine.file_bytes_max = node.memory.disk.file_bytes_max;
-  engine.large_blocks = node.large_blocks.get();
+  engine.large_rows = node.large_rows.get();
   engine.compaction = node.options.compaction;
   engine.budget = node.compaction_budget;
   engine.keeper = node.backups.get();

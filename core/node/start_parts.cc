@@ -3,6 +3,7 @@
 #include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
+#include "core/node/cache_loan.h"
 #include "core/node/file_watch.h"
 #include "core/node/node_parts.h"
 
@@ -230,6 +231,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps({.stop = [&node] { return stop_peers(node); }, .join = [&node] { return join_peers(node); }});
   services.add_steps({.stop = [&node] { return node.catalog->stop(); }});
 
+  services.add(std::make_unique<CacheLoan>(node.env.clock, *node.shards, *node.large_rows, node.memory.cache_bytes,
+                                           node.options.trim_heap));
   services.add_unowned(*node.uplinks);
   services.add_unowned(*node.clock_mark);
   services.add_unowned(*node.retention);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "core/cluster/replicas.h"
 #include "core/query/batch_size.h"
 #include "core/query/conditional_answer.h"
 #include "core/query/existing_partition.h"
@@ -131,8 +130,9 @@ class ModifyRun final : Condition {
                                  .rows = command_for(work),
                                  .serial = request_.serial_consistency,
                                  .level = request_.consistency,
+                                 .bound_bytes = request_.bound_bytes,
                                  .may_combine = !work.table->options.cdc && !shows_first_row(work)};
-    CO_TRY(const auto outcome, co_await coordinator_.replicas()->conditional_writes().run(write));
+    CO_TRY(const auto outcome, co_await coordinator_.write_conditionally(write));
     co_return outcome == ConditionalWrites::Outcome::applied ? applied_answer(work) : std::move(evaluated_);
   }
 
@@ -145,6 +145,7 @@ class ModifyRun final : Condition {
     CO_TRY_STATUS(use_rows(0, rows, stamp));
     CO_TRY(Judged judged, co_await judge(level));
     evaluated_ = std::move(judged.result);
+    (void)std::exchange(existing_.front(), {});  // it may hold a large row
     co_return judged.mutations.empty() ? Mutation() : std::move(judged.mutations.front());
   }
 

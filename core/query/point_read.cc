@@ -4,12 +4,14 @@
 
 #include "core/base/limits.h"
 #include "core/data/keys.h"
+#include "core/query/prepared.h"
 
 namespace ringlet {
 
-PointRead::PointRead(const cql::SelectPlan& plan) : plan_(plan), input_(plan.shape()) {
+PointRead::PointRead(PreparedRef statement)
+    : statement_(std::move(statement)), plan_(std::get<cql::SelectPlan>(statement_->plan)), input_(plan_.shape()) {
   range_.one_partition = true;
-  range_.static_row = plan.reads_statics();
+  range_.static_row = plan_.reads_statics();
 }
 
 bool PointRead::bind(const cql::Evaluation& evaluation) {
@@ -22,6 +24,22 @@ bool PointRead::bind(const cql::Evaluation& evaluation) {
   slice.end = key_.position;
   slice.end += kPositionEnd;
   return true;
+}
+
+void PointRead::save_key(Bytes& saved) const {
+  saved.clear();
+  ByteWriter out(saved);
+  for (const BytesView part : key_.partition.views) out.sized_bytes(part);
+  for (const BytesView part : key_.clustering.views) out.sized_bytes(part);
+}
+
+void PointRead::restore_key(BytesView saved) {
+  ByteReader in(saved);
+  key_.partition.views.resize(plan_.table()->partition_key.size());
+  for (BytesView& part : key_.partition.views) part = in.sized_bytes();
+  key_.clustering.views.clear();
+  while (!in.done()) key_.clustering.views.push_back(in.sized_bytes());
+  MUST(!in.bad());
 }
 
 bool PointRead::take(FragmentStream& stream, Seconds now, uint32_t tombstones_max, RowsResult& out) {
@@ -40,12 +58,10 @@ bool PointRead::take(FragmentStream& stream, Seconds now, uint32_t tombstones_ma
       static_row_ = item.row;
       if (!input_.static_row(static_row_, now) || !rows_.count_tombstones(input_.dead_cells())) return false;
     } else if (item.kind == LiveItem::Kind::row) {
-      // A key that a function of the time makes may be another one than when the row was fetched.
-      if (item.prefix != BytesView(range_.first_prefix) || item.position != BytesView(key_.position)) return false;
       if (!RowReader(item.row).clustering_as_written().empty() || !input_.row(key_.clustering.views, item.row, now) ||
           !rows_.count_tombstones(input_.dead_cells()))
         return false;
-      const size_t input_bytes = item.row.size() + static_row_.size() + key_.key.size() + item.position.size();
+      const size_t input_bytes = item.row.size() + static_row_.size() + item.prefix.size() + item.position.size();
       if (plan_.selection().row_bytes(input_bytes) > kLargeRequestBytes) return false;  // too large to go at once
       plan_.selection().append_plain(input_, out.cells);
       out.row_count = 1;

@@ -8,7 +8,6 @@
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/cluster/replicas.h"
-#include "core/cluster/telemetry_placement.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/data/retention_limits.h"
@@ -299,9 +298,8 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
     StoredSource source(services_.coordinator, *table, statement.replication_factor, options.consistency);
     CO_TRY(result.body, co_await run_select(request, source, own, result.warnings, size));
     home().requests.of(plan.table()->id).add_read(size.rows, size.tombstones);
-    if (Replicas* replicas = services_.coordinator.replicas())
-      if (std::string gap = telemetry_gap_warning(*replicas, *table); !gap.empty())
-        result.warnings.push_back(std::move(gap));
+    if (std::string gap = services_.coordinator.gap_warning(*table); !gap.empty())
+      result.warnings.push_back(std::move(gap));
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;
@@ -380,7 +378,8 @@ Task<Result<QueryResult>> Processor::truncate(const cql::Truncate& truncate, con
   CO_TRY_STATUS(refuse_read_only(*table));
   auto kept = co_await services_.before_loss(false, table->keyspace, table->name);
   if (!kept) co_return fail(Errc::truncate_failed, kept.error().detail);
-  // A retention horizon belongs to the ID, so the emptied table starts without one.
+  // If the only replica is local, nothing can bring rows back, and the table keeps its ID as in Cassandra. A change log and a retention
+  // horizon belong to the ID, so the emptied table needs a new one to start without them.
   const bool by_new_id =
       services_.coordinator.is_shared(table->id) || table->options.cdc || may_have_horizon(table->options);
   CO_TRY_STATUS(by_new_id ? co_await truncate_by_new_id(table) : co_await services_.coordinator.truncate(table->id));

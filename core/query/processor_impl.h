@@ -43,6 +43,7 @@ class Processor final : public QueryProcessor {
                                     const RequestContext& context) override;
   Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                           RowsResult& rows) override;
+  bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) override;
   void count_failed(const DirectWaiter& waiter, const Error& error) override {
     home().requests.statements.add_failure(waiter.kind, error.code);
     services_.troubles.ended(services_.env.clock.now(), {}, &error);
@@ -60,8 +61,15 @@ class Processor final : public QueryProcessor {
     return context.priority == Priority::interactive ? &home().requests : nullptr;
   }
   const Guardrails* guardrails_for(const Identity& who);  // null: none are set, or they are a superuser
-  bool may_be_guarded(const Table& table, Instant now) const;
-  Task<Status> check_disk_usage(const ModifyRequest& request, std::vector<std::string>& warnings);
+  bool needs_disk_usage(
+      const Guardrails* guardrails) const;  // true: disk_usage_ must be measured before the next two are asked
+  DiskLevel disk_level_for(const cql::ModifyPlan& plan, Token token, const Guardrails& guardrails);
+  Status check_guardrails(const ModifyRequest& request, std::vector<std::string>& warnings);
+  Direct read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation, const QueryOptions& options,
+                       const ClientState& client, DirectWaiter& waiter, RowsResult& rows);
+  void count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows);
+  Direct write_directly(const PreparedRef& statement, const cql::Evaluation& evaluation, const QueryOptions& options,
+                        ClientState& client, DirectWaiter& waiter);
   Status authorize(const PreparedStatement& statement, const ClientState& client);
   Result<std::shared_ptr<PreparedStatement>> plan(std::string_view text, const std::string& keyspace);
   // The same, but for what guardrails deny `who` of its text alone.

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/error_payload.h"
-#include "core/cluster/replicas.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/query/evaluation.h"
@@ -31,30 +30,30 @@ WriteType write_type_of(const WriteRequest& request) {
   return !request.is_batch ? WriteType::simple : request.logged ? WriteType::batch : WriteType::unlogged_batch;
 }
 
-DiskLevel fullest_replica(const cql::BoundModify& write, const Placement& placement, const RingMember& member) {
-  DiskLevel fullest = DiskLevel::fine;
-  for (const cql::PartitionTarget& partition : write.where.partitions)
-    for (const NodeIndex node : placement.replicas_of(partition.token).owners)
-      fullest = std::max(fullest, member.disks[node.raw].load(std::memory_order_relaxed));
-  return fullest;
-}
-
 }  // namespace
 
+bool Processor::needs_disk_usage(const Guardrails* guardrails) const {
+  return guardrails != nullptr && guardrails->bounds(Guardrail::data_disk_usage_percentage) &&
+         disk_usage_.is_old(services_.env.clock.now());
+}
+
 // Deletions are welcome on a full disk.
-Task<Status> Processor::check_disk_usage(const ModifyRequest& request, std::vector<std::string>& warnings) {
-  if (request.guardrails == nullptr || !request.guardrails->bounds(Guardrail::data_disk_usage_percentage))
-    co_return Status{};
-  if (disk_usage_.is_old(services_.env.clock.now())) co_await disk_usage_.look(services_.env);
-  Replicas* const replicas = services_.coordinator.replicas();
+DiskLevel Processor::disk_level_for(const cql::ModifyPlan& plan, Token token, const Guardrails& guardrails) {
+  if (!guardrails.bounds(Guardrail::data_disk_usage_percentage) || plan.kind() == cql::ModifyPlan::Kind::delete_)
+    return DiskLevel::fine;
+  return services_.coordinator.disk_level(plan.table()->id, token, disk_level(guardrails, disk_usage_.percent()));
+}
+
+Status Processor::check_guardrails(const ModifyRequest& request, std::vector<std::string>& warnings) {
+  if (request.guardrails == nullptr) return {};
   DiskLevel fullest = DiskLevel::fine;
-  for (const cql::BoundModify& write : request.writes) {
-    if (write.plan->kind() == cql::ModifyPlan::Kind::delete_) continue;
-    const PlacementRef placement = replicas != nullptr ? replicas->placement_of(write.plan->table()->id) : nullptr;
-    fullest = std::max(fullest, placement ? fullest_replica(write, *placement, replicas->member())
-                                          : disk_level(*request.guardrails, disk_usage_.percent()));
-  }
-  co_return check_disk_level(fullest, warnings);
+  for (const cql::BoundModify& write : request.writes)
+    for (const cql::PartitionTarget& partition : write.where.partitions)
+      fullest = std::max(fullest, disk_level_for(*write.plan, partition.token, *request.guardrails));
+  TRY_STATUS(check_disk_level(fullest, warnings));
+  for (const cql::BoundModify& write : request.writes)
+    TRY_STATUS(check_written_keys(write.where, *request.guardrails, warnings));
+  return {};
 }
 
 Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const QueryOptions& options,
@@ -102,10 +101,8 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
   CO_TRY_STATUS(check_retention(modify.writes, home().horizons, warnings));
-  CO_TRY_STATUS(co_await check_disk_usage(modify, warnings));
-  if (request.guardrails != nullptr)
-    for (const cql::BoundModify& bound : modify.writes)
-      CO_TRY_STATUS(check_written_keys(bound.where, *request.guardrails, warnings));
+  if (needs_disk_usage(request.guardrails)) co_await disk_usage_.look(services_.env);
+  CO_TRY_STATUS(check_guardrails(modify, warnings));
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {

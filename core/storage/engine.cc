@@ -133,6 +133,12 @@ Task<Status> Engine::truncate(TableId table) {
 
 Task<Status> Engine::flush(TableId table) { return flusher_->flush(table); }
 
+void Engine::resize_cache(size_t bytes) {
+  shard_->must_be_home();
+  MUST(bytes <= shard_->options.cache_bytes);
+  shard_->cache.resize(bytes);
+}
+
 void Engine::on_log_pressure(TableId table) {
   shard_->must_be_home();
   if (const StoreRef store = shard_->find(table)) {

@@ -182,6 +182,7 @@ class Engine {
   // Whether each memtable and file of the table has the entries that `index` would make of its rows.
   bool is_built(TableId table, const ValueIndex& index) const;
   uint64_t foreign_files() const;       // of all tables: written under another number of shards
+  void resize_cache(size_t bytes);      // for a time; at most EngineOptions::cache_bytes
   void on_log_pressure(TableId table);  // the log asks for this table's oldest records
 
  private:

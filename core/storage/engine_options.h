@@ -15,6 +15,8 @@
 
 namespace ringlet {
 
+class ByteSemaphore;
+
 // Gives the files that flushes make a second name, for incremental backups (core/backup/backups.h).
 class FlushedFileKeeper {
  public:
@@ -34,9 +36,9 @@ struct EngineOptions {
   uint64_t file_bytes_max = UINT64_MAX;  // DiskPlan::file_bytes_max
   bool compaction = true;
   std::shared_ptr<CompactionBudget> budget;  // the node's; null: one of its own, without a bound
-  ByteSemaphore* large_blocks = nullptr;     // the node's, which outlives the engine; null: no bound
-  FlushedFileKeeper* keeper = nullptr;       // outlives the engine; null: there is none
-  const PurgeClock* purge_clock = nullptr;   // outlives the engine; null: the wall clock, whatever it does
+  ByteSemaphore* large_rows = nullptr;  // sstable/large_blocks.h; the node's, which outlives the engine; null: no bound
+  FlushedFileKeeper* keeper = nullptr;  // outlives the engine; null: there is none
+  const PurgeClock* purge_clock = nullptr;  // outlives the engine; null: the wall clock, whatever it does
   std::function<std::pair<std::string, Bytes>()> with_flush;  // a setting, committed with each flush; null: none
   std::function<PartitionWatch(const TableRef&)> watch;  // for each file of a user's table, on any thread; null: none
 };

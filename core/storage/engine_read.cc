@@ -11,10 +11,13 @@
 #include "core/storage/read_admission.h"
 #include "core/storage/retention/cut_stream.h"
 #include "core/storage/shard_store.h"
+#include "core/storage/sstable/large_blocks.h"
 #include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {
+
+constexpr Memtable::LargeRows kGated = Memtable::LargeRows::gated;
 
 // Passes over the partitions of other shards, which a file written under another number of shards holds, too.
 class OnlyMine final : public FragmentStream {
@@ -31,6 +34,7 @@ class OnlyMine final : public FragmentStream {
   }
   Task<Status> load(const RequestContext& context) override { return inner_->load(context); }
   void skip_partition() override { inner_->skip_partition(); }
+  bool set_aside() override { return inner_->set_aside(); }
   Timestamp newest_timestamp() const override { return inner_->newest_timestamp(); }
 
  private:
@@ -88,17 +92,20 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
     read->stream_ = above_horizon(std::move(read->stream_), store->retention.horizon, range);
   if (keeps_rows) read->stream_ = store->rows->keep_from(std::move(read->stream_), range);
   hide();
+  if (const size_t bytes = store->largest_row_bytes(); bytes != 0 && shard_->options.large_rows != nullptr) [[unlikely]]
+    read->stream_ = with_large_row_gate(std::move(read->stream_), *shard_->options.large_rows,
+                                        std::min(bytes, shard_->options.row_bytes_max), range.one_partition);
   return read;
 }
 
 // Adds a stream to sources_ for each memtable and file that may hold something of the range.
 void Engine::add_sources(EngineRead& read, TableStore& store, const ReadRange& range) {
-  if (auto stream = store.active->stream(range, last_)) {
+  if (auto stream = store.active->stream(range, last_, kGated)) {
     read.active_ = store.active;
     sources_.push_back(std::move(stream));
   }
   for (const auto& memtable : store.frozen) {
-    auto stream = memtable->stream(range, last_);
+    auto stream = memtable->stream(range, last_, kGated);
     if (!stream) continue;
     read.frozen_.push_back(memtable);
     sources_.push_back(std::move(stream));
@@ -124,7 +131,7 @@ void Engine::add_split_sources(EngineRead& read, const TableStore& store, const 
     for (const auto& memtable : store.frozen) {
       if (is_outside(retention.written_under(*memtable))) continue;
       read.frozen_.push_back(memtable);
-      if (auto stream = memtable->stream(range, last_)) sources_.push_back(std::move(stream));
+      if (auto stream = memtable->stream(range, last_, kGated)) sources_.push_back(std::move(stream));
     }
     Files files = range.one_partition ? store.by_token.near(range.first_prefix) : *store.files;
     std::erase_if(files, [&](const auto& file) { return is_outside(retention.files.at(file->id()).written_under); });
@@ -140,7 +147,7 @@ void Engine::add_split_sources(EngineRead& read, const TableStore& store, const 
   }
   add(from, Timestamp{INT64_MAX});
   read.active_ = store.active;
-  if (auto stream = store.active->stream(range, last_)) sources_.push_back(std::move(stream));
+  if (auto stream = store.active->stream(range, last_, kGated)) sources_.push_back(std::move(stream));
 }
 
 // Adds a stream to sources_ for each file that may hold the partition. Returns how many files their statistics do not
@@ -183,15 +190,12 @@ Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, co
   const StoreRef store = shard_->find(table);
   size_t files = 0;
   if (store) files = range.one_partition ? store->by_token.near(range.first_prefix).size() : store->files->size();
-  const size_t row_bytes = store ? store->row_bytes : 0;
+  const size_t row_bytes = store ? std::min(store->row_bytes, kLargeRowBytes) : 0;
   size_t bytes = range.one_partition ? kPartitionBytes + files * kPartitionFileBytes
                                      : files * (kScanFileBytes + ahead_bytes_of(files));
-  // A large row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that
-  // is alone always goes.
-  // A scan counts with the largest block of each file; a read of one partition waits only if it meets one (large_blocks.h).
-  size_t rows_bytes = range.one_partition ? 3 * row_bytes : 0;
-  for (size_t i = 0; i < files && !range.one_partition; ++i)
-    rows_bytes += 2 * std::max(row_bytes, static_cast<size_t>((*store->files)[i]->statistics().largest_block_bytes));
+  // A row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that is alone always goes.
+  // Large rows are admitted when a read meets them (large_blocks.h).
+  const size_t rows_bytes = range.one_partition ? 3 * row_bytes : 2 * files * row_bytes;
   bytes = std::max(bytes, std::min(bytes + rows_bytes, shard_->options.read_bytes / 2));
   ByteSemaphore& memory = range.one_partition ? partition_memory_ : scan_memory_;
   auto permit = bytes <= memory.capacity() ? memory.try_acquire({bytes}) : ByteSemaphore::Permit();

@@ -9,6 +9,7 @@
 #include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
+#include "core/storage/sstable/large_blocks.h"
 
 namespace ringlet {
 
@@ -36,10 +37,12 @@ Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestConte
   if (!admits_at_once(mutation)) [[unlikely]]
     CO_TRY_STATUS(co_await wait_for_admission(mutation, context, promised));
   ByteSemaphore::Permit permit;
-  if (const size_t bytes = mutation.bytes(); bytes > kLargeRequestBytes) [[unlikely]] {
-    permit = co_await shard_->large_writes.acquire({bytes}, context.deadline);
+  const size_t bytes = mutation.bytes();
+  const bool is_large = bytes > kLargeRequestBytes && shard_->options.large_rows != nullptr;
+  if (is_large) [[unlikely]] {
+    permit = co_await shard_->options.large_rows->acquire({kCopiesInWrite * bytes}, context.deadline);
     if (!permit) co_return fail(Errc::overloaded, "timed out waiting for earlier large writes: try again later");
-    CO_TRY_STATUS(co_await flusher_->wait_for_room(context));
+    CO_TRY_STATUS(co_await flusher_->wait_for_room(context, bytes));
   }
   CO_TRY_STATUS(context.check());
   AwaitedWrite write;
@@ -47,8 +50,8 @@ Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestConte
   CO_TRY_STATUS(join_group(mutation, write));
   Status written = co_await write;
   context.note(written ? "Written to the commit log and the memtable" : "The write failed");
-  // Large requests take turns in the node. The turn lasts until the flush, or each shard could keep such a mutation beyond its bound.
-  if (written && !shard_->has_memtable_room() && mutation.bytes() > shard_->options.memtable_bytes / 2) [[unlikely]]
+  // The permit covers what the write has put beyond the memtables' bound, until a flush has made room.
+  if (written && is_large && !shard_->has_memtable_room()) [[unlikely]]
     (void)co_await flusher_->wait_for_room(context);
   co_return written;
 }

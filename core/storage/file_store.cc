@@ -82,7 +82,7 @@ Result<FileStore::File> FileStore::write(const Memtable& memtable, const TableRe
   for (Fragment fragment;;) {
     TRY(const Step step, stream->next(fragment));
     if (step == Step::end) break;
-    TRY_STATUS(writer->add(fragment));
+    if (step == Step::fragment) TRY_STATUS(writer->add(fragment));
   }
   TRY_STATUS(writer->finish());
   TRY(auto opened, open_written(table->id, {id}));

@@ -111,8 +111,11 @@ Task<Status> Flusher::wait_until_flushed(StoreRef store) {
   co_return Status{};
 }
 
-Task<Status> Flusher::wait_for_room(const RequestContext& context) {
-  while (!shard_.has_memtable_room()) {
+Task<Status> Flusher::wait_for_room(const RequestContext& context, size_t large_bytes) {
+  const auto would_exceed = [&] {
+    return shard_.frozen_bytes != 0 && shard_.memtable_bytes() + large_bytes > shard_.options.memtable_bytes;
+  };
+  while (!shard_.has_memtable_room() || would_exceed()) {
     for (const auto& [id, store] : shard_.tables)
       if (const std::optional<Error>& error = store->flush.error)
         co_return fail(error->code, "memtables are full and cannot be flushed: " + error->detail);

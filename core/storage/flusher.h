@@ -44,7 +44,8 @@ class Flusher {
       request(store);
     }
   }
-  Task<Status> wait_for_room(const RequestContext& context);
+  // With `large_bytes`, also waits for the running flushes while a write of that size would exceed the bound.
+  Task<Status> wait_for_room(const RequestContext& context, size_t large_bytes = 0);
 
  private:
   bool is_under_pressure() const { return shard_.active_bytes >= shard_.options.memtable_bytes / 2; }

@@ -18,8 +18,7 @@ ShardStore::ShardStore(Env& environment, ShardId shard, uint16_t shards, LocalSt
       local(local_store),
       options(std::move(engine_options)),
       budget(options.budget ? options.budget : std::make_shared<CompactionBudget>()),
-      cache(options.cache_bytes, options.large_blocks),
-      large_writes(*env.shards[shard.raw], options.memtable_bytes / 4) {}
+      cache(options.cache_bytes) {}
 
 StoreRef ShardStore::next_due(bool (*is_due)(const TableStore&), TableId& last) const {
   StoreRef first, later;

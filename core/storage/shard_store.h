@@ -58,7 +58,6 @@ struct ShardStore {
   Executor* home = nullptr;  // set by Engine::run()
   Uuid manifest{};
   BlockCache cache;
-  ByteSemaphore large_writes;  // on their way through the log, where the memtables do not count them yet
   std::map<TableId, StoreRef> tables;
   size_t active_bytes = 0, frozen_bytes = 0;
   bool stopping = false;

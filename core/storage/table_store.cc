@@ -22,10 +22,11 @@ void TableStore::configure() {
 
 void TableStore::set_files(Files all) {
   by_token = FilesByToken(all);
-  row_bytes = 0;
+  row_bytes = largest_block_bytes = 0;
   for (const auto& file : all) {
     const SstableStatistics& s = file->statistics();
     row_bytes = std::max<size_t>(row_bytes, s.data_bytes / std::max<uint64_t>(s.rows + s.static_rows, 1));
+    largest_block_bytes = std::max(largest_block_bytes, static_cast<size_t>(s.largest_block_bytes));
     // The statistics change when an unreadable file is opened again.
     retention.files[file->id()].needs_cut &= s.min_timestamp < retention.cut_horizon();
   }

@@ -64,6 +64,11 @@ struct TableStore {
   size_t memtable_bytes() const;
   // An upper bound on the size of any row. Pieces below kLargeBlockBytes count only after a compaction has joined them.
   size_t row_bytes_at_most() const;
+  size_t largest_row_bytes() const {  // in any one memtable or file; 0: none has kLargeRowBytes
+    size_t bytes = std::max(largest_block_bytes, active->largest_row_bytes());
+    for (const auto& memtable : frozen) bytes = std::max(bytes, memtable->largest_row_bytes());
+    return bytes;
+  }
   void count_ages(TableCounts& into, Timestamp now) const;  // sets oldest_write, week_bytes and index_bytes
   std::string name() const { return table->keyspace + "." + table->name; }
 
@@ -77,6 +82,7 @@ struct TableStore {
   std::shared_ptr<const Files> files = std::make_shared<Files>();  // replaced as a whole, so that a read can pin it
   FilesByToken by_token;                                           // of `files`
   size_t row_bytes = 0;                                            // the largest mean row size of any file
+  size_t largest_block_bytes = 0;                                  // of any file; 0: none is large
   std::shared_ptr<RowCache> rows;
   std::shared_ptr<const ValueIndex> index;  // null: the table has none
   ChangeFeed* feed = nullptr;               // null: nobody follows the writes

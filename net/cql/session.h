@@ -54,6 +54,12 @@ constexpr size_t request_memory(size_t message_bytes) {
 
 class Session;
 
+// What an EXECUTE says about the metadata of its result.
+struct MetadataWish {
+  BytesView known_id;
+  bool skip = false;
+};
+
 struct RequestInFlight {  // one request, with the bytes that its fields view
   EnvelopeHeader header;
   Bytes held;
@@ -72,7 +78,8 @@ struct DirectRequest final
   void written(const Status& status) override;
   void fetched(std::optional<BytesView> found) override;
   void timed_out(Error error) override;
-  Bytes message;  // of a read
+  Bytes message;          // of a read, in case it has to be repeated by execute()
+  MetadataWish metadata;  // views `message`
   Session* session = nullptr;
   EnvelopeHeader header;
   Consistency consistency = Consistency::one;
@@ -132,10 +139,10 @@ class Session {
   void refuse_plain(const EnvelopeHeader& header);
   void take_register(const Frame& frame, BytesView message);
   bool take_directly(const EnvelopeHeader& header, BytesView message);
-  void take_fetched(DirectRequest& read);
+  void take_fetched(DirectRequest& read, std::optional<BytesView> fragments);
   void answer_failure(const DirectRequest& request, const Error& error);
   void end_fetch(DirectRequest& read);
-  bool answer_directly(const EnvelopeHeader& header);
+  bool answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata);
   void take_long_way(std::unique_ptr<RequestInFlight> request);
   void answer_write(DirectRequest& write, const Status& status);
   void end_direct(DirectRequest& write);
@@ -148,7 +155,7 @@ class Session {
   Status decode(RequestInFlight& request, ErrorContext& errors) const;
   Task<Result<QueryResult>> run_request(RequestInFlight& request);
   void answer(const RequestInFlight& request, QueryResult result);
-  void answer_rows(const ExecuteRequest* request, const RowsResult& rows, ByteWriter& out);
+  void answer_rows(const MetadataWish* wish, const RowsResult& rows, ByteWriter& out);
   void answer_error(const EnvelopeHeader& header, const Error& error, const ErrorContext& errors,
                     const Trace* trace = nullptr);
   void answer_bad_message(const EnvelopeHeader& header, const Error& error);

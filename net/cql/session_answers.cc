@@ -15,8 +15,9 @@ void Session::answer(const RequestInFlight& request, QueryResult result) {
   if (request.trace) [[unlikely]]
     with_warnings.trace = request.trace->session();
   ByteWriter& out = writer_.begin(with_warnings);
+  const MetadataWish wish{request.execute.result_metadata_id, request.execute.skip_metadata};
   if (const auto* rows = std::get_if<RowsResult>(&result.body))
-    answer_rows(request.header.opcode() == Opcode::execute ? &request.execute : nullptr, *rows, out);
+    answer_rows(request.header.opcode() == Opcode::execute ? &wish : nullptr, *rows, out);
   else if (const auto* keyspace = std::get_if<SetKeyspaceResult>(&result.body))
     write_set_keyspace(keyspace->keyspace, out);
   else if (const auto* change = std::get_if<SchemaChange>(&result.body))
@@ -30,13 +31,12 @@ void Session::answer(const RequestInFlight& request, QueryResult result) {
   writer_.end();
 }
 
-void Session::answer_rows(const ExecuteRequest* request, const RowsResult& rows, ByteWriter& out) {
+void Session::answer_rows(const MetadataWish* wish, const RowsResult& rows, ByteWriter& out) {
   EncodedColumns own;
   RowsMetadata metadata{host_.metadata.columns(rows.metadata, version_, own)};
-  if (request != nullptr && !rows.metadata_may_vary) {
-    const BytesView known = request->result_metadata_id;
-    metadata.changed = version_ == Version::v5 && known != rows.metadata->id;
-    metadata.skip = request->skip_metadata && !metadata.changed && !(version_ != Version::v5 && rows.metadata_renewed);
+  if (wish != nullptr && !rows.metadata_may_vary) {
+    metadata.changed = version_ == Version::v5 && wish->known_id != rows.metadata->id;
+    metadata.skip = wish->skip && !metadata.changed && !(version_ != Version::v5 && rows.metadata_renewed);
   }
   write_rows(rows, metadata, out);
 }

@@ -90,29 +90,30 @@ bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   (void)bursts_.leave(waiting->burst);
   if (how == QueryProcessor::Direct::fetching) {
     waiting->message = message;
+    const BytesView id = request.result_metadata_id;
+    const auto id_at = static_cast<size_t>(id.empty() ? 0 : id.data() - message.data());
+    waiting->metadata = {BytesView(waiting->message).substr(id_at, id.size()), request.skip_metadata};
     if (waiting->waits_for_shard) ++fetching_;
     return true;
   }
-  const bool answered = how == QueryProcessor::Direct::rows && answer_directly(header);
+  const bool answered = how == QueryProcessor::Direct::rows &&
+                        answer_directly(header, {request.result_metadata_id, request.skip_metadata});
   end_direct(*waiting);
   return answered;
 }
 
 // False: a large answer may have to wait for memory.
-bool Session::answer_directly(const EnvelopeHeader& header) {
+bool Session::answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata) {
   const size_t bytes = host_.rows.cells.size();
   if (bytes > kAnswerBytesFree && !answers_.grow_to(out_.capacity() + bytes)) return false;
-  answer_rows(&host_.direct, host_.rows, writer_.begin(ResponseHead{version_, Opcode::result, header.stream}));
+  answer_rows(&metadata, host_.rows, writer_.begin(ResponseHead{version_, Opcode::result, header.stream}));
   writer_.end();
   return true;
 }
 
-void Session::take_fetched(DirectRequest& read) {
-  ExecuteRequest& again = host_.direct;
-  const bool answered = read.fragments && decode_execute(version_, read.message, again) &&
-                        host_.processor.execute_directly(again.id, again.options, client_, read, host_.rows) ==
-                            QueryProcessor::Direct::rows &&
-                        answer_directly(read.header);
+void Session::take_fetched(DirectRequest& read, std::optional<BytesView> fragments) {
+  const bool answered = fragments && host_.processor.finish_read(read, *fragments, client_, host_.rows) &&
+                        answer_directly(read.header, read.metadata);
   if (!answered) {
     auto request = new_request();
     request->header = read.header;
@@ -124,17 +125,17 @@ void Session::take_fetched(DirectRequest& read) {
 
 void Session::end_fetch(DirectRequest& read) {
   if (read.waits_for_shard) --fetching_;
-  read.fragments.reset();
-  if (read.message.size() > kSpareMessageBytesMax) Bytes().swap(read.message);
+  read.read.reset();
+  if (read.message.size() > kSpareMessageBytesMax) {
+    Bytes().swap(read.message);
+    Bytes().swap(read.key);
+  }
   if (!out_.empty()) send_soon();
   end_direct(read);
   note_room();
 }
 
-void DirectRequest::fetched(std::optional<BytesView> found) {
-  fragments = found;
-  session->take_fetched(*this);
-}
+void DirectRequest::fetched(std::optional<BytesView> found) { session->take_fetched(*this, found); }
 
 void DirectRequest::timed_out(Error error) {
   session->answer_failure(*this, error);

@@ -8,20 +8,17 @@ constexpr size_t kLengthBytes = 4, kAnswerHeadBytes = 5, kRequestHeadBytes = 10;
 
 }  // namespace
 
-void encode_frame_head(const PeerFrame& frame, Bytes& out) {
+void encode_frame(const PeerFrame& frame, Bytes& out, size_t more_bytes) {
   const bool asks = frame.kind == PeerFrame::Kind::request;
   ByteWriter writer(out);
-  writer.little(static_cast<uint32_t>((asks ? kRequestHeadBytes : kAnswerHeadBytes) + frame.message.size()));
+  writer.little(
+      static_cast<uint32_t>((asks ? kRequestHeadBytes : kAnswerHeadBytes) + frame.message.size() + more_bytes));
   writer.u8(static_cast<uint8_t>(frame.kind));
   writer.little(frame.call);
   if (asks) {
     writer.u8(static_cast<uint8_t>(frame.traffic));
     writer.little(frame.milliseconds);
   }
-}
-
-void encode_frame(const PeerFrame& frame, Bytes& out) {
-  encode_frame_head(frame, out);
   out += frame.message;
 }
 

@@ -22,8 +22,8 @@ struct PeerFrame {
   BytesView message;
 };
 
-void encode_frame(const PeerFrame& frame, Bytes& out);
-void encode_frame_head(const PeerFrame& frame, Bytes& out);  // all but the message
+void encode_frame(const PeerFrame& frame, Bytes& out,
+                  size_t more_bytes = 0);  // of the message, which the caller sends next
 // The size of the frame that `in` begins with, or 0 if that is not known yet. REQUIRES: decode_frame() found no error.
 size_t frame_bytes(BytesView in);
 // Takes one off the front of `in`. nullopt: not all of it is there yet. Errc::corrupt: these bytes are no frame, or its message is larger.

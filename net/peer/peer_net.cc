@@ -47,6 +47,7 @@ class DataOnly final : public PeerService {
     if (request.traffic != Traffic::data) co_return Bytes();
     co_return co_await service_.answer(std::move(request));
   }
+  ByteSemaphore* large_messages() override { return service_.large_messages(); }
 
  private:
   PeerService& service_;
@@ -65,6 +66,7 @@ class PeerNet::ForPeers final : public PeerService {
     PeerService& service = other != nullptr && net_.is_diverted_(request.bytes) ? *other : service_;
     return service.answer(std::move(request));
   }
+  ByteSemaphore* large_messages() override { return service_.large_messages(); }
 
  private:
   const PeerNet& net_;
@@ -149,8 +151,14 @@ PeerNet::Part& PeerNet::here() {
 // --- calling ---------------------------------------------------------------------------------------------------------
 
 Task<Result<Bytes>> PeerNet::call(NodeId to, Traffic traffic, Bytes request, Instant deadline) {
+  return call_with_body(to, traffic, std::move(request), nullptr, deadline);
+}
+
+Task<Result<Bytes>> PeerNet::call_with_body(NodeId to, Traffic traffic, Bytes head, SharedBytes body,
+                                            Instant deadline) {
   MUST(deadline != kNever);
-  if (request.size() > kPeerMessageBytesMax) co_return fail(Errc::invalid, "the message is too large for a peer");
+  if (head.size() + (body ? body->size() : 0) > kPeerMessageBytesMax)
+    co_return fail(Errc::invalid, "the message is too large for a peer");
   if (!is_peer(to)) co_return fail(Errc::unavailable, "this ring has no such node");
   Part& part = here();
   Link& link = part.links[{to, traffic}];
@@ -167,7 +175,7 @@ Task<Result<Bytes>> PeerNet::call(NodeId to, Traffic traffic, Bytes request, Ins
     if (!co_await link.changed.wait_until(deadline)) co_return fail(Errc::unavailable, "timed out while connecting");
   }
   const std::shared_ptr<PeerConnection> connection = link.connection;
-  co_return co_await connection->call(traffic, std::move(request), deadline);
+  co_return co_await connection->call(traffic, std::move(head), deadline, std::move(body));
 }
 
 // New calls go over another connection, under the new certificate. Those that are under way have as long as any may have.

@@ -54,6 +54,8 @@ class PeerNet final : public Net, public GuestNet {
   Result<std::string> fingerprint_of(const std::string& certificate) const override;
 
   Task<Result<Bytes>> call(NodeId to, Traffic traffic, Bytes request, Instant deadline) override;
+  Task<Result<Bytes>> call_with_body(NodeId to, Traffic traffic, Bytes head, SharedBytes body,
+                                     Instant deadline) override;
   void serve(NodeId self, PeerService& service) override;
   Task<void> stop() override;
   void set_peers(std::vector<PeerAddress> peers) override;

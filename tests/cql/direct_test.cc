@@ -72,10 +72,8 @@ struct Prepared {
     if (how != QueryProcessor::Direct::fetching) co_return how;
     co_await told.told.wait();
     if (!told.row) co_return QueryProcessor::Direct::declined;
-    told.fragments = *told.row;
-    how = processor.execute_directly(id, options, client, told, rows);
-    told.fragments.reset();
-    co_return how;
+    const bool is_finished = processor.finish_read(told, *told.row, client, rows);
+    co_return is_finished ? QueryProcessor::Direct::rows : QueryProcessor::Direct::declined;
   }
   static QueryOptions bound(const std::vector<Bytes>& values) {
     QueryOptions options;

@@ -65,7 +65,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto* page = std::get_if<ReplicaPage>(&message->body)) {
     reversed = !FragmentPage::checked(page->fragments.packed(), false);
     const ReplicaPage twice[] = {*page, *page};
-    for (const auto& lacking : merge_pages(twice, TableId{}, reversed).lacking) MUST(lacking.empty());
+    for (const auto& lacking : merge_pages({std::begin(twice), std::end(twice)}, TableId{}, reversed).lacking)
+      MUST(lacking.empty());
   }
   const Bytes again = encoded(*message, reversed);
   const auto second = decode_message(again);

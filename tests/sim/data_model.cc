@@ -34,6 +34,14 @@ Bytes row_position(const Table& table, int32_t c) {
   return make_position(table, {BytesView(value)});
 }
 
+// Half of the large values do not compress.
+static void make_large(Bytes& value, Dice& random) {
+  const size_t bytes = (size_t{100} << 10) + roll(random, size_t{60} << 10);
+  if (roll(random, 2) == 0) return value.resize(bytes, 'x');
+  ByteWriter out(value);
+  while (value.size() < bytes) out.little(random());
+}
+
 Bytes WriteDice::row(uint32_t first_column, uint32_t last_column, bool liveness) {
   Bytes bytes;
   RowBuilder builder(bytes);
@@ -68,6 +76,7 @@ Bytes WriteDice::row(uint32_t first_column, uint32_t last_column, bool liveness)
       }
       value = "v" + std::to_string(roll(dice, 1000));
       if (roll(dice, 20) == 0) value.resize(300 + roll(dice, 3000), 'x');
+      if (large_percent != 0 && roll(dice, 100) < large_percent) make_large(value, dice);
       if (cell.kind != CellKind::tombstone) cell.value = value;
       builder.cell(cell);
       any = true;

@@ -28,6 +28,7 @@ struct WriteDice {
   int64_t base = 1000;
   Seconds now;
   int partitions = 6, rows = 8;
+  uint64_t large_percent = 0;  // of the values, which then make their row a large one
   Mutation mutation(const Table& table);
 
  private:

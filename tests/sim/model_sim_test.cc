@@ -59,7 +59,8 @@ std::vector<Table> all_tables() {
 
 class Million {
  public:
-  Million(SimWorld& world, uint64_t seed) : world_(world), dice_(seed), driver_(world), tables_(all_tables()) {
+  Million(SimWorld& world, uint64_t seed, uint64_t large_percent = 0)
+      : world_(world), dice_(seed), driver_(world), tables_(all_tables()), large_percent_(large_percent) {
     for (const Table& table : tables_) models_.emplace_back(table, kRows);
   }
 
@@ -94,7 +95,7 @@ class Million {
       behind_.spawn(rewrite(t));
     else if (what < 9862)
       co_await truncate(t);
-    else if (what < 9876)
+    else if (what < 9876 && large_percent_ == 0)  // its disk has no room for large rows
       co_await reclaim_space();
     else if (what < 9994)
       pass_time();
@@ -104,6 +105,7 @@ class Million {
 
   Task<void> write(size_t t) {
     WriteDice writes{.dice = dice_, .base = base_, .now = driver_.now(), .partitions = kPartitions, .rows = kRows};
+    writes.large_percent = large_percent_;
     Mutation m = writes.mutation(tables_[t]);
     if (m.empty()) co_return;
     models_[t].apply(m);
@@ -180,6 +182,7 @@ class Million {
   Dice dice_;
   NodeDriver driver_;
   const std::vector<Table> tables_;
+  const uint64_t large_percent_;
   std::vector<RowModel> models_;
   TaskGroup behind_;
   size_t done_ = 0;
@@ -213,6 +216,16 @@ TEST_SUITE("model_sim") {
     CHECK_GT(compactions, operations / 2000);
     CHECK_GT(row_hits, operations / 500);
     MESSAGE("operations: ", operations, ", compactions: ", compactions, ", starts: ", lives);
+  }
+
+  TEST_CASE("sim: large rows among small ones, which merges load one version at a time, read as the model says") {
+    for (const uint64_t seed : seeds(2, 1)) {
+      run_sim(seed, kTwoShards, [&](SimWorld& world) -> Task<void> {
+        Million million(world, seed, 15);
+        co_await million.run(kOperations / 250 + 1000);
+        CHECK_GT(million.compactions(), 0);
+      });
+    }
   }
 }
 

@@ -36,11 +36,7 @@ class PreparedClient final : DirectWaiter {
     Direct how = processor.execute_directly(id, options, client, *this, rows);
     while ((how == Direct::entered || how == Direct::fetching) && !outcome_) co_await told_.wait();
     if (outcome_) CO_TRY_STATUS(*outcome_);
-    if (how == Direct::fetching && row_) {
-      fragments = *row_;
-      how = processor.execute_directly(id, options, client, *this, rows);
-      fragments.reset();
-    }
+    if (how == Direct::fetching && row_ && processor.finish_read(*this, *row_, client, rows)) how = Direct::rows;
     went_short_way = how == Direct::entered || how == Direct::rows;
     if (how == Direct::entered) co_return QueryResult{};
     if (how == Direct::rows) co_return QueryResult{std::move(rows), {}};

@@ -23,8 +23,8 @@ bool defaults_agree(std::optional<int64_t> a, std::optional<int64_t> b) {
 bool can_follow(const ConditionalWrite& first, const ConditionalWrite& next) {
   const bool same_rows =
       std::ranges::equal(first.rows.range.slices, next.rows.range.slices, {}, &Slice::start, &Slice::start);
-  return first.may_combine && next.may_combine && first.partition.table == next.partition.table &&
-         first.partition.schema == next.partition.schema &&
+  return first.may_combine && next.may_combine && next.bound_bytes <= kGroupBytesMax &&
+         first.partition.table == next.partition.table && first.partition.schema == next.partition.schema &&
          first.partition.partition_key == next.partition.partition_key &&
          (same_rows || PLANTED(group_spans_other_rows)) && first.serial == next.serial && first.level == next.level &&
          first.context.deadline <= next.context.deadline &&
@@ -78,6 +78,7 @@ class ConditionalWrites::Group {
 
   Task<void> run() {
     all_.open_[first_.partition.token] = this;
+    turns_.expect_update(first_.bound_bytes);
     Status status = co_await turns_.wait_in_line();
     if (!PLANTED(group_joined_after_read)) close();
     if (status) status = co_await decide();

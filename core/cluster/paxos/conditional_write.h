@@ -34,7 +34,8 @@ struct ConditionalWrite {
   Mutation partition;  // empty: it names the partition and the table's version
   ReadCommand rows;    // all that the write tests or changes
   Consistency serial, level;
-  bool may_combine;  // evaluate() reads nothing else, and the update need not be logged by itself
+  size_t bound_bytes;  // of its values
+  bool may_combine;    // evaluate() reads nothing else, and the update need not be logged by itself
 };
 
 class ConditionalWrites {

@@ -5,6 +5,7 @@
 
 #include "core/base/planted.h"
 #include "core/data/keys.h"
+#include "core/env/large_message.h"
 
 namespace ringlet {
 namespace {
@@ -220,10 +221,14 @@ const ReadRange& Acceptors::range_of(const Mutation& partition, const paxos::Row
   return range_;
 }
 
-const Mutation& Acceptors::state_row(const Mutation& partition, const Stored& stored) {
+void Acceptors::encode_state(const Stored& stored) {
   encoded_.clear();
   ByteWriter out(encoded_);
   paxos::encode_acceptor(stored.acceptor, out);
+}
+
+// REQUIRES: encode_state().
+const Mutation& Acceptors::state_row(const Mutation& partition, const Stored& stored) {
   row_.table = state_table();
   row_.token = partition.token;
   row_.partition_key = partition.partition_key;
@@ -252,29 +257,40 @@ bool Acceptors::try_write(Shard& shard, const paxos::Request& request, const Sto
     shard.timestamps.place(decided_);
     if (!writes.enter(shard, decided_)) return false;
   }
+  encode_state(stored);
   static NobodyWaits nobody;
   if (PLANTED(paxos_not_on_medium)) return shard.engine.enter(state_row(update, stored), nobody).has_value();
   return writes.enter(shard, state_row(update, stored));
 }
 
 // Finishes what try_write() has left. A full disk still takes a commit.
-Task<Status> Acceptors::write_when_admitted(Shard& shard, const paxos::Request& request, const Stored& stored,
-                                            Writes& writes, const RequestContext& context) {
+// A large proposal stays in memory only as the state's row while the writes wait.
+Task<Status> Acceptors::write_when_admitted(Shard& shard, const paxos::Request& request, Stored& stored, Writes& writes,
+                                            const RequestContext& context) {
   const Mutation& update = request.proposal.update;
   const bool commits = request.kind == paxos::Request::Kind::commit;
+  const bool is_large = accepted_bytes(stored) > kLargeRequestBytes;
+  encode_state(stored);
+  if (is_large) stored.acceptor.accepted.reset();
   (void)state_row(update, stored);
-  Mutation state = std::exchange(row_, {});  // the buffers must not stay large
+  const Mutation state = std::exchange(row_, {});  // the buffers must not stay large
   Bytes().swap(encoded_);
   if (request.is_decided() && !update.empty() && !writes.any()) {
-    Mutation decided = update;
-    shard.timestamps.place(decided);
-    if (!writes.enter(shard, decided))
-      CO_TRY_STATUS(co_await shard.engine.apply(std::move(decided), context, commits));
-    else if (writes.enter(shard, state))
+    MUST(update.stamp.by == StampedBy::statement);
+    (void)shard.timestamps.place_copy(update);
+    if (update.bytes() > kLargeRequestBytes || !writes.enter(shard, update))
+      CO_TRY_STATUS(co_await shard.engine.apply_borrowed(update, context, commits));
+    else if (!is_large && writes.enter(shard, state))
       co_return co_await writes;
   }
   CO_TRY_STATUS(co_await writes);
-  co_return co_await shard.engine.apply(std::move(state), context, commits);
+  CO_TRY_STATUS(co_await shard.engine.apply_borrowed(state, context, commits));
+  if (is_large && request.kind == paxos::Request::Kind::prepare) {  // the promise returns the proposal
+    CellView cell;
+    MUST(RowReader(state.rows.front().row).next(cell));
+    CO_TRY(stored.acceptor, paxos::decode_acceptor(cell.value));
+  }
+  co_return Status{};
 }
 
 Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& medium, const paxos::Request& request,
@@ -296,6 +312,7 @@ Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& med
   Stored& stored = *partition->stored;
   const Effect effect = apply_step(stored, request, time);
   const bool agrees = effect != Effect::rejected, promises = agrees && request.kind == paxos::Request::Kind::prepare;
+  const bool is_cacheable = update.partition_key.size() + accepted_bytes(stored) <= kCachedBytesMax;
   if (effect == Effect::changed) {
     Writes writes;
     if (!try_write(shard, request, stored, writes))
@@ -306,16 +323,21 @@ Task<Result<paxos::Answer>> Acceptors::take(Shard& shard, const PaxosMedium& med
 
   std::optional<FragmentPage> rows;  // if there are none, the proposer reads them itself
   if (promises && request.read) rows = try_read(shard, update.table, range_of(update, &*request.read));
-  if (promises && request.read && !rows)
-    if (auto read = co_await read_all(shard, update.table, range_, paxos::kSmallBytes, context))
+  if (promises && request.read && !rows) {
+    NoLargeRows no_large_rows;
+    RequestContext small_only = context;
+    small_only.large_rows = &no_large_rows;
+    if (auto read = co_await read_all(shard, update.table, range_, paxos::kSmallBytes, small_only))
       rows = *std::move(read);
-  if (request.kind < paxos::Request::Kind::commit &&
-      update.partition_key.size() + accepted_bytes(stored) <= kCachedBytesMax)
-    partition.keep_state();
-  const paxos::Acceptor& known = stored.acceptor;
+  }
+  const bool keeps_state = request.kind < paxos::Request::Kind::commit && is_cacheable;
+  if (keeps_state) partition.keep_state();
+  paxos::Acceptor& known = stored.acceptor;
+  std::optional<paxos::Proposal> accepted;
+  if (promises) accepted = keeps_state ? known.accepted : std::move(known.accepted);
   co_return paxos::Answer{agrees,
                           promises ? shard.timestamps.next_for(update.token, request.client_default) : Timestamp{0},
-                          {known.promised, known.decided, known.written, promises ? known.accepted : std::nullopt},
+                          {known.promised, known.decided, known.written, std::move(accepted)},
                           std::move(rows)};
 }
 

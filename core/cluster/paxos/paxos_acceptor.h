@@ -60,9 +60,10 @@ class Acceptors {
   Seconds now(const PaxosMedium& medium, const Clock& clock);
   const Bytes& position_of(const TableId& table);
   const ReadRange& range_of(const Mutation& partition, const paxos::RowSelection* rows);  // null: of its state
+  void encode_state(const Stored& stored);
   const Mutation& state_row(const Mutation& partition, const Stored& stored);
   bool try_write(Shard& shard, const paxos::Request& request, const Stored& stored, Writes& writes);
-  Task<Status> write_when_admitted(Shard& shard, const paxos::Request& request, const Stored& stored, Writes& writes,
+  Task<Status> write_when_admitted(Shard& shard, const paxos::Request& request, Stored& stored, Writes& writes,
                                    const RequestContext& context);
 
   Partitions partitions_;

@@ -26,6 +26,7 @@ struct PaxosTurns::Round {
   bool has_failure = false;
   Timestamp stamp{0};
   paxos::Ballot highest{};
+  size_t asking = 0;
   size_t unanswered = 0, refused = 0;  // unanswered: they may have agreed
   std::string problem{};               // the first
   Event told{};
@@ -60,6 +61,18 @@ Status PaxosTurns::update_placement() {
   return placement_ ? Status{} : fail(Errc::invalid, "the table was dropped or truncated");
 }
 
+size_t PaxosTurns::expected_bytes() const {
+  return std::max(update_bytes_, replicas_.load().expected_page_bytes(partition_.table, true));
+}
+
+Task<Status> PaxosTurns::admit(size_t bytes) {
+  const ByteSemaphore::Claim claim{.bytes = ReplicationLoad::kCopiesOfPage * bytes, .owner = &context_};
+  auto permit = co_await replicas_.load().admit(claim, deadline_);
+  if (!permit) co_return give_up(0, std::move(permit.error().detail));
+  permit_ = *std::move(permit);
+  co_return Status{};
+}
+
 // At the first replica that is not known to be silent: the same for all, as far as they know the same.
 Task<Status> PaxosTurns::wait_in_line() {
   CO_TRY_STATUS(update_placement());
@@ -87,9 +100,11 @@ Consistency PaxosTurns::read_level() const {
 
 Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex from) {
   ++round->unanswered;
+  ++round->asking;
   round->quorum.asked(from);
   auto answer = co_await replicas.ask(round->placement->ring().node(from), round->what, round->deadline);
-  MUST(round->unanswered > 0);
+  MUST(round->unanswered > 0 && round->asking > 0);
+  --round->asking;
   if (answer || was_not_heard(answer.error().code)) --round->unanswered;
   if (answer && answer->agrees) {
     round->stamp = std::max({round->stamp, answer->stamp, Timestamp{answer->acceptor.written.raw + 1}});
@@ -97,6 +112,8 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
       round->rows = std::move(answer->rows);
     else if (round->rows != answer->rows && !PLANTED(promised_rows_not_compared))
       round->rows.reset();
+    if (const auto& accepted = answer->acceptor.accepted; accepted && !is_small(accepted->update))
+      replicas.load().record_large_write(accepted->update.table, accepted->update.bytes());
     round->agreed.push_back(std::move(answer->acceptor));
     round->quorum.answered(from);
   } else {
@@ -202,6 +219,8 @@ paxos::Request PaxosTurns::prepare_request(const ReadRange* read) const {
 Task<Result<bool>> PaxosTurns::begin(const ReadRange* read) {
   for (;;) {
     if (!place_) CO_TRY_STATUS(co_await wait_in_line());
+    if (const size_t bytes = expected_bytes(); !permit_ && bytes > kSmallReadBytesMax)
+      CO_TRY_STATUS(co_await admit(bytes));
     CO_TRY_STATUS(update_placement());  // the ring may be a newer one
     const auto kept = highest_ == paxos::Ballot{} ? replicas_.ballots().take_kept(partition_.token) : std::nullopt;
     ballot_ = kept ? *kept : replicas_.ballots().next_above(highest_);
@@ -209,6 +228,7 @@ Task<Result<bool>> PaxosTurns::begin(const ReadRange* read) {
     CO_TRY(RoundRef round, co_await ask(prepare_request(read)));
     // These answers may have missed the commit of this request's earlier proposal. A second set is too late to miss it.
     if (round->quorum.verdict() == Quorum::Verdict::done && !open_.empty() && !paxos::are_in_step(round->agreed)) {
+      round.reset();
       CO_TRY(round, co_await ask(prepare_request(read)));
     }
     if (round->quorum.verdict() != Quorum::Verdict::done) {
@@ -224,27 +244,35 @@ Task<Result<bool>> PaxosTurns::begin(const ReadRange* read) {
     rows_ = is_current ? std::move(round->rows) : std::nullopt;
     if (left.proposal != nullptr) {
       context_.note("Finishing an incomplete Paxos round of another request");
-      CO_TRY(const bool has_turn, co_await finish(left));
+      paxos::Proposal proposal = *left.proposal;
+      round.reset();  // each promise has a copy
+      CO_TRY(const bool has_turn, co_await finish(std::move(proposal), left.is_decided));
       if (!has_turn) continue;
     }
     co_return look_for_own();
   }
 }
 
+// The proposal may be large, so it is copied only if a slow acceptor still needs it.
+paxos::Proposal PaxosTurns::take_proposal(const RoundRef& round) {
+  paxos::Proposal& proposal = round->what.request.proposal;
+  return round->asking == 0 ? std::move(proposal) : proposal;
+}
+
 // False: that took this turn's ballot.
-Task<Result<bool>> PaxosTurns::finish(paxos::Unfinished left) {
-  paxos::Proposal proposal = *left.proposal;
+Task<Result<bool>> PaxosTurns::finish(paxos::Proposal proposal, bool is_decided) {
   CO_TRY_STATUS(co_await replicas_.view().wait_for_peer_schema(deadline_));
-  if (!left.is_decided) {
+  if (!is_decided) {
     proposal.id.ballot = ballot_;
-    CO_TRY(const RoundRef round, co_await ask({paxos::Request::Kind::propose, proposal, client_default_}));
+    CO_TRY(const RoundRef round, co_await ask({paxos::Request::Kind::propose, std::move(proposal), client_default_}));
     if (round->quorum.verdict() != Quorum::Verdict::done) {
       CO_TRY_STATUS(co_await pause());
       co_return false;
     }
+    proposal = take_proposal(round);
   }
   CO_TRY_STATUS(co_await write(std::move(proposal), read_level()));
-  co_return left.is_decided;
+  co_return is_decided;
 }
 
 // Nothing is in flight. Where nothing was decided since this request proposed, none of its proposals was; each may still be found and
@@ -263,18 +291,19 @@ Result<bool> PaxosTurns::look_for_own() {
 Task<Result<bool>> PaxosTurns::propose(Mutation update) {
   if (PLANTED(nothing_proposed_by_readers) && update.empty()) co_return true;
   if (!update.empty()) CO_TRY_STATUS(co_await replicas_.service().replica().place(update));
-  constexpr size_t kCopies = 4;  // of what a plain write has: each acceptor stores a proposal and answers with it
-  CO_TRY(const auto permit, co_await replicas_.load().admit_write(update.bytes(), kCopies, context_));
-  own_ = {{ballot_, ballot_}, std::move(update)};
+  if (!permit_ && !is_small(update)) CO_TRY_STATUS(co_await admit(update.bytes()));
+  const bool changes_nothing = update.empty();
+  own_ = {};
   if (open_.empty()) decided_before_ = decided_;
-  paxos::Request request{paxos::Request::Kind::propose, own_, client_default_};
+  paxos::Request request{paxos::Request::Kind::propose, {{ballot_, ballot_}, std::move(update)}, client_default_};
   request.keeps_promise = replicas_.steps().is_enabled();
   CO_TRY(const RoundRef round, co_await ask(std::move(request)));
   if (round->quorum.verdict() == Quorum::Verdict::done) {
     if (round->what.request.keeps_promise) replicas_.ballots().keep(partition_.token, paxos::successor(ballot_));
+    own_ = take_proposal(round);
     co_return true;
   }
-  if (!own_.update.empty() && round->agreed.size() + round->unanswered > 0) open_.push_back(ballot_);
+  if (!changes_nothing && round->agreed.size() + round->unanswered > 0) open_.push_back(ballot_);
   CO_TRY_STATUS(co_await pause());
   co_return false;
 }
@@ -286,7 +315,7 @@ Task<Status> PaxosTurns::commit(Consistency level) {
 }
 
 Task<Status> PaxosTurns::write(paxos::Proposal proposal, Consistency level) {
-  const WriteManner manner{.decided = proposal.id};
+  const WriteManner manner{.decided = proposal.id, .is_admitted = static_cast<bool>(permit_)};
   co_return co_await write_to_replicas(replicas_, placement_, std::move(proposal.update), level, context_, manner);
 }
 
@@ -308,7 +337,7 @@ Task<Result<ReplicaPage>> read_serial_page(Replicas& replicas, PlacementRef plac
     ReplicaPage page;
     if (auto rows = turns.take_rows()) {
       page.fragments = *std::move(rows);
-      page = merge_pages({&page, 1}, command.table, false).page;  // applies its deletions
+      page = merge_pages({std::move(page)}, command.table, false).page;  // applies its deletions
     } else {
       CO_TRY(page, co_await read_quorum_page(replicas, placement, nodes, turns.read_level(), command, context));
     }

@@ -28,7 +28,8 @@ class PaxosTurns {
              const RequestContext& context);
   ~PaxosTurns();
 
-  Task<Status> wait_in_line();  // optional: begin() calls it otherwise
+  void expect_update(size_t bytes) { update_bytes_ = bytes; }  // before begin(), which reserves memory for a large one
+  Task<Status> wait_in_line();                                 // optional: begin() calls it otherwise
   // Until more than half of the replicas have promised this request its turn, and nothing is in flight any more. True: what it had
   // proposed before has been decided meanwhile, and is written. The acceptors return the rows of `read` with their promises.
   Task<Result<bool>> begin(const ReadRange* read = nullptr);
@@ -56,15 +57,18 @@ class PaxosTurns {
   };
   static Task<void> leave(Replicas& replicas, Place place);
   Status update_placement();
+  size_t expected_bytes() const;
+  Task<Status> admit(size_t bytes);
   Quorum acceptors(const ReplicaNodes& nodes) const {
     return Quorum::of_acceptors(serial_, *placement_, nodes, replicas_.data_center());
   }
+  static paxos::Proposal take_proposal(const RoundRef& round);
   static Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from);
   Task<Result<RoundRef>> ask(paxos::Request request);
   paxos::Request prepare_request(const ReadRange* read) const;
   Task<Status> write(paxos::Proposal proposal, Consistency level);
   Task<Status> pause();
-  Task<Result<bool>> finish(paxos::Unfinished left);
+  Task<Result<bool>> finish(paxos::Proposal proposal, bool is_decided);
   Result<bool> look_for_own();
   std::unexpected<Error> too_few(const Round& round) const;
   uint32_t required() const { return replicas_needed(serial_, placement_->factors().total); }
@@ -78,6 +82,8 @@ class PaxosTurns {
   const RequestContext& context_;
   const Instant deadline_;
 
+  size_t update_bytes_ = 0;
+  ByteSemaphore::Permit permit_;    // for large rows and proposals (replication_load.h); nested reads share its owner
   paxos::Ballot ballot_, highest_;  // of this turn; that was heard of
   paxos::Ballot decided_;           // under which the partition's last change was proposed first
   paxos::Ballot decided_before_;    // the same, as it was when this request proposed

@@ -4,20 +4,18 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/cluster/paxos/version4.h"
-#include "core/meta/catalog.h"
+#include "core/cluster/rpc/version4.h"
 
 namespace ringlet {
 namespace {
 
-constexpr FormatVersion kStepBatchFormat{2};
 constexpr size_t kStepBatchBytes = size_t{32} << 10;  // a batch ends with the step that reaches this
 
 }  // namespace
 
 struct StepBatcher::Pending {
   const RingNode& peer;
-  const EncodedStep& step;
+  const ReplicatedRequest& step;
   Instant deadline;
   bool alone = false;
   std::coroutine_handle<> sender{};
@@ -35,14 +33,24 @@ bool StepBatcher::Batch::takes(const Pending& next) const {
 }
 
 Bytes StepBatcher::Batch::encode() const {
-  std::vector<BytesView> all(steps.size());
-  std::ranges::transform(steps, all.begin(), [](const Pending* pending) { return pending->step.bytes; });
-  return encode_paxos_steps(steps.front()->step.known, all);
+  const ReplicatedRequest& first = steps.front()->step;
+  const Bytes large = first.step.empty() ? encode_paxos_step(first.request) : Bytes();
+  MUST(large.empty() || steps.size() == 1);
+  std::vector<BytesView> all;
+  all.reserve(steps.size());
+  for (const Pending* pending : steps) all.emplace_back(large.empty() ? pending->step.step : large);
+  return encode_paxos_steps(first.known, all);
+}
+
+PeerCall<PaxosAnswers> StepBatcher::Batch::call() {
+  const Pending& first = *steps.front();
+  if (!first.step.step.empty()) return peers.call<PaxosAnswers>(first.peer, encode(), latest);
+  return peers.call<PaxosAnswers>(first.peer, first.step.large_message.get([this] { return encode(); }), latest);
 }
 
 Task<void> StepBatcher::Batch::run() {
   MUST(!steps.empty());
-  auto reply = co_await peers.call<PaxosAnswers>(steps.front()->peer, encode(), latest);
+  auto reply = co_await call();
   if (reply && reply->answers.size() != steps.size()) reply = unexpected_reply();
   if (!reply) {
     co_await Executor::current()->yield();  // the call may have failed before a sender has suspended
@@ -57,15 +65,18 @@ Task<void> StepBatcher::Batch::run() {
   bytes = 0;
 }
 
-bool StepBatcher::is_enabled() const { return context_.member.catalog.format() >= kStepBatchFormat; }
+bool StepBatcher::is_enabled() const { return !speaks_version4(context_); }
 
-Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, EncodedStep step, Instant deadline) {
-  if (!is_enabled()) co_return co_await send_version4_step(peers_, peer, step, deadline);
-  Lane& lane =
-      lanes_.try_emplace({peer.id, paxos::Request::is_of_acceptors(step.kind)}, Lane{lanes_.size()}).first->second;
+Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, const ReplicatedRequest& step, Instant deadline) {
+  if (!is_enabled()) co_return co_await send_version4_step(peers_, peer, step.known, step.request, deadline);
+  const paxos::Request::Kind kind = step.request.kind;
+  if (step.step.empty() && step.request.proposal.update.bytes() <= kLargeRequestBytes)
+    step.step = encode_paxos_step(step.request);
+  const bool is_large = step.step.empty() || step.step.size() > paxos::kSmallBytes;
+  Lane& lane = lanes_.try_emplace({peer.id, paxos::Request::is_of_acceptors(kind)}, Lane{lanes_.size()}).first->second;
   if (lane.steps >= kPeerRequestsMax)
     co_return fail(Errc::overloaded, "too many requests in flight to " + peer.address);
-  for (Pending pending{peer, step, deadline, step.bytes.size() > paxos::kSmallBytes};; pending.alone = true) {
+  for (Pending pending{peer, step, deadline, is_large};; pending.alone = true) {
     ++lane.steps;
     add(lane.destination, pending);
     Result<paxos::Answer> outcome = co_await pending;
@@ -73,7 +84,7 @@ Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, EncodedStep 
     if (outcome) co_return outcome;
     Errc& code = outcome.error().code;
     // A ring change cancels the whole batch, and a commit can be repeated under the new ring.
-    if (code == Errc::cancelled && step.kind >= paxos::Request::Kind::commit) code = Errc::stale_ring;
+    if (code == Errc::cancelled && kind >= paxos::Request::Kind::commit) code = Errc::stale_ring;
     if (code != Errc::would_block) co_return outcome;
     if (pending.alone) co_return unexpected_reply();
   }
@@ -82,11 +93,13 @@ Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, EncodedStep 
 void StepBatcher::add(size_t destination, Pending& pending) {
   Batch* batch = batches_.find(destination);
   if (batch == nullptr || !batch->takes(pending)) {
-    batch = &batches_.open(destination);
+    const bool is_paced =
+        paxos::Request::is_of_acceptors(pending.step.request.kind);  // a step in a line may wait for long
+    batch = &batches_.open(destination, is_paced ? kPeerBatchHold : Duration{});
     batch->earliest = batch->latest = pending.deadline;
   }
   batch->steps.push_back(&pending);
-  batch->bytes += pending.step.bytes.size();
+  batch->bytes += pending.step.step.size();
   batch->earliest = std::min(batch->earliest, pending.deadline);
   batch->latest = std::max(batch->latest, pending.deadline);
   if (pending.alone) batches_.flush(destination);

@@ -6,7 +6,7 @@
 //   - a batch is sent under the versions that its steps were made under
 //   - a step that is large, has a large answer or must wait in a line travels alone
 //   - at most kPeerRequestsMax steps are pending in a lane
-//   - before the ring is finalized, every step goes through version4.h instead
+//   - before the ring is finalized, every step goes through rpc/version4.h instead
 // Used only on the shard's executor.
 #pragma once
 
@@ -19,18 +19,20 @@ namespace ringlet {
 
 inline constexpr Duration kStepDeadlinesApart = millis(250);
 
-struct EncodedStep {
-  paxos::Request::Kind kind;
+// A Paxos request for several acceptors.
+struct ReplicatedRequest {
+  paxos::Request request;
   KnownVersions known;
-  BytesView bytes;  // of encode_paxos_step()
+  mutable Bytes step{};  // a small request is encoded once, when the first peer is asked
+  mutable SharedMessage large_message{};
 };
 
 class StepBatcher {
  public:
   StepBatcher(ShardContext& context, PeerClient& peers) : context_(context), peers_(peers) {}
 
-  // `peer` and the step's bytes must outlive the task.
-  Task<Result<paxos::Answer>> send(const RingNode& peer, EncodedStep step, Instant deadline);
+  // `peer` and `step` must outlive the task.
+  Task<Result<paxos::Answer>> send(const RingNode& peer, const ReplicatedRequest& step, Instant deadline);
   bool is_enabled() const;  // whether the active format version has batches
 
  private:
@@ -40,6 +42,7 @@ class StepBatcher {
     explicit Batch(PeerClient& owner) : peers(owner) {}
     bool takes(const Pending& next) const;
     Bytes encode() const;
+    PeerCall<PaxosAnswers> call();
     Task<void> run();
 
     PeerClient& peers;
@@ -56,7 +59,7 @@ class StepBatcher {
   ShardContext& context_;
   PeerClient& peers_;
   std::map<std::pair<NodeId, bool>, Lane> lanes_;  // never erased: pending steps refer to them
-  Batcher<Batch> batches_{context_.background, peers_};
+  Batcher<Batch> batches_{context_.background, peers_, context_.env.clock};
 };
 
 }  // namespace ringlet

@@ -37,8 +37,7 @@ Task<void> CopyWrites::send(const RingNode& to, std::vector<Mutation> mutations)
 }
 
 Task<void> CopyWrites::write(const RingNode& to, Mutation mutation) {
-  const ReplicatedMutation what = replicas_.prepare(std::move(mutation));
-  const auto written = co_await replicas_.write(to, what, deadline_, traffic_);
+  const Status written = co_await replicas_.write(to, mutation, deadline_, traffic_);
   if (!written && problem_) problem_ = fail(written.error());
 }
 

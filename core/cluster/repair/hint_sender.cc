@@ -31,11 +31,19 @@ void HintSender::stop() {
 
 Task<void> HintSender::send_to(NodeId node) {
   while (!stopping_ && !(replicas_.health().is_silent(node) && replicas_.ring()->find(node))) {
+    // Only a large hint makes a file much larger than kHintFileBytes.
+    const size_t file_bytes = co_await hints_.oldest_bytes(node);
+    Result<ByteSemaphore::Permit> permit;
+    if (file_bytes > kHintFileBytes + kLargeRowBytes)
+      permit = co_await replicas_.load().admit({.bytes = ReplicationLoad::kCopiesOfWrite * file_bytes, .owner = this},
+                                               replicas_.now() + seconds(kPeerSecondsMax));
+    if (!permit) co_return;
     std::vector<Hint> hints = co_await hints_.oldest(node);
     uint64_t bytes = 0;
     for (const Hint& hint : hints) bytes += hint.mutation.bytes();
     const Instant next_file_at = replicas_.now() + millis(static_cast<int64_t>(bytes * 1000 / kHintBytesPerSecondMax));
     if (hints.empty() || !co_await send(node, std::move(hints))) co_return;
+    permit->release();
     co_await hints_.forget_oldest(node);
     if (!stopping_ && replicas_.now() < next_file_at) (void)co_await stopped_.wait_until(next_file_at);
   }
@@ -76,25 +84,25 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
   if (PLANTED(hint_sent_as_new))
     move_timestamps(mutation, newest_timestamp(mutation),
                     Timestamp{replicas_.context().wall_seconds().raw * 1'000'000});
-  const Instant deadline = replicas_.now() + kPatience;
+  const Instant deadline =
+      replicas_.now() + (mutation.bytes() > kLargeRequestBytes ? seconds(kPeerSecondsMax) : kPatience);
   const auto index = placement->ring().find(node);
   const ReplicaNodes nodes = placement->replicas_of(mutation.token);
   Status sent;
   const auto is_among = [&](std::span<const NodeIndex> some) { return std::ranges::find(some, *index) != some.end(); };
   if (index && (is_among(nodes.owners) || is_among(nodes.joining))) {
-    const ReplicatedMutation what = replicas_.prepare(std::move(mutation));
-    const auto taken = co_await replicas_.write(placement->ring().node(*index), what, deadline, Traffic::bulk);
-    if (!taken) sent = fail(taken.error());
-    if (taken) co_await complete_hinted_rows(replicas_, placement, what.mutation);
+    sent = co_await replicas_.write(placement->ring().node(*index), mutation, deadline, Traffic::bulk);
+    if (sent) co_await complete_hinted_rows(replicas_, placement, mutation, this);
     // Where the range moves, its transfer may have passed this partition: who takes over needs the write, too.
-    for (const NodeIndex taker : taken&& is_among(nodes.owners) ? nodes.joining : std::span<const NodeIndex>()) {
+    for (const NodeIndex taker : sent&& is_among(nodes.owners) ? nodes.joining : std::span<const NodeIndex>()) {
       const RingNode& other = placement->ring().node(taker);
-      if (co_await replicas_.write(other, what, deadline, Traffic::bulk)) continue;
-      if (!co_await replicas_.store_hint(other, what.mutation, Hints::Until::taken)) all = false;
+      if (co_await replicas_.write(other, mutation, deadline, Traffic::bulk)) continue;
+      if (!co_await replicas_.store_hint(other, mutation, Hints::Until::taken)) all = false;
     }
   } else {
     const RequestContext context = replicas_.context().request_until(deadline);
-    sent = co_await write_to_replicas(replicas_, std::move(placement), std::move(mutation), Consistency::one, context);
+    sent = co_await write_to_replicas(replicas_, std::move(placement), std::move(mutation), Consistency::one, context,
+                                      {.is_admitted = true});
   }
   if (!sent && sent.error().code != Errc::invalid) all = false;
 }

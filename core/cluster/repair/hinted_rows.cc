@@ -18,7 +18,8 @@ bool sets_every_column(const Table& table, BytesView row) {
 
 }  // namespace
 
-Task<void> complete_hinted_rows(Replicas& replicas, PlacementRef placement, const Mutation& hint) {
+Task<void> complete_hinted_rows(Replicas& replicas, PlacementRef placement, const Mutation& hint,
+                                const void* permit_owner) {
   const TableRef table = replicas.table(hint.table);
   if (!table || replicas.horizon_of(hint.table) == kNoTimestamp) co_return;
   const auto is_whole = [&table](const RowWrite& write) { return sets_every_column(*table, write.row); };
@@ -33,7 +34,8 @@ Task<void> complete_hinted_rows(Replicas& replicas, PlacementRef placement, cons
   if (live.size() < 2) co_return;
   const ReplicaNodes nodes{.owners = live};
   const std::function<Status()> always = [] { return Status{}; };
-  std::ignore = co_await repair_range(replicas, std::move(placement), nodes, hint.table, std::move(range), always);
+  std::ignore =
+      co_await repair_range(replicas, std::move(placement), nodes, hint.table, std::move(range), always, permit_owner);
 }
 
 }  // namespace ringlet

@@ -8,6 +8,7 @@ namespace ringlet {
 
 // Repairs the hint's rows among the replicas that respond, unless the table has no horizon or the hint holds whole rows. If that fails,
 // read repair or the next repair does it.
-Task<void> complete_hinted_rows(Replicas& replicas, PlacementRef placement, const Mutation& hint);
+Task<void> complete_hinted_rows(Replicas& replicas, PlacementRef placement, const Mutation& hint,
+                                const void* permit_owner);
 
 }  // namespace ringlet

@@ -202,6 +202,14 @@ Task<std::vector<NodeId>> Hints::missed_by() {
   co_return co_await run_on(env_.background, list);
 }
 
+Task<size_t> Hints::oldest_bytes(NodeId node) {
+  const auto measure = [&] {
+    const auto& files = nodes_[node].files;
+    return files.empty() ? size_t{0} : static_cast<size_t>(files.front().second);
+  };
+  co_return co_await run_on(env_.background, measure);
+}
+
 Task<std::vector<Hint>> Hints::oldest(NodeId node) {
   const auto read = [&] { return read_oldest(node); };
   co_return co_await run_on(env_.background, read);

@@ -45,7 +45,8 @@ class Hints {
   Task<std::vector<NodeId>> missed_by();                                  // nodes with hints
   Task<std::vector<Hint>> oldest(
       NodeId node);  // one file's: what is kept from now on goes to another; none: there are no more
-  Task<void> forget_oldest(NodeId node);  // that file
+  Task<size_t> oldest_bytes(NodeId node);  // the size of that file; 0: there is none
+  Task<void> forget_oldest(NodeId node);   // that file
 
   // Nodes that have missed writes which are not here: they need a repair, and have to be told so.
   Task<std::vector<NodeId>> lost_for();

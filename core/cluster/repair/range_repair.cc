@@ -40,7 +40,8 @@ Task<Result<std::vector<ReplicaAnswer>>> ask_all(Replicas& replicas, const Place
 }  // namespace
 
 Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, TableId table,
-                                         ReadRange range, const std::function<Status()>& may_go_on) {
+                                         ReadRange range, const std::function<Status()>& may_go_on,
+                                         const void* permit_owner) {
   RangeRepaired done;
   PageCommand command{table, std::move(range), 0, true, Traffic::bulk};
   const auto digests = co_await ask_all(replicas, *placement, nodes, command);
@@ -53,10 +54,14 @@ Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placem
   done.differed = true;
   command.digest = false;
   command.rows_max = kRowsAtOnce;
+  PagePermit permit(replicas.load(), kOrdinaryPageBytesMax);
   for (int outdated_pages = 0;;) {
     CO_TRY_STATUS(may_go_on());
+    CO_TRY_STATUS(co_await permit.acquire(command, deadline_of_step(replicas), permit_owner));
     const Timestamp horizon = replicas.horizon_of(table);
-    CO_TRY(auto answers, co_await ask_all(replicas, *placement, nodes, command));
+    auto answers = co_await ask_all(replicas, *placement, nodes, command);
+    if (!answers && permit.is_too_small(answers.error())) continue;
+    if (!answers) co_return fail(std::move(answers).error());
     if (replicas.horizon_of(table) != horizon) {
       if (++outdated_pages > kOutdatedPagesMax)
         co_return fail(Errc::overloaded, "retention removes the table's rows faster than repair can compare them");
@@ -64,11 +69,12 @@ Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placem
     }
     outdated_pages = 0;
     std::vector<ReplicaPage> pages;
-    for (ReplicaAnswer& answer : answers) {
+    for (ReplicaAnswer& answer : *answers) {
       pages.push_back(std::get<ReplicaPage>(std::move(answer)));
       done.bytes_read += pages.back().fragments.bytes();
     }
-    MergedPage merged = merge_pages(pages, table, false);
+    MergedPage merged = merge_pages(std::move(pages), table, false);
+    permit.record(command, std::exchange(merged.page.fragments, {}).bytes());
     CopyWrites writes(replicas, deadline_of_step(replicas), Traffic::bulk);
     for (size_t i = 0; i < merged.lacking.size(); ++i) {
       done.writes += merged.lacking[i].size();

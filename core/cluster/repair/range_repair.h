@@ -17,6 +17,7 @@ struct RangeRepaired {
 // answer. Errc::stale_ring: the ring has changed. `range` lies within one of the placement's.
 // Each page has a deadline, the whole has none: an error of `may_go_on`, which is asked before each page, ends it.
 Task<Result<RangeRepaired>> repair_range(Replicas& replicas, PlacementRef placement, ReplicaNodes nodes, TableId table,
-                                         ReadRange range, const std::function<Status()>& may_go_on);
+                                         ReadRange range, const std::function<Status()>& may_go_on,
+                                         const void* permit_owner = nullptr);  // see PagePermit
 
 }  // namespace ringlet

@@ -2,6 +2,7 @@
 #include "core/cluster/rpc/messages.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 
 #include "core/base/checksum.h"
@@ -289,6 +290,16 @@ Bytes encode_write(const KnownVersions& known, const Mutation& mutation) {
 
 Bytes encode_writes(const KnownVersions& known, BytesView sized_mutations) {
   return message(Kind::writes, known, [&](ByteWriter& out) { out.bytes(sized_mutations); });
+}
+
+// The size is inserted afterwards, so that a large mutation is not copied.
+Bytes encode_one_write(const KnownVersions& known, const Mutation& mutation) {
+  return message(Kind::writes, known, [&](ByteWriter& out) {
+    const size_t begin = out.size();
+    encode_mutation(mutation, out);
+    std::array<char, kVintBytesMax> size{};
+    out.out().insert(begin, size.data(), store_unsigned_vint(size.data(), out.size() - begin));
+  });
 }
 
 Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken) {

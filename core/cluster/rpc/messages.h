@@ -26,7 +26,7 @@
 //   18 writes   up to 128 sized mutations (peer_writes.h)
 //   19 taken    all of them are durable and none is late, but for, ascending: u8 its number from 0, u8 1 where it is not known to be durable,
 //               signed vint timestamp as of `late`
-// From format version 2 on, these two replace 11 and 12:
+// From format version 2 on, kind 18 with one mutation replaces 1, and may wait or be refused as that does. These two replace 11 and 12:
 //   20 steps    1 to 64 sized Paxos steps: u8 flags (bit 0 keeps the promise, 1 reads rows, 2 with the static row), [slices], a request (paxos.h)
 //   21 answers  for each step a u8 tag, then: 0 sized answer (paxos.h); 1 sized answer, sized fragments; 2 as `refused`; 3 nothing: send it alone
 // Slices: vint n, n x (sized start, sized end). Values (ReadRange::values): vint n, n x (u8 1 where entries stand for partitions, sized bits,
@@ -122,6 +122,7 @@ struct PeerMessage {
 
 Bytes encode_write(const KnownVersions& known, const Mutation& mutation);
 Bytes encode_writes(const KnownVersions& known, BytesView sized_mutations);
+Bytes encode_one_write(const KnownVersions& known, const Mutation& mutation);  // as encode_writes()
 Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken);
 Bytes encode_read(const KnownVersions& known, const PageCommand& command);
 Bytes encode_rows_asked(const KnownVersions& known, const RowsAsked& asked);

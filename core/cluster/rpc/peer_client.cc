@@ -7,15 +7,18 @@ namespace ringlet {
 
 std::unexpected<Error> unexpected_reply() { return fail(Errc::corrupt, "unexpected response from a peer"); }
 
-Task<Result<PeerMessage>> PeerClient::exchange(const RingNode& node, Bytes request, Instant deadline, Traffic traffic) {
+Task<Result<PeerMessage>> PeerClient::exchange(const RingNode& node, Bytes request, SharedBytes shared,
+                                               Instant deadline, Traffic traffic) {
   const NodeId id = node.id;  // the ring that holds `node` may be gone when the reply arrives
   if (detector_.health().is_down(id)) co_return fail(Errc::unavailable, node.address + " is unreachable");
   size_t& in_flight = in_flight_[id];
   if (in_flight >= kPeerRequestsMax) co_return fail(Errc::overloaded, "too many requests in flight to " + node.address);
   const RingVersion sent_under = view_.ring()->version();
   request = horizons_.add_to_request(id, std::move(request));
+  Net& net = context_.env.net;
   ++in_flight;
-  auto bytes = co_await context_.env.net.call(id, traffic, std::move(request), deadline);
+  auto bytes = co_await (shared ? net.call_with_body(id, traffic, std::move(request), std::move(shared), deadline)
+                                : net.call(id, traffic, std::move(request), deadline));
   MUST(in_flight > 0);
   --in_flight;
   if (!bytes) {

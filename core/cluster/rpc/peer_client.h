@@ -50,6 +50,19 @@ class [[nodiscard]] PeerCall {
   Task<Result<PeerMessage>> exchange_;
 };
 
+// The message of a request for several peers, for as long as a connection has yet to send it.
+class SharedMessage {
+ public:
+  SharedBytes get(const auto& encode) {
+    SharedBytes message = message_.lock();
+    if (!message) message_ = message = std::make_shared<const Bytes>(encode());
+    return message;
+  }
+
+ private:
+  std::weak_ptr<const Bytes> message_;
+};
+
 class PeerClient {
  public:
   PeerClient(ShardContext& context, ShardView& view, FailureDetector& detector, HorizonExchange& horizons)
@@ -59,14 +72,20 @@ class PeerClient {
   // Errc::stale_ring means that the peer has a newer ring. A peer that is behind this node gives Errc::timeout.
   template <class... Replies>
   PeerCall<Replies...> call(const RingNode& node, Bytes request, Instant deadline, Traffic traffic = Traffic::data) {
-    return PeerCall<Replies...>(exchange(node, std::move(request), deadline, traffic));
+    return PeerCall<Replies...>(exchange(node, std::move(request), nullptr, deadline, traffic));
+  }
+  template <class... Replies>
+  PeerCall<Replies...> call(const RingNode& node, SharedBytes request, Instant deadline,
+                            Traffic traffic = Traffic::data) {
+    return PeerCall<Replies...>(exchange(node, {}, std::move(request), deadline, traffic));
   }
 
   void record_read_latency(Duration latency) { speculation_.answered_in(latency); }
   const Speculation& speculation() const { return speculation_; }
 
  private:
-  Task<Result<PeerMessage>> exchange(const RingNode& node, Bytes request, Instant deadline, Traffic traffic);
+  Task<Result<PeerMessage>> exchange(const RingNode& node, Bytes request, SharedBytes shared, Instant deadline,
+                                     Traffic traffic);
 
   ShardContext& context_;
   ShardView& view_;

@@ -62,6 +62,7 @@ std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement&
 Task<void> read_unbatched(Replicas& replicas, RowRequest read, PageCommand command, Instant began, NodeSet slow) {
   const RequestContext context = replicas.context().request_until(began + seconds(kPeerSecondsMax));
   const ReplicaNodes nodes = read.placement->replicas_of(token_of_prefix(command.range.first_prefix));
+  command.bytes_max = kOrdinaryPageBytesMax;
   auto page = co_await read_quorum_page(replicas, read.placement, nodes, read.level, command, context, slow);
   if (page) replicas.load().record_page(command.table, true, page->fragments.bytes());
   co_await Executor::current()->yield();
@@ -201,7 +202,7 @@ void PeerReads::Batch::submit(PeerReads& all, RowRequest request, const TableId&
       return replicas.behind().spawn(read_own_row_first(all, std::move(request), {table, one_row, kRowAndEnd}, owner));
     Batch* batch = all.batcher_->find(route->peer.raw);
     if (batch == nullptr || !batch->accepts()) {
-      batch = &all.batcher_->open(route->peer.raw);
+      batch = &all.batcher_->open(route->peer.raw, kPeerBatchHold);
       batch->begin(route->peer);
     }
     if (batch->add(request, table, one_row, *route, own_row)) return;
@@ -223,7 +224,8 @@ Task<void> PeerReads::Batch::read_own_row_first(PeerReads& all, RowRequest reque
 }
 
 PeerReads::PeerReads(Replicas& replicas)
-    : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
+    : replicas_(replicas),
+      batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas, replicas.context().env.clock)) {}
 PeerReads::~PeerReads() = default;
 
 bool PeerReads::fetch(const PlacementRef& placement, const TableId& table, const ReadRange& one_row, Consistency level,

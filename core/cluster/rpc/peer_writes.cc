@@ -8,6 +8,7 @@
 #include "core/cluster/replicas.h"
 #include "core/cluster/rpc/batcher.h"
 #include "core/cluster/rpc/row_questions.h"
+#include "core/cluster/rpc/version4.h"
 
 namespace ringlet {
 namespace {
@@ -21,26 +22,6 @@ struct WriteRoute {
   bool is_current(const Replicas& replicas) const { return ring->version() == replicas.ring()->version(); }
 };
 
-std::unexpected<Error> ring_has_changed() { return fail(Errc::stale_ring, "the ring has changed"); }
-
-// `first_reply` is set for a write that was left out of its batch. That reply counts: by now the peer would call the write late because of
-// those that were sent after it.
-Task<void> send_unbatched(Replicas& replicas, WriteRoute route, Bytes message, std::optional<Timestamp> first_reply,
-                          std::shared_ptr<CopyWaiter> waiter) {
-  Result<std::variant<Done, Late>> reply;
-  if (route.is_current(replicas))
-    reply = co_await replicas.peers().call<Done, Late>(route.ring->node(route.peer), std::move(message), route.deadline,
-                                                       route.traffic);
-  else
-    reply = ring_has_changed();
-  if (!reply) {
-    co_await Executor::current()->yield();  // the call may have failed without suspending
-    co_return waiter->copied(route.peer, fail(std::move(reply).error()));
-  }
-  const Late* late = std::get_if<Late>(&*reply);
-  waiter->copied(route.peer, first_reply.value_or(late != nullptr ? late->above : kNoTimestamp));
-}
-
 }  // namespace
 
 class PeerWrites::Batch {
@@ -52,6 +33,25 @@ class PeerWrites::Batch {
     MUST(waiters_.empty());
     route_ = std::move(route);
     earliest_ = route_.deadline;
+  }
+
+  // The batch of one write that may wait. `first_reply` is set if the write was left out of an earlier batch. That reply counts: by now
+  // the peer would call the write late because of those that were sent after it.
+  static void send_alone(Replicas& replicas, WriteRoute route, const Mutation& mutation,
+                         std::optional<Timestamp> first_reply, std::shared_ptr<CopyWaiter> waiter,
+                         SharedMessage* shared = nullptr) {
+    auto batch = std::make_unique<Batch>(replicas);
+    batch->begin(std::move(route));
+    batch->waiters_.push_back(std::move(waiter));
+    batch->first_reply_ = first_reply;
+    const KnownVersions known = replicas.view().known();
+    batch->is_version4_ = speaks_version4(replicas.context());
+    const auto encode = [&] {
+      return batch->is_version4_ ? encode_write(known, mutation) : encode_one_write(known, mutation);
+    };
+    batch->lone_message_ = shared != nullptr ? shared->get(encode) : std::make_shared<const Bytes>(encode());
+    const auto run = [](std::unique_ptr<Batch> own) -> Task<void> { co_await own->run(); };
+    replicas.behind().spawn(run(std::move(batch)));
   }
 
   bool accepts(Instant deadline) const {
@@ -70,13 +70,7 @@ class PeerWrites::Batch {
   }
 
   Task<void> run() {
-    Result<WritesTaken> taken;
-    if (route_.is_current(replicas_))
-      taken = co_await replicas_.peers().call<WritesTaken>(route_.ring->node(route_.peer),
-                                                           encode_writes(replicas_.view().known(), mutations_),
-                                                           route_.deadline, route_.traffic);
-    else
-      taken = ring_has_changed();
+    Result<WritesTaken> taken = co_await exchange();
     if (taken) {
       notify(taken->remarks);
     } else {
@@ -90,6 +84,18 @@ class PeerWrites::Batch {
   }
 
  private:
+  Task<Result<WritesTaken>> exchange() {
+    if (!route_.is_current(replicas_)) co_return fail(Errc::stale_ring, "the ring has changed");
+    const RingNode& peer = route_.ring->node(route_.peer);
+    PeerClient& peers = replicas_.peers();
+    if (is_version4_)
+      co_return co_await send_version4_write(peers, peer, std::move(lone_message_), route_.deadline, route_.traffic);
+    if (lone_message_)
+      co_return co_await peers.call<WritesTaken>(peer, std::move(lone_message_), route_.deadline, route_.traffic);
+    co_return co_await peers.call<WritesTaken>(peer, encode_writes(replicas_.view().known(), mutations_),
+                                               route_.deadline, route_.traffic);
+  }
+
   void notify(std::span<const WriteRemark> remarks) {
     ByteReader mutations(mutations_);
     for (size_t number = 0; number < waiters_.size(); ++number) {
@@ -101,13 +107,14 @@ class PeerWrites::Batch {
       }
       std::shared_ptr<CopyWaiter> waiter = std::move(waiters_[number]);
       if (!remark.is_left_out) {
-        waiter->copied(route_.peer, remark.above);
-        continue;
+        waiter->copied(route_.peer, first_reply_.value_or(remark.above));
+      } else if (mutations_.empty()) {
+        waiter->copied(route_.peer, unexpected_reply());
+      } else {
+        const auto mutation = decode_mutation(encoded);
+        MUST(mutation.has_value());
+        send_alone(replicas_, route_, *mutation, remark.above, std::move(waiter));
       }
-      const auto mutation = decode_mutation(encoded);
-      MUST(mutation.has_value());
-      replicas_.behind().spawn(send_unbatched(replicas_, route_, encode_write(replicas_.view().known(), *mutation),
-                                              remark.above, std::move(waiter)));
     }
   }
 
@@ -115,26 +122,29 @@ class PeerWrites::Batch {
   WriteRoute route_;  // with the latest of the deadlines
   Instant earliest_{};
   Bytes mutations_, scratch_;
+  SharedBytes lone_message_;  // of send_alone(), instead of mutations_
+  std::optional<Timestamp> first_reply_;
+  bool is_version4_ = false;
   std::vector<std::shared_ptr<CopyWaiter>> waiters_;
 };
 
 PeerWrites::PeerWrites(Replicas& replicas)
-    : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
+    : replicas_(replicas),
+      batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas, replicas.context().env.clock)) {}
 PeerWrites::~PeerWrites() = default;
 
 void PeerWrites::send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
-                      std::shared_ptr<CopyWaiter> waiter) {
+                      std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared) {
   MUST(traffic != Traffic::control);
   const size_t destination = 2 * size_t{peer.raw} + (traffic == Traffic::bulk ? 1 : 0);
   if (!is_small(mutation)) {
     batcher_->flush(destination);
-    return replicas_.behind().spawn(send_unbatched(replicas_, {replicas_.ring(), peer, traffic, deadline},
-                                                   encode_write(replicas_.view().known(), mutation), std::nullopt,
-                                                   std::move(waiter)));
+    return Batch::send_alone(replicas_, {replicas_.ring(), peer, traffic, deadline}, mutation, std::nullopt,
+                             std::move(waiter), shared);
   }
   Batch* batch = batcher_->find(destination);
   if (batch == nullptr || !batch->accepts(deadline)) {
-    batch = &batcher_->open(destination);
+    batch = &batcher_->open(destination, traffic == Traffic::data ? kPeerBatchHold : Duration{});
     batch->begin({replicas_.ring(), peer, traffic, deadline});
   }
   batch->add(mutation, deadline, std::move(waiter));

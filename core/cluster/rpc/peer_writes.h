@@ -1,5 +1,5 @@
-// PeerWrites: sends writes to peers. Small ones share a message and its reply (batcher.h). A write that would block on the peer, or that
-// fails there, does not delay the rest of its batch: it is sent again by itself.
+// PeerWrites: sends writes to peers. Small ones share a message and its reply (batcher.h), and a large one is a batch of its own.
+// Only a write that is alone in its batch may wait on the peer. Any other that would block there, or that fails, is sent again alone.
 //
 // Always holds
 //   - each waiter is called once, at most kTripDeadlinesApartMillis after its deadline, and never before send() returns
@@ -15,6 +15,7 @@
 namespace ringlet {
 
 class Replicas;
+class SharedMessage;
 template <class Batch>
 class Batcher;
 
@@ -31,9 +32,9 @@ class PeerWrites {
   explicit PeerWrites(Replicas& replicas);
   ~PeerWrites();
 
-  // `peer` is an index of this shard's current ring.
+  // `peer` is an index of this shard's current ring. Calls for the same write in one iteration may share the message of a large one.
   void send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
-            std::shared_ptr<CopyWaiter> waiter);
+            std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared = nullptr);
 
  private:
   class Batch;

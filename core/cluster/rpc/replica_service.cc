@@ -6,13 +6,14 @@
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/page_digest.h"
-#include "core/cluster/paxos/version4.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/rpc/heartbeat.h"
 #include "core/cluster/rpc/row_questions.h"
+#include "core/cluster/rpc/version4.h"
 #include "core/cluster/stamp_gossip.h"
 #include "core/data/keys.h"
+#include "core/env/large_message.h"
 
 namespace ringlet {
 namespace {
@@ -50,12 +51,25 @@ Task<Result<paxos::Answer>> run_step_on(ShardContext& context, ShardId owner, co
   co_return co_await context.shards.run_on(owner, run);
 }
 
-// A step that shares its message may neither wait in a line nor have a large answer. Both kinds can be repeated.
-Task<void> run_batched_step(ReplicaService& service, const paxos::Request& step, bool is_alone, RequestContext request,
-                            Result<paxos::Answer>& answer) {
+// A peer's step may not wait for the memory of its message while it holds a partition's lock, because the holder of that memory may want
+// the lock. So a step that meets a large state ends before it changes anything, and runs again once it has the memory. A step that shares
+// its message may neither do that, nor wait in a line, nor have a large answer: its sender repeats it alone.
+Task<void> run_peer_step(ReplicaService& service, const paxos::Request& step, bool is_alone, RequestContext request,
+                         Result<paxos::Answer>& answer) {
   const bool waits = step.kind == paxos::Request::Kind::wait;
   if (waits && !is_alone) request.deadline = request.clock.now();
+  NoLargeRows no_large_rows;
+  LargeRowGate* const reply_memory = std::exchange(request.large_rows, &no_large_rows);
   answer = co_await service.run_paxos(step, request);
+  if (!answer && is_alone && no_large_rows.rejected_bytes() != 0) {
+    request.large_rows = nullptr;
+    Status admitted;
+    if (reply_memory != nullptr) admitted = co_await reply_memory->admit(no_large_rows.rejected_bytes(), request);
+    if (admitted)
+      answer = co_await service.run_paxos(step, request);
+    else
+      answer = fail(admitted.error());
+  }
   if (is_alone || !answer) co_return;
   const std::optional<paxos::Proposal>& accepted = answer->acceptor.accepted;
   if ((waits && !answer->agrees) || (accepted && accepted->update.bytes() > paxos::kSmallBytes))
@@ -91,7 +105,8 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
   if (const Status same = view_.check_versions(sender); !same) co_return refuse(same.error());
 
   const std::optional<Errc> on_ring_change = error_on_ring_change(*message);
-  const RequestContext until_deadline = context_.request_until(request.deadline);
+  RequestContext until_deadline = context_.request_until(request.deadline);
+  until_deadline.large_rows = request.reply_memory;
   auto reply = co_await dispatch(*message, until_deadline);
   if (!reply) co_return refuse(reply.error());
   if (const Status same = on_ring_change ? view_.check_ring_unchanged(sender.ring, *on_ring_change) : Status{}; !same)
@@ -113,12 +128,18 @@ Task<Result<Bytes>> ReplicaService::dispatch(PeerMessage& message, const Request
 
 Task<Result<Bytes>> ReplicaService::handle(Mutation& mutation, const RequestContext& request) {
   CO_TRY(const Timestamp above, co_await replica_.write_copy(std::move(mutation), request));
-  co_return above == kNoTimestamp ? encode_done(view_.known()) : encode_late(view_.known(), {above});
+  co_return version4_reply(view_.known(), above);
 }
 
 Task<Result<Bytes>> ReplicaService::handle(Writes& writes, const RequestContext& request) {
   CO_TRY_STATUS(request.check());
-  const WritesTaken taken{co_await replica_.write_copies(std::move(writes.mutations))};
+  WritesTaken taken;
+  if (writes.mutations.size() == 1) {
+    CO_TRY(const Timestamp above, co_await replica_.write_copy(std::move(writes.mutations.front()), request));
+    if (above != kNoTimestamp) taken.remarks.push_back({.above = above});
+  } else {
+    taken.remarks = co_await replica_.write_copies(std::move(writes.mutations));
+  }
   co_return encode_writes_taken(view_.known(), taken);
 }
 
@@ -149,16 +170,15 @@ Task<Result<Bytes>> ReplicaService::handle(RowsAsked& asked, const RequestContex
 }
 
 Task<Result<Bytes>> ReplicaService::handle(PageCommand& command, const RequestContext& request) {
-  CO_TRY(ReplicaAnswer answer, co_await read(command, request.deadline));
+  CO_TRY(ReplicaAnswer answer, co_await read(command, request));
   if (const auto* digest = std::get_if<PageDigest>(&answer)) co_return encode_digest(view_.known(), *digest);
   auto& page = std::get<ReplicaPage>(answer);
   page.newest_stamp = newest_local_stamp(context_);
   co_return encode_page(view_.known(), page, command.range.reversed);
 }
 
-Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, Instant deadline) {
-  const RequestContext request = context_.request_until(deadline);
-  if (command.digest && command.rows_max == 0) co_return co_await digest_range(command, request);
+Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, const RequestContext& request) {
+  if (command.digest && command.rows_max == 0) co_return co_await digest_range(command, request.deadline);
   CO_TRY(ReplicaPage page, co_await replica_.read_page(context_.home, command, request));
   if (!command.digest) co_return std::move(page);
   const TableRef table = view_.table(command.table);
@@ -166,7 +186,9 @@ Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, Ins
   co_return PageDigest{digest_of(page, *table, context_.wall_seconds(), command.range.reversed)};
 }
 
-Task<Result<ReplicaAnswer>> ReplicaService::digest_range(const PageCommand& command, const RequestContext& request) {
+Task<Result<ReplicaAnswer>> ReplicaService::digest_range(const PageCommand& command, Instant deadline) {
+  const RequestContext request =
+      context_.request_until(deadline);  // without a gate: no row stays in memory for the reply
   constexpr uint32_t kRowsAhead = 1024;
   const TableRef table = view_.table(command.table);
   if (!table) co_return table_is_gone();
@@ -181,7 +203,10 @@ Task<Result<ReplicaAnswer>> ReplicaService::digest_range(const PageCommand& comm
 // --- Paxos and counters ----------------------------------------------------------------------------------------------
 
 Task<Result<Bytes>> ReplicaService::handle(paxos::Request& step, const RequestContext& request) {
-  return serve_version4_step(*this, view_, step, request);
+  Result<paxos::Answer> answer;
+  co_await run_peer_step(*this, step, true, request, answer);
+  if (!answer) co_return fail(std::move(answer).error());
+  co_return version4_reply(view_.known(), step, *answer);
 }
 
 Task<Result<Bytes>> ReplicaService::handle(PaxosSteps& batch, const RequestContext& request) {
@@ -190,7 +215,7 @@ Task<Result<Bytes>> ReplicaService::handle(PaxosSteps& batch, const RequestConte
   for (size_t i = 0; i < batch.steps.size(); ++i) {
     const paxos::Request& step = batch.steps[i];
     if (paxos::Request::is_of_acceptors(step.kind)) replicas_.ballots().forget_kept(step.proposal.update.token);
-    running.spawn(run_batched_step(*this, step, batch.steps.size() == 1, request, reply.answers[i]));
+    running.spawn(run_peer_step(*this, step, batch.steps.size() == 1, request, reply.answers[i]));
   }
   co_await running.join();
   co_return encode_paxos_answers(view_.known(), reply);
@@ -205,7 +230,8 @@ Task<Result<paxos::Answer>> ReplicaService::run_paxos(const paxos::Request& step
 Task<Result<Bytes>> ReplicaService::handle(CountCommand& command, const RequestContext& request) {
   PlacementRef placement = view_.placement_of(command.increments.table);
   if (!placement) co_return table_is_gone();
-  CO_TRY_STATUS(co_await count_here(replicas_, std::move(placement), std::move(command), request));
+  const RequestContext own = context_.request_until(request.deadline);  // without a gate: it waits for peers
+  CO_TRY_STATUS(co_await count_here(replicas_, std::move(placement), std::move(command), own));
   co_return encode_done(view_.known());
 }
 

@@ -28,7 +28,7 @@ class ReplicaService {
   Task<Bytes> respond(PeerRequest request);
 
   Replica& replica() { return replica_; }
-  Task<Result<ReplicaAnswer>> read(const PageCommand& command, Instant deadline);
+  Task<Result<ReplicaAnswer>> read(const PageCommand& command, const RequestContext& request);
   Task<Result<paxos::Answer>> run_paxos(const paxos::Request& step, const RequestContext& request);
   // Applies the increments and returns the mutation that all replicas need. Errc::timeout for a duplicate, whose outcome is not known yet.
   Task<Result<Mutation>> increment(CountCommand command, const RequestContext& request);
@@ -47,7 +47,7 @@ class ReplicaService {
   Task<Result<Bytes>> handle(Owing& owing, const RequestContext& request);
 
   Task<Result<Bytes>> dispatch(PeerMessage& message, const RequestContext& request);
-  Task<Result<ReplicaAnswer>> digest_range(const PageCommand& command, const RequestContext& request);
+  Task<Result<ReplicaAnswer>> digest_range(const PageCommand& command, Instant deadline);
   Bytes refuse(const Error& error) const { return encode_refusal(view_.known(), error); }
 
   ShardContext& context_;

@@ -139,7 +139,8 @@ Status BoundModify::build(size_t i, const Existing& existing, Mutation& mutation
   return {};
 }
 
-bool ModifyPlan::build_plain(const Evaluation& evaluation, const WriteDefaults& defaults, PlainWrite& out) const {
+bool ModifyPlan::build_plain(const Evaluation& evaluation, const WriteDefaults& defaults, PlainWrite& out,
+                             const OperationWatch& watch) const {
   const auto timestamp = evaluate_timestamp(timestamp_, defaults.stamp.at, evaluation);
   const auto ttl = evaluate_ttl(ttl_, table_->options.default_time_to_live, evaluation);
   if (!timestamp || !ttl || !restrictions_->bind_plain(evaluation, out.where)) return false;
@@ -147,8 +148,10 @@ bool ModifyPlan::build_plain(const Evaluation& evaluation, const WriteDefaults& 
   out.edit.begin_again({*timestamp, *ttl, defaults.now, defaults.boot});
   if (writes_row_marker_) out.edit.make_live();
   const OperationInput input{evaluation, nullptr, {}, defaults.counter_replica};
-  for (const OperationRef& operation : operations_)
-    if (!operation->apply(input, out.edit)) return false;
+  for (const OperationRef& operation : operations_) {
+    const size_t first_cell = out.edit.cell_count();
+    if (!operation->apply(input, out.edit) || (watch && !watch(*operation, out.edit, first_cell))) return false;
+  }
   Mutation& mutation = out.mutation;
   stamp_mutation(*timestamp, defaults, mutation);
   mutation.table = table_->id;

@@ -79,7 +79,8 @@ class ModifyPlan {
   // Sets columns of one row of one partition, whatever is there: then build_plain() makes the mutation that bind() and build()
   // would, without allocating. False: bind() or build() says what is wrong.
   bool plain() const { return plain_; }
-  bool build_plain(const Evaluation& evaluation, const WriteDefaults& defaults, PlainWrite& out) const;
+  bool build_plain(const Evaluation& evaluation, const WriteDefaults& defaults, PlainWrite& out,
+                   const OperationWatch& watch = {}) const;
 
   const TableRef& table() const { return table_; }
   Kind kind() const { return kind_; }

@@ -38,6 +38,7 @@ class Run final : public FragmentStream {
   void skip_partition() override {
     if (stream_) stream_->skip_partition();
   }
+  bool set_aside() override { return stream_->set_aside(); }
   Timestamp newest_timestamp() const override {
     return stream_ ? stream_->newest_timestamp() : FragmentStream::newest_timestamp();
   }

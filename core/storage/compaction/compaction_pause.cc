@@ -4,11 +4,13 @@
 #include <algorithm>
 
 #include "core/env/executor.h"
+#include "core/storage/sstable/large_blocks.h"
 
 namespace ringlet {
 namespace {
 
 constexpr Duration kSleepAtMost = millis(200);
+constexpr int64_t kPermitSecondsAtOnce = 5;      // then a merge that waits for memory checks whether it was cancelled
 constexpr Duration kLookAgainAfter = millis(5);  // while a small merge runs
 
 }  // namespace
@@ -28,6 +30,18 @@ Task<void> CompactionPause::choose_thread() {
   const Instant now = clock_.now();
   if (threads.idle->is_current()) options_.budget->note_idle_step(now - step_began_, now);
   co_await threads.choose(*options_.budget, now).hop();
+}
+
+Task<Result<ByteSemaphore::Permit>> CompactionPause::admit_step() {
+  ByteSemaphore::Permit permit;
+  if (options_.large_rows == nullptr || options_.largest_row_bytes == 0) co_return permit;
+  if (options_.threads.busy != nullptr) co_await options_.threads.busy->hop();
+  while (!permit) {
+    CO_TRY_STATUS(going_on());
+    permit = co_await options_.large_rows->acquire({kCopiesInMerge * options_.largest_row_bytes},
+                                                   clock_.now() + seconds(kPermitSecondsAtOnce));
+  }
+  co_return permit;
 }
 
 Task<void> CompactionPause::wait(Instant until) {

@@ -12,6 +12,7 @@
 #include <atomic>
 
 #include "core/base/result.h"
+#include "core/env/byte_semaphore.h"
 #include "core/env/clock.h"
 #include "core/env/task.h"
 #include "core/storage/compaction/compaction_budget.h"
@@ -38,11 +39,15 @@ class CompactionPause {
     const std::atomic<bool>* cancelled = nullptr;
     MergeThreads threads = {};
     bool small = false;
+    ByteSemaphore* large_rows = nullptr;  // sstable/large_blocks.h; null: no bound
+    size_t largest_row_bytes = 0;         // of the inputs; 0: none is large
   };
   CompactionPause(const Clock& clock, const Options& options);
 
   Status going_on() const;         // Errc::cancelled: the node stops, or the table is dropped
   Task<void> wait(Instant until);  // after each step
+  // Before each step, which must end without a large row in memory. Reads and writes wait for this permit, so the step leaves the idle thread.
+  Task<Result<ByteSemaphore::Permit>> admit_step();
 
  private:
   Task<void> choose_thread();

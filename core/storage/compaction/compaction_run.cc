@@ -30,7 +30,8 @@ class Merge {
       : disk_(disk),
         clock_(clock),
         work_(std::move(work)),
-        pause_(clock, {work_.budget, work_.cancelled, work_.threads, work_.small}) {
+        pause_(clock,
+               {work_.budget, work_.cancelled, work_.threads, work_.small, work_.large_rows, work_.largest_row_bytes}) {
     if (work_.budget != nullptr) work_.budget->begin(work_.small);
   }
   Merge(const Merge&) = delete;
@@ -49,7 +50,9 @@ class Merge {
     for (bool more = true; more;) {
       CO_TRY_STATUS(pause_.going_on());
       if (work_.reserve != nullptr && work_.reserve->full()) co_return fail(work_.reserve->refusal());
+      CO_TRY(ByteSemaphore::Permit permit, co_await pause_.admit_step());
       CO_TRY(more, step());
+      permit.release();
       // The shadow filter blocks after many removed rows, and a merge asks a blocked source again only after load().
       if (more && work_.shadows != nullptr) CO_TRY_STATUS(co_await merged_->load(context));
       if (bytes_written() > work_.output_bytes_max)
@@ -128,7 +131,7 @@ class Merge {
   // A stretch of fragments. False: that was the last.
   Result<bool> step() {
     Fragment fragment;
-    for (uint64_t bytes = 0; bytes < kStepBytes;) {
+    for (uint64_t bytes = 0; bytes < kStepBytes || fragment.row.size() >= kLargeRowBytes;) {
       TRY(const Step step, merged_->next(fragment));
       if (step == Step::end) return false;
       if (step == Step::blocked) break;  // others get their turn: background streams never wait for the medium
@@ -136,11 +139,12 @@ class Merge {
       bytes += cost;
       data_done_ += cost;
       TRY_STATUS(take(fragment));
+      if (kept_row_.capacity() >= kLargeRowBytes) Bytes().swap(kept_row_);
     }
     return true;
   }
 
-  Status take(Fragment& fragment) {
+  Status take(Fragment fragment) {
     switch (fragment.kind) {
       case Fragment::Kind::partition:
         return begin_partition(fragment);
@@ -149,7 +153,6 @@ class Merge {
         forget(fragment.after);
         return fragment.before == fragment.after ? Status{} : write(fragment);
       default:
-        if (kept_row_.capacity() >= kLargeBlockBytes) Bytes().swap(kept_row_);
         if (fragment.row.size() >= kLargeBlockBytes) {
           if (!work_.timestamps_most && !may_be_purged(fragment.row, *work_.table)) return write(fragment);
           kept_row_.reserve(fragment.row.size());

@@ -68,6 +68,8 @@ struct CompactionWork {
   CompactionBudget* budget = nullptr;
   const std::atomic<bool>* cancelled = nullptr;
   MergeThreads threads = {};
+  ByteSemaphore* large_rows = nullptr;  // these two as in CompactionPause::Options
+  size_t largest_row_bytes = 0;
   const DiskReserve* reserve = nullptr;  // the merge ends where the disk is full: what is kept back is not for it
   uint64_t output_bytes_max =
       UINT64_MAX;                    // the merge fails with Errc::no_space before its outputs grow far beyond this

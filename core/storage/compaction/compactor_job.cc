@@ -91,10 +91,13 @@ Task<Result<CompactionWork>> Compactor::prepare_work(const TableStore& store, co
   work.gc_before = context.gc_before;
   work.purge_below = context.memtable_min_timestamp;
   for (const auto& file : *store.files) {
-    if (std::ranges::find(job.inputs, file->id()) != job.inputs.end()) continue;
     const SstableStatistics& s = file->statistics();
-    work.elsewhere.push_back({s.first_prefix, s.last_prefix, s.min_timestamp});
+    if (std::ranges::find(job.inputs, file->id()) == job.inputs.end())
+      work.elsewhere.push_back({s.first_prefix, s.last_prefix, s.min_timestamp});
+    else
+      work.largest_row_bytes = std::max(work.largest_row_bytes, static_cast<size_t>(s.largest_block_bytes));
   }
+  work.large_rows = shard_.options.large_rows;
   work.budget = shard_.budget.get();
   work.cancelled = &store.lock.cancelled();
   work.reserve = &shard_.local.reserve();

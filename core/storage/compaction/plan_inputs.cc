@@ -61,8 +61,9 @@ PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   plan.is_counter = store.table->is_counter;
   plan.flush_bytes = usual_flush_bytes(shard, store);
   std::vector<uint64_t> block_bytes;
-  for (const auto& file : *store.files)
-    block_bytes.push_back(std::max<uint64_t>(file->statistics().largest_block_bytes, store.row_bytes));
+  for (const auto& file : *store.files)  // a merge holds only one large row at a time (merge_stream.h)
+    block_bytes.push_back(std::min<uint64_t>(
+        std::max<uint64_t>(file->statistics().largest_block_bytes, store.row_bytes), kLargeRowBytes));
   plan.merge_files_max = merge_files_within(shard.options.read_bytes, std::move(block_bytes));
   return plan;
 }

@@ -25,7 +25,7 @@ void write_again(BytesView bytes, SegmentId from, uint64_t from_offset, SegmentI
 
 void empty(Bytes& buffer) {
   buffer.clear();
-  if (buffer.capacity() > kLogBatchBytesMax * 2) buffer.shrink_to_fit();
+  if (buffer.capacity() > kLogBatchBytesMax * 2) Bytes().swap(buffer);
 }
 
 }  // namespace

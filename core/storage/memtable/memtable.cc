@@ -68,15 +68,18 @@ void Memtable::write_version(Version*& newest, BytesView row, Sequence at, Seque
     newest = make_version(row, at, newest);
     return;
   }
-  merged_.clear();
-  const BytesView both[] = {newest->view(), row};
-  merge_rows(both, merged_);
-  if (merged_.size() <= newest->capacity) {
-    std::memcpy(reinterpret_cast<char*>(newest + 1), merged_.data(), merged_.size());
-    newest->bytes = static_cast<uint32_t>(merged_.size());
+  if (row.size() < kLargeRowBytes || !supersedes(row, newest->view())) {
+    merged_.clear();
+    const BytesView both[] = {newest->view(), row};
+    merge_rows(both, merged_);
+    row = merged_;
+  }
+  if (row.size() <= newest->capacity) {
+    std::memcpy(reinterpret_cast<char*>(newest + 1), row.data(), row.size());
+    newest->bytes = static_cast<uint32_t>(row.size());
     newest->at = at;
   } else {
-    newest = make_version(merged_, at, newest->older);
+    newest = make_version(row, at, newest->older);
   }
   if (merged_.capacity() >= kLargeBlockBytes) [[unlikely]]
     Bytes().swap(merged_);  // bytes() does not count the scratch
@@ -230,12 +233,16 @@ namespace {
 // Walks partitions forwards and, in each, the slices in the asked direction, rows and range boundaries side by side.
 class MemtableStream final : public FragmentStream {
  public:
-  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at)
-      : range_(range), at_(at), node_(first) {
+  MemtableStream(const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at, bool is_gated)
+      : range_(range), at_(at), node_(first), is_gated_(is_gated) {
     if (!range_.one_partition && node_ != nullptr && past_end()) node_ = nullptr;
   }
 
   Result<Step> next(Fragment& out) override {
+    if (large_ && large_->is_due) [[unlikely]]
+      return yield_large(out);
+    if (merged_.capacity() >= kLargeRowBytes) [[unlikely]]
+      Bytes().swap(merged_);
     for (;;) {
       switch (state_) {
         case State::partition:
@@ -246,26 +253,67 @@ class MemtableStream final : public FragmentStream {
           state_ = State::slice;
           if (range_.static_row && visible(node_->payload.static_row, out)) {
             out.kind = Fragment::Kind::static_row;
-            return Step::fragment;
+            return yield_or_block(out);
           }
           break;
         case State::slice:
           if (!begin_slice()) next_partition();
           break;
         case State::rows:
-          if (next_in_slice(out)) return Step::fragment;
+          if (next_in_slice(out)) return yield_or_block(out);
           state_ = State::slice;
           break;
       }
     }
   }
-  Task<Status> load(const RequestContext&) override { co_return Status{}; }
+  Task<Status> load(const RequestContext& context) override {
+    if (!large_ || !large_->is_due) co_return Status{};
+    CO_TRY_STATUS(co_await admit_large_row(bytes_of_versions(large_->newest), context));
+    large_->is_admitted = true;
+    co_return Status{};
+  }
+  bool set_aside() override {
+    MUST(large_ && !large_->is_due);
+    large_->is_due = true;
+    Bytes().swap(merged_);
+    return true;
+  }
   void skip_partition() override {
+    large_.reset();
     if (node_ != nullptr && state_ != State::partition) next_partition();
   }
 
  private:
   enum class State : uint8_t { partition, static_row, slice, rows };
+
+  struct LargeRow {
+    const Memtable::Version* newest = nullptr;
+    Fragment fragment{};  // without its cells
+    bool is_due = true, is_admitted = false;
+  };
+
+  static size_t bytes_of_versions(const Memtable::Version* version) {
+    size_t bytes = 0;
+    for (; version != nullptr; version = version->older) bytes += version->bytes;
+    return bytes;
+  }
+
+  Step yield_or_block(Fragment& out) {
+    out.pins_large_row = false;
+    if (!large_ || !large_->is_due) [[likely]]
+      return Step::fragment;
+    large_->fragment = out;
+    return Step::blocked;
+  }
+
+  Step yield_large(Fragment& out) {
+    if (!std::exchange(large_->is_admitted, false)) return Step::blocked;
+    large_->is_due = false;
+    out = large_->fragment;
+    out.row = merged(large_->newest);
+    out.pins_large_row = true;
+    return Step::fragment;
+  }
 
   bool past_end() const { return !range_.last_prefix.empty() && node_->key() >= range_.last_prefix; }
 
@@ -364,21 +412,28 @@ class MemtableStream final : public FragmentStream {
     while (version != nullptr && version->at > at_) version = version->older;
     if (version == nullptr) return false;
     out.prefix = node_->key();
-    if (version->older == nullptr) {
-      out.row = version->view();
-      return true;
-    }
-    parts_.clear();
-    for (; version != nullptr; version = version->older) parts_.push_back(version->view());
+    if (is_gated_ && bytes_of_versions(version) >= kLargeRowBytes) [[unlikely]]
+      large_ = std::make_unique<LargeRow>(version);
+    else
+      out.row = version->older == nullptr ? version->view() : merged(version);
+    return true;
+  }
+
+  BytesView merged(const Memtable::Version* newest) {
+    parts_.assign(1, newest->view());
+    for (const Memtable::Version* older = newest->older; older != nullptr; older = older->older)
+      if (newest->bytes < kLargeRowBytes || !supersedes(newest->view(), older->view())) parts_.push_back(older->view());
+    if (parts_.size() == 1) return parts_.front();
     merged_.clear();
     merge_rows(parts_, merged_);
-    out.row = merged_;
-    return true;
+    return merged_;
   }
 
   const ReadRange& range_;
   const Sequence at_;
   const Memtable::Partitions::Node* node_;
+  const bool is_gated_;
+  std::unique_ptr<LargeRow> large_;
   State state_ = State::partition;
   const std::vector<Slice>* slices_ = nullptr;
   size_t slice_ = 0;
@@ -399,10 +454,10 @@ const Memtable::Partitions::Node* Memtable::find(BytesView prefix) const {
   return node != nullptr && node->key() == prefix ? node : nullptr;
 }
 
-std::unique_ptr<FragmentStream> Memtable::stream(const ReadRange& range, Sequence at) const {
-  if (!range.one_partition) return std::make_unique<MemtableStream>(partitions_.seek(range.first_prefix), range, at);
-  const Partitions::Node* node = find(range.first_prefix);
-  return node == nullptr ? nullptr : std::make_unique<MemtableStream>(node, range, at);
+std::unique_ptr<FragmentStream> Memtable::stream(const ReadRange& range, Sequence at, LargeRows large) const {
+  const Partitions::Node* node = range.one_partition ? find(range.first_prefix) : partitions_.seek(range.first_prefix);
+  if (range.one_partition && node == nullptr) return nullptr;
+  return std::make_unique<MemtableStream>(node, range, at, large == LargeRows::gated && largest_row_bytes_ != 0);
 }
 
 }  // namespace ringlet

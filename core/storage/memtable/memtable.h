@@ -43,8 +43,10 @@ class Memtable {
   // A write of this partition comes soon: its first cache misses begin now, beside others' work. `near`: second step.
   void expect(Token token, bool near) const { near ? index_.prefetch_node(token) : index_.prefetch_slot(token); }
 
-  // Never blocks. The range and the memtable must outlive the stream. Null: the one partition asked for is not here.
-  std::unique_ptr<FragmentStream> stream(const ReadRange& range, Sequence at) const;
+  // The range and the memtable must outlive the stream. Null: the one partition asked for is not here. The stream blocks only with
+  // LargeRows::gated, before each large row (sstable/large_blocks.h).
+  enum class LargeRows : uint8_t { plain, gated };
+  std::unique_ptr<FragmentStream> stream(const ReadRange& range, Sequence at, LargeRows large = LargeRows::plain) const;
 
   // Filters that clients built, in the order of writing. A file has them on their side (filter_slices.h).
   struct WrittenFilter {

@@ -28,7 +28,9 @@ class Cut {
     CO_TRY_STATUS(open());
     for (bool more = true; more;) {
       CO_TRY_STATUS(pause_.going_on());
+      CO_TRY(ByteSemaphore::Permit permit, co_await pause_.admit_step());
       CO_TRY(more, step());
+      permit.release();
       co_await pause_.wait(clock_.now());
     }
     CO_TRY_STATUS(finish_output());
@@ -56,7 +58,7 @@ class Cut {
   // Returns false after the last fragment.
   Result<bool> step() {
     Fragment fragment;
-    for (uint64_t bytes = 0; bytes < kCutStepBytes;) {
+    for (uint64_t bytes = 0; bytes < kCutStepBytes || fragment.row.size() >= kLargeRowBytes;) {
       TRY(const Step step, kept_->next(fragment));
       if (step != Step::fragment) return step == Step::blocked;
       const uint64_t size = fragment.position.size() + fragment.row.size() + 8;

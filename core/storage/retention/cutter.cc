@@ -14,6 +14,14 @@
 namespace ringlet {
 namespace {
 
+CompactionPause::Options pause_of_cut(const ShardStore& shard, const TableStore& store) {
+  return {.budget = shard.budget.get(),
+          .cancelled = &store.lock.cancelled(),
+          .small = true,
+          .large_rows = shard.options.large_rows,
+          .largest_row_bytes = store.largest_row_bytes()};
+}
+
 constexpr Duration kCutRetryAfter = seconds(10);
 constexpr uint64_t kCutOutputBytesMax = 256u << 20;
 constexpr uint64_t kCutOutputsMax = 64;
@@ -378,7 +386,7 @@ Task<Result<uint64_t>> Cutter::count_duplicates(StoreRef store, FileId file) {
                .witness_files = originals_of(*store, file_of(*store, file)),
                .rule = kDuplicatesOnly,
                .only_counts = true};
-  work.pause = {.budget = shard_.budget.get(), .cancelled = &store->lock.cancelled(), .small = true};
+  work.pause = pause_of_cut(shard_, *store);
   const RunningJob job(jobs_, store, work.inputs);
   Executor& home = *Executor::current();
   co_await shard_.env.background.hop();
@@ -429,7 +437,7 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   work.output_bytes =
       std::min({slice_context(shard_, *store).bounds.bytes, shard_.options.file_bytes_max, kCutOutputBytesMax});
   work.workspace_bytes = workspace;
-  work.pause = {.budget = shard_.budget.get(), .cancelled = &store->lock.cancelled(), .small = true};
+  work.pause = pause_of_cut(shard_, *store);
   work.progress = &job.progress;
   work.damaged = &damaged;
   uint64_t input_bytes = 0;

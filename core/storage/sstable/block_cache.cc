@@ -310,10 +310,7 @@ BlockCache::Handle::~Handle() {
 }
 BytesView BlockCache::Handle::bytes() const { return block_->bytes(); }
 
-BlockCache::BlockCache(size_t capacity_bytes, ByteSemaphore* large_blocks)
-    : state_(std::make_unique<State>()), large_blocks_(large_blocks) {
-  resize(capacity_bytes);
-}
+BlockCache::BlockCache(size_t capacity_bytes) : state_(std::make_unique<State>()) { resize(capacity_bytes); }
 BlockCache::~BlockCache() {
   while (state_->small.oldest != nullptr) state_->unlink(state_->small.oldest);
   while (state_->main.oldest != nullptr) state_->unlink(state_->main.oldest);

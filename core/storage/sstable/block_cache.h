@@ -18,8 +18,6 @@
 
 namespace ringlet {
 
-class ByteSemaphore;
-
 struct CacheKey {
   FileId file;
   uint64_t offset;
@@ -55,7 +53,7 @@ class BlockCache {
     uint64_t pinned_bytes = 0, pins_refused = 0;  // of files that stay; blocks of them that their share had no room for
   };
 
-  explicit BlockCache(size_t capacity_bytes, ByteSemaphore* large_blocks = nullptr);
+  explicit BlockCache(size_t capacity_bytes);
   ~BlockCache();
   BlockCache(const BlockCache&) = delete;
 
@@ -93,14 +91,10 @@ class BlockCache {
     BlockLayout layout;
   };
   Scratch& scratch();
-  ByteSemaphore* large_blocks() const {
-    return large_blocks_;
-  }  // the bound on what readers pin of such blocks; null: none
 
  private:
   struct State;
   std::unique_ptr<State> state_;
-  ByteSemaphore* const large_blocks_;
 };
 
 }  // namespace ringlet

@@ -105,8 +105,10 @@ void BlockBuilder::add(BytesView key, BytesView value) {
   MUST(entries_ == 0 || key > BytesView(last_key_));
   size_t shared = common_bytes(last_key_, key);
   if (shared < kSharedBytesLeast || ++in_group_ == restart_interval_) shared = in_group_ = 0;
-  if (value.size() > bytes_.capacity()) [[unlikely]]  // with room for finish(), which would copy the value once more
-    bytes_.reserve(bytes_.size() + key.size() + value.size() + kEntryHeadBytesMost + 1);
+  if (value.size() > bytes_.capacity()) [[unlikely]] {  // with room for finish(), which would copy the value once more
+    const size_t spare_bytes = value.size() >= kLargeBlockBytes ? 4 * kLargeBlockBytes : 0;  // for the writer's buffer
+    bytes_.reserve(bytes_.size() + key.size() + value.size() + kEntryHeadBytesMost + 1 + spare_bytes);
+  }
   ByteWriter out(bytes_);
   out.unsigned_vint(shared);
   out.unsigned_vint(key.size() - shared);

@@ -49,7 +49,8 @@ class BlockBuilder {
   bool empty() const { return entries_ == 0; }
   size_t bytes() const { return bytes_.size() + 1; }
   BytesView last_key() const { return last_key_; }
-  BytesView finish();  // whole block; valid until clear()
+  BytesView finish();                         // whole block; valid until clear()
+  Bytes take() { return std::move(bytes_); }  // after finish(), and before clear()
   void clear();
 
  private:

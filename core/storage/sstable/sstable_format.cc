@@ -210,7 +210,7 @@ static bool append_compressed(BytesView block, Bytes& out) {
   if (block.size() > LZ4_MAX_INPUT_SIZE) return false;
   const size_t start = out.size();
   const size_t worst = static_cast<size_t>(LZ4_compressBound(static_cast<int>(block.size())));
-  out.resize(start + 4 + worst);
+  resize_for_overwrite(out, start + 4 + worst);
   store_little(out.data() + start, static_cast<uint32_t>(block.size()));
   const int got = LZ4_compress_default(block.data(), out.data() + start + 4, static_cast<int>(block.size()),
                                        static_cast<int>(worst));
@@ -219,13 +219,29 @@ static bool append_compressed(BytesView block, Bytes& out) {
   return worth_it;
 }
 
+static void append_trailer(BlockKind kind, Codec codec, size_t start, uint64_t seed, Bytes& out) {
+  ByteWriter writer(out);
+  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | codec));
+  writer.little(checksum32(BytesView(out).substr(start), seed));
+}
+
 void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, uint64_t offset, Bytes& out) {
   const size_t start = out.size();
   const Codec codec = compress && append_compressed(block, out) ? kLz4 : kPlain;
   if (codec == kPlain) out.append(block);
-  ByteWriter writer(out);
-  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | codec));
-  writer.little(checksum32(BytesView(out).substr(start), checksum_seed(seed, offset)));
+  append_trailer(kind, codec, start, checksum_seed(seed, offset), out);
+}
+
+void seal_plain_block(BlockKind kind, size_t start, uint64_t seed, uint64_t offset, Bytes& out) {
+  append_trailer(kind, kPlain, start, checksum_seed(seed, offset), out);
+}
+
+bool may_compress(BytesView block) {
+  constexpr size_t kSamples = 8, kSampleBytes = 16u << 10;
+  Bytes packed;
+  for (size_t i = 0; i < kSamples; ++i)
+    if (append_compressed(block.substr(block.size() / kSamples * i, kSampleBytes), packed)) return true;
+  return false;
 }
 
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,

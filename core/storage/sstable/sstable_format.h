@@ -107,6 +107,9 @@ bool decode_marker(BytesView bytes, Deletion& before, Deletion& after);
 
 // Block to bytes on flash: appends payload and trailer to `out`. Compression is kept only where it saves an eighth.
 void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, uint64_t offset, Bytes& out);
+// For a large block, which is better not copied: it is in `out` from `start` on. may_compress() judges by samples.
+void seal_plain_block(BlockKind kind, size_t start, uint64_t seed, uint64_t offset, Bytes& out);
+bool may_compress(BytesView block);
 // And back. The error names the file and the place.
 Result<Bytes> unseal_block(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset, const std::string& path);
 

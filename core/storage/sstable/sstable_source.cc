@@ -10,6 +10,8 @@ namespace ringlet {
 namespace {
 
 constexpr size_t kAheadBytesFirst = 32u << 10;
+constexpr size_t kLargeHeadBytes = 64;  // room for the head of a large block, which usually has one entry
+constexpr size_t kLargeBlocksInCacheLeast = 32;
 constexpr size_t kHeadBytesSpare = 64;  // unused bytes before a block's head that are tolerated
 
 bool is_large(BlockKind kind, size_t bytes) { return bytes >= kLargeBlockBytes && kind == BlockKind::data; }
@@ -64,6 +66,20 @@ Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlac
   return block;
 }
 
+// A large data block is read into the memory that it will keep, so that an uncompressed one is never in memory twice.
+Result<BlockCache::Handle> SstableSource::unpack_in_place(const BlockPlace& place, BlockCache::Handle stored,
+                                                          size_t read_bytes, BlockLayout& layout) const {
+  if (read_bytes != place.bytes) return corrupt(place, "the file is truncated");
+  char* const begin = stored.room() + kLargeHeadBytes;
+  TRY(const SealedBlock sealed, verify(BlockKind::data, place, {begin, place.bytes}));
+  if (sealed.packed || !layout.take(sealed.payload) || layout.head_bytes() > kLargeHeadBytes)
+    return unpack(BlockKind::data, place, sealed, layout);
+  MUST(sealed.payload.data() == begin);
+  layout.write_head(begin - layout.head_bytes());
+  stored.trim(kLargeHeadBytes - layout.head_bytes(), place.bytes - layout.entries().size());
+  return stored;
+}
+
 BlockCache::Handle SstableSource::memory_for(size_t bytes) const {
   return file_.cache != nullptr ? file_.cache->fresh(bytes) : BlockCache::unattached(bytes);
 }
@@ -77,16 +93,16 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
   if (file_.access == SstableAccess::background) return get_background(kind, place, block);
   const CacheKey key{file_.footer.id, place.offset};
   block = file_.cache->find(key);
-  if (large_ && kind == BlockKind::data && place.offset != large_offset_) [[unlikely]]
-    large_.release();
-  if (block) return true;
+  if (block && !is_large(kind, block.bytes().size())) return true;
+  const size_t cached_bytes = block ? block.bytes().size() : 0;
+  block = {};  // or every read that waits at its gate could pin a large block
   for (const auto& [offset, loaded] : loaded_) {
     if (offset == place.offset) {
       block = loaded;
       return true;
     }
   }
-  if (is_large(kind, place.bytes)) return blocked_on(kind, place);
+  if (cached_bytes != 0 || is_large(kind, place.bytes)) return blocked_on(kind, place, cached_bytes);
   BlockCache::Scratch& scratch = file_.cache->scratch();
   BytesView stored = in_window(place);
   const bool read_before = !stored.empty();
@@ -98,24 +114,30 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
     stored = {into.data(), into.size()};
   }
   TRY(const SealedBlock sealed, verify(kind, place, stored));
-  if (is_large(kind, sealed.bytes)) return blocked_on(kind, place);
+  if (is_large(kind, sealed.bytes)) return blocked_on(kind, place, sealed.bytes);
   TRY(BlockCache::Handle fresh, unpack(kind, place, sealed, scratch.layout));
   using From = BlockCache::From;
   block = file_.cache->insert(key, std::move(fresh), read_before ? From::medium : From::page_cache);
   return true;
 }
 
-bool SstableSource::needs_share(BlockKind kind, size_t bytes) const {
-  return is_large(kind, bytes) && of_one_partition_ && file_.cache->large_blocks() != nullptr;
-}
-
-bool SstableSource::blocked_on(BlockKind kind, const BlockPlace& place) {
-  wanted_ = {kind, place};
+bool SstableSource::blocked_on(BlockKind kind, const BlockPlace& place, size_t unpacked_bytes) {
+  wanted_ = {kind, place, std::max<size_t>(place.bytes, unpacked_bytes)};
   return false;
 }
 
 Result<bool> SstableSource::get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) {
-  block = {};  // before the next one takes its memory
+  block = {};          // before the next one takes its memory
+  BlockLayout layout;  // not kept: a merge has hundreds of sources
+  if (is_large(kind, place.bytes) && in_window(place).empty()) {
+    BlockCache::Handle stored = memory_for(kLargeHeadBytes + place.bytes);
+    const std::span<char> into(stored.room() + kLargeHeadBytes, place.bytes);
+    auto read = file_.file->read_now(place.offset, into);
+    if (!read) read = file_.file->read_now(place.offset, into);
+    TRY_STATUS(read);
+    TRY(block, unpack_in_place(place, std::move(stored), *read, layout));
+    return true;
+  }
   if (in_window(place).empty()) {
     ahead_bytes_ = file_.window_bytes;
     plan_window(place);
@@ -124,7 +146,6 @@ Result<bool> SstableSource::get_background(BlockKind kind, const BlockPlace& pla
       read = file_.file->read_now(window_at_, window_);  // scrub gives up what cannot be read: not for one hiccup
     TRY_STATUS(accept_window(place, read));
   }
-  BlockLayout layout;  // not kept: a merge has hundreds of sources
   TRY(const SealedBlock sealed, verify(kind, place, in_window(place)));
   TRY(block, unpack(kind, place, sealed, layout));
   drop_large_window();
@@ -153,25 +174,42 @@ Status SstableSource::accept_window(const BlockPlace& place, const Result<size_t
   return {};
 }
 
+Task<Result<BlockCache::Handle>> SstableSource::load_large(BlockPlace place) {
+  BlockCache::Handle stored = memory_for(kLargeHeadBytes + place.bytes);
+  const std::span<char> into(stored.room() + kLargeHeadBytes, place.bytes);
+  CO_TRY(const size_t read, co_await file_.file->read(place.offset, into));
+  co_return unpack_in_place(place, std::move(stored), read, file_.cache->scratch().layout);
+}
+
 Task<Status> SstableSource::load(const RequestContext& context) {
   CO_TRY_STATUS(context.check());
-  const Wanted wanted = wanted_;
-  MUST(wanted.place.bytes > 0);
-  ByteSemaphore* const large_blocks = file_.cache->large_blocks();
-  if (wanted.kind == BlockKind::data) large_offset_ = wanted.place.offset;
-  if (needs_share(wanted.kind, wanted.place.bytes))  // as stored, and unpacked
-    CO_TRY_STATUS(co_await admit_large_block(*large_blocks, 2 * size_t{wanted.place.bytes}, context, large_));
-  plan_window(wanted.place);
-  const std::span<char> into(window_);
-  const auto read = co_await file_.file->read(window_at_, into);
-  CO_TRY_STATUS(accept_window(wanted.place, read));
-  CO_TRY(const SealedBlock sealed, verify(wanted.kind, wanted.place, in_window(wanted.place)));
-  if (needs_share(wanted.kind, sealed.bytes) && (!large_ || sealed.packed))
-    CO_TRY_STATUS(co_await admit_large_block(*large_blocks, wanted.place.bytes + sealed.bytes, context, large_));
-  CO_TRY(BlockCache::Handle fresh, unpack(wanted.kind, wanted.place, sealed, file_.cache->scratch().layout));
-  drop_large_window();
-  const CacheKey key{file_.footer.id, wanted.place.offset};
-  loaded_.emplace_back(wanted.place.offset, file_.cache->insert(key, std::move(fresh)));
+  const auto [kind, place, bytes] = wanted_;
+  MUST(place.bytes > 0);
+  const CacheKey key{file_.footer.id, place.offset};
+  BlockCache::Handle block;
+  if (is_large(kind, bytes)) {
+    CO_TRY_STATUS(co_await admit_large_row(bytes, context));
+    block = file_.cache->find(key);
+  }
+  if (!block) {
+    if (is_large(kind, place.bytes)) {
+      CO_TRY(block, co_await load_large(place));
+    } else {
+      plan_window(place);
+      const std::span<char> into(window_);
+      const auto read = co_await file_.file->read(window_at_, into);
+      CO_TRY_STATUS(accept_window(place, read));
+      CO_TRY(const SealedBlock sealed, verify(kind, place, in_window(place)));
+      if (is_large(kind, sealed.bytes)) CO_TRY_STATUS(co_await admit_large_row(sealed.bytes, context));
+      CO_TRY(block, unpack(kind, place, sealed, file_.cache->scratch().layout));
+      drop_large_window();
+    }
+    // The small blocks that it would evict do not return their memory to the system, so the cache would take its share twice.
+    const bool is_oversized = is_large(kind, block.bytes().size()) && !file_.cache->pinned(file_.footer.id) &&
+                              block.bytes().size() > file_.cache->counts().capacity_bytes / kLargeBlocksInCacheLeast;
+    if (!is_oversized) block = file_.cache->insert(key, std::move(block));
+  }
+  loaded_.emplace_back(place.offset, std::move(block));
   co_return Status{};
 }
 

@@ -1,6 +1,6 @@
 // Where one stream's blocks come from. On a shard: the cache, then what the page cache holds, else blocked until load() has
-// read the medium. In the background: plain reads with read-ahead, past the cache. A large block comes by load() alone; a read of one
-// partition waits there until the node has room for the block (large_blocks.h).
+// read the medium. In the background: plain reads with read-ahead, past the cache. On a shard a large block comes by load() alone,
+// even from the cache, because the request's gate must admit it first (large_blocks.h).
 #pragma once
 
 #include <array>
@@ -34,8 +34,8 @@ Result<Footer> read_footer(File& file, const std::string& path, FileId id);
 
 class SstableSource final : public BlockSource {
  public:
-  explicit SstableSource(SstableFile& file, size_t ahead_bytes_most = kAheadBytesMost, bool of_one_partition = false)
-      : file_(file), ahead_bytes_most_(ahead_bytes_most), of_one_partition_(of_one_partition) {}
+  explicit SstableSource(SstableFile& file, size_t ahead_bytes_most = kAheadBytesMost)
+      : file_(file), ahead_bytes_most_(ahead_bytes_most) {}
   Result<bool> get(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block) override;
   std::unexpected<Error> corrupt(const BlockPlace& place, std::string_view what) const override {
     file_.damage_met = true;
@@ -52,8 +52,10 @@ class SstableSource final : public BlockSource {
   Result<SealedBlock> verify(BlockKind kind, const BlockPlace& place, BytesView stored) const;
   Result<BlockCache::Handle> unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                     BlockLayout& layout) const;
-  bool needs_share(BlockKind kind, size_t bytes) const;
-  bool blocked_on(BlockKind kind, const BlockPlace& place);  // false, for get() to return
+  Result<BlockCache::Handle> unpack_in_place(const BlockPlace& place, BlockCache::Handle stored, size_t read_bytes,
+                                             BlockLayout& layout) const;
+  Task<Result<BlockCache::Handle>> load_large(BlockPlace place);
+  bool blocked_on(BlockKind kind, const BlockPlace& place, size_t unpacked_bytes = 0);  // false, for get() to return
   void drop_large_window();
   BlockCache::Handle memory_for(size_t bytes) const;
   Result<bool> get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block);
@@ -62,14 +64,12 @@ class SstableSource final : public BlockSource {
 
   SstableFile& file_;
   const size_t ahead_bytes_most_;
-  const bool of_one_partition_;
   struct Wanted {
     BlockKind kind = BlockKind::data;
     BlockPlace place;
+    size_t bytes = 0;  // stored, or unpacked if that is known and larger
   };
   Wanted wanted_;
-  ByteSemaphore::Permit large_;  // for the data block at large_offset_
-  uint64_t large_offset_ = 0;
   // Loaded since the last fragment: kept, so that a cache that is too small cannot make a read go round for ever.
   std::vector<std::pair<uint64_t, BlockCache::Handle>> loaded_;
   Bytes window_;  // bytes of the file from window_at_

@@ -29,10 +29,6 @@
 namespace ringlet {
 namespace {
 
-// A scan or a merge stands at the next partition of every file, until that partition's turn comes. Where it begins with so large a row, the
-// row is rather read twice than held so long.
-constexpr size_t kReadTwiceBytes = 4 * kLargeBlockBytes;
-
 // A file that had so many of the last partitions asked for has the next one too, most likely: its filter is not fetched, and leaves the cache
 // and the medium to index and data. The first partition that is missing ends this, so that one look in 33 at most reads a block in vain.
 constexpr uint32_t kFoundWithoutFilter = 32;
@@ -84,8 +80,8 @@ Status KeyCursor::step() {
 }
 
 void KeyCursor::let_go_of_block() {
-  MUST(state_ == State::standing && !backwards_);
-  target_.assign(block_.key(), {});
+  MUST(state_ == State::standing);
+  target_.assign(block_.key(), backwards_ ? BytesView("\0", 1) : BytesView());
   state_ = State::seek_block;
   bytes_ = {};
   source_.moved_on();
@@ -93,6 +89,8 @@ void KeyCursor::let_go_of_block() {
 
 Status KeyCursor::begin_index_step() {
   state_ = State::step_index;
+  if (bytes_ && bytes_.bytes().size() >= kLargeBlockBytes) [[unlikely]]
+    bytes_ = {};
   return backwards_ ? index_.begin_previous() : index_.begin_next();
 }
 
@@ -129,6 +127,10 @@ Result<Step> KeyCursor::settle() {
       TRY(const Step step, index_.settle());
       if (step == Step::end) state_ = State::ended;
       if (step != Step::fragment) return step;
+      if (state_ == State::step_index && ends_with_partition_ && !backwards_ && !index_.entry().inside_partition) {
+        state_ = State::ended;
+        return Step::end;
+      }
       state_ = state_ == State::seek_index ? State::seek_block : State::step_block;
     }
     TRY(const bool here, open_block());
@@ -190,7 +192,7 @@ class SstableStream final : public FragmentStream {
         file_(file),
         statistics_(statistics),
         range_(range),
-        source_(file, ahead_bytes, range.one_partition),
+        source_(file, ahead_bytes),
         cursor_(source_, file, statistics.markers > 0),
         filter_(source_),
         phase_(known == FilterAnswer::perhaps ? Phase::enter : Phase::start) {}
@@ -215,6 +217,12 @@ class SstableStream final : public FragmentStream {
     if (phase_ < Phase::static_row || phase_ == Phase::done) return;
     step_due_ = false;
     phase_ = Phase::leave;
+  }
+
+  bool set_aside() override {
+    if (std::exchange(step_due_, false) && tag() == KeyTag::static_row) phase_ = Phase::static_row;
+    cursor_.let_go_of_block();
+    return true;
   }
 
   Timestamp newest_timestamp() const override { return statistics_.max_timestamp; }
@@ -340,6 +348,7 @@ class SstableStream final : public FragmentStream {
     if (!told) return seek_first();
     note_found(true);
     out = Fragment{.kind = Fragment::Kind::partition,
+                   .pins_large_row = is_at_large_row(),
                    .prefix = prefix_.view(),
                    .deletion = cursor_.block_entry().partition_deletion};
     slice_ = 0;
@@ -358,6 +367,7 @@ class SstableStream final : public FragmentStream {
     const size_t prefix_bytes = partition_prefix_bytes(key);
     if (prefix_bytes == 0 || prefix_bytes >= key.size()) return cursor_.corrupt("a key is corrupt");
     prefix_.assign(key.substr(0, prefix_bytes), {});
+    if (range_.one_partition) cursor_.end_with_partition();
     slices_ = &slices_of(prefix_.view());
     slice_ = 0;
     sought_ = false;
@@ -367,8 +377,10 @@ class SstableStream final : public FragmentStream {
       out.deletion = decode_deletion(in);
       if (in.bad() || !in.done()) return cursor_.corrupt("a partition tombstone is corrupt");
       step_due_ = true;
-    } else if (!range_.one_partition && cursor_.value().size() >= kReadTwiceBytes) {
-      cursor_.let_go_of_block();
+    } else if (is_at_large_row() && !range_.one_partition) {
+      cursor_.let_go_of_block();  // a scan may stand here for long, until this partition's turn comes
+    } else {
+      out.pins_large_row = is_at_large_row();
     }
     phase_ = Phase::static_row;
     return Turn::yield;
@@ -384,6 +396,7 @@ class SstableStream final : public FragmentStream {
     return !range_.last_prefix.empty() && key >= range_.last_prefix;
   }
 
+  bool is_at_large_row() const { return cursor_.value().size() >= kLargeRowBytes; }
   bool in_partition() const {
     return cursor_.key().starts_with(prefix_.view()) && cursor_.key().size() > prefix_.size();
   }
@@ -399,6 +412,7 @@ class SstableStream final : public FragmentStream {
       return Turn::go_on;
     }
     out = Fragment{.kind = Fragment::Kind::static_row, .prefix = prefix_.view(), .row = cursor_.value()};
+    out.pins_large_row = is_at_large_row();
     step_due_ = true;
     return Turn::yield;
   }
@@ -457,6 +471,7 @@ class SstableStream final : public FragmentStream {
     step_due_ = true;
     if (rest.back() == kMarkerKind) return yield_marker(position, out);
     out = Fragment{.kind = Fragment::Kind::row, .prefix = prefix_.view(), .position = position, .row = cursor_.value()};
+    out.pins_large_row = is_at_large_row();
     return Turn::yield;
   }
 

@@ -16,7 +16,8 @@ class KeyCursor {
   KeyBuffer& target() { return target_; }  // fill it, then
   Status seek(bool backwards);             // the first key at or above it, or the last one below it
   Status step();                           // one further in the direction of the last seek
-  void let_go_of_block();                  // forwards: settle() reads the block again, and stands at the same key
+  void let_go_of_block();                  // settle() reads the block again, and stands at the same key
+  void end_with_partition() { ends_with_partition_ = true; }  // steps do not load a block that begins another partition
   Result<Step> settle();
   bool settled() const { return state_ == State::standing; }
 
@@ -44,7 +45,7 @@ class KeyCursor {
   KeyBuffer target_;
   Deletion open_;
   State state_ = State::ended;
-  bool backwards_ = false;
+  bool backwards_ = false, ends_with_partition_ = false;
 };
 
 enum class FilterAnswer : uint8_t { none, perhaps, not_asked };

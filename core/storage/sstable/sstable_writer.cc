@@ -175,7 +175,8 @@ class Writer final : public SstableWriter, BlockSink {
     last_key_ = data_.last_key();
     const BytesView block = data_.finish();
     counts_.data_block(block.size());
-    TRY(block_entry_.place, write(BlockKind::data, block));
+    const bool stays_plain = block.size() >= kLargeBlockBytes && !(options_.compress && may_compress(block));
+    TRY(block_entry_.place, stays_plain ? write_in_place(data_.take()) : write(BlockKind::data, block));
     data_.clear();
     return index_.add(separator_, block_entry_);
   }
@@ -211,7 +212,20 @@ class Writer final : public SstableWriter, BlockSink {
     const BlockPlace place{.offset = written_ + start};
     const bool compress = options_.compress && (kind == BlockKind::data || kind == BlockKind::dictionary);
     seal_block(kind, block, compress, seed_, place.offset, buffer_);
-    const BlockPlace done{place.offset, static_cast<uint32_t>(buffer_.size() - start)};
+    return end_block(start);
+  }
+
+  // The block's memory becomes the buffer.
+  Result<BlockPlace> write_in_place(Bytes block) {
+    const size_t start = buffer_.size();
+    block.insert(0, buffer_);
+    buffer_.swap(block);
+    seal_plain_block(BlockKind::data, start, seed_, written_ + start, buffer_);
+    return end_block(start);
+  }
+
+  Result<BlockPlace> end_block(size_t start) {
+    const BlockPlace done{written_ + start, static_cast<uint32_t>(buffer_.size() - start)};
     if (buffer_.size() >= kWriteBytes) TRY_STATUS(flush_buffer(buffer_.size() / kWriteBytes * kWriteBytes));
     return done;
   }

@@ -24,14 +24,17 @@
 
 namespace ringlet {
 
+inline constexpr size_t kLargeRowBytes = 128u << 10;
+
 struct Fragment {
   enum class Kind : uint8_t { partition, static_row, row, marker };
   Kind kind = Kind::partition;
-  BytesView prefix;        // the partition's, see core/data/keys.h
-  Deletion deletion;       // partition: the partition's deletion
-  BytesView position;      // row, marker
-  BytesView row;           // static_row, row: encoded
-  Deletion before, after;  // marker
+  bool pins_large_row = false;  // the stream holds one in memory for this fragment: see set_aside()
+  BytesView prefix;             // the partition's, see core/data/keys.h
+  Deletion deletion;            // partition: the partition's deletion
+  BytesView position;           // row, marker
+  BytesView row;                // static_row, row: encoded
+  Deletion before, after;       // marker
 };
 
 enum class Step : uint8_t {
@@ -48,6 +51,9 @@ class FragmentStream : public Pooled {
   virtual Task<Status> load(const RequestContext& context) = 0;
   // Passes over the rest of the current partition: next() goes on with the one after it.
   virtual void skip_partition() = 0;
+  // Frees the large row that the last fragment pins, so that a merge holds one version of a row at a time. If that fragment is a row, next()
+  // yields it again, and until then its prefix and position stay valid. False: this stream cannot do that, and nothing has changed.
+  virtual bool set_aside() { return false; }
   // This stream holds no newer write of the current partition: a deletion of this time or later hides all that the
   // stream has of it.
   virtual Timestamp newest_timestamp() const { return Timestamp{INT64_MAX}; }

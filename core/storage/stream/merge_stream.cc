@@ -30,6 +30,8 @@ struct Source {
   Deletion open;  // after the last marker passed, in the direction of reading
   State state = State::wanting;
   bool blocked = false;
+  bool is_aside = false;     // `head` is a large row without its cells
+  bool is_recalled = false;  // the next fragment is that row, and goes into the row that is being joined
 };
 
 // Two steps: which sources hold the next partition (prefixes are compared once a partition), then the union of their
@@ -46,9 +48,13 @@ class MergeStream final : public FragmentStream {
   }
 
   Result<Step> next(Fragment& out) override {
+    if (has_yielded_large_) [[unlikely]]
+      return free_large_row();
     for (size_t hidden = 0; hidden < kHiddenAtOnce; ++hidden) {
       TRY(const bool ready, advance_sources());
       if (!ready) return Step::blocked;
+      if (large_) [[unlikely]]
+        return end_large_join(out) ? Step::fragment : free_large_row();
       if (inside_.empty()) return begin_partition(out);
       if (yield_least(out)) return Step::fragment;
     }
@@ -70,7 +76,10 @@ class MergeStream final : public FragmentStream {
   }
 
   void skip_partition() override {
+    if (large_) [[unlikely]]
+      free_large_row();
     for (Source* source : inside_) {
+      source->is_aside = source->is_recalled = false;
       // A head of another partition was read already: that source is past this one.
       if (source->state == Source::State::ready && source->head.kind == Fragment::Kind::partition) continue;
       if (source->state == Source::State::ended) continue;
@@ -98,13 +107,69 @@ class MergeStream final : public FragmentStream {
     return true;
   }
 
-  static Status advance(Source& source) {
+  Status advance(Source& source) {
     TRY(const Step step, source.stream->next(source.head));
+    if (step == Step::fragment && (source.head.pins_large_row || source.is_recalled)) [[unlikely]]
+      return take_large(source);
     if (step == Step::fragment) source.state = Source::State::ready;
     if (step == Step::end) end(source);
     source.blocked = step == Step::blocked;
     return {};
   }
+
+  // --- large rows ---
+
+  // Either the row's turn has come and the source moves on, or only its position is needed for now.
+  Status take_large(Source& source) {
+    source.blocked = false;
+    if (std::exchange(source.is_recalled, false)) {
+      MUST(large_ && source.head.kind == large_->kind && source.head.position == large_->position);
+      add_version(source.head.row);
+      return advance(source);
+    }
+    source.state = Source::State::ready;
+    source.is_aside = source.stream->set_aside() && source.head.kind != Fragment::Kind::partition;
+    if (source.is_aside) source.head.row = {};
+    return {};
+  }
+
+  void begin_large_join() {
+    const Fragment& first = at_least_.front()->head;
+    large_ = std::make_unique<LargeJoin>(first.kind, Bytes(first.prefix), Bytes(first.position));
+    merged_.clear();
+    for (Source* source : at_least_) {
+      source->is_recalled = std::exchange(source->is_aside, false);
+      if (!source->is_recalled) add_version(source->head.row);
+    }
+  }
+
+  void add_version(BytesView row) {
+    if (!merged_.empty() && supersedes(merged_, row)) return;
+    if (merged_.empty() || supersedes(row, merged_)) {
+      if (row.size() > merged_.capacity()) Bytes().swap(merged_);  // before the larger buffer is allocated
+      merged_ = row;
+      return;
+    }
+    const Bytes earlier = std::exchange(merged_, {});
+    const BytesView both[] = {earlier, row};
+    merge_rows(both, merged_);
+  }
+
+  bool end_large_join(Fragment& out) {
+    out = {.kind = large_->kind, .prefix = large_->prefix, .position = large_->position, .row = merged_};
+    has_yielded_large_ = true;
+    return apply_deletions(out);
+  }
+
+  Step free_large_row() {
+    large_.reset();
+    Bytes().swap(merged_);
+    Bytes().swap(kept_);
+    has_yielded_large_ = false;
+    return Step::blocked;
+  }
+
+  // --- partitions and positions ---
 
   // Frees a source at its end: most files hold nothing of a partition, and need no memory while the others are read.
   static void end(Source& source) {
@@ -186,8 +251,11 @@ class MergeStream final : public FragmentStream {
   }
 
   bool join_rows(Fragment& out) {
+    if (std::ranges::any_of(at_least_, &Source::is_aside)) [[unlikely]] {
+      begin_large_join();
+      return false;
+    }
     out = at_least_.front()->head;
-    const bool is_static = out.kind == Fragment::Kind::static_row;
     if (at_least_.size() > 1) {
       rows_.clear();
       for (const Source* source : at_least_) rows_.push_back(source->head.row);
@@ -195,7 +263,14 @@ class MergeStream final : public FragmentStream {
       merge_rows(rows_, merged_);
       out.row = merged_;
     }
-    const bool only_partition = is_static || PLANTED(merge_without_range_deletions);
+    if (!apply_deletions(out)) return false;
+    has_yielded_large_ = out.row.size() >= kLargeRowBytes;
+    return true;
+  }
+
+  // False: nothing is left of the row.
+  bool apply_deletions(Fragment& out) {
+    const bool only_partition = out.kind == Fragment::Kind::static_row || PLANTED(merge_without_range_deletions);
     const Deletion& covering = only_partition ? partition_deletion_ : newer(partition_deletion_, open_);
     if (!covering.none()) {
       kept_.clear();
@@ -204,6 +279,11 @@ class MergeStream final : public FragmentStream {
     }
     return !out.row.empty();
   }
+
+  struct LargeJoin {  // the sources move on while the row is joined, so it needs its own key
+    Fragment::Kind kind;
+    Bytes prefix, position;
+  };
 
   const bool reversed_;
   std::vector<Source> sources_;
@@ -214,6 +294,8 @@ class MergeStream final : public FragmentStream {
   bool resting_ = false;  // until load(): so much was hidden that others go first
   Deletion partition_deletion_, open_;
   Bytes merged_, kept_;
+  std::unique_ptr<LargeJoin> large_;
+  bool has_yielded_large_ = false;
 };
 
 class EmptyStream final : public FragmentStream {

@@ -6,6 +6,8 @@
 //   - range markers form one consistent sequence: what is open is the newest of what is open in any source
 //   - what the partition's or a range's deletion shadows is gone from rows (a row of which nothing is left is not yielded);
 //     the deletions themselves stay in the stream, except ranges that the partition's deletion covers whole
+//   - the versions of a large row are loaded and merged one at a time (FragmentStream::set_aside). The step after a large row is `blocked`,
+//     and the merge then holds no large row
 //   - no allocation for each row once its buffers have grown
 //   - a source that the partition's deletion hides whole is not read; of long stretches that a range's hides, a part at a time is
 // Sources are in the same direction (`reversed`: rows of a partition descend). The merge is blocked while any source that it

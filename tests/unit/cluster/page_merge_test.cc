@@ -74,7 +74,7 @@ TEST_SUITE("page_merge") {
         }
         const MergedPage merged = merge_pages(pages, kTable, reversed);
         const ReplicaPage complete{packed(whole(all, reversed, true)), merged.page.end};
-        CHECK((merged.page.fragments == merge_pages({&complete, 1}, kTable, reversed).page.fragments));
+        CHECK((merged.page.fragments == merge_pages({complete}, kTable, reversed).page.fragments));
 
         pages.clear();
         for (size_t i = 0; i < 3; ++i) {
@@ -103,7 +103,7 @@ TEST_SUITE("page_merge") {
     builder.finish();
     cut.add({.kind = Fragment::Kind::row, .position = "b", .row = late});
     const ReplicaPage page{cut, end_of(cut)};
-    const MergedPage merged = merge_pages({&page, 1}, kTable, false);
+    const MergedPage merged = merge_pages({page}, kTable, false);
     PageStream stream(merged.page.fragments);
     const auto fragments = drain(stream);
     REQUIRE_EQ(fragments.size(), 4);

@@ -210,6 +210,20 @@ TEST_SUITE("reconcile") {
     const Bytes row = row_of({live(5, "old"), {.column = ColumnId{2}, .at = Timestamp{5}, .value = "kept"}});
     CHECK_EQ(values_of(purged(row, {}, table)), std::vector<Bytes>{"kept"});
   }
+  TEST_CASE("a row supersedes another only if merging them would give that row") {
+    CHECK(supersedes(row_of({live(2, "new")}), row_of({live(1, "old")})));
+    CHECK_FALSE(supersedes(row_of({live(1, "old")}), row_of({live(2, "new")})));
+    std::mt19937_64 rng(1);
+    size_t superseded = 0;
+    for (int i = 0; i < 50'000; ++i) {
+      const Bytes other = random_encoded_row(rng), third = random_encoded_row(rng);
+      const Bytes row = i % 2 == 0 ? merged({third, other}) : third;
+      if (row.empty() || !supersedes(row, other)) continue;
+      ++superseded;
+      REQUIRE_EQ(merged({row, other}), row);
+    }
+    CHECK_GT(superseded, 1000);
+  }
   TEST_CASE("a row is seen by its marker or by any live cell") {
     CHECK(row_is_live(row_of({}, {}, {.at = Timestamp{1}}), Seconds{5}));
     CHECK_FALSE(row_is_live(row_of({}, {}, {.at = Timestamp{1}, .ttl = 1, .expires = Seconds{5}}), Seconds{5}));

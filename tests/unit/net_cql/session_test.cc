@@ -123,6 +123,7 @@ class NoQueries final : public QueryProcessor {
   Task<Result<QueryResult>> batch(const ringlet::BatchRequest&, ClientState&, const RequestContext&) override {
     co_return QueryResult{};
   }
+  bool finish_read(DirectWaiter&, BytesView, const ClientState&, RowsResult&) override { return false; }
   void count_failed(const DirectWaiter&, const Error&) override {}
   Direct execute_directly(BytesView, const QueryOptions&, ClientState&, DirectWaiter& waiter, RowsResult&) override {
     entered.push_back(&waiter);

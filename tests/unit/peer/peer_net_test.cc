@@ -36,7 +36,10 @@ class Node final : public PeerService {
     });
   }
   ~Node() {
-    run([this]() -> Task<void> { co_await net.stop(); });
+    run([this]() -> Task<void> {
+      co_await net.stop();
+      co_await memory.join();
+    });
     for (LoopExecutor* loop : {&first, &second}) loop->stop();
     for (std::thread& thread : threads) thread.join();
     worker.stop();
@@ -58,8 +61,12 @@ class Node final : public PeerService {
   // What it is asked, or, to "wait", nothing before the question after it.
   Task<Bytes> answer(PeerRequest request) override {
     CHECK_EQ(request.from.raw[0], 3 - id.raw[0]);
+    most_at_once = std::max(most_at_once.load(), ++at_once);
+    if (request.bytes.starts_with("slowly")) co_await Executor::current()->sleep_until(clock.now() + millis(5));
+    --at_once;
     co_return "heard " + std::to_string(request.bytes.size()) + " bytes";
   }
+  ByteSemaphore* large_messages() override { return &memory; }
 
   const NodeId id;
   OsClock clock;
@@ -68,6 +75,8 @@ class Node final : public PeerService {
   LoopExecutor first{clock}, second{clock};
   std::vector<std::thread> threads = make_threads();
   PeerNet net{clock, log, worker, {&first, &second}};
+  ByteSemaphore memory{first, 1u << 20};
+  std::atomic<int> at_once{0}, most_at_once{0};
 
  private:
   std::vector<std::thread> make_threads() {
@@ -94,6 +103,24 @@ TEST_SUITE("peer_net") {
     CHECK_EQ(two.ask(one, "hi"), "heard 2 bytes");
     CHECK_EQ(one.ask(two, Bytes(kPeerMessageBytesMax, 'x')),
              "heard " + std::to_string(kPeerMessageBytesMax) + " bytes");
+  }
+
+  TEST_CASE("large requests on any connection are read only as far as the service has memory for them") {
+    const TlsAuthority authority;
+    Node one(1, authority), two(2, authority);
+    introduce(one, two);
+    const Bytes large = "slowly" + Bytes(700'000, 'x');
+    int answered = 0;
+    one.run([&]() -> Task<void> {
+      const auto ask = [&](Traffic traffic) -> Task<void> {
+        answered += (co_await one.net.call(two.id, traffic, large, one.clock.now() + seconds(60))).has_value() ? 1 : 0;
+      };
+      TaskGroup calls;
+      for (int i = 0; i < 12; ++i) calls.spawn(ask(i % 2 == 0 ? Traffic::data : Traffic::bulk));
+      co_await calls.join();
+    });
+    CHECK_EQ(answered, 12);
+    CHECK_EQ(two.most_at_once.load(), 1);
   }
 
   TEST_CASE("who has a certificate of another authority is not heard, and who is no peer has no say in the ring") {
