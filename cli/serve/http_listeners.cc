@@ -51,6 +51,7 @@ Result<std::unique_ptr<HttpListeners>> HttpListeners::open(LoopExecutor& loop, c
       failure = fail(server.error());
       continue;
     }
+    (*server)->stream_bodies([&api](const http::Request& head) { return api.is_streamed(head); });
     listeners->servers_.push_back(*std::move(server));
     const bool covers_loopback = is_open_on_listen_address(config) && is_wildcard(host);
     listeners->host_ = covers_loopback ? http_address(config) : host;

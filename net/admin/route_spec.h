@@ -48,12 +48,24 @@ struct RouteSpec {
     return *this;
   }
 
+  RouteSpec& streams_body() {  // the handler reads Request::streamed
+    is_streamed = true;
+    return *this;
+  }
+  // For a route of another product's API: rewrites every response, including those of the gate.
+  RouteSpec& adapted_by(void (*rewrite)(Response&)) {
+    adapt = rewrite;
+    return *this;
+  }
+
   std::string_view method, path;
   Need need;
   std::string_view help, response, example_body;
   std::vector<Input> parameters;  // of the query string
   std::vector<Input> fields;      // of the JSON body
   Exposure exposure = Exposure::everything;
+  bool is_streamed = false;
+  void (*adapt)(Response&) = nullptr;
 };
 
 }  // namespace ringlet::http

@@ -73,11 +73,23 @@ const Routes::Route* Routes::find(const Request& request, Response& refusal) con
   return nullptr;
 }
 
+bool Routes::is_streamed(const Request& head) const {
+  return std::ranges::any_of(routes_, [&head](const Route& route) {
+    return route.spec.is_streamed && route.path == head.path && route.spec.method == head.method;
+  });
+}
+
 Task<Response> Routes::handle(const Request& request, Exposure exposure) const {
   Response refusal;
   const Route* route = find(request, refusal);
   if (route == nullptr) co_return refusal;
-  const RouteSpec& spec = route->spec;
+  Response response = co_await call(*route, request, exposure);
+  if (route->spec.adapt != nullptr) route->spec.adapt(response);
+  co_return response;
+}
+
+Task<Response> Routes::call(const Route& route, const Request& request, Exposure exposure) const {
+  const RouteSpec& spec = route.spec;
   if (spec.exposure > exposure)
     co_return refuse(
         403,
@@ -89,7 +101,7 @@ Task<Response> Routes::handle(const Request& request, Exposure exposure) const {
         403, "the Host header is not a known name of this node: use its address, or add the name to --host-names");
   const auto who = co_await let_in_(request, spec.need);
   if (!who) co_return who.error();
-  Response response = co_await route->handler(request, *who);
+  Response response = co_await route.handler(request, *who);
   if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
   co_return response;
 }

@@ -43,6 +43,7 @@ class Routes {
   void on_change(ChangeListener listener) { changed_ = std::move(listener); }
 
   Task<Response> handle(const Request& request, Exposure exposure = Exposure::everything) const;
+  bool is_streamed(const Request& head) const;
 
  private:
   struct Route {
@@ -53,6 +54,7 @@ class Routes {
   };
   void insert(std::string_view path, RouteSpec spec, CallersHandler handler);
   const Route* find(const Request& request, Response& refusal) const;
+  Task<Response> call(const Route& route, const Request& request, Exposure exposure) const;
 
   const LetIn let_in_;
   std::vector<Route> routes_;

@@ -2,9 +2,11 @@
 #include "net/http/http.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "core/base/ascii.h"
 #include "core/base/limits.h"
+#include "core/base/numbers.h"
 #include "net/http/limits.h"
 
 namespace ringlet::http {
@@ -49,8 +51,8 @@ std::optional<std::string_view> Request::header(std::string_view name) const {
   return std::nullopt;
 }
 
-std::optional<std::string> Request::parameter(std::string_view name) const {
-  for (std::string_view left = query; !left.empty();) {
+std::optional<std::string> form_value(std::string_view form, std::string_view name) {
+  for (std::string_view left = form; !left.empty();) {
     const std::string_view pair = left.substr(0, left.find('&'));
     left.remove_prefix(std::min(left.size(), pair.size() + 1));
     if (pair.substr(0, pair.find('=')) == name) return decoded(pair.substr(std::min(pair.size(), name.size() + 1)));
@@ -67,7 +69,7 @@ RequestParser::Next RequestParser::refuse(int status, std::string reason) {
 
 RequestParser::Next RequestParser::next() {
   if (refused_) return Next::refused;
-  if (in_body_) return next_body();
+  if (in_body_) return take_body(request_.body);
   const size_t end = buffer_.find(kHeadEnd);
   if (end == Bytes::npos) {
     if (buffer_.size() > kHttpHeadBytesMax) return refuse(431, "the request headers are too large");
@@ -75,19 +77,63 @@ RequestParser::Next RequestParser::next() {
   }
   if (end > kHttpHeadBytesMax) return refuse(431, "the request headers are too large");
   request_ = {};
-  body_bytes_ = 0;
+  body_bytes_ = trailers_ = 0;
+  framing_ = Framing::nothing;
   if (!read_head(BytesView(buffer_).substr(0, end + kLineEnd.size()))) return Next::refused;
   buffer_.erase(0, end + kHeadEnd.size());
   in_body_ = true;
-  return next_body();
+  return streams_ ? Next::streamed : take_body(request_.body);
 }
 
-RequestParser::Next RequestParser::next_body() {
-  if (buffer_.size() < body_bytes_) return Next::more_bytes;
-  request_.body = buffer_.substr(0, body_bytes_);
-  buffer_.erase(0, body_bytes_);
-  in_body_ = false;
-  return Next::request;
+RequestParser::Next RequestParser::take_body(Bytes& out) {
+  if (refused_) return Next::refused;
+  BytesView rest = buffer_;
+  while (in_body_) {
+    const size_t data = std::min(data_left_, rest.size());
+    out.append(rest.substr(0, data));
+    rest.remove_prefix(data);
+    data_left_ -= data;
+    if (data_left_ > 0) break;
+    if (framing_ == Framing::nothing) {
+      in_body_ = false;
+      break;
+    }
+    const size_t end = rest.substr(0, kChunkLineBytesMax).find(kLineEnd);
+    if (end == BytesView::npos && rest.size() < kChunkLineBytesMax) break;
+    if (end == BytesView::npos || !read_framing(rest.substr(0, end)))
+      return refused_ ? Next::refused : refuse(400, "malformed chunk in the request body");
+    rest.remove_prefix(end + kLineEnd.size());
+  }
+  buffer_.erase(0, buffer_.size() - rest.size());
+  return in_body_ ? Next::more_bytes : Next::request;
+}
+
+// One line between the chunks. Extensions and trailers are ignored.
+bool RequestParser::read_framing(std::string_view line) {
+  if (!std::ranges::all_of(line, is_value_char)) return false;
+  if (framing_ == Framing::chunk_end) {
+    framing_ = Framing::chunk_size;
+    return line.empty();
+  }
+  if (framing_ == Framing::trailer) {
+    if (line.empty()) framing_ = Framing::nothing;
+    return ++trailers_ <= kHttpHeadersMax;
+  }
+  const std::string_view digits = line.substr(0, line.find(';'));
+  uint64_t bytes = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), bytes, 16);
+  if (error != std::errc{} || end != digits.end()) return false;
+  framing_ = bytes == 0 ? Framing::trailer : Framing::chunk_end;
+  return announce(bytes);
+}
+
+bool RequestParser::announce(uint64_t bytes) {
+  const size_t limit = streams_ ? kStreamedBodyBytesMax : kLargeBodyBytesMax;
+  if (bytes > limit - body_bytes_)
+    return refuse(413, "the request body is too large: the limit is " + byte_size(limit)), false;
+  data_left_ = static_cast<size_t>(bytes);
+  body_bytes_ += data_left_;
+  return true;
 }
 
 bool RequestParser::read_head(std::string_view head) {
@@ -140,13 +186,27 @@ bool RequestParser::judge_headers() {
   };
   if (times("host") > 1 || (times("host") == 0 && !minor_zero_))
     return refuse(400, "exactly one Host header is required"), false;
-  if (times("transfer-encoding") != 0)
-    return refuse(501, "Transfer-Encoding is not supported; send Content-Length instead"), false;
-  if (times("expect") != 0) return refuse(417, "the Expect header is not supported; send the body without it"), false;
   if (times("content-length") > 1) return refuse(400, "more than one Content-Length"), false;
-  if (!read_length()) return false;
+  if (times("content-length") + times("transfer-encoding") > 1)
+    return refuse(400, "send one Content-Length or one Transfer-Encoding, not both"), false;
+  const auto expectation = request_.header("expect");
+  if (expectation && !equal_ignoring_case(*expectation, "100-continue"))
+    return refuse(417, "the only supported expectation is 100-continue"), false;
+  expects_continue_ = expectation && !minor_zero_;
+  streams_ = is_streamed_ && is_streamed_(request_);
+  if (!read_coding() || !read_length()) return false;
   const std::string connection = lower_case(request_.header("connection").value_or(""));
   request_.keep_alive = minor_zero_ ? connection == "keep-alive" : connection.find("close") == std::string::npos;
+  return true;
+}
+
+bool RequestParser::read_coding() {
+  const auto coding = request_.header("transfer-encoding");
+  if (!coding) return true;
+  if (minor_zero_) return refuse(400, "HTTP/1.0 has no Transfer-Encoding"), false;
+  if (!equal_ignoring_case(*coding, "chunked"))
+    return refuse(501, "the only supported Transfer-Encoding is chunked"), false;
+  framing_ = Framing::chunk_size;
   return true;
 }
 
@@ -158,15 +218,15 @@ bool RequestParser::read_length() {
     return refuse(400, "Content-Length is not a number"), false;
   uint64_t bytes = 0;
   for (const char c : *length) bytes = bytes * 10 + static_cast<uint64_t>(c - '0');
-  if (bytes > kLargeBodyBytesMax) return refuse(413, "the request body is too large"), false;
-  body_bytes_ = static_cast<size_t>(bytes);
-  return true;
+  return announce(bytes);
 }
 
 std::string_view reason_phrase(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 204:
+      return "No Content";
     case 308:
       return "Permanent Redirect";
     case 400:
@@ -185,6 +245,8 @@ std::string_view reason_phrase(int status) {
       return "Conflict";
     case 413:
       return "Content Too Large";
+    case 415:
+      return "Unsupported Media Type";
     case 417:
       return "Expectation Failed";
     case 431:
@@ -208,8 +270,10 @@ Bytes encode_response(const Response& response, bool keep_alive, bool head_only)
   const auto header = [&out](std::string_view name, std::string_view value) {
     out.append(name).append(": ").append(value).append(kLineEnd);
   };
-  header("Content-Type", response.content_type);
-  header("Content-Length", std::to_string(response.body.size()));
+  if (response.status != 204) {
+    header("Content-Type", response.content_type);
+    header("Content-Length", std::to_string(response.body.size()));
+  }
   header("Connection", keep_alive ? "keep-alive" : "close");
   const auto caches = [](const auto& header) { return header.first == "Cache-Control"; };
   if (std::ranges::none_of(response.headers, caches)) header("Cache-Control", "no-store");

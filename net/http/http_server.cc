@@ -25,6 +25,48 @@ Response ask_for_tls(const Request& request) {
 
 }  // namespace
 
+// Only the time spent waiting for the client counts against it, not the time in which the handler works.
+class HttpServer::StreamedBody final : public BodyReader {
+ public:
+  StreamedBody(const Clock& clock, Connection& connection, RequestParser& parser)
+      : clock_(clock), connection_(connection), parser_(parser) {}
+
+  Task<std::expected<bool, Refusal>> read(Bytes& out) override {
+    for (const size_t before = out.size();;) {
+      const RequestParser::Next next = parser_.take_body(out);
+      if (next == RequestParser::Next::refused) co_return std::unexpected(parser_.refusal());
+      if (next == RequestParser::Next::request || out.size() > before) co_return next == RequestParser::Next::request;
+      const Instant deadline = clock_.now() + time_left_;
+      connection_.deadline = deadline;
+      const bool has_more = co_await receive();
+      connection_.deadline = kNever;
+      if (!has_more) co_return std::unexpected(Refusal{503, "the request body ended early; send the request again"});
+      time_left_ = deadline - clock_.now();
+      if (received_ < kStreamedPieceBytes) continue;
+      received_ = 0;
+      time_left_ = seconds(kHttpRequestSecondsMax);
+    }
+  }
+
+ private:
+  Task<bool> receive() {
+    if (parser_.take_expectation() && !co_await connection_.stream->write_all(kContinue)) co_return false;
+    resize_for_overwrite(piece_, kStreamedPieceBytes);
+    const Result<size_t> got = co_await connection_.stream->read_some(piece_);
+    if (!got || *got == 0) co_return false;
+    parser_.feed(BytesView(piece_).substr(0, *got));
+    received_ += *got;
+    co_return true;
+  }
+
+  const Clock& clock_;
+  Connection& connection_;
+  RequestParser& parser_;
+  Bytes piece_;
+  size_t received_ = 0;
+  Duration time_left_ = seconds(kHttpRequestSecondsMax);
+};
+
 Result<std::unique_ptr<HttpServer>> HttpServer::open(LoopExecutor& loop, const std::string& host, uint16_t port,
                                                      Handler handler, TlsServer* tls) {
   TRY(auto listener, TcpListener::open(loop, host, port));
@@ -92,9 +134,9 @@ Task<void> HttpServer::serve(Socket socket) {
 }
 
 Task<void> HttpServer::converse(Connection& connection) {
-  RequestParser parser;
+  RequestParser parser(is_streamed_);
   while (true) {
-    switch (parser.next()) {
+    switch (const RequestParser::Next next = parser.next()) {
       case RequestParser::Next::more_bytes: {
         if (!make_room(connection, parser.body_bytes())) {
           const Response busy = refusal_response({503, "too many large requests in progress; retry later"});
@@ -107,25 +149,43 @@ Task<void> HttpServer::converse(Connection& connection) {
       }
       case RequestParser::Next::refused: {
         const Response refused = refusal_response(parser.refusal());
-        (void)co_await answer(connection, refused, false, false);
+        if (co_await answer(connection, refused, false, false) && parser.refusal().status == 413)
+          co_await discard_input(connection);
         co_return;
       }
-      case RequestParser::Next::request: {
-        ++requests_;
-        connection.idle = false;
-        connection.deadline = kNever;
-        Request& request = parser.request();
-        request.peer = connection.stream->peer();
-        request.secure = connection.stream->tls() != nullptr;
-        const bool refused = tls_ != nullptr && tls_->refuses(*connection.stream);
-        const Response response = refused ? ask_for_tls(request) : co_await handler_(request);
-        give_room_back(connection);
-        const bool keep_alive = request.keep_alive && !stopping_;
-        const Status sent = co_await answer(connection, response, keep_alive, request.method == "HEAD");
-        if (!sent || !keep_alive) co_return;
-        break;
-      }
+      case RequestParser::Next::request:
+      case RequestParser::Next::streamed:
+        if (!co_await handle(connection, parser, next == RequestParser::Next::streamed)) co_return;
     }
+  }
+}
+
+Task<bool> HttpServer::handle(Connection& connection, RequestParser& parser, bool is_streamed) {
+  ++requests_;
+  connection.idle = false;
+  connection.deadline = kNever;
+  StreamedBody body(loop_.clock(), connection, parser);
+  Request& request = parser.request();
+  request.peer = connection.stream->peer();
+  request.secure = connection.stream->tls() != nullptr;
+  request.streamed = is_streamed ? &body : nullptr;
+  const bool refused = tls_ != nullptr && tls_->refuses(*connection.stream);
+  const Response response = refused ? ask_for_tls(request) : co_await handler_(request);
+  give_room_back(connection);
+  const bool keep_alive = request.keep_alive && !stopping_ && !parser.in_body();
+  const Status sent = co_await answer(connection, response, keep_alive, request.method == "HEAD");
+  if (sent && parser.in_body()) co_await discard_input(connection);
+  co_return sent&& keep_alive;
+}
+
+// Closing a socket with unread bytes resets it, and a client that is still sending would never see the response. The deadline of that
+// response still applies.
+Task<void> HttpServer::discard_input(Connection& connection) {
+  std::string buffer(kStreamedPieceBytes, '\0');
+  while (loop_.clock().now() < connection.deadline) {
+    const Result<size_t> got = co_await connection.stream->read_some(buffer);
+    if (!got || *got == 0) co_return;
+    co_await loop_.yield_if_due();
   }
 }
 
@@ -152,6 +212,7 @@ Task<bool> HttpServer::read_more(Connection& connection, RequestParser& parser) 
     connection.idle = false;
     connection.deadline = loop_.clock().now() + seconds(kHttpRequestSecondsMax);
   }
+  if (parser.take_expectation() && !co_await connection.stream->write_all(kContinue)) co_return false;
   std::string buffer(4096, '\0');
   const Result<size_t> got = co_await connection.stream->read_some(buffer);
   if (!got || *got == 0) co_return false;

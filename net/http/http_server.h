@@ -24,6 +24,7 @@ class HttpServer {
   static Result<std::unique_ptr<HttpServer>> open(LoopExecutor& loop, const std::string& host, uint16_t port,
                                                   Handler handler, TlsServer* tls = nullptr);  // null: plain alone
   uint16_t port() const { return listener_->port(); }
+  void stream_bodies(IsStreamed of) { is_streamed_ = std::move(of); }  // before run()
   void run();
   void stop();
   Task<void> join() { return tasks_.join(); }
@@ -36,6 +37,7 @@ class HttpServer {
     bool idle = true;           // no request has begun to arrive
     bool large = false;         // one of kLargeBodiesMax
   };
+  class StreamedBody;
   HttpServer(LoopExecutor& loop, std::unique_ptr<TcpListener> listener, Handler handler)
       : loop_(loop), listener_(std::move(listener)), handler_(std::move(handler)) {}
   Task<void> accept_loop();
@@ -43,6 +45,8 @@ class HttpServer {
   Task<void> close_late();
   Task<void> serve(Socket socket);
   Task<void> converse(Connection& connection);
+  Task<bool> handle(Connection& connection, RequestParser& parser, bool is_streamed);  // false: the connection ends
+  Task<void> discard_input(Connection& connection);
   bool make_room(Connection& connection, size_t body_bytes);  // false: there is none for so large a body
   void give_room_back(Connection& connection);
   Task<bool> read_more(Connection& connection, RequestParser& parser);
@@ -52,6 +56,7 @@ class HttpServer {
   TlsServer* tls_ = nullptr;
   std::unique_ptr<TcpListener> listener_;
   Handler handler_;
+  IsStreamed is_streamed_;
   std::list<Connection> connections_;
   uint64_t requests_ = 0;
   size_t large_bodies_ = 0;

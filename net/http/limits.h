@@ -9,6 +9,11 @@ namespace ringlet::http {
 // --- bodies: up to kHttpBodyBytesMax at any time; larger ones, as a pasted statement is, only so many at once -----------
 inline constexpr size_t kLargeBodyBytesMax = 1u << 20;  // 413, closed
 inline constexpr size_t kLargeBodiesMax = 4;            // 503, closed
+inline constexpr size_t kChunkLineBytesMax = 1024;      // a chunk's size with its extensions, or a trailer: 400, closed
+// --- streamed bodies, which are never in memory as a whole ---------------------------------------------------------------
+inline constexpr size_t kStreamedBodyBytesMax = 32u << 20;  // as sent, and after decompression: 413, closed
+inline constexpr size_t kStreamedPieceBytes =
+    16u << 10;  // one read. The client has kHttpRequestSecondsMax for so many bytes
 // --- statements (query_requests.h) ---------------------------------------------------------------------------------------
 inline constexpr size_t kQueriesMax = 2;         // at the same time; further ones wait
 inline constexpr size_t kQueryBytes = 2u << 20;  // of each for its answer: a page ends earlier

@@ -15,13 +15,17 @@ namespace {
 
 // Everything that came out, as text; a refusal ends it.
 std::string outcome(BytesView bytes, size_t piece) {
-  RequestParser parser;
+  RequestParser parser([](const Request& head) { return head.path == "/write"; });
   std::string seen;
-  while (true) {
-    switch (parser.next()) {
+  for (bool is_streaming = false;;) {
+    switch (is_streaming ? parser.take_body(parser.request().body) : parser.next()) {
+      case RequestParser::Next::streamed:
+        is_streaming = true;
+        break;
       case RequestParser::Next::refused:
         return seen + "refused " + std::to_string(parser.refusal().status);
       case RequestParser::Next::request: {
+        is_streaming = false;
         const Request& request = parser.request();
         MUST(request.path.starts_with('/') && request.body.size() <= kLargeBodyBytesMax);
         MUST(request.headers.size() <= kHttpHeadersMax);

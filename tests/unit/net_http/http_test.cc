@@ -25,7 +25,34 @@ int refusal_of(const std::string& bytes) {
 const std::string kGet = "GET /api/v1/status?a=b HTTP/1.1\r\nHost: 127.0.0.1:8080\r\nX-Y:  z \r\n\r\n";
 const std::string kPost = "POST /api/v1/flush HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nhello";
 
+const std::string kChunked =
+    "POST /write HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nTransfer-Encoding: Chunked\r\n\r\n";
+
 TEST_SUITE("http requests") {
+  TEST_CASE("a chunked body is joined however it is cut, and its client is asked to continue once") {
+    RequestParser parser;
+    std::string bodies;
+    int continued = 0;
+    for (const char c : kChunked + "2;x=y\r\nhe\r\nA\r\nllo\r\nworld\r\n0\r\nX: y\r\n\r\n" + kPost) {
+      parser.feed({&c, 1});
+      if (parser.next() == Next::request) bodies += parser.request().body + "|";
+      continued += parser.take_expectation() ? 1 : 0;
+    }
+    CHECK_EQ(bodies, "hello\r\nworld|hello|");
+    CHECK_EQ(continued, 1);
+  }
+  TEST_CASE("a streamed body is handed on in pieces, and has a larger limit") {
+    CHECK_EQ(refusal_of(kChunked + "100001\r\n"), 413);
+    RequestParser parser([](const Request& head) { return head.path == "/write"; });
+    parser.feed(kChunked + "100001\r\nab");
+    REQUIRE(parser.next() == Next::streamed);
+    Bytes body;
+    CHECK(parser.take_body(body) == Next::more_bytes);
+    CHECK_EQ(body, "ab");
+    parser.feed(Bytes(0x100001 - 2, 'c') + "\r\n2000000\r\n");
+    CHECK(parser.take_body(body) == Next::refused);
+    CHECK_EQ(parser.refusal().status, 413);
+  }
   TEST_CASE("a request is cut into method, path, query, headers and body") {
     RequestParser parser = parse(kGet);
     REQUIRE(parser.next() == Next::request);
@@ -63,7 +90,11 @@ TEST_SUITE("http requests") {
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\nx"), 400);
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: +1\r\n\r\nx"), 400);
     CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 99999999999999999999\r\n\r\nx"), 400);
-    CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"), 501);
+    CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: gzip, chunked\r\n\r\n"), 501);
+    CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\nContent-Length: 1\r\n\r\n"), 400);
+    CHECK_EQ(refusal_of("POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n"), 400);
+    for (const char* chunks : {"x\r\n", "\r\n", "-1\r\n", "0x1\r\n", "1 \r\n", "1;\n\r\n", "1\r\nab\r\n"})
+      CHECK_EQ(refusal_of(kChunked + chunks), 400);
     CHECK_EQ(refusal_of("GET / HTTP/2.0\r\nHost: a\r\n\r\n"), 505);
     CHECK_EQ(refusal_of("\r\n\r\n"), 400);
   }
