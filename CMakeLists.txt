@@ -48,13 +48,15 @@ ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)
+ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/ring core/cluster core/query core/membership core/node)
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
-                                        core/cluster core/uplink core/backup core/node thirdparty::sodium)
+                                        core/cluster core/uplink core/backup core/node core/ingest thirdparty::sodium)
 ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
 ringlet_folder(core/rollup LINKS core/base core/env core/data core/retention core/query core/node)
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/retention core/meta core/shard core/query core/uplink
                                  core/recovery core/backup core/membership core/node)
-ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health)
+ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health
+                                   core/ingest)
 ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
 ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
                                thirdparty::lz4)
@@ -68,9 +70,10 @@ ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/a
 ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/data core/access core/uplink net/cql net/loop net/transport
                                    thirdparty::llhttp thirdparty::mbedtls)
 ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
+ringlet_folder(net/mqtt      LINKS core/base core/env core/meta core/access core/query core/node core/ingest net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
                                core/storage core/retention core/recovery core/membership core/node core/dataset core/rollup core/health
-                               core/store core/remote_backup net/loop net/transport net/http)
+                               core/store core/remote_backup core/ingest net/loop net/transport net/http)
 
 embed_web(ringlet_net_admin)
 
@@ -79,7 +82,8 @@ embed_web(ringlet_net_admin)
 file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli/transfer/*.cc cli/words/*.cc)
 list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
                       ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc ${CMAKE_SOURCE_DIR}/cli/serve/process_limits.cc)
-ringlet_targets_of(cli_links core/node core/services core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/peer)
+ringlet_targets_of(cli_links core/node core/services core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/mqtt
+                             net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})
 target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
 ringlet_without_exceptions(ringlet_cli_parts)
@@ -116,7 +120,8 @@ ringlet_planted_tests(LINKS core/node net/cql tests/sim)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
 ringlet_unoptimised_cases(unit_tests cql_tests)  # sim_tests runs for longer than it compiles
-ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/peer tests/sim FUZZ)
+ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/mqtt net/peer
+                                                      tests/sim FUZZ)
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(http_client_fuzz PRIVATE ringlet_net_client)

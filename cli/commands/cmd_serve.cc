@@ -140,6 +140,7 @@ Status check_before_new(const ServeConfig& config) {
     if (!file.empty()) TRY_STATUS(read_whole_file(file));
   TRY_STATUS(can_listen(config.listen, config.cql_port));
   TRY_STATUS(HttpListeners::check_available(config));
+  if (config.mqtt_port != 0) TRY_STATUS(can_listen(config.listen, config.mqtt_port));
   return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);
 }
 

@@ -62,7 +62,8 @@ static Status check_ports(const ServeConfig& config) {
     uint16_t number;
   } ports[] = {{"--cql-port", config.listen, config.cql_port},
                {"--http-port", http_address(config), config.http_port},
-               {"--peer-port", config.listen, config.peer_port}};
+               {"--peer-port", config.listen, config.peer_port},
+               {"--mqtt-port", config.listen, config.mqtt_port}};
   const auto is_every = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
   for (const Port& one : ports)
     for (const Port& other : ports) {

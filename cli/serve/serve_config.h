@@ -18,6 +18,7 @@ struct ServeConfig {
   std::string host_names;   // further ones that clients and browsers know the node by, with commas between them
   uint16_t cql_port = 9042, http_port = 8080;
   uint16_t peer_port = 7000;  // 0: none, and nobody can join
+  uint16_t mqtt_port = 0;     // 0: no listener
   std::string join, token;    // HOST:PORT of a node whose ring this one joins at its first start, and the invitation
   std::string memory = "256M";
   uint16_t shards = 0;      // 0: cores - 1, as far as the memory goes; at least 1

@@ -1,4 +1,4 @@
-// Shutdown, from first to last: drain and close HTTP, the services of core/services, CQL, certificates, the peer port, the node's own parts.
+// Shutdown, from first to last: drain and close MQTT and HTTP, the services of core/services, CQL, certificates, the peer port, the node's own parts.
 #include "cli/serve/server.h"
 
 #include "cli/gateway/time_client.h"
@@ -13,13 +13,14 @@
 #include "core/node/drain.h"
 #include "core/services/services.h"
 #include "net/admin/relay_message.h"
+#include "net/client/node_address.h"
 #include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
 namespace {
 
 constexpr Duration kAnswersWithin = seconds(2);
-static_assert(kDrainWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
+static_assert(kDrainWithin.nanos + mqtt::kStopWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
 
 Task<http::CqlCounts> count_clients(CqlServer& cql) {
   http::CqlCounts counts;
@@ -107,6 +108,9 @@ Status Server::bind_ports() {
   for (std::string& name : host_names(config_)) names.push_back(std::move(name));
   admin_->know_hosts(std::move(names));
   const auto remote = is_migrated_ ? http::Exposure::maintenance : http::Exposure::monitoring;
+  if (config_.mqtt_port != 0) {
+    TRY(mqtt_, mqtt::MqttServer::open(*node_, *machine_.loops().front(), config_.listen, config_.mqtt_port, *tls_));
+  }
   TRY(http_, HttpListeners::open(*machine_.loops().front(), config_, *admin_, remote, *tls_, machine_.env().log));
   TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
   return {};
@@ -128,12 +132,18 @@ Task<Status> Server::accept_clients() {
   node_->missed_node().on_close(close);
   if (node_->missed_node().is_closed()) close();
   http_->run();
+  if (mqtt_) {
+    mqtt_->run();
+    machine_.env().log.info("mqtt",
+                            "listening for MQTT publishers on " + join_host_port(config_.listen, mqtt_->port()));
+  }
   co_return Status{};
 }
 
 Task<void> Server::drain_clients() {
   if (!node_->is_alone()) co_await cql_->announce_shutdown();
   co_await drain(*node_, cql_->connections() > 0);
+  if (mqtt_) co_await mqtt_->stop();
   admin_->stop();
   http_->stop();
 }
@@ -150,6 +160,8 @@ Task<Status> Server::stop() {
   // An admin request may be waiting for long work, such as a compaction, that only the node's shutdown cancels.
   if (http_) co_await http_->join();
   if (admin_) co_await admin_->join();
+  if (mqtt_) co_await mqtt_->join();
+  mqtt_.reset();
   http_.reset();
   admin_.reset();
   cql_.reset();

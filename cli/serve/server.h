@@ -9,6 +9,7 @@
 #include "cli/serve/serve_config.h"
 #include "core/os/os_host_probe.h"
 #include "net/cql/server.h"
+#include "net/mqtt/mqtt_server.h"
 
 namespace ringlet::cli {
 
@@ -48,7 +49,8 @@ class Server {
   std::unique_ptr<CqlServer> cql_;
   std::unique_ptr<http::AdminApi> admin_;
   std::unique_ptr<HttpListeners> http_;
-  TaskGroup closing_cql_;  // while the node keeps running
+  std::unique_ptr<mqtt::MqttServer> mqtt_;  // null without --mqtt-port
+  TaskGroup closing_cql_;                   // while the node keeps running
 };
 
 }  // namespace ringlet::cli

@@ -3,6 +3,7 @@
 
 #include "core/dataset/data_sets.h"
 #include "core/health/telemetry.h"
+#include "core/ingest/service/mqtt_ingest.h"
 #include "core/meta/catalog.h"
 #include "core/remote_backup/remote_backups.h"
 #include "core/rollup/rollups.h"
@@ -50,6 +51,9 @@ void add_services(Node& node, ServiceOptions options) {
   Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
   auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, options.open_store, transfers));
   health.watch_backups([&backups] { return backups.problems(); });
+
+  auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
+  node.add_service(std::make_unique<ingest::MqttIngest>(node, points));
 
   node.services().add_steps(
       {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});

@@ -8,6 +8,7 @@
 #include "net/admin/firmware_requests.h"
 #include "net/admin/health_requests.h"
 #include "net/admin/log_requests.h"
+#include "net/admin/mqtt_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
 #include "net/admin/remote_backup_requests.h"
@@ -16,9 +17,11 @@
 #include "net/admin/session_requests.h"
 #include "net/admin/status_requests.h"
 #include "net/admin/table_requests.h"
+#include "net/admin/token_requests.h"
 #include "net/admin/trace_requests.h"
 #include "net/admin/uplink_requests.h"
 #include "net/admin/web_page.h"
+#include "net/admin/write_requests.h"
 
 namespace ringlet::http {
 
@@ -39,6 +42,9 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Queries");
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
+  routes_.begin_section("Line protocol and MQTT");
+  add_write_requests(routes_, node.service<ingest::Ingest>());
+  add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");
   add_status_requests(routes_, reporter_, commands_);
   add_health_requests(routes_, node, health);
@@ -62,6 +68,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_data_set_requests(routes_, data_sets);
   routes_.begin_section("Sessions and certificates");
   add_session_requests(routes_, gate_);
+  add_token_requests(routes_, node);
   add_certificate_requests(routes_, certificates);
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());

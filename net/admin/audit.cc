@@ -48,6 +48,10 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/restart", "restart the node"},
                             {"POST", "/api/v1/rollups", "create the roll-up"},
                             {"DELETE", "/api/v1/rollups", "remove the roll-up"},
+                            {"POST", "/api/v1/tokens", "create the API token"},
+                            {"DELETE", "/api/v1/tokens", "revoke the API token"},
+                            {"POST", "/api/v1/mqtt", "add an MQTT rule"},
+                            {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
                             {"POST", "/api/v1/uplinks", "add the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};
 

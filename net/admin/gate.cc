@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "core/access/api_tokens.h"
 #include "core/access/logins.h"
+#include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/node/node.h"
 #include "core/ring/node_info.h"
@@ -61,20 +63,33 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
     co_return std::unexpected(refuse(403, "cross-origin requests are not allowed"));
   if (open || need == Need::nothing) co_return Identity{};
   const auto credentials = request.header("authorization");
-  Judged who = credentials ? co_await by_password(request, *credentials) : by_cookie(request);
+  auto password = request.path == "/write" || request.path == "/query" ? request.parameter("p") : std::nullopt;
+  Judged who = credentials ? co_await by_header(request, *credentials)
+               : password  ? co_await by_password(request, request.parameter("u").value_or(""), *std::move(password))
+                           : by_cookie(request);
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
     co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
   co_return who;
 }
 
-Task<Judged> Gate::by_password(const Request& request, std::string_view credentials) {
-  constexpr std::string_view kScheme = "Basic ";
-  const auto pair = credentials.starts_with(kScheme) ? from_base64(credentials.substr(kScheme.size())) : std::nullopt;
+Task<Judged> Gate::by_header(const Request& request, std::string_view credentials) {
+  const std::string scheme = lower_case(credentials.substr(0, credentials.find(' ')));
+  const std::string_view rest = credentials.substr(std::min(credentials.size(), scheme.size() + 1));
+  const bool is_token = scheme == "token" || scheme == "bearer";
+  if (is_token && !rest.contains(':')) co_return co_await by_password(request, "", std::string(rest));
+  const auto pair = is_token ? std::string(rest) : scheme == "basic" ? from_base64(rest) : std::nullopt;
   const size_t colon = pair ? pair->find(':') : std::string::npos;
   if (colon == std::string::npos)
-    co_return std::unexpected(refuse_stranger(request, "the Authorization header must use the Basic scheme"));
-  LoginRequest login = {pair->substr(0, colon), pair->substr(colon + 1), host_of(request.peer)};
-  auto who = co_await node_.logins().log_in(std::move(login));
+    co_return std::unexpected(
+        refuse_stranger(request, "the Authorization header must use the Basic, Token or Bearer scheme"));
+  co_return co_await by_password(request, pair->substr(0, colon), pair->substr(colon + 1));
+}
+
+Task<Judged> Gate::by_password(const Request& request, std::string name, std::string password) {
+  const bool is_token = name.empty() || looks_like_token(password);
+  LoginRequest login = {std::move(name), std::move(password), host_of(request.peer)};
+  auto who = is_token ? log_in_by_token(*node_.catalog().schema(), *node_.catalog().entries(), login.password)
+                      : co_await node_.logins().log_in(std::move(login));
   if (who) co_return *std::move(who);
   co_return std::unexpected(who.error().code == Errc::bad_credentials ? refuse_stranger(request, who.error().detail)
                                                                       : refuse(who.error()));

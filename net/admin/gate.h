@@ -1,7 +1,9 @@
 // Gate: who asks, and whether they may. The one place that turns a cookie or a password into an identity, for every route.
 //
 //   passwords are off   everybody is an anonymous superuser
-//   Authorization       Basic, for scripts and scrapers
+//   Authorization       Basic, for scripts and scrapers; Token or Bearer, with an API token or NAME:PASSWORD. A token may also stand
+//                       for the password, with any name
+//   ?u=NAME&p=PASSWORD  only at /write and /query, for clients of InfluxDB 1
 //   cookie              the console's session; what changes something carries its token in X-Ringlet-Token, too
 //
 // Always holds
@@ -39,7 +41,8 @@ class Gate {
   Response log_out(const Request& request);
 
  private:
-  Task<std::expected<Identity, Response>> by_password(const Request& request, std::string_view credentials);
+  Task<std::expected<Identity, Response>> by_header(const Request& request, std::string_view credentials);
+  Task<std::expected<Identity, Response>> by_password(const Request& request, std::string name, std::string password);
   std::expected<Identity, Response> by_cookie(const Request& request);
   std::string_view cookie_of(const Request& request) const;
   std::string cookie_name(const Request& request) const;

@@ -1,6 +1,7 @@
 // Every metric that the node exports. Names and labels are a public interface: add to them, but never rename or remove one.
 #include "net/admin/metric_table.h"
 #include "core/data/retention_limits.h"
+#include "core/ingest/service/mqtt_ingest.h"
 #include "core/node/flash_meter.h"
 #include "core/recovery/clock_mark.h"
 #include "core/storage/sstable/stray_files.h"
@@ -47,6 +48,31 @@ constexpr Metric kStatements[] = {
        m.add(m.report.statements.node_hops, {"node"});
        m.add(m.report.statements.shard_hops, {"shard"});
      }},
+};
+
+void per_protocol(Samples& m, uint64_t ingest::IngestCounts::* count) {
+  const auto& service = m.node.service<ingest::Ingest>();
+  m.add(service.counts(ingest::Protocol::http).*count, {"http"});
+  m.add(service.counts(ingest::Protocol::mqtt).*count, {"mqtt"});
+}
+
+constexpr Metric kIngest[] = {
+    {"ringlet_ingest_stored_points_total", "counter", "protocol",
+     "Points from line protocol or MQTT that this node stored.",
+     [](Samples& m) { per_protocol(m, &ingest::IngestCounts::stored); }},
+    {"ringlet_ingest_rejected_points_total", "counter", "protocol",
+     "Points that were malformed, did not fit their table or lacked a permission.",
+     [](Samples& m) { per_protocol(m, &ingest::IngestCounts::rejected); }},
+    {"ringlet_ingest_failures_total", "counter", "protocol",
+     "Attempts to store points that failed for a temporary reason, such as a full disk or too few replicas.",
+     [](Samples& m) { per_protocol(m, &ingest::IngestCounts::failures); }},
+    {"ringlet_mqtt_connections", "gauge", "", "Open MQTT connections.",
+     [](Samples& m) { m.add(m.node.service<ingest::MqttIngest>().listener().connections); }},
+    {"ringlet_mqtt_stored_messages_total", "counter", "", "MQTT messages that were stored.",
+     [](Samples& m) { m.add(m.node.service<ingest::MqttIngest>().counts().stored); }},
+    {"ringlet_mqtt_rejected_messages_total", "counter", "",
+     "MQTT messages that were not stored. `ringlet mqtt rejected` shows the last ones.",
+     [](Samples& m) { m.add(m.node.service<ingest::MqttIngest>().counts().rejected); }},
 };
 
 constexpr Metric kProcess[] = {
@@ -308,6 +334,7 @@ constexpr Metric kRetention[] = {
 constexpr MetricSection kSections[] = {
     {"Health", kHealth},
     {"Statements", kStatements},
+    {"Line protocol and MQTT", kIngest},
     {"Process", kProcess},
     {"Node", kNode},
     {"Commit log", kCommitLog},

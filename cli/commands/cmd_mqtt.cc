@@ -1,0 +1,136 @@
+// ringlet mqtt: the rules that map MQTT topics to tables, and the messages that were rejected.
+#include <cstdio>
+
+#include "cli/client/text_table.h"
+#include "cli/command.h"
+#include "cli/commands/admin_options.h"
+#include "cli/commands/answer.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+#include "core/data/time_text.h"
+
+namespace ringlet::cli {
+namespace {
+
+struct MqttWork {
+  AdminOptions admin;
+  std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
+              consistency;
+};
+
+Result<std::string> ask(const MqttWork& work) {
+  const std::string path = "/api/v1/mqtt";
+  if (work.action == "list") return ask_admin(work.admin.address, "GET", path);
+  if (work.action == "rejected") return ask_admin(work.admin.address, "GET", path + "/rejected");
+  const auto [keyspace, table] = split_name(work.table.empty() ? work.keyspace : work.table);
+  using Member = std::pair<const char*, const std::string*>;
+  Json body = Json::object();
+  for (const auto& [name, value] :
+       {Member{"filter", &work.filter}, Member{"keyspace", &keyspace}, Member{"table", &table},
+        Member{"format", &work.format}, Member{"column", &work.column}, Member{"time_member", &work.time_member},
+        Member{"time_unit", &work.time_unit}, Member{"unknown_members", &work.unknown_members},
+        Member{"consistency", &work.consistency}})
+    if (!value->empty()) body[name] = *value;
+  return ask_admin(work.admin.address, work.action == "add" ? "POST" : "DELETE", path,
+                   body.dump(-1, ' ', false, Json::error_handler_t::replace));
+}
+
+std::string text_of(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
+uint64_t count_of(const Json& json, const char* name) { return json.at(name).get<uint64_t>(); }
+
+void print_rules(const Json& json) {
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& rule : json.at("rules"))
+    rows.push_back(
+        {text_of(rule, "filter"),
+         text_of(rule, "keyspace") + "." + (rule.at("table").is_null() ? "MEASUREMENT" : text_of(rule, "table")),
+         text_of(rule, "format"), grouped(count_of(rule, "stored")), grouped(count_of(rule, "rejected"))});
+  std::string text = json.value("created", false) ? "created the table\n" : "";
+  text += rows.empty() ? "there are no MQTT rules\n"
+                       : text_table({"filter", "table", "format", "stored", "rejected"}, rows);
+  if (json.at("port").is_null())
+    text += "this node does not listen for MQTT: start it with --mqtt-port 1883\n";
+  else
+    text += "port " + std::to_string(count_of(json, "port")) + ": " +
+            counted(count_of(json, "connections"), "connection") + ", " + counted(count_of(json, "stored"), "message") +
+            " stored, " + grouped(count_of(json, "rejected")) + " rejected\n";
+  std::fputs(text.c_str(), stdout);
+}
+
+void print_rejected(const Json& json) {
+  std::string text = counted(count_of(json, "rejected"), "message") + " rejected since the node started\n";
+  for (const Json& message : json.at("messages"))
+    text += "\n" + timestamp_text(message.at("time").get<int64_t>()) + "  " + text_of(message, "topic") +
+            "\n  from:    " + text_of(message, "client") + " at " + text_of(message, "address") + " as " +
+            text_of(message, "role") + "\n  payload: " + text_of(message, "payload") + " (" +
+            counted(count_of(message, "payload_bytes"), "byte") + ")\n  reason:  " + text_of(message, "reason") + "\n";
+  std::fputs(text.c_str(), stdout);
+}
+
+Status check(const MqttWork& work) {
+  if ((work.action == "add" || work.action == "remove") && work.filter.empty())
+    return fail(Errc::config, "a topic filter is required, such as 'plant/{site}/{sensor}'");
+  if (work.action != "add") return {};
+  const auto [keyspace, table] = split_name(work.table);
+  if (work.keyspace.empty() ? keyspace.empty() || table.empty() : !work.table.empty() || work.keyspace.contains('.'))
+    return fail(Errc::config, "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE");
+  return {};
+}
+
+}  // namespace
+
+void add_mqtt(CommandLine& line) {
+  Verb* command = line.add_verb("mqtt", "map MQTT topics to tables, and show rejected messages");
+  auto work = std::make_shared<MqttWork>();
+  command
+      ->add_option("action", &work->action,
+                   "list: list the rules; add: add a rule for the whole ring, creating its table if it is missing; "
+                   "remove: remove a rule, leaving its table; rejected: show the last messages that this node rejected")
+      ->preset("list")
+      ->one_of({"list", "add", "remove", "rejected"});
+  command
+      ->add_option("filter", &work->filter,
+                   "for add and remove: the topics; a level is literal, {column}, + or a final #")
+      ->type_name("FILTER");
+  command->add_option("--table", &work->table, "for add: the table for the messages")->type_name("KEYSPACE.TABLE");
+  command
+      ->add_option("--keyspace", &work->keyspace,
+                   "for add, instead of --table: payloads are line protocol, and each measurement is a table here")
+      ->type_name("KEYSPACE");
+  command->add_option("--format", &work->format, "for add: what payloads are (default: auto)")
+      ->type_name("FORMAT")
+      ->one_of({"auto", "value", "json", "line"});
+  command
+      ->add_option("--column", &work->column,
+                   "for add: the column for a bare value (default: the only regular column, or value)")
+      ->type_name("COLUMN");
+  command
+      ->add_option("--time-member", &work->time_member, "for add: the JSON member that holds the time (default: time)")
+      ->type_name("NAME");
+  command
+      ->add_option("--time-unit", &work->time_unit,
+                   "for add: what a time counts since 1970 (default: auto, by its magnitude)")
+      ->type_name("UNIT")
+      ->one_of({"auto", "s", "ms", "us", "ns"});
+  command
+      ->add_option(
+          "--unknown-members", &work->unknown_members,
+          "for add: what to do with JSON members that have no column (default: add for a new table, otherwise reject)")
+      ->type_name("WHAT")
+      ->one_of({"reject", "ignore", "add"});
+  command
+      ->add_option("--consistency", &work->consistency,
+                   "for add: replicas that store a message before it is acknowledged (default: one)")
+      ->type_name("LEVEL")
+      ->one_of({"one", "quorum", "all"});
+  add_admin_options(*command, work->admin);
+  command->add_examples({{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",
+                          "store what is published to topics such as plant/north/temperature"},
+                         {"ringlet mqtt rejected", "show why messages were not stored"}});
+  command->checks([work] { return check(*work); });
+  command->runs([work] {
+    return print_answer(ask(*work), work->admin.json, work->action == "rejected" ? print_rejected : print_rules);
+  });
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,36 @@
+// The limits of what sensors write. web/docs/line-protocol.md and web/docs/mqtt.md state them for users.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace ringlet::ingest {
+
+// --- one point: beyond these its line is rejected ------------------------------------------------------------------------
+inline constexpr size_t kLineBytesMax = 128u << 10;
+inline constexpr size_t kSeriesBytesMax = 65535;  // measurement and tags
+inline constexpr size_t kNameBytesMax = 200;      // of a database, a measurement, a tag or a field
+inline constexpr size_t kTagsMax = 128;
+inline constexpr size_t kFieldsMax = 1000;
+
+// --- what writes create: beyond these the points that need more are rejected. CQL can create more ------------------------
+inline constexpr size_t kCreatedKeyspacesMax = 64;
+inline constexpr size_t kCreatedTablesOfKeyspaceMax = 256;
+inline constexpr size_t kCreatedTablesMax = 1024;
+inline constexpr size_t kCreatedColumnsOfTableMax = 1024;
+inline constexpr size_t kMemoryBytesPerColumn = 4096;  // all tables together have at most --memory / this many columns
+
+// --- memory and time -----------------------------------------------------------------------------------------------------
+inline constexpr size_t kBatchBytesMin = 16u << 10,
+                        kBatchBytesMax = 2u << 20;       // a longer input becomes several batches
+inline constexpr size_t kMutationBytesGoal = 32u << 10;  // more rows of one series become several mutations
+inline constexpr int64_t kWriteSecondsMax = 10;          // for one batch, including the wait for memory
+
+// --- MQTT ----------------------------------------------------------------------------------------------------------------
+inline constexpr size_t kRulesMax = 256;
+inline constexpr size_t kPacketBytesMax = 256u << 10;
+inline constexpr size_t kTopicBytesMax = 1024;
+inline constexpr size_t kJsonMemoryBytesMax = 2u << 20;  // of one parsed payload
+inline constexpr size_t kRejectedMessagesKept = 100, kRejectedTextBytesKept = 256;
+
+}  // namespace ringlet::ingest

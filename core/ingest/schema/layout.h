@@ -1,0 +1,51 @@
+// Layout: how one table takes points. Pure.
+//
+// The standard layout is the one that writes create:
+//   series text, time timestamp, nanos int, TAG text STATIC..., FIELD TYPE..., PRIMARY KEY (series, time, nanos)
+// Any other table takes tags and fields in the columns of their names. Its key columns that a point does not name are derived where
+// possible: see KeySource.
+#pragma once
+
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/data/schema.h"
+
+namespace ringlet::ingest {
+
+enum class KeySource : uint8_t {
+  name,    // only a tag or a field of the column's name
+  series,  // a text column `series`: the tag set
+  time,    // the first clustering column of the type timestamp, or else timeuuid
+  nanos,   // an int clustering column `nanos`: the nanoseconds within the millisecond
+  day,     // a partition key column of the type date: the day in UTC
+};
+
+struct Layout {
+  struct Key {
+    const Column* column;
+    KeySource source;
+  };
+
+  explicit Layout(TableRef its_table);
+
+  // The column for a tag or a field. In the standard layout, a name that a column of another kind has gets the suffix `::tag` or
+  // `::field`, and so does a name that ends with one of these.
+  std::string column_name(std::string_view name, bool is_tag) const;
+  size_t key_index(const Column& column) const;  // REQUIRES: it is a key column
+
+  TableRef table;
+  std::vector<Key> keys;         // the partition key, then the clustering columns
+  const Column* time = nullptr;  // a key column, or else a regular timestamp column `time`; null: times are not stored
+  bool is_standard = false;
+  bool has_day = false;
+  bool merges_milliseconds = false;  // two points within one millisecond are one row
+  bool has_named_clustering = false;
+};
+
+TableRef standard_table(std::string keyspace, std::string name);  // with only the key columns, and without an ID
+
+// Errc::invalid for a table that takes no points: one that is read-only, has counters or has compact storage.
+Status check_takes_points(const Table& table);
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,79 @@
+// Ingest: stores points for the HTTP and MQTT listeners, creating keyspaces, tables and columns as needed. On shard 0's executor.
+//
+// Always holds
+//   - when store() succeeds, every point is either rejected for good or as durable as a CQL write at that level
+//   - when it fails, the cause is temporary and some points may be stored. Sending them again is harmless if they have times
+//   - batches wait for a share of one memory budget, and the listeners' buffers are charged to another
+#pragma once
+
+#include <array>
+#include <atomic>
+
+#include "core/env/byte_semaphore.h"
+#include "core/env/request_context.h"
+#include "core/env/service.h"
+#include "core/ingest/point_source.h"
+#include "core/query/disk_usage.h"
+#include "core/ring/consistency.h"
+
+namespace ringlet {
+class Node;
+}
+
+namespace ringlet::ingest {
+
+enum class Protocol : uint8_t { http, mqtt };
+
+struct Writer {
+  Identity identity;
+  std::string address;  // without the port
+  Protocol protocol = Protocol::http;
+  Consistency level = Consistency::one;
+};
+
+struct IngestCounts {
+  uint64_t stored = 0, rejected = 0;  // points
+  uint64_t failures = 0;              // calls of store()
+};
+
+class Ingest final : public Service {
+ public:
+  explicit Ingest(Node& node);  // which owns it
+
+  Task<Status> store(PointSource& source, const Writer& writer);
+  Task<Status> create_keyspace(std::string name, const Writer& writer);  // does nothing if it exists
+  Task<Status> create_or_alter(const TableNeeds& needs, const Writer& writer);
+
+  int64_t arrival_ns();
+  MemoryBudget& buffers() { return buffers_; }
+  Task<bool> reserve(MemoryShare& of_buffers, size_t bytes);  // waits for at most kWriteSecondsMax
+  const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
+
+  Task<void> stop() override;
+  Task<Status> join() override;
+
+ private:
+  Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals);
+  Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
+  SchemaPlanner planner(const Writer& writer) const;
+  const Guardrails* guardrails_for(const Identity& who) const;
+  Status check_disks(const Mutation& mutation, const Guardrails& guardrails) const;
+  Timestamp timestamp_for(const Batch& batch);
+
+  Node& node_;
+  MemoryBudget buffers_;
+  ByteSemaphore batches_;
+  std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
+  ArrivalTimes arrivals_;
+  Timestamp last_timestamp_{0};
+  DiskUsage disk_usage_;
+  std::array<IngestCounts, 2> counts_;
+  std::atomic<bool> stopping_{false};
+  TaskGroup storing_;
+};
+
+// True if the same write or statement would fail again however long its sender waited.
+bool is_permanent(const Error& error);
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,175 @@
+// Rules from and to JSON. Each change responds with all rules.
+#include "net/admin/mqtt_requests.h"
+
+#include <algorithm>
+
+#include "core/base/json.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+using ingest::MqttRule;
+
+struct Choice {
+  std::string_view name;
+  int64_t value;
+};
+using Choices = std::span<const Choice>;
+
+constexpr Choice kFormats[] = {{"auto", 0}, {"value", 1}, {"json", 2}, {"line", 3}};
+constexpr Choice kUnknownMembers[] = {{"reject", 0}, {"ignore", 1}, {"add", 2}};
+constexpr Choice kTimeUnits[] = {{"auto", 0}, {"s", 1'000'000'000}, {"ms", 1'000'000}, {"us", 1000}, {"ns", 1}};
+constexpr Choice kLevels[] = {{"one", static_cast<int64_t>(Consistency::one)},
+                              {"quorum", static_cast<int64_t>(Consistency::quorum)},
+                              {"all", static_cast<int64_t>(Consistency::all)}};
+
+std::string_view name_of(Choices choices, int64_t value) {
+  const auto found = std::ranges::find(choices, value, &Choice::value);
+  return found == choices.end() ? "unknown" : found->name;
+}
+
+Result<std::optional<int64_t>> choice_of(const Json& json, const char* member, Choices choices) {
+  TRY(const std::string name, string_of(json, member));
+  if (name.empty()) return std::nullopt;
+  std::string names;
+  for (const Choice& choice : choices) {
+    if (choice.name == name) return choice.value;
+    names.append(names.empty() ? "" : ", ").append(choice.name);
+  }
+  return fail(Errc::invalid, std::string("\"") + member + "\" must be one of " + names);
+}
+
+struct NewRule {
+  MqttRule rule;
+  std::optional<ingest::UnknownNames> unknown;
+};
+
+Result<NewRule> rule_in(const std::string& body) {
+  TRY(const Json json, parse_body(body));
+  NewRule wanted;
+  MqttRule& rule = wanted.rule;
+  using Text = std::pair<const char*, std::string*>;
+  for (const auto& [member, text] :
+       {Text{"filter", &rule.filter}, Text{"keyspace", &rule.keyspace}, Text{"table", &rule.table},
+        Text{"column", &rule.column}, Text{"time_member", &rule.time_member}}) {
+    TRY(std::string given, string_of(json, member));
+    if (!given.empty()) *text = std::move(given);
+  }
+  TRY(const auto format, choice_of(json, "format", kFormats));
+  TRY(const auto unknown, choice_of(json, "unknown_members", kUnknownMembers));
+  TRY(const auto unit, choice_of(json, "time_unit", kTimeUnits));
+  TRY(const auto level, choice_of(json, "consistency", kLevels));
+  if (format) rule.format = static_cast<ingest::PayloadFormat>(*format);
+  if (unknown) wanted.unknown = static_cast<ingest::UnknownNames>(*unknown);
+  if (unit) rule.time_unit_ns = *unit;
+  if (level) rule.level = static_cast<Consistency>(*level);
+  return wanted;
+}
+
+std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
+  Json json = Json::object();
+  json["port"] = mqtt.listener().port ? Json(*mqtt.listener().port) : Json();
+  json["connections"] = mqtt.listener().connections;
+  json["stored"] = mqtt.counts().stored;
+  json["rejected"] = mqtt.counts().rejected;
+  Json& list = json["rules"] = Json::array();
+  const ingest::MqttIngest::Rules rules = mqtt.rules();
+  for (const MqttRule& rule : *rules) {
+    Json& one = list.emplace_back();
+    one["filter"] = rule.filter;
+    one["keyspace"] = rule.keyspace;
+    one["table"] = rule.table.empty() ? Json() : Json(rule.table);
+    one["format"] = name_of(kFormats, static_cast<int64_t>(rule.format));
+    one["column"] = rule.column;
+    one["time_member"] = rule.time_member;
+    one["time_unit"] = name_of(kTimeUnits, rule.time_unit_ns);
+    one["unknown_members"] = name_of(kUnknownMembers, static_cast<int64_t>(rule.unknown));
+    one["consistency"] = name_of(kLevels, static_cast<int64_t>(rule.level));
+    one["stored"] = mqtt.counts_of(rule).stored;
+    one["rejected"] = mqtt.counts_of(rule).rejected;
+  }
+  if (created) json["created"] = *created;
+  return dump(json);
+}
+
+Task<Response> change_rules(const Request& request, const Identity& who, ingest::MqttIngest& mqtt) {
+  auto wanted = rule_in(request.body);
+  if (!wanted) co_return refuse(wanted.error());
+  std::optional<bool> created;
+  if (request.method == "POST") {
+    const ingest::Writer administrator{who, host_of(request.peer)};
+    const auto added = co_await mqtt.add_rule(std::move(wanted->rule), wanted->unknown, administrator);
+    if (!added) co_return refuse(added.error());
+    created = *added;
+  } else if (request.method == "DELETE") {
+    if (const Status removed = co_await mqtt.remove_rule(wanted->rule.filter); !removed)
+      co_return refuse(removed.error());
+  }
+  co_return Response{.body = rules_json(mqtt, created)};
+}
+
+Task<Response> show_rejected(const ingest::MqttIngest& mqtt) {
+  Json json = Json::object();
+  json["rejected"] = mqtt.counts().rejected;
+  Json& list = json["messages"] = Json::array();
+  for (const ingest::RejectedMessage& message : mqtt.rejected()) {
+    Json& one = list.emplace_back();
+    one["time"] = message.at.raw / 1000;
+    one["client"] = message.client_id;
+    one["role"] = message.role;
+    one["address"] = message.address;
+    one["topic"] = message.topic;
+    one["payload"] = message.payload;
+    one["payload_bytes"] = message.payload_bytes;
+    one["reason"] = message.reason;
+  }
+  co_return Response{.body = dump(json)};
+}
+
+}  // namespace
+
+void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
+  const auto handler = [&mqtt](const Request& request, const Identity& who) {
+    return change_rules(request, who, mqtt);
+  };
+  routes.add_for_caller(
+      RouteSpec("GET", "/api/v1/mqtt", Need::login, "Lists the MQTT rules, in the order in which they are tried.")
+          .returns("`port` (null without a listener), `connections`, the messages `stored` and `rejected` by this node "
+                   "since its start, and `rules`, each with the fields of POST and its own `stored` and `rejected`."),
+      handler);
+  routes.add_for_caller(
+      RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
+                "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
+          .field("filter", "string", "The topics. A level is literal, `{column}`, `+` or a final `#`. Required.")
+          .field("keyspace", "string", "Required.")
+          .field("table", "string", "Without it, payloads are line protocol and each measurement is a table.")
+          .field("format", "string", "Of payloads: `auto` (the default), `value`, `json` or `line`.")
+          .field("column", "string", "Column for a bare value. Default: the only regular column, or `value`.")
+          .field("time_member", "string", "JSON member that holds the time. Default: `time`.")
+          .field("time_unit", "string", "`auto` (the default), `s`, `ms`, `us` or `ns`.")
+          .field("unknown_members", "string",
+                 "JSON members without a column: `reject`, `ignore` or `add`. Default: `add` for a new table, else "
+                 "`reject`.")
+          .field("consistency", "string", "`one` (the default), `quorum` or `all`.")
+          .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
+          .returns("The same as GET, and `created`: whether the table is new."),
+      handler);
+  routes.add_for_caller(
+      RouteSpec("DELETE", "/api/v1/mqtt", Need::administrator, "Removes an MQTT rule. Its table remains.")
+          .field("filter", "string", "The rule's filter. Required.")
+          .example(R"({"filter": "plant/{site}/{sensor}"})")
+          .returns("The same as GET."),
+      handler);
+  routes.add(RouteSpec("GET", "/api/v1/mqtt/rejected", Need::administrator,
+                       "Shows the last 100 MQTT messages that this node rejected, newest first.")
+                 .returns("`rejected` (the count since the start) and `messages`, each with `time` (milliseconds since "
+                          "1970), `client`, `role`, `address`, `topic`, `payload` (its first 256 bytes), "
+                          "`payload_bytes` and `reason`."),
+             [&mqtt](const Request&) { return show_rejected(mqtt); });
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,11 @@
+// The ring's MQTT rules at /api/v1/mqtt, and this node's rejected messages at /api/v1/mqtt/rejected.
+#pragma once
+
+#include "core/ingest/service/mqtt_ingest.h"
+#include "net/admin/routes.h"
+
+namespace ringlet::http {
+
+void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt);  // which outlives every request
+
+}  // namespace ringlet::http

@@ -1,0 +1,75 @@
+// Each request responds with the list of tokens.
+#include "net/admin/token_requests.h"
+
+#include "core/access/api_tokens.h"
+#include "core/base/json.h"
+#include "core/meta/change_entry.h"
+#include "net/admin/answers.h"
+#include "net/admin/json_body.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = JsonBody;
+
+std::string tokens_json(const Catalog& catalog, const std::string& secret) {
+  const AccessRef access = catalog.schema()->access;
+  Json json = Json::object();
+  json["passwords"] = access != nullptr;
+  Json& tokens = json["tokens"] = Json::array();
+  for (const ApiToken& token : tokens_in(*catalog.entries())) {
+    const Role* role = access ? access->find(token.role) : nullptr;
+    Json& one = tokens.emplace_back();
+    one["name"] = token.name;
+    one["role"] = role != nullptr ? Json(role->name) : Json();
+    one["created"] = token.created.raw / 1000;
+  }
+  if (!secret.empty()) json["token"] = secret;
+  return dump(json);
+}
+
+Result<NewToken> token_in(const std::string& body) {
+  TRY(const Json json, parse_body(body));
+  NewToken token;
+  TRY(token.name, string_of(json, "name"));
+  TRY(token.role, string_of(json, "role"));
+  return token;
+}
+
+Task<Response> change_tokens(const Request& request, Node& node) {
+  const bool creates = request.method == "POST";
+  auto token = token_in(request.body);
+  if (!token) co_return refuse(token.error());
+  if (creates) token->secret = token_secret(node.env().rng.secret(kTokenRandomBytes));
+  token->now = node.env().clock.wall();
+  EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) {
+    return creates ? plan_new_token(schema, entries, *token) : plan_revocation(entries, token->name);
+  };
+  if (creates || request.method == "DELETE")
+    if (const Status changed = co_await change_entry(node.catalog(), "an API token", std::move(plan)); !changed)
+      co_return refuse(changed.error());
+  co_return Response{.body = tokens_json(node.catalog(), token->secret)};
+}
+
+}  // namespace
+
+void add_token_requests(Routes& routes, Node& node) {
+  const auto handler = [&node](const Request& request) { return change_tokens(request, node); };
+  routes.add(RouteSpec("GET", "/api/v1/tokens", Need::administrator, "Lists the API tokens.")
+                 .returns("`passwords` (whether logins are on) and `tokens`, each with `name`, `role` (null if it was "
+                          "dropped) and `created` (milliseconds since 1970)."),
+             handler);
+  routes.add(RouteSpec("POST", "/api/v1/tokens", Need::administrator, "Creates an API token for the whole ring.")
+                 .field("name", "string", "Up to 64 letters, digits, underscores, hyphens and dots. Required.")
+                 .field("role", "string", "The role whose permissions the token has. Required.")
+                 .example(R"({"name": "telegraf", "role": "writer"})")
+                 .returns("The same as GET, and `token`: the secret, which cannot be shown again."),
+             handler);
+  routes.add(RouteSpec("DELETE", "/api/v1/tokens", Need::administrator, "Revokes an API token.")
+                 .field("name", "string", "The token's name. Required.")
+                 .example(R"({"name": "telegraf"})")
+                 .returns("The same as GET."),
+             handler);
+}
+
+}  // namespace ringlet::http

@@ -1,0 +1,238 @@
+// Reads parameters, decompresses the body, hands slices of it to Ingest, and gives errors the form of the API's version.
+#include "net/admin/write_requests.h"
+
+#include "core/base/ascii.h"
+#include "core/base/json.h"
+#include "core/base/numbers.h"
+#include "core/compression/gzip_stream.h"
+#include "core/ingest/schema/names.h"
+#include "net/admin/answers.h"
+#include "net/http/limits.h"
+#include "net/transport/peer_host.h"
+
+namespace ringlet::http {
+namespace {
+
+using Json = nlohmann::ordered_json;
+using ingest::excerpt;
+
+constexpr size_t kSliceBytesMax = 384u << 10;  // of text that is stored at a time, if there is memory for it
+constexpr size_t kUnchargedBytes = kStreamedPieceBytes;
+
+// The body without its Content-Encoding, in pieces of at most kStreamedPieceBytes.
+class DecodedBody {
+ public:
+  DecodedBody(BodyReader& body, bool is_gzip) : body_(body) {
+    if (is_gzip) gzip_.emplace();
+  }
+
+  Task<std::expected<bool, Refusal>> read(Bytes& out) {
+    if (!gzip_) co_return co_await body_.read(out);
+    if (rest_.empty() && needs_input_ && !has_ended_) {
+      packed_.clear();
+      const auto ended = co_await body_.read(packed_);
+      if (!ended) co_return ended;
+      has_ended_ = *ended;
+      rest_ = packed_;
+    }
+    const size_t before = out.size();
+    const bool is_valid = gzip_->unpack(rest_, kStreamedPieceBytes, out);
+    needs_input_ = out.size() - before < kStreamedPieceBytes;
+    unpacked_bytes_ += out.size() - before;
+    if (unpacked_bytes_ > kStreamedBodyBytesMax)
+      co_return std::unexpected(
+          Refusal{413, "the body is larger than " + byte_size(kStreamedBodyBytesMax) + " after decompression"});
+    const bool is_last = has_ended_ && needs_input_;
+    if (!is_valid || (is_last && !gzip_->is_complete()))
+      co_return std::unexpected(Refusal{400, "the body is not valid gzip, although Content-Encoding says so"});
+    co_return is_last;
+  }
+
+ private:
+  BodyReader& body_;
+  std::optional<GzipStream> gzip_;
+  Bytes packed_;
+  BytesView rest_;  // of packed_
+  size_t unpacked_bytes_ = 0;
+  bool needs_input_ = true, has_ended_ = false;
+};
+
+struct WriteParameters {
+  std::string keyspace;
+  int64_t unit_ns = 1;
+  Consistency level = Consistency::one;
+};
+
+Result<WriteParameters> parameters_of(const Request& request) {
+  const bool is_bucket = request.path == "/api/v2/write";
+  std::string database = request.parameter(is_bucket ? "bucket" : "db").value_or("");
+  for (const std::string_view policy :
+       {"/autogen", "/"})  // version 1's default retention policy, as version 2 names it
+    if (is_bucket && database.ends_with(policy)) database.resize(database.size() - policy.size());
+  if (database.empty())
+    return fail(Errc::invalid,
+                is_bucket ? "bucket is required: add ?bucket=KEYSPACE" : "database is required: add ?db=KEYSPACE");
+  TRY_STATUS(ingest::check_name(database, "database"));
+  WriteParameters parameters{ingest::keyspace_name(database)};
+
+  std::string precision = request.parameter("precision").value_or("");
+  if (precision.empty()) precision = request.path == "/api/v3/write_lp" ? "auto" : "ns";
+  const auto unit_ns = precision == "auto" ? 0 : ingest::time_unit_ns(precision);
+  if (!unit_ns)
+    return fail(Errc::invalid, "invalid precision " + excerpt(precision) + ": use ns, us, ms, s, m, h or auto");
+  parameters.unit_ns = *unit_ns;
+
+  const std::string level = upper_case(request.parameter("consistency").value_or(""));
+  if (level.empty()) return parameters;
+  for (const Consistency known :
+       {Consistency::any, Consistency::one, Consistency::quorum, Consistency::local_quorum, Consistency::all})
+    if (level == to_string(known)) return parameters.level = known, parameters;
+  return fail(Errc::invalid, "invalid consistency " + excerpt(level) + ": use any, one, quorum, local_quorum or all");
+}
+
+Response outcome_of(const ingest::LineSource& lines) {
+  const auto& first = lines.first_rejection();
+  if (!first) return {.status = 204};
+  return refuse(first->error.code == Errc::unauthorized ? 403 : 400,
+                std::string(lines.stored() > 0 ? "partial write: " : "") + "line " + std::to_string(first->source) +
+                    ": " + first->error.detail + " (" + counted(lines.rejected(), "line") + " rejected, " +
+                    grouped(lines.stored()) + " stored)");
+}
+
+Response retry_later(const std::string& why) { return refuse(503, why + "; send the request again"); }
+
+Task<Response> write(const Request& request, const Identity& who, ingest::Ingest& ingest) {
+  MUST(request.streamed != nullptr);
+  const auto parameters = parameters_of(request);
+  if (!parameters) co_return refuse(parameters.error());
+  const std::string encoding = lower_case(request.header("content-encoding").value_or("identity"));
+  if (encoding != "identity" && encoding != "gzip")
+    co_return refuse(415, "the Content-Encoding " + excerpt(encoding) + " is not supported: use gzip or none");
+  const ingest::Writer writer{who, host_of(request.peer), ingest::Protocol::http, parameters->level};
+  ingest::LineSource lines(parameters->keyspace, parameters->unit_ns, ingest.arrival_ns());
+  DecodedBody body(*request.streamed, encoding == "gzip");
+  MemoryShare memory(&ingest.buffers());
+  Bytes text;
+  const auto charge = [&text] {
+    return std::max(text.capacity(), 2 * text.size()) - std::min(text.capacity(), kUnchargedBytes);
+  };
+  for (bool is_last = false; !is_last;) {
+    // Without memory the slices get shorter. Only a long line has to wait for it.
+    if (text.size() > kUnchargedBytes && !co_await ingest.reserve(memory, charge()))
+      co_return retry_later("other requests are using the memory for long lines");
+    do {
+      const auto ended = co_await body.read(text);
+      if (!ended)
+        co_return refuse(
+            ended.error().status,
+            ended.error().reason + (lines.stored() > 0 ? " (" + counted(lines.stored(), "line") + " stored)" : ""));
+      is_last = *ended;
+      co_await Executor::current()->yield_if_due();
+    } while (!is_last && text.size() < kSliceBytesMax && (text.size() < kUnchargedBytes || memory.grow_to(charge())));
+    lines.feed(text, is_last);
+    if (const Status stored = co_await ingest.store(lines, writer); !stored)
+      co_return retry_later(stored.error().detail);
+    text.erase(0, text.size() - lines.rest().size());
+  }
+  co_return outcome_of(lines);
+}
+
+// The name in `CREATE DATABASE name` or `CREATE DATABASE "name"`, with nothing after it.
+std::optional<std::string> created_database(std::string_view query) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  const auto skip = [&query](std::string_view these) {
+    query.remove_prefix(std::min(query.size(), query.find_first_not_of(these)));
+  };
+  for (const std::string_view word : {"create", "database"}) {
+    skip(kBlanks);
+    if (!equal_ignoring_case(query.substr(0, query.find_first_of(kBlanks)), word)) return std::nullopt;
+    query.remove_prefix(word.size());
+  }
+  skip(kBlanks);
+  const bool is_quoted = query.starts_with('"');
+  const std::string_view ends = is_quoted ? "\"" : " \t\r\n;";
+  std::string name;
+  size_t at = is_quoted ? 1 : 0;
+  for (; at < query.size() && !ends.contains(query[at]); ++at) {
+    if (is_quoted && query[at] == '\\' && at + 1 < query.size()) ++at;
+    name += query[at];
+  }
+  if (is_quoted && at++ == query.size()) return std::nullopt;
+  query.remove_prefix(at);
+  skip(" \t\r\n;");
+  return query.empty() ? std::optional(name) : std::nullopt;
+}
+
+Task<Response> query(const Request& request, const Identity& who, ingest::Ingest& ingest) {
+  const auto text = request.parameter("q");
+  const auto database = created_database(text ? *text : form_value(request.body, "q").value_or(""));
+  if (!database)
+    co_return refuse(
+        400, "the only InfluxQL statement is CREATE DATABASE \"name\": read with CQL, for example at /api/v1/query");
+  Status created = ingest::check_name(*database, "database");
+  const ingest::Writer writer{who, host_of(request.peer)};
+  if (created) created = co_await ingest.create_keyspace(ingest::keyspace_name(*database), writer);
+  if (created)
+    co_return Response{.body = R"({"results":[{"statement_id":0}]})"
+                               "\n"};
+  co_return ingest::is_permanent(created.error()) ? refuse(created.error()) : retry_later(created.error().detail);
+}
+
+Task<Response> ping() { co_return Response{.status = 204}; }
+
+void as_version_1(Response& response) {
+  response.headers.emplace_back("X-Influxdb-Version", "1.8.10");  // the last version 1 that also has /api/v2/write
+  response.headers.emplace_back("X-Influxdb-Build", "Ringlet");
+  if (response.status < 500) return;
+  response.status = 503;
+  response.headers.emplace_back("Retry-After", "1");
+}
+
+void as_version_2(Response& response) {
+  as_version_1(response);
+  if (response.status < 400) return;
+  const char* code = response.status == 401   ? "unauthorized"
+                     : response.status == 403 ? "forbidden"
+                     : response.status == 413 ? "request too large"
+                     : response.status == 415 ? "unsupported media type"
+                     : response.status == 503 ? "unavailable"
+                                              : "invalid";
+  Json body = Json::object();
+  body["code"] = code;
+  body["message"] = parse_json(response.body)["error"];
+  response.body = dump(body);
+}
+
+RouteSpec write_spec(std::string_view path, std::string_view help, std::string_view database,
+                     void (*adapt)(Response&)) {
+  return RouteSpec("POST", path, Need::login, help)
+      .parameter(database, "string", "The keyspace. Required.")
+      .parameter("precision", "string", "Unit of the lines' times: `ns`, `us`, `ms`, `s`, `m`, `h` or `auto`.")
+      .parameter("consistency", "string", "`any`, `one` (the default), `quorum`, `local_quorum` or `all`.")
+      .returns("Status 204 once every point is durable. See [Line protocol](line-protocol.md#responses).")
+      .streams_body()
+      .adapted_by(adapt);
+}
+
+}  // namespace
+
+void add_write_requests(Routes& routes, ingest::Ingest& ingest) {
+  const auto writes = [&ingest](const Request& request, const Identity& who) { return write(request, who, ingest); };
+  routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1), writes);
+  routes.add_for_caller(
+      write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2), writes);
+  routes.add_for_caller(write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1),
+                        writes);
+  routes.add_for_caller(
+      RouteSpec("POST", "/query", Need::login, "Creates a keyspace for a client of InfluxDB 1, unless it exists.")
+          .parameter("q", "string", "`CREATE DATABASE \"name\"`. It may also be a field of a form in the body.")
+          .returns("`results`, with one entry.")
+          .adapted_by(as_version_1),
+      [&ingest](const Request& request, const Identity& who) { return query(request, who, ingest); });
+  routes.add(RouteSpec("GET", "/ping", Need::nothing, "Tells a client of InfluxDB that the node is up.")
+                 .returns("Status 204.")
+                 .adapted_by(as_version_1),
+             [](const Request&) { return ping(); });
+}
+
+}  // namespace ringlet::http

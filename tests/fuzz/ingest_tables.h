@@ -1,0 +1,59 @@
+// Tables of several layouts for the fuzzers of core/ingest, and the checks of what a source makes of its input.
+#pragma once
+
+#include "core/base/murmur3.h"
+#include "core/base/must.h"
+#include "core/cql/syntax/parser.h"
+#include "core/data/keys.h"
+#include "core/data/value.h"
+#include "core/ingest/point_source.h"
+#include "tests/unit/ingest/ingest_kit.h"
+
+namespace ringlet::fuzz {
+
+inline SchemaRef ingest_schema() {
+  static const SchemaRef schema = ingest::schema_of({
+      "CREATE TABLE k.m (series text, time timestamp, nanos int, t text STATIC, f double, i bigint, u varint, b "
+      "boolean, "
+      "s text, PRIMARY KEY (series, time, nanos))",
+      "CREATE TABLE k.own (a int, day date, d decimal, ts timeuuid, t inet STATIC, f float, i tinyint, s blob, "
+      "l frozen<list<int>>, value double, PRIMARY KEY ((a, day), d, ts)) WITH CLUSTERING ORDER BY (d DESC, ts ASC) "
+      "AND default_time_to_live = 5",
+      "CREATE TABLE k.latest (a text PRIMARY KEY, time timestamp, value int, l list<int>)",
+  });
+  return schema;
+}
+
+inline void check_mutation(const Schema& schema, const Mutation& mutation) {
+  Bytes encoded;
+  ByteWriter out(encoded);
+  encode_mutation(mutation, out);
+  MUST(decode_mutation(encoded).has_value() && mutation.token == token_of(mutation.partition_key));
+  const TableRef table = schema.table(mutation.table);
+  for (const RowWrite& write : mutation.rows) {
+    RowReader row(write.row);
+    MUST(split_position(*table, write.position, row.clustering_as_written()).has_value());
+    for (CellView cell; row.next(cell);) MUST(validate(*table->find(cell.column)->type, cell.value).has_value());
+  }
+}
+
+inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
+  const Identity anybody;
+  const ingest::SchemaRefusals none;
+  ingest::ArrivalTimes arrivals;
+  ingest::Batch batch;
+  while (source.bytes_left() > 0) {
+    batch.begin({ingest_schema(), &anybody, nullptr, &none, &arrivals, batch_bytes});
+    source.fill(batch);
+    for (const ingest::TableNeeds& needs : batch.needs())
+      if (const auto text = ingest::SchemaPlanner{batch.schema(), anybody, 64u << 20, 1}.create_or_alter(needs)) {
+        const TableRef changed = ingest::with_statement(batch.schema(), *text)->table("k", needs.table->name);
+        MUST(changed->star().size() == needs.table->star().size() + needs.columns.size());
+        for (const ingest::NeededColumn& column : needs.columns) MUST(changed->find(column.name) != nullptr);
+      }
+    for (Mutation mutation; batch.next(Timestamp{1}, Seconds{1}, mutation);) check_mutation(batch.schema(), mutation);
+    source.commit(batch);
+  }
+}
+
+}  // namespace ringlet::fuzz
