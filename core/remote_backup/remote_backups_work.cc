@@ -180,7 +180,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   if (head.whole) {
     manifest.access = node_.catalog().schema()->access;
     for (const auto& [name, value] : *node_.catalog().entries())
-      if (name.starts_with(kUplinkEntryPrefix)) manifest.entries.emplace(name, value);
+      if (is_backed_up_entry(name)) manifest.entries.emplace(name, value);
   }
   const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
@@ -189,7 +189,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
                      counted(head.corrupt_files, "corrupt file") + ", which `ringlet scrub` repairs";
   if (!head.is_complete())
     outcome.error = "the backup " + head.name + " was written, but it is incomplete: " + outcome.error;
-  if (job.target.key.empty() && (manifest.access || !manifest.entries.empty()))
+  if (job.target.key.empty() && (manifest.access || !entries_under(manifest.entries, kUplinkEntryPrefix).empty()))
     outcome.notes.emplace_back(
         "the backup is not encrypted and contains password hashes or uplink credentials; --key-file encrypts it");
   co_return co_await prune(job, outcome);

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/access/api_tokens.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/ingest/mqtt/mqtt_rule.h"
 #include "core/uplink/uplinks.h"
 
 namespace ringlet {
@@ -23,8 +25,9 @@ bool resource_exists(std::string_view resource, const Schema& schema, const Acce
   return schema.table(keyspace, rest.substr(keyspace.size() + 1)) != nullptr;
 }
 
-void plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogChange>& changes,
-                std::vector<std::string>& notes) {
+// Returns the new ID of each role that it creates, by its ID in the backup.
+std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogChange>& changes,
+                                    std::vector<std::string>& notes) {
   const Access none;
   const Access& now = schema.access ? *schema.access : none;
   std::map<RoleId, RoleId> ids;  // from the backup's to this ring's
@@ -57,6 +60,36 @@ void plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogC
                     (schema.access ? "" : "; a login is required from now on"));
   if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
+  std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
+  return ids;
+}
+
+// Only those of new roles: an existing role's missing tokens may have been revoked since the backup.
+void plan_tokens(const CatalogEntries& backup, const CatalogEntries& now, const std::map<RoleId, RoleId>& new_roles,
+                 std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
+  size_t restored = 0;
+  for (ApiToken& token : tokens_in(backup)) {
+    const std::string entry = std::string(kTokenEntryPrefix) + token.name;
+    if (!new_roles.contains(token.role) || now.contains(entry)) continue;
+    token.role = new_roles.at(token.role);
+    changes.emplace_back(SetEntry{entry, encode_token(token)});
+    ++restored;
+  }
+  if (restored > 0)
+    notes.push_back("restored " + counted(restored, "API token") +
+                    "; revoke again those that you revoked after the backup");
+}
+
+void plan_mqtt_rules(const CatalogEntries& backup, CatalogEntries now, std::vector<CatalogChange>& changes,
+                     std::vector<std::string>& notes) {
+  for (const ingest::MqttRule& rule : ingest::rules_in(backup)) {
+    auto entry = ingest::plan_new_rule(now, rule);
+    notes.push_back(entry ? "restored the MQTT rule " + rule.filter
+                          : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
+    if (!entry) continue;
+    now.emplace(entry->name, *entry->value);
+    changes.emplace_back(*std::move(entry));
+  }
 }
 
 void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, std::vector<CatalogChange>& changes,
@@ -130,12 +163,18 @@ std::vector<std::string> limit_replication(Schema& schema, size_t nodes) {
   return changed;
 }
 
+bool is_backed_up_entry(std::string_view name) {
+  return name.starts_with(kUplinkEntryPrefix) || name.starts_with(kTokenEntryPrefix) ||
+         name.starts_with(ingest::kMqttEntryPrefix);
+}
+
 CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
                                      const CatalogEntries& entries, std::vector<std::string>& notes) {
   CatalogCommand command{schema.version, {}};
   const bool is_full = backup.head.whole && job.request.keyspace.empty();
   if (is_full && job.with_roles && backup.access) {
-    plan_roles(*backup.access, schema, command.changes, notes);
+    const auto new_roles = plan_roles(*backup.access, schema, command.changes, notes);
+    plan_tokens(backup.entries, entries, new_roles, command.changes, notes);
   } else {
     const char* why = !is_full          ? "only a full restore of a full backup has them"
                       : !job.with_roles ? "--without-roles was given"
@@ -144,6 +183,7 @@ CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJ
                     (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
   }
   if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, command.changes, notes);
+  if (is_full) plan_mqtt_rules(backup.entries, entries, command.changes, notes);
   return command;
 }
 

@@ -14,7 +14,10 @@ void merge_schema(Schema& merged, const Schema& part);
 // Lowers each replication factor to `nodes`, and returns the keyspaces that changed.
 std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
 
-// Creates the backup's roles, with their grants, and its uplinks, as far as the ring lacks them. What the ring has stays unchanged.
+bool is_backed_up_entry(std::string_view name);  // of the catalog
+
+// Creates the backup's roles, with their grants and API tokens, and its uplinks and MQTT rules, as far as the ring lacks them. What the
+// ring has stays unchanged.
 // Sentences that say what was and was not restored are appended to `notes`.
 CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
                                      const CatalogEntries& entries, std::vector<std::string>& notes);
