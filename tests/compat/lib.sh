@@ -14,6 +14,18 @@ need() {
   command -v "$command" >/dev/null || install_packages "$@"
 }
 
+# unpack PACKAGE PATH: one program of a Debian package, into the current folder. Installing the package would start a server.
+unpack() {
+  local program
+  program=$(basename "$2")
+  [ ! -x "$program" ] || return 0
+  apt-get download -q "$1" >/dev/null || { as_root apt-get update -qq && apt-get download -q "$1" >/dev/null; }
+  dpkg-deb --fsys-tarfile "$1"_*.deb | tar -xO "./$2" >"$program.part"
+  chmod +x "$program.part"
+  mv "$program.part" "$program"
+  rm "$1"_*.deb
+}
+
 # stale STAMP FILE...: true unless STAMP records these files as they are now. `fresh STAMP FILE...` makes it so.
 stale() { [ "$(cat "$1" 2>/dev/null)" != "$(cat "${@:2}" | sha256sum)" ]; }
 fresh() { cat "${@:2}" | sha256sum >"$1"; }

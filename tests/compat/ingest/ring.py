@@ -1,0 +1,49 @@
+"""Line protocol and MQTT in a ring of three."""
+
+import contextlib
+import json
+import os
+
+from free_port import free_port
+from kit import ADMIN, Publisher, Server, until
+from suite import done, test
+
+NETWORK = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"  # this run's own
+
+
+def is_up(node, members):
+    states = [member["state"] for member in json.loads(node.command("ring", "--json").out or '{"nodes": []}')["nodes"]]
+    return states == ["up"] * members
+
+
+@test
+def in_a_ring():
+    """Rules and tokens hold on every node. Without enough replicas HTTP gets a 503, and MQTT waits to acknowledge."""
+    with contextlib.ExitStack() as stack:
+        port = free_port()
+        first = stack.enter_context(Server("--peer-port", port, "--shards", 2, passwords=True, host=f"{NETWORK}.1"))
+        nodes = [first]
+        for number in (2, 3):
+            joining = ("--join", f"{first.host}:{port}", "--token", done(first.command("invite")).out.strip())
+            nodes.append(stack.enter_context(Server("--peer-port", port, *joining, passwords=True, host=f"{NETWORK}.{number}")))
+            until("the node has joined", lambda: is_up(first, len(nodes)))
+        _, second, third = nodes
+        second.mqtt("add", "plant/{sensor}", "--table", "plant.readings", "--consistency", "all")
+        token = done(third.command("token", "create", "all", "--role", ADMIN[0])).out.strip()
+        bearer = {"Authorization": f"Token {token}"}
+        lines = "".join(f"m,s={i % 300} v={i} {i}\n" for i in range(3000)) + "".join(f"m,s=long v=1 {i}\n" for i in range(3000))
+        first.write(lines, "db=plant&consistency=all", bearer).has(204)
+        assert first.values("SELECT replication['replication_factor'] FROM system_schema.keyspaces WHERE keyspace_name = 'plant'") == [("3",)]
+        assert third.values("SELECT count(*), sum(v) FROM plant.m") == [(6000, sum(range(3000)) + 3000)]
+
+        with Publisher(first, login=(token, None)) as publisher:
+            assert publisher.publish("plant/a", {"time": 1700000000, "value": 1}) == 0
+            third.kill()
+            first.write("m v=1 1", "db=plant&consistency=quorum", bearer).has(204)
+            first.write("m v=1 1", "db=plant&consistency=all", bearer).has(503)
+            waiting = publisher.client.publish("plant/a", '{"time": 1700000001, "value": 2}', 1)
+            until("storing it fails twice", lambda: first.metric('ringlet_ingest_failures_total{protocol="mqtt"}') >= 2)
+            assert not waiting.is_published()
+            third.start()
+            until("it is acknowledged", waiting.is_published)
+        assert third.values("SELECT value FROM plant.readings") == [(1.0,), (2.0,)]

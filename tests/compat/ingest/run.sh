@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# ingest: line protocol and MQTT with curl, influxdb-client, paho-mqtt and Mosquitto, on nodes that it starts itself with RINGLET_BINARY
+# (build/release/ringlet). `run.sh TEST...` runs some tests. `run.sh long` runs those with Telegraf and InfluxDB instead.
+set -euo pipefail
+source "$(dirname "$0")/../lib.sh"
+
+export PATH=$PATH:/usr/sbin RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
+need curl curl
+need openssl openssl
+need mosquitto_pub mosquitto-clients
+# Unpacked instead of installed, which would start a broker.
+command -v mosquitto >/dev/null || { install_packages libdlt2 libwebsockets17 libwrap0 && unpack mosquitto usr/sbin/mosquitto; }
+python_with "$here/requirements.txt"
+export PATH=$PWD:$PATH PYTHONPATH=$here/..
+
+if [ "${1:-}" != long ]; then exec "$python" -B -W ignore "$here/ci.py" "$@"; fi
+unpack influxdb usr/bin/influxd
+if [ ! -x telegraf ]; then
+  need go golang-go
+  say "building Telegraf"
+  telegraf=github.com/influxdata/telegraf@v1.37.2
+  sources=$(go mod download -json "$telegraf" | python3 -c 'import json, sys; print(json.load(sys.stdin)["Dir"])')
+  (cd "$sources" && go build -o "$RINGLET_CACHE/telegraf" \
+    -tags custom,inputs.socket_listener,inputs.cpu,inputs.mem,outputs.influxdb,outputs.influxdb_v2,parsers.influx ./cmd/telegraf)
+fi
+exec "$python" -B -W ignore "$here/long.py" "${@:2}"
