@@ -68,7 +68,7 @@ def bad_lines():
         node.write("m v=1", headers={"Content-Encoding": "br"}).has(415)
         node.write("m v=1", headers=GZIP).has(400, "gzip")
         node.write(gzip.compress(b"m v=7 7\nm v=8 8\n")[:-3], headers=GZIP).has(400, "gzip")
-        node.write("m v=1", headers={"Origin": "http://elsewhere.test"}).has(403)
+        node.write("m v=1", headers={"Origin": "http://localhost:1"}).has(403)
         node.write("").has(204)
         assert count(node, "plant.m") == 2
 
