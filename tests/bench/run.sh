@@ -3,6 +3,7 @@
 # or what --memory promises, held with a lot on disk: run.sh memory [mixed|wide|quiet]; or what indexes spare and cost: run.sh indexes;
 # or a ring beside one node and Apache Cassandra: run.sh ring [ARGUMENTS]; or what a statement costs inside the node: run.sh language; or one
 # writer beside Apache Cassandra: run.sh lone_writer; or data sets and the lake at size: run.sh data_sets [build|load|switch|lake].
+# run.sh ingest [ARGUMENTS] measures line protocol beside InfluxDB and VictoriaMetrics.
 # The first ends with "N passed, N failed": a run that could not be made is a failure; how fast it was is for a reader to judge.
 set -euo pipefail
 source "$(dirname "$0")/../../toolchains/lib.sh"
@@ -14,9 +15,9 @@ if [ "${1:-}" = engine ]; then
   command -v db_bench >/dev/null || as_root apt-get install -y -qq rocksdb-tools >/dev/null
   exec python3 tests/bench/engine_bench.py "$@"
 fi
-if [ "${1:-}" = ring ]; then
+if [[ "${1:-}" =~ ^(ring|ingest)$ ]]; then
   cmake --build build/release --target ringlet >/dev/null
-  exec tests/bench/ring.sh "${@:2}"
+  exec "tests/bench/$1.sh" "${@:2}"
 fi
 if [ "${1:-}" = language ]; then
   cmake --build build/release --target language >/dev/null
