@@ -10,6 +10,9 @@ namespace ringlet::ingest {
 namespace {
 
 constexpr size_t kReplicasMax = 3;
+// Readings are rarely overwritten, so merging eight files at a time instead of four saves CPU and flash at little cost to reads.
+constexpr const char* kTableOptions =
+    " WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'min_threshold': 8}";
 
 std::string identifier(std::string_view name) {
   std::string text = "\"";
@@ -86,7 +89,7 @@ Result<std::string> SchemaPlanner::create_or_alter(const TableNeeds& needs) cons
   const std::string name = identifier(table.keyspace) + "." + identifier(table.name);
   if (!needs.is_missing) return "ALTER TABLE " + name + " ADD IF NOT EXISTS (" + columns + ")";
   return "CREATE TABLE IF NOT EXISTS " + name + " (" + columns + ", PRIMARY KEY ((" + names_of(table.partition_key) +
-         "), " + names_of(table.clustering) + "))";
+         "), " + names_of(table.clustering) + "))" + kTableOptions;
 }
 
 }  // namespace ringlet::ingest

@@ -45,7 +45,7 @@ struct BatchRun {
       RowReader row(write.row);
       for (CellView cell; row.next(cell);)
         cells[mutation.partition_key + "/" + std::to_string(time) + "/" + table->find(cell.column)->name] =
-            std::bit_cast<double>(load_big<uint64_t>(cell.value.data()));
+            std::bit_cast<double>(ByteReader(cell.value).big<uint64_t>());
     }
   }
 
@@ -100,7 +100,8 @@ TEST_SUITE("ingest batches") {
     run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=1i 5");
     const std::vector<std::string> expected = {
         R"(CREATE TABLE IF NOT EXISTS "k"."m" ("series" text, "time" timestamp, "nanos" int, "t" text STATIC, )"
-        R"("v" double, "w" double, PRIMARY KEY (("series"), "time", "nanos")))",
+        R"("v" double, "w" double, PRIMARY KEY (("series"), "time", "nanos")) )"
+        R"(WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'min_threshold': 8})",
         R"(ALTER TABLE "k"."m" ADD IF NOT EXISTS ("x""" double, "u" text STATIC))"};
     CHECK_EQ(run.statements, expected);
     CHECK_EQ(run.rejected, 1);
