@@ -218,7 +218,10 @@ RouteSpec write_spec(std::string_view path, std::string_view help, std::string_v
 
 void add_write_requests(Routes& routes, ingest::Ingest& ingest) {
   const auto writes = [&ingest](const Request& request, const Identity& who) { return write(request, who, ingest); };
-  routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1), writes);
+  routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
+                            .parameter("u", "string", "A role, instead of the `Authorization` header.")
+                            .parameter("p", "string", "Its password, or an API token."),
+                        writes);
   routes.add_for_caller(
       write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2), writes);
   routes.add_for_caller(write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1),

@@ -76,8 +76,9 @@ bool Connection::has_current_login() {
   Identity& identity = publisher_.writer.identity;
   if (token_.empty() || identity.since == schema->version) return is_current(identity, *schema);
   auto renewed = log_in_by_token(*schema, *catalog.entries(), token_);
-  if (renewed) identity = *std::move(renewed);
-  return renewed.has_value();
+  if (!renewed) return false;
+  identity = *std::move(renewed);
+  return true;
 }
 
 Task<Status> Connection::read_packets() {

@@ -9,14 +9,14 @@ need curl curl
 need openssl openssl
 need mosquitto_pub mosquitto-clients
 # Unpacked instead of installed, which would start a broker.
-command -v mosquitto >/dev/null || { install_packages libdlt2 libwebsockets17 libwrap0 && unpack mosquitto usr/sbin/mosquitto; }
+command -v mosquitto >/dev/null || { install_packages libcap2 libdlt2 libsystemd0 libwrap0 && unpack mosquitto usr/sbin/mosquitto; }
 python_with "$here/requirements.txt"
 export PATH=$PWD:$PATH PYTHONPATH=$here/..
 
 if [ "${1:-}" != long ]; then exec "$python" -B -W ignore "$here/ci.py" "$@"; fi
 unpack influxdb usr/bin/influxd
 if [ ! -x telegraf ]; then
-  need go golang-go
+  go version 2>/dev/null | grep -qE 'go1\.(2[5-9]|[3-9][0-9])' || die "building Telegraf needs Go 1.25 or later, which Debian 12 lacks: install it"
   say "building Telegraf"
   telegraf=github.com/influxdata/telegraf@v1.37.2
   sources=$(go mod download -json "$telegraf" | python3 -c 'import json, sys; print(json.load(sys.stdin)["Dir"])')
