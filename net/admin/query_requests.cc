@@ -5,12 +5,16 @@
 #include "core/base/error_payload.h"
 #include "core/base/json.h"
 #include "core/data/json.h"
+#include "core/data/json_value.h"
 #include "core/data/text_value.h"
 #include "core/data/value.h"
 #include "core/env/event.h"
+#include "core/env/task_group.h"
+#include "core/membership/ring_keeper.h"
+#include "core/query/epoch_times.h"
 #include "core/query/processor.h"
 #include "net/admin/answers.h"
-#include "net/admin/json_body.h"
+#include "net/admin/query_body.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
 
@@ -19,40 +23,8 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-struct Asked {
-  std::string text, keyspace, page_state;
-  QueryOptions options;
-  bool trace = false;
-};
-
-Result<Consistency> consistency_of(const std::string& name) {
-  for (uint16_t code = 0; code <= static_cast<uint16_t>(Consistency::local_one); ++code)
-    if (name == to_string(static_cast<Consistency>(code))) return static_cast<Consistency>(code);
-  return fail(Errc::invalid, "unknown consistency level \"" + name + "\"");
-}
-
-Status read(const std::string& body, Asked& asked) {
-  const Json json = parse_json(body);
-  if (!json.is_object()) return fail(Errc::invalid, "the body must be a JSON object: {\"text\": \"SELECT ...\"}");
-  TRY(asked.text, string_of(json, "text"));
-  if (!json.contains("text"))
-    return fail(Errc::invalid, "\"text\" is required: the body must be {\"text\": \"SELECT ...\"}");
-  TRY(asked.keyspace, string_of(json, "keyspace"));
-  TRY(const std::string consistency, string_of(json, "consistency"));
-  TRY(const std::string page_state, string_of(json, "page_state"));
-  if (!from_hex(page_state, asked.page_state))
-    return fail(Errc::invalid, "\"page_state\" is invalid: pass the value from the previous response unchanged");
-  if (!page_state.empty()) asked.options.paging_state = asked.page_state;
-  if (!consistency.empty()) {
-    TRY(asked.options.consistency, consistency_of(consistency));
-  }
-  const Json rows = json.value("page_size", Json(kQueryRowsMax));
-  if (!rows.is_number_unsigned() || rows.get<uint64_t>() == 0 || rows.get<uint64_t>() > kQueryRowsMax)
-    return fail(Errc::invalid, "\"page_size\" must be a number from 1 to " + std::to_string(kQueryRowsMax));
-  asked.options.page_size = rows.get<int32_t>();
-  asked.trace = json.value("trace", Json()) == Json(true);
-  return {};
-}
+// Executions of one `values_list` in flight. They share the syncs of the commit log.
+constexpr size_t kExecutionsMax = 128;
 
 std::string cell_text(const Type& type, BytesView bytes) {
   const bool is_plain = !type.is_collection() && type.kind < TypeKind::user;
@@ -61,7 +33,14 @@ std::string cell_text(const Type& type, BytesView bytes) {
   return type.kind == TypeKind::duration && text.empty() ? "0s" : text;
 }
 
-void append_rows(const RowsResult& rows, std::string& out) {
+// A timestamp is text in every format, and has ISO 8601's T, which SELECT JSON omits.
+std::string cell_json(const Type& type, BytesView bytes, RowFormat format) {
+  const bool is_text = format == RowFormat::text || type.kind == TypeKind::timestamp;
+  return is_text ? json_quoted(cell_text(type, bytes)) : to_json(type, bytes);
+}
+
+void append_rows(const RowsResult& rows, RowFormat format, std::string& out) {
+  const bool as_objects = format == RowFormat::objects;
   out += "\"columns\": [";
   const auto& columns = rows.metadata->columns;
   for (size_t i = 0; i < columns.size(); ++i)
@@ -70,13 +49,15 @@ void append_rows(const RowsResult& rows, std::string& out) {
   out += "], \"rows\": [";
   ByteReader in(rows.cells);
   for (uint32_t row = 0; row < rows.row_count; ++row) {
-    out += row > 0 ? ",\n[" : "\n[";
+    out += row > 0 ? ",\n" : "\n";
+    out += as_objects ? '{' : '[';
     for (size_t i = 0; i < columns.size(); ++i) {
       if (i > 0) out += ", ";
+      if (as_objects) out += json_quoted(columns[i].name) + ": ";
       const auto bytes = static_cast<int32_t>(in.big<uint32_t>());
-      out += bytes < 0 ? "null" : json_quoted(cell_text(*columns[i].type, in.bytes(static_cast<size_t>(bytes))));
+      out += bytes < 0 ? "null" : cell_json(*columns[i].type, in.bytes(static_cast<size_t>(bytes)), format);
     }
-    out += ']';
+    out += as_objects ? '}' : ']';
   }
   out += "], \"page_state\": " + (rows.paging_state ? json_quoted(to_hex(*rows.paging_state)) : "null");
 }
@@ -93,10 +74,10 @@ void append_trace(const Trace& trace, std::string& out) {
   out += "]}";
 }
 
-std::string answer_text(const QueryResult& result, const Trace* trace, Duration took) {
+std::string answer_text(const QueryResult& result, RowFormat format, const Trace* trace, Duration took) {
   std::string out = "{";
   if (const auto* rows = std::get_if<RowsResult>(&result.body))
-    append_rows(*rows, out);
+    append_rows(*rows, format, out);
   else
     out += "\"columns\": [], \"rows\": [], \"page_state\": null";
   if (const auto* use = std::get_if<SetKeyspaceResult>(&result.body))
@@ -117,46 +98,148 @@ std::string answer_text(const QueryResult& result, const Trace* trace, Duration 
   return out + "}\n";
 }
 
-Response refuse_statement(const Error& error) {
-  const auto* at = error.payload.get<SyntaxPosition>();
-  if (error.code != Errc::syntax || at == nullptr) return refuse(error);
-  return {.status = 400, .body = dump(Json{{"error", error.detail}, {"line", at->line}, {"column", at->column}})};
+Response refuse_field(const FieldError& error, int status = 400) {
+  if (error.field.empty()) return refuse(status, error.message);
+  return {.status = status, .body = dump(Json{{"error", error.message}, {"field", error.field}})};
 }
+
+// One request, from its body to its response.
+class Query {
+ public:
+  Query(Node& node, QueryBody body, const Request& request, const Identity& who)
+      : node_(node),
+        processor_(node.processor(ShardId{0})),
+        body_(std::move(body)),
+        client_{.keyspace = body_.keyspace, .identity = who, .address = host_of(request.peer)},
+        trace_(body_.trace ? processor_.begin_trace(client_) : nullptr),
+        began_(node.env().clock.now()),
+        context_{.clock = node.env().clock,
+                 .deadline = began_ + seconds(kQuerySecondsMax),
+                 .trace = trace_.get(),
+                 .memory = &memory_} {}
+
+  Task<Response> run() {
+    Response response;
+    if (body_.is_list || !body_.value_sets.empty())
+      response = co_await run_with_values();
+    else
+      response = co_await respond(co_await execute({}));
+    if (trace_) processor_.end_trace(std::move(trace_));
+    co_return response;
+  }
+
+ private:
+  Task<Response> run_with_values() {
+    const auto result = co_await processor_.prepare(body_.text, std::nullopt, client_, context_);
+    if (!result) co_return co_await refuse_statement(result.error());
+    const auto& prepared = std::get<PreparedResult>(result->body);
+    if (body_.is_list && (prepared.conditional || !prepared.result->columns.empty()))
+      co_return refuse_field({"values_list", R"("values_list" is for writes without IF: use "values" to get rows)"});
+    const auto sets = bind_values(body_, prepared.binds);
+    if (!sets) co_return refuse_field(sets.error());
+    prepared_id_ = prepared.id;
+    if (body_.is_list) co_return co_await execute_all(*sets);
+    co_return co_await respond(co_await execute(sets->front()));
+  }
+
+  Task<Result<QueryResult>> execute(std::span<const std::optional<Bytes>> values) {
+    QueryOptions options{.consistency = body_.consistency, .page_size = body_.page_size};
+    if (!body_.page_state.empty()) options.paging_state = body_.page_state;
+    for (const std::optional<Bytes>& value : values)
+      options.values.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
+    if (!prepared_id_.empty()) {
+      auto result = co_await processor_.execute(prepared_id_, options, client_, context_);
+      if (result || result.error().code != Errc::unprepared) co_return result;
+    }
+    co_return co_await processor_.query(body_.text, options, client_, context_);
+  }
+
+  // Executions start in order, so their timestamps rise and the last write of a row wins.
+  Task<Response> execute_all(const std::vector<MarkerValues>& sets) {
+    TaskGroup running;
+    for (size_t i = 0; i < sets.size() && !failure_; ++i) {
+      running.spawn(execute_one_of(sets, i));
+      if ((i + 1) % kExecutionsMax == 0) co_await running.join();
+    }
+    co_await running.join();
+    if (!failure_) co_return co_await respond(QueryResult{.warnings = std::move(list_warnings_)});
+    Error error = co_await with_down_nodes(failure_->error);
+    const std::string field = body_.field_of(failure_->index);
+    co_return refuse_field({field, '"' + field + "\" failed: " + error.detail}, refuse(error).status);
+  }
+
+  Task<void> execute_one_of(const std::vector<MarkerValues>& sets, size_t index) {
+    auto result = co_await execute(sets[index]);
+    if (result && list_warnings_.empty()) list_warnings_ = std::move(result->warnings);
+    if (!result && (!failure_ || index < failure_->index)) failure_ = {index, std::move(result.error())};
+  }
+
+  Task<Response> respond(Result<QueryResult> result) {
+    if (!result) co_return co_await refuse_statement(result.error());
+    const Duration took = node_.env().clock.now() - began_;
+    std::ranges::move(body_.warnings, std::back_inserter(result->warnings));
+    if (auto warning = epoch_unit_warning(body_.text, body_.keyspace, *node_.catalog().schema()))
+      result->warnings.push_back(*std::move(warning));
+    co_return Response{.body = answer_text(*result, body_.format, trace_.get(), took)};
+  }
+
+  Task<Response> refuse_statement(Error error) {
+    const auto* at = error.payload.get<SyntaxPosition>();
+    if (error.code != Errc::syntax || at == nullptr) co_return refuse(co_await with_down_nodes(std::move(error)));
+    co_return Response{.status = 400,
+                       .body = dump(Json{{"error", error.detail}, {"line", at->line}, {"column", at->column}})};
+  }
+
+  // Cassandra's message for too few replicas names no node.
+  Task<Error> with_down_nodes(Error error) {
+    if (error.code != Errc::unavailable) co_return error;
+    const RingRef ring = co_await node_.catalog().ring();
+    if (!ring) co_return error;
+    std::string down;
+    for (const RingNode& entry : ring->nodes())
+      if (entry.id != node_.info().host_id && !node_.ring_keeper().sight_of(entry.id).answers)
+        down += (down.empty() ? "" : ", ") + entry.address;
+    if (!down.empty()) error.detail += " (down: " + down + ")";
+    co_return error;
+  }
+
+  struct Failure {
+    size_t index;
+    Error error;
+  };
+
+  Node& node_;
+  QueryProcessor& processor_;
+  QueryBody body_;
+  ClientState client_;
+  std::unique_ptr<Trace> trace_;
+  MemoryBudget memory_{kQueryBytes};  // a page ends early where it is short
+  const Instant began_;
+  const RequestContext context_;
+  Bytes prepared_id_;
+  std::optional<Failure> failure_;  // the earliest of a list
+  std::vector<std::string> list_warnings_;
+};
 
 class Queries {
  public:
   explicit Queries(Node& node) : node_(node) {}
 
+  // The body is parsed after the wait, so that waiting requests hold no trees.
   Task<Response> run(const Request& request, const Identity& who) {
-    Asked asked;
-    const Status read_well = read(request.body, asked);
-    if (!read_well) co_return refuse(read_well.error());
     co_await running_.acquire();
-    Response response = co_await run_now(asked, request.peer, who);
+    Response response;
+    if (auto body = read_query_body(request.body)) {
+      Query query(node_, *std::move(body), request, who);
+      response = co_await query.run();
+    } else {
+      response = refuse_field(body.error());
+    }
     running_.release();
     co_return response;
   }
 
  private:
-  Task<Response> run_now(const Asked& asked, const std::string& peer, const Identity& who) {
-    const Clock& clock = node_.env().clock;
-    QueryProcessor& processor = node_.processor(ShardId{0});
-    ClientState client;
-    client.keyspace = asked.keyspace;
-    client.identity = who;
-    client.address = host_of(peer);
-    MemoryBudget memory(kQueryBytes);  // a page ends early where it is short
-    const Instant began = clock.now();
-    std::unique_ptr<Trace> trace = asked.trace ? processor.begin_trace(client) : nullptr;
-    const RequestContext context{
-        .clock = clock, .deadline = began + seconds(kQuerySecondsMax), .trace = trace.get(), .memory = &memory};
-    const auto result = co_await processor.query(asked.text, asked.options, client, context);
-    Response response = result ? Response{.body = answer_text(*result, trace.get(), clock.now() - began)}
-                               : refuse_statement(result.error());
-    if (trace) processor.end_trace(std::move(trace));
-    co_return response;
-  }
-
   Node& node_;
   Semaphore running_{kQueriesMax};
 };
@@ -165,24 +248,34 @@ class Queries {
 
 void add_query_requests(Routes& routes, Node& node) {
   routes.add_for_caller(
-      RouteSpec(
-          "POST", "/api/v1/query", Need::login,
-          "Runs one CQL statement with the permissions of the caller's role. The statement cannot have bind markers, "
-          "so write values as CQL literals and double any single quote in a string. It times out after 10 seconds.")
+      RouteSpec("POST", "/api/v1/query", Need::login,
+                "Runs one CQL statement with the permissions of the caller's role. It times out after 10 seconds. "
+                "[Connect an application](connect.md#curl) has examples.")
           .field("text", "string", "The statement. Required.")
+          .field("values", "list or object",
+                 "A value for each `?`, or a member for each `:name`, written as in `INSERT JSON`. A number for a "
+                 "timestamp means milliseconds since 1970.")
+          .field("values_list", "list",
+                 "Runs a write once for each element, which has the form of `values`. All values are checked first. "
+                 "The writes are not atomic together. A body holds at most 20,000 JSON values.")
+          .field("format", "string",
+                 "`text` (the default): a row is a list of strings. `typed`: a list of JSON values. `objects`: an "
+                 "object of JSON values by column name.")
           .field("keyspace", "string", "Keyspace for table names that have none.")
-          .field("consistency", "string", "Consistency level in capitals, such as `QUORUM`. Default: `ONE`.")
+          .field("consistency", "string", "Consistency level, such as `QUORUM`. Default: `ONE`.")
           .field("page_size", "integer",
                  "Rows per page, from 1 to 1000 (the default). A page of large rows can be shorter.")
           .field("page_state", "string",
-                 "`page_state` of the previous response, to get the next page of the same statement.")
+                 "`page_state` of the previous response, to get the next page of the same statement and values.")
           .field("trace", "boolean", "Include a trace of the execution.")
-          .example(R"({"text": "SELECT cluster_name FROM system.local"})")
-          .returns("`columns` (each with `name` and `type`) and `rows`. A row is a list of values, each a string in "
-                   "the format of `ringlet export`, or null; numbers are strings too, so that none loses precision. "
-                   "`page_state` is null on the last page. Also `warnings`, `micros` (execution time), `trace`, "
-                   "`changed` (the schema change, if any) and, after USE, `keyspace`. A syntax error has status 400 "
-                   "and adds `line` (from 1) and `column` (from 0) to `error`."),
+          .example(R"({"text": "SELECT cluster_name FROM system.local WHERE key = ?", "values": ["local"]})")
+          .returns("`columns` (each with `name` and `type`) and `rows`. In the format `text`, a value is null or a "
+                   "string as `ringlet export` writes it, so that no number loses precision. The other formats have "
+                   "the values of `SELECT JSON`, in which NaN and the infinities are null, with timestamp columns in "
+                   "ISO 8601. `page_state` is null on the last page. Also `warnings`, `micros` (execution time), "
+                   "`trace`, `changed` (the schema change, if any) and, after USE, `keyspace`. A syntax error has "
+                   "status 400 and adds `line` (from 1) and `column` (from 0) to `error`. An error in a field of the "
+                   "body adds `field`, such as `values[2]`."),
       [queries = std::make_shared<Queries>(node)](const Request& request, const Identity& who) {
         return queries->run(request, who);
       });

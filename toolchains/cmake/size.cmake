@@ -32,7 +32,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   ringlet_optimise_files(-Os core/cql/expr term_collections term_operations)
   ringlet_optimise_files(-Oz core/cql/plan index_rules modify_operations relations restrictions_builder select_checks selection_builder)
   ringlet_optimise_files(-Os core/cql/plan edited_list modify_conditions selection_parts)
-  ringlet_optimise_files(-Oz core/query processor_audit processor_trace trace trouble_log)
+  ringlet_optimise_files(-Oz core/query epoch_times processor_audit processor_trace trace trouble_log)
 
   # Starting, and deciding which files to work on. The loops over rows and blocks are in other files.
   ringlet_optimise_files(-Oz core/storage change_log_plan engine_files engine_startup file_maintenance file_store job_list lost_files truncation)
