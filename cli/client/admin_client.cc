@@ -2,6 +2,7 @@
 #include "cli/client/admin_client.h"
 
 #include "core/base/json.h"
+#include "core/base/must.h"
 #include "net/client/http_client.h"
 #include "net/client/node_address.h"
 
@@ -16,13 +17,22 @@ std::string error_of(const std::string& body) {
   return body.substr(0, body.find('\n'));
 }
 
+Result<ClientSocket> connect(const AdminAddress& address, const std::string& host, uint16_t port) {
+  if (!address.is_unverified) return ClientSocket::connect(host, port, address.tls, address.timeout_s);
+  MUST(address.user.empty());
+  TRY(ClientSocket socket, ClientSocket::dial(host, port, address.timeout_s, true));
+  TRY(const auto context, TlsContext::make(TlsContext::Client{}));
+  TRY_STATUS(socket.secure(host, context, "check --host and --http-port"));
+  return socket;
+}
+
 }  // namespace
 
 Result<std::string> ask_admin(const AdminAddress& address, const std::string& method, const std::string& path,
                               const std::string& body) {
   TRY(const HostPort named, parse_host_port(address.host));
   const uint16_t port = named.port.value_or(address.port);
-  TRY(ClientSocket socket, ClientSocket::connect(named.host, port, address.tls, address.timeout_s));
+  TRY(ClientSocket socket, connect(address, named.host, port));
   const std::string where = join_host_port(named.host, port);
   bool is_sent = false;
   client::HttpRequest request{

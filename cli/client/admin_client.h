@@ -15,6 +15,7 @@ struct AdminAddress {
   ClientTls tls = {};
   std::string user = {}, password = {};  // no user: asks as nobody
   int timeout_s = 0;                     // for connecting, and for each read and write; 0: none
+  bool is_unverified = false;            // TLS that accepts any certificate; only without a user
 };
 
 // The answer's body. An answer that is no 200 is an error with what the node says in it.

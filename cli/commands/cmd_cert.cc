@@ -1,4 +1,5 @@
 // ringlet cert: which certificate the node shows, until when, and what clients have to trust; making and reading it anew.
+#include <algorithm>
 #include <cstdio>
 
 #include "cli/client/text_table.h"
@@ -6,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "core/base/json.h"
+#include "net/transport/certificate.h"
 
 namespace ringlet::cli {
 namespace {
@@ -39,12 +41,48 @@ void print_authority(const Json& json) {
     std::fputs(authority.at("pem").get<std::string>().c_str(), stdout);
 }
 
+// Anybody on the path could have sent this response. The fingerprint is therefore computed here, and must cover all that is printed.
+Status warn_of_unverified(const std::string& response) {
+  const Json json = Json::parse(response, nullptr, false);
+  const Json authority = json.is_object() ? json.value("authority", Json()) : Json();
+  if (authority.is_null()) return {};
+  const Json pem = authority.is_object() ? authority.value("pem", Json()) : Json();
+  const std::string text = pem.is_string() ? pem.get<std::string>() : "";
+  const auto facts = read_certificate(text);
+  const bool is_plain = std::ranges::all_of(text, [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); });
+  if (!facts || !is_plain || text.rfind("-----BEGIN") != 0)
+    return fail(Errc::protocol, "the response is not a single certificate; copy certs/ca.pem from the node instead");
+  std::fprintf(stderr,
+               "warning: the node's identity was not verified. Trust this CA only if the node's console or `ringlet "
+               "cert` shows the same SHA-256: %s\n",
+               facts->fingerprint.c_str());
+  return {};
+}
+
+// Other machines must use TLS, and have no CA yet to verify it with.
+Result<std::string> fetch_authority(const AdminOptions& admin) {
+  constexpr const char* kPath = "/api/v1/certificates/authority";
+  if (admin.json)
+    if (auto all = ask_admin(admin.address, "GET", "/api/v1/certificates")) return all;
+  AdminAddress anonymous = admin.address;
+  anonymous.user = anonymous.password = "";
+  auto response = ask_admin(anonymous, "GET", kPath);
+  if (response) return response;
+  if (response.error().code == Errc::not_found) return ask_admin(admin.address, "GET", "/api/v1/certificates");
+  if (anonymous.tls.on()) return response;
+  anonymous.is_unverified = true;
+  auto unverified = ask_admin(anonymous, "GET", kPath);
+  if (!unverified) return response;
+  TRY_STATUS(warn_of_unverified(*unverified));
+  return unverified;
+}
+
 int run(const CertWork& work) {
-  const bool asks = work.action.empty() || work.action == "authority";
-  const auto answer =
-      asks ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
-           : ask_admin(work.admin.address, "POST", "/api/v1/certificates", Json{{"action", work.action}}.dump());
-  return print_answer(answer, work.admin.json, work.action == "authority" ? print_authority : print_certificates);
+  if (work.action == "authority") return print_answer(fetch_authority(work.admin), work.admin.json, print_authority);
+  const auto answer = work.action.empty() ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
+                                          : ask_admin(work.admin.address, "POST", "/api/v1/certificates",
+                                                      Json{{"action", work.action}}.dump());
+  return print_answer(answer, work.admin.json, print_certificates);
 }
 
 }  // namespace
@@ -56,7 +94,8 @@ void add_cert(CommandLine& line) {
       ->add_option(
           "action", &work->action,
           "renew: issue a new certificate; reload: read the certificate files now instead of within 10 seconds; "
-          "authority: print the CA certificate that clients must trust (default: show the certificate)")
+          "authority: print the CA certificate that clients must trust, without a login (default: show the "
+          "certificate)")
       ->one_of({"renew", "reload", "authority"});
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });

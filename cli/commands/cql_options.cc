@@ -1,6 +1,7 @@
 // A port that stands in the address counts more than --port.
 #include "cli/commands/cql_options.h"
 
+#include "cli/commands/profile_options.h"
 #include "cli/commands/tls_options.h"
 
 namespace ringlet::cli {
@@ -11,6 +12,7 @@ void add_cql_flags(Verb& command, CqlFlags& flags) {
   command.add_option("--port", &flags.port, "CQL port of the node")->type_name("PORT");
   add_login_flags(command, flags.login);
   add_tls_options(command, flags.tls);
+  add_profile_flag(command);
 }
 
 Result<CqlTarget> target_of(const CqlFlags& flags) {

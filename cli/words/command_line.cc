@@ -83,7 +83,7 @@ Argument::Argument(std::string_view names, Target target, std::string help) : ta
     usage_.names = {upper_name(names)};
   else
     usage_.value = std::visit([](const auto* value) { return kind_of(value); }, target);
-  usage_.preset = std::visit([](const auto* value) { return text_of(value); }, target);
+  usage_.preset = text();
 }
 
 Argument* Argument::type_name(std::string name) {
@@ -120,6 +120,10 @@ Argument* Argument::needs(const Argument* other) {
   return this;
 }
 
+std::string Argument::text() const {
+  return std::visit([](const auto* value) { return text_of(value); }, target_);
+}
+
 Status Argument::take(std::string_view text) {
   given_ = true;
   if (!has_value() && text.empty()) {
@@ -140,6 +144,13 @@ Status Argument::take(std::string_view text) {
     wanted += " from " + std::to_string(least_) + " to " +
               std::to_string(std::visit([&](const auto* into) { return std::min(most_, most_of(into)); }, target_));
   return fail(Errc::config, name() + " is '" + std::string(text) + "': expected " + wanted);
+}
+
+Status Argument::take_default(std::string_view text) {
+  MUST(!given_);
+  Status taken = take(text);
+  given_ = false;
+  return taken;
 }
 
 Status Argument::check() const {

@@ -43,9 +43,11 @@ class Argument {
   bool has_value() const { return !std::holds_alternative<bool*>(target_) || !usage_.value.empty(); }
   const ArgumentUsage& usage() const { return usage_; }
   std::string name() const { return usage_.names.back(); }
+  std::string text() const;  // the value of a text or a number
 
   Status take(std::string_view text);
-  Status check() const;  // once everything was taken
+  Status take_default(std::string_view text);  // from elsewhere than the command line: it does not count as given
+  Status check() const;                        // once everything was taken
 
  private:
   ArgumentUsage usage_;
@@ -70,12 +72,12 @@ class Verb {
   int run() const { return run_(); }
   bool wants_help() const { return help_wanted_; }
   const Argument* find(std::string_view name) const;  // "--user"; null: there is none
+  Argument* find(std::string_view name);
 
   const std::string& name() const { return name_; }
   VerbUsage usage() const;
 
  private:
-  Argument* find(std::string_view name);
   Status take_flag(std::span<const std::string_view>& words);
   Status take_positional(std::string_view word);
 

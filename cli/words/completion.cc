@@ -5,7 +5,8 @@ namespace ringlet::cli {
 namespace {
 
 // The tables or snapshots of the node that the line names so far; `line` is what the shell calls it.
-constexpr const char* kNodeFlags = "--(host|http-port|user|password-file|tls-ca|tls-cert|tls-key)[= ]+[^ ]+|--tls\\b";
+constexpr const char* kNodeFlags =
+    "--(profile|host|http-port|user|password-file|tls-ca|tls-cert|tls-key)[= ]+[^ ]+|--tls\\b";
 std::string ask_names(const char* verb, const char* line) {
   return std::string("$(ringlet ") + verb + " --names $(grep -oE -- '" + kNodeFlags + "' <<<\"" + line +
          "\") 2>/dev/null)";

@@ -40,7 +40,11 @@ constexpr const char* kEnd =
     "0: success. 1: failure; one line on standard error gives the cause. 2: invalid usage.\n"
     ".SH ENVIRONMENT\n"
     ".TP\n\\fBRINGLET_HISTORY\\fR\nhistory file of ringlet cql (default: ~/.ringlet_history); an empty value disables "
-    "the history\n";
+    "the history\n"
+    ".TP\n\\fBRINGLET_PROFILE\\fR\nprofile to use without \\-\\-profile; an empty value disables the profile named "
+    "default\n"
+    ".TP\n\\fBRINGLET_CLI_\\fR\\fIFLAG\\fR\ndefault of a connection flag: HOST, PORT, HTTP_PORT, USER, PASSWORD, "
+    "PASSWORD_FILE, TLS, TLS_CA, TLS_CERT or TLS_KEY\n";
 
 }  // namespace
 

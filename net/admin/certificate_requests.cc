@@ -17,14 +17,21 @@ Json facts_json(const CertificateFacts& facts) {
           {"sha256", facts.fingerprint}};
 }
 
+Json authority_json(const CertificateState& state) {
+  if (state.authority_text.empty()) return nullptr;
+  Json json = facts_json(state.authority);
+  json["pem"] = state.authority_text;
+  return json;
+}
+
+Task<Response> show_authority(const CertificateKeeper& keeper) {
+  co_return Response{.body = dump(Json{{"authority", authority_json(keeper.state())}})};
+}
+
 Response show(const CertificateKeeper& keeper) {
   const CertificateState& state = keeper.state();
-  Json json = {{"node", facts_json(state.node)}, {"authority", nullptr}};
-  if (!state.authority_text.empty()) {
-    json["authority"] = facts_json(state.authority);
-    json["authority"]["file"] = state.authority_file;
-    json["authority"]["pem"] = state.authority_text;
-  }
+  Json json = {{"node", facts_json(state.node)}, {"authority", authority_json(state)}};
+  if (!state.authority_text.empty()) json["authority"]["file"] = state.authority_file;
   json["brought"] = state.brought;
   json["file"] = state.file;
   json["trouble"] = state.trouble;
@@ -52,6 +59,11 @@ void add_certificate_requests(Routes& routes, CertificateKeeper& keeper) {
                           "clients must trust. `brought` is true for a certificate from `--tls-cert`, `file` is its "
                           "path, and `trouble` says why a newer one was not loaded."),
              [&keeper](const Request&) { return answer_show(keeper); });
+  routes.add(RouteSpec("GET", "/api/v1/certificates/authority", Need::nothing,
+                       "Returns the CA certificate that clients must trust.")
+                 .exposed_for(Exposure::monitoring)
+                 .returns("`authority`, as `GET /api/v1/certificates` has it, without `file`."),
+             [&keeper](const Request&) { return show_authority(keeper); });
   routes.add(RouteSpec("POST", "/api/v1/certificates", Need::administrator, "Renews or reloads the node's certificate.")
                  .field("action", "string",
                         "`renew` issues a new certificate; `reload` reads the certificate files again. Required.")

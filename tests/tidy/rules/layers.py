@@ -16,6 +16,7 @@ LINKED = {"sqlite3.h": "thirdparty::sqlite", "lz4": "thirdparty::lz4", "liburing
 # Header-only libraries: the folders whose work they are. cli/ and tests/ assemble and may include all of them. JSON's is included by way
 # of a header of ours, which is then as heavy.
 JSON = "core/base/json.h"
+TOML = "cli/client/toml.h"
 HEADER_ONLY = {"xxhash.h": ("core/base",), "nlohmann/json_fwd.hpp": ("net/admin",), "nlohmann/": (JSON,),
                JSON: ("net/admin", "core/query", "core/data", "core/base/json"), "toml++/": (), "doctest/": ()}
 
@@ -89,9 +90,9 @@ def check_libraries(tree):
 def check_heavy_headers(tree):
     heavy = (*LINKED, *HEADER_ONLY)
     return [f"{path}:{line}: <{name}> is heavy: include it in a .cc file only"
-            for path in tree.paths(".h") if not path.startswith("tests/") and path != JSON
+            for path in tree.paths(".h") if not path.startswith("tests/") and path not in (JSON, TOML)
             for line, _, name in includes(tree, path)
-            if name.startswith(heavy) and name != "nlohmann/json_fwd.hpp"]  # which only declares
+            if name.startswith((*heavy, TOML)) and name != "nlohmann/json_fwd.hpp"]  # which only declares
 
 
 def check_tests_not_included(tree):
