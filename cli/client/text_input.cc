@@ -56,13 +56,19 @@ Result<Bytes> TextInput::read_raw() {
   }
 }
 
-Result<Bytes> TextInput::read() {
-  while (ahead_.empty() && !ended_) {
+Result<BytesView> TextInput::peek(size_t bytes) {
+  while (ahead_.size() < bytes && !ended_) {
     TRY(const Bytes raw, read_raw());
     ended_ = raw.empty();
     bytes_read_ += raw.size();
-    TRY(ahead_, decoder_.decode(raw, ended_));
+    TRY(Bytes text, decoder_.decode(raw, ended_));
+    ahead_ = ahead_.empty() ? std::move(text) : std::move(ahead_) + text;
   }
+  return ahead_;
+}
+
+Result<Bytes> TextInput::read() {
+  TRY_STATUS(peek(1));
   return std::exchange(ahead_, {});
 }
 

@@ -19,6 +19,7 @@ class TextInput {
   ~TextInput();
 
   Result<Bytes> read();                         // the next piece; empty at the end
+  Result<BytesView> peek(size_t bytes);         // what read() returns next: at least that much, unless the text ends
   Result<uint64_t> skip_lines(uint64_t count);  // returns how many bytes they had
   // A later run can go on at an offset: of files whose bytes are the text's.
   bool can_go_on() const { return is_file_ && decoder_.encoding() == Encoding::utf8; }

@@ -4,6 +4,7 @@
 #include "cli/command.h"
 #include "cli/commands/cql_options.h"
 #include "cli/commands/file_options.h"
+#include "cli/transfer/copy_request.h"
 #include "cli/transfer/importer.h"
 #include "core/base/numbers.h"
 
@@ -13,6 +14,8 @@ namespace {
 struct ImportCommand {
   ImportOptions options;
   CqlFlags flags;
+  std::vector<std::string> constants;
+  std::string key;
   bool json = false;
 };
 
@@ -27,6 +30,14 @@ int run_import(ImportCommand command) {
   options.quiet = command.json;
   if (!TableName::parse(options.table))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
+  options.proposes_table = true;
+  options.key = names_in(command.key);
+  for (const std::string& constant : command.constants) {
+    const size_t equals = constant.find('=');
+    if (equals == 0 || equals == constant.npos)
+      return wrong_usage("--set must be COLUMN=VALUE, not '" + constant + "'");
+    options.constants.push_back({constant.substr(0, equals), constant.substr(equals + 1)});
+  }
   auto target = target_of(command.flags);
   if (!target) return fail_with(target.error());
   options.target = *std::move(target);
@@ -58,6 +69,17 @@ void add_import(CommandLine& line) {
                    "CSV file, or - for stdin; an empty field is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
+  command->add_flag(
+      "--create", import->options.creates_table,
+      "if the table is missing, create it and its keyspace, with types and a key that fit the first rows");
+  command
+      ->add_option("--key", &import->key,
+                   "comma-separated primary key of that table; the last of several columns sorts the rows")
+      ->type_name("COLUMN");
+  command
+      ->add_option("--set", &import->constants,
+                   "give a column that the file lacks this value in every row; can be repeated")
+      ->type_name("COLUMN=VALUE");
   add_file_flags(*command, import->options.file);
   command->add_option("--ttl", &import->options.ttl_seconds,
                       "time to live of the rows in seconds (default: the table's default_time_to_live)");
@@ -75,6 +97,7 @@ void add_import(CommandLine& line) {
   add_cql_flags(*command, import->flags);
   command->add_examples(
       {{"ringlet import shop.orders orders.csv", "import a file whose header names the columns"},
+       {"ringlet import plant.readings readings.csv --create", "create the table from the file first"},
        {"ringlet import shop.orders sales.csv --columns id,total --skip-header",
         "import a file whose header has other names"},
        {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"}});

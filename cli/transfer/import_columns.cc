@@ -49,6 +49,8 @@ Result<size_t> column_named(const std::string& name, std::span<const TableColumn
   return fail(Errc::invalid, "'" + name + "' is not a column of the table (" + names_of(columns) + ")");
 }
 
+std::string column_name_of(std::string_view header_name) { return folded(header_name); }
+
 bool is_among(std::string_view name, std::span<const std::string> names) {
   return std::ranges::any_of(names, [&](const std::string& one) { return folded(one) == folded(name); });
 }

@@ -36,6 +36,7 @@ inline constexpr std::string_view kSkipColumnsAdvice = "; to ignore a column, ad
 Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns,
                                                 std::span<const std::string> skipped = {});
 Result<size_t> column_named(const std::string& name, std::span<const TableColumn> columns);
+std::string column_name_of(std::string_view header_name);                  // "Sensor ID" is sensor_id
 bool is_among(std::string_view name, std::span<const std::string> names);  // compared as a header's names are
 
 // The number of lines above the first one that names every key column, among the first lines of `text`; nullopt if none does.

@@ -32,6 +32,7 @@ struct FileOptions {
 class ImportSource {
  public:
   static Result<ImportSource> open(const FileOptions& options);
+  Result<BytesView> peek(size_t bytes) { return input_->peek(bytes); }  // before find_columns()
   // Before the first record. Errors name the file.
   Status find_columns(const FileOptions& options, std::span<const TableColumn> columns);
   const std::vector<FileField>& fields() const { return fields_; }

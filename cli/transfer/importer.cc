@@ -8,8 +8,11 @@
 
 #include "cli/client/cell_text.h"
 #include "cli/client/text_table.h"
+#include "cli/transfer/missing_table.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
+#include "core/data/json.h"
+#include "core/data/value.h"
 #include "net/client/interrupt.h"
 
 namespace ringlet::cli {
@@ -72,16 +75,17 @@ Status Importer::prepare() {
   if (is_same_file(options_.errors_file, options_.file.path))
     return fail(Errc::invalid, "cannot write rejected rows to " + options_.errors_file + ", which is being imported");
   TRY(CqlClient client, CqlClient::connect(options_.target));
-  TRY(const TableFacts facts, facts_of(client, table_));
+  TRY(const TableFacts facts, find_table(client));
   TRY_STATUS(source_.find_columns(options_.file, facts.columns));
   for (const FileField& field : source_.fields())
     if (field.column) file_.columns.push_back(facts.columns[*field.column]);
+  TRY_STATUS(prepare_constants(facts));
   parts_ = parts_of(file_.columns, facts.is_dense);
   // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
   keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on();
   mark_.table = options_.table;
   mark_.table_id = facts.id;
-  mark_.read_as = options_.file.as_text();
+  mark_.read_as = options_.file.as_text() + constant_names_ + constant_terms_;
   mark_.file_bytes = source_.input().bytes();
   mark_.file_changed_ns = source_.input().changed_ns();
   mark_.offset = source_.reader().offset();
@@ -89,8 +93,30 @@ Status Importer::prepare() {
   TRY_STATUS(choose_start(client));
   if (std::ranges::none_of(facts.columns, &TableColumn::is_counter)) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
+  if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");
   TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
   file_.types = counters_->types();
+  return {};
+}
+
+Result<TableFacts> Importer::find_table(CqlClient& client) {
+  auto facts = facts_of(client, table_);
+  if (facts || facts.error().code != Errc::not_found || !options_.proposes_table) return facts;
+  TRY_STATUS(create_missing_table(client, table_, source_, options_));
+  return facts_of(client, table_);
+}
+
+// fromJson() reads a string as any native type.
+Status Importer::prepare_constants(const TableFacts& facts) {
+  for (const ConstantColumn& constant : options_.constants) {
+    const auto column = column_named(constant.name, facts.columns);
+    if (!column) return fail(Errc::invalid, "--set: " + column.error().detail);
+    const std::string& name = facts.columns[*column].name;
+    if (std::ranges::find(file_.columns, name, &TableColumn::name) != file_.columns.end())
+      return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
+    constant_names_ += ", " + quote_if_needed(name);
+    constant_terms_ += ", fromJson(" + to_literal(*native_type(TypeKind::text), json_quoted(constant.value)) + ")";
+  }
   return {};
 }
 
@@ -100,6 +126,8 @@ Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vecto
     names += (names.empty() ? "" : ", ") + quote_if_needed(file_.columns[value].name);
     markers += markers.empty() ? "?" : ", ?";
   }
+  names += constant_names_;
+  markers += constant_terms_;
   std::string usings = goes_on_ ? " USING TIMESTAMP ?" : "";
   if (options_.ttl_seconds) usings += (goes_on_ ? " AND TTL " : " USING TTL ") + std::to_string(*options_.ttl_seconds);
   auto prepared = client.prepare("INSERT INTO " + table_.cql() + " (" + names + ") VALUES (" + markers + ")" + usings);

@@ -21,13 +21,20 @@
 
 namespace ringlet::cli {
 
+struct ConstantColumn {  // one that the file lacks
+  std::string name, value;
+};
+
 struct ImportOptions {
   CqlTarget target;
   std::string table;  // "ks.t"
   FileOptions file;
-  uint64_t errors_max = 0;                 // rows that may be refused
-  std::optional<uint64_t> unreadable_max;  // those that never reach the node have a bound of their own then
-  uint64_t rows_max = UINT64_MAX;          // of the file
+  std::vector<ConstantColumn> constants;
+  bool proposes_table = false, creates_table = false;  // where it is missing
+  std::vector<std::string> key;                        // of that table; empty: chosen from the file
+  uint64_t errors_max = 0;                             // rows that may be refused
+  std::optional<uint64_t> unreadable_max;              // those that never reach the node have a bound of their own then
+  uint64_t rows_max = UINT64_MAX;                      // of the file
   uint64_t rows_per_second_max = UINT64_MAX;
   std::string errors_file;              // gets the rows that were refused, as the file has them; empty: none
   bool errors_file_goes_on = false;     // it has those of another file
@@ -64,6 +71,8 @@ class Importer {
       : options_(options), table_(std::move(table)), source_(std::move(source)), progress_("import", options.quiet) {}
   void tell(const std::string& text);
   Status prepare();
+  Result<TableFacts> find_table(CqlClient& client);
+  Status prepare_constants(const TableFacts& facts);
   void warn_of_retention();
   Status prepare_rows(CqlClient& client);
   Result<CqlPrepared> prepare_insert(CqlClient& client, const std::vector<size_t>& values) const;
@@ -86,6 +95,7 @@ class Importer {
   const TableName table_;
   ImportSource source_;
   FileColumns file_;
+  std::string constant_names_, constant_terms_;  // CQL, each element after a comma
   std::vector<RecordPart> parts_;
   std::vector<size_t> partition_values_, key_values_;
   std::unique_ptr<CqlPipeline> pipeline_;  // its statements are those of parts_
