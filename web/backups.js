@@ -2,6 +2,7 @@
 import { button, card, h, heading, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
+import { targetsPart } from "./backup_targets.js";
 import { bytes, date, many, short, span, when } from "./words.js";
 
 // Names of snapshots are folders: letters, digits, '-', '_' and dots.
@@ -41,7 +42,7 @@ function wayBack(snapshots) {
   const whole = snapshots.filter((snapshot) => snapshot.whole).map((snapshot) => Date.now() - snapshot.taken_ms);
   if (whole.length > 0) {
     const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
-    return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, "Snapshots are stored on the nodes' own disks. To survive a disk failure, copy snapshots/ from the data directory to another device."];
+    return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, "Snapshots are stored on the nodes' own disks. To survive a disk failure, add a backup target below."];
   }
   const usable = snapshots.filter((snapshot) => !snapshot.damage),
     cost = "A full snapshot is quick and initially uses no extra disk space.";
@@ -263,6 +264,7 @@ export async function backupsView() {
   };
   await show();
   await watch();
+  const targets = await targetsPart();
   let switcher = switchLine();
   return {
     element: h(
@@ -272,8 +274,12 @@ export async function backupsView() {
       running,
       switcher,
       list,
+      targets.element,
     ),
-    tick: () => (wasRunning || state.running) && watch(),
-    refresh: show,
+    tick: () => {
+      targets.tick();
+      if (wasRunning || state.running) watch();
+    },
+    refresh: () => Promise.all([show(), targets.show()]),
   };
 }

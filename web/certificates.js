@@ -43,6 +43,7 @@ export async function certificates() {
       ),
       h("tbody", {}, row(node, "presented to clients"), authority && row(authority, "certificate authority")),
     ),
+    authority && h("p", { class: "quiet below fingerprint" }, "SHA-256 of the CA: ", h("code", {}, say(authority.sha256))),
     h(
       "div",
       { class: "tools below" },

@@ -1,6 +1,7 @@
 // Charts, and one cursor for all of them. The cursor is a range input, so that mouse, finger, keys and screen readers share it.
 import { h, s } from "./elements.js";
 import { bytes, clock, date } from "./words.js";
+import { timeTicks } from "./scales.js";
 import { live, points, shownHistory } from "./node.js";
 
 const height = 88;
@@ -26,6 +27,10 @@ function cursorOver(count, label, move) {
 }
 const figure = (title, value, ...plot) =>
   h("figure", { class: "chart" }, h("figcaption", {}, h("h2", {}, title), value), h("div", { class: "plot" }, plot));
+
+// Labels below a plot, for ticks at the places that x() gives.
+const timeAxis = (ticks, x, width) =>
+  s("g", { class: "times" }, ticks.map(({ at, label }) => x(at) > 16 && x(at) < width - 16 && [s("path", { class: "grid", d: `M${x(at)} ${height - 2}v5` }), s("text", { x: x(at), y: height + 15 }, label)]));
 
 // Runs of points that are known, as [first, last].
 function runsOf(line) {
@@ -58,7 +63,13 @@ export function chart({ title, series, words, limit, axis, floor = 1 }) {
       most = limit ? Math.max(limit, greatest) : rounded(greatest);
     const x = (i) => ((i / (points - 1)) * (width - 6)).toFixed(1),
       y = (v) => (height - 2 - Math.min(1, v / most) * (height - 14)).toFixed(1);
-    const drawn = [s("path", { class: "grid", d: `M0 ${y(most)}H${width}M0 ${height - 1.5}H${width}` })];
+    const length = (points - 1) * history.step_seconds * 1000,
+      begin = history.until_ms - length;
+    const drawn = [
+      s("path", { class: "grid", d: `M0 ${y(most)}H${width}M0 ${y(most / 2)}H${width}M0 ${height - 1.5}H${width}` }),
+      s("text", { y: y(most / 2) - 4 }, axis(most / 2)),
+      timeAxis(timeTicks(begin, history.until_ms, width / 64), (time) => ((time - begin) / length) * (width - 6), width),
+    ];
     lines.forEach((line, n) => {
       const quiet = series[n][1] === "wrong" && !line.some((v) => v > 0),
         kind = quiet ? "second" : series[n][1];
@@ -125,14 +136,18 @@ export function flashChart(budget) {
         }),
       ),
       s("path", { class: "grid", d: `M0 ${height - 1.5}H${width}` }),
+      timeAxis([12, 8, 4, 0].map((ago) => ({ at: count - 1 - ago, label: date(Date.now() - ago * 86400e3) })), (i) => Math.min((i + 0.5) * each, width - 20), width),
       s("path", { class: budget ? "budget" : "grid", d: `M0 ${y(budget || most)}H${width}` }),
     );
     if (!budget) label.textContent = bytes(most);
     const day = days[at];
     const over = budget && day?.total > budget ? ", over budget" : "";
+    // The figure of the check above the charts, so that the page has only one.
+    const [lastDay] = /^[\d.,]+ \w+/.exec(live.health.checks.find(([about]) => about === "Flash")?.[1]) || [];
     let told = ["No data", `${count - 1 - at} days ago`];
     if (live.lostSince > 0 && at === count - 1) told = ["no response", ""];
-    else if (day) told = [bytes(day.total), at === count - 1 ? "today" : `on ${date(day.at_ms)}${over}`];
+    else if (at === count - 1 && lastDay) told = [lastDay, "in the last day"];
+    else if (day) told = [bytes(day.total), `on ${date(day.at_ms)}${over}`];
     value.replaceChildren(h("b", {}, told[0]), " " + told[1]);
     cursor.value = at;
     cursor.setAttribute("aria-valuetext", told.join(" "));

@@ -12,18 +12,22 @@ import { dialog } from "./dialog.js";
 import { door } from "./door.js";
 import { find, keys } from "./find.js";
 import { health, worst } from "./health.js";
+import { flowsView } from "./flows.js";
 import { forgetReader, keepFor } from "./kept.js";
 import { logView } from "./log.js";
 import { queryView } from "./query.js";
 import { redraw } from "./chart.js";
 import { ringView } from "./ring_view.js";
+import { seriesView } from "./series_view.js";
 import { tablesView } from "./tables.js";
 
 const places = {
   health: ["Health", health],
   ring: ["Ring", ringView],
   tables: ["Tables", tablesView],
+  chart: ["Chart", seriesView],
   query: ["Query", queryView],
+  flows: ["Flows", flowsView],
   backups: ["Backups", backupsView],
   access: ["Access", accessView],
   log: ["Log", logView],
@@ -36,8 +40,8 @@ const icons = Object.fromEntries(
     return [level, h("img", { src: source, alt: "", width: 22, height: 22 })];
   }),
 );
-// Where there is something for this reader: the log is an administrator's.
-const ways = () => Object.entries(places).filter(([id]) => id !== "log" || mayManage());
+// Where there is something for this reader: the log is an administrator's, and a chart is reached through its table.
+const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && (id !== "log" || mayManage()));
 const showKeys = () => keys(ways().map(([, [label]]) => label));
 let view = { element: null },
   turn = 0; // of going somewhere: who went on meanwhile is not called back
@@ -89,7 +93,7 @@ function strip() {
   byId("main").classList.toggle("lost", live.lostSince > 0);
   if (found && at !== "health" && places[at]) byId("main").prepend(h("p", { class: `strip ${found.level}` }, link("health", {}, say(found.title))));
   for (const way of document.querySelectorAll("[data-view]"))
-    way.dataset.view === at ? way.setAttribute("aria-current", "page") : way.removeAttribute("aria-current");
+    way.dataset.view === (at === "chart" ? "tables" : at) ? way.setAttribute("aria-current", "page") : way.removeAttribute("aria-current");
 }
 
 function trouble(error) {

@@ -1,3 +1,5 @@
 // Types of the functions in dialog.js that type-checked modules use.
+import type { Child } from "./elements.js";
+
 export function copy(text: string): Promise<void>;
-export function dialog(title: string, content: Node, buttons?: [string, () => unknown, string?][]): HTMLDialogElement;
+export function dialog(title: Child, content: Child, buttons?: [string, () => unknown, string?][]): HTMLDialogElement;

@@ -18,7 +18,7 @@ export function dialog(title, content, buttons = []) {
       if ((await run()) !== false) made.close();
     } catch (error) {
       wrong.hidden = false;
-      wrong.replaceChildren(prose(error.message));
+      wrong.replaceChildren(...prose(error.message));
     }
     pressed.disabled = false;
   }

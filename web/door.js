@@ -28,7 +28,7 @@ export function door(entered) {
           entered();
         } catch (error) {
           wrong.hidden = false;
-          wrong.replaceChildren(prose(error.message));
+          wrong.replaceChildren(...prose(error.message));
           press.disabled = false;
         }
       },

@@ -40,6 +40,15 @@ export function editor(text, names, run, changed) {
     list.hidden = true;
     area.removeAttribute("aria-activedescendant");
   };
+  // Lines wrap, so the place of a character is measured behind the field.
+  function placeAfter(before) {
+    const mark = h("span", {}, area.value.slice(before.length) || " ");
+    behind.replaceChildren(before, mark);
+    const place = { top: mark.offsetTop, left: mark.offsetLeft };
+    refresh();
+    behind.scrollTop = area.scrollTop;
+    return place;
+  }
   function offer(all) {
     const word = wordBefore(),
       before = area.value.slice(0, area.selectionStart - word.length);
@@ -48,10 +57,9 @@ export function editor(text, names, run, changed) {
     offered = [...new Set(offered)].slice(0, offeredMost);
     if (offered.length === 0) return hide();
     chosen = 0;
-    const lines = area.value.slice(0, area.selectionStart).split("\n");
-    list.style.setProperty("--row", lines.length - area.scrollTop / 24);
-    list.style.setProperty("--column", Math.max(0, lines.at(-1).length - word.length));
-    list.style.setProperty("--scrolled", `${area.scrollLeft}px`);
+    const { top, left } = placeAfter(before);
+    list.style.setProperty("--top", `${top - area.scrollTop}px`);
+    list.style.setProperty("--start", `${left}px`);
     list.hidden = false;
     choose(0);
   }
@@ -92,7 +100,6 @@ export function editor(text, names, run, changed) {
   });
   area.addEventListener("scroll", () => {
     behind.scrollTop = area.scrollTop;
-    behind.scrollLeft = area.scrollLeft;
   });
   area.addEventListener("blur", hide);
   area.addEventListener("keydown", (event) => {

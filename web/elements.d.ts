@@ -4,6 +4,13 @@ export type Attributes = Record<string, string | number | boolean | null | undef
 
 export function h<Name extends keyof HTMLElementTagNameMap>(name: Name, attributes?: Attributes, ...children: Child[]): HTMLElementTagNameMap[Name];
 export function h(name: string, attributes?: Attributes, ...children: Child[]): HTMLElement;
+export function s(name: string, attributes?: Attributes, ...children: Child[]): SVGElement;
 export function say(text: string): HTMLElement;
+export function prose(text: string): (Node | string)[];
+export function icon(name: string): SVGElement;
+export function link(to: string, attributes: Attributes, ...text: Child[]): HTMLAnchorElement;
 export function button(text: Child, run: () => unknown, kind?: string): HTMLButtonElement;
+export function heading(title: Child, lead?: Child, ...actions: Child[]): HTMLElement;
+export function choice<Value>(name: string, legend: string, options: [Value, string][], chosen: Value, change: (value: Value) => unknown): HTMLFieldSetElement;
 export function notice(text: string): void;
+export function download(name: string, text: string): void;

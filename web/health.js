@@ -1,9 +1,10 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
-import { ask, beat, live, load, mayCreate, shownHistory } from "./node.js";
+import { ask, beat, live, load, mayCreate, mayManage, shownHistory } from "./node.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
 import { ring } from "./ring.js";
+import { upload } from "./tables.js";
 
 const spans = [
   [1, "5 minutes"],
@@ -29,22 +30,31 @@ const sinceWords = (found) => `Since ${when(found.since_ms)}, for ${span(Date.no
 // finding.manual is a link as the manual's pages write it: "troubleshooting.md#disk_full".
 const toManual = (found, attributes) => found.manual && link("manual/" + found.manual.replace(".md#", "/"), attributes, "Read more in the manual");
 
+// The node's advice names commands. These findings can also be dealt with in the console.
+const toRing = { go: "#/ring", label: "Replace or remove the node" },
+  actions = { nodes_silent: toRing, data_unavailable: toRing };
+
 function words(found, isEmpty, address) {
+  const action = found?.action || (mayManage() && actions[found?.code]);
   if (found)
     return [
       found.since_ms > 0 && h("p", { class: "since" }, sinceWords(found)),
       h("h1", {}, say(found.title)),
       h("p", { class: "lead" }, prose(found.means)),
       h("p", { class: "todo" }, prose(found.todo)),
-      h("div", { class: "actions" }, found.action?.go && h("a", { class: "button main", href: found.action.go }, say(found.action.label)), toManual(found, { class: "button" })),
+      h("div", { class: "actions" }, action?.go && h("a", { class: "button main", href: action.go }, say(action.label)), toManual(found, { class: "button" })),
     ];
   if (isEmpty)
     return [
       h("h1", {}, "Ready for your first table."),
       h("p", { class: "lead" }, "Connect any Cassandra driver to ", say(address), `, port ${live.health.cql_port}.${mayCreate() ? " Or start here:" : ""}`),
-      mayCreate() && link("query/first", { class: "button main" }, "Create a table"),
-      " ",
-      link("manual/tutorial", { class: "button" }, "Read the tutorial"),
+      h(
+        "div",
+        { class: "actions below" },
+        mayCreate() && button("Upload a CSV file…", upload, "main"),
+        mayCreate() && link("query/first", { class: "button" }, "Create a table"),
+        link("manual/tutorial", { class: "button" }, "Read the tutorial"),
+      ),
     ];
   return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
 }
@@ -93,7 +103,10 @@ function chartsOf({ memory_limit, disk_total }, budget) {
       axis: (v) => `${v} ms`,
       words: (p99, p50) =>
         p50 === null
-          ? [["No requests", live.back > 0 ? "then" : "now"]]
+          ? [
+              ["none", "p50", "first"],
+              ["none", "p99", "second"],
+            ]
           : [
               [millis(p50), "p50", "first"],
               [millis(p99), "p99", "second"],
@@ -104,7 +117,12 @@ function chartsOf({ memory_limit, disk_total }, budget) {
       series: [["errors", "wrong"]],
       axis: short,
       floor: 10,
-      words: (e) => (e === null ? unknown : [e === 0 ? ["0", "per second"] : [e < 1 ? e.toFixed(2) : number(e), "per second"]]),
+      words: (e) => {
+        const { series, step_seconds } = shownHistory(),
+          total = series.errors.reduce((sum, rate) => sum + (rate || 0) * step_seconds, 0);
+        if (live.back === 0) return [[number(total), `in ${spans.find(([step]) => step === step_seconds)[1]}`]];
+        return e === null ? unknown : [[e > 0 && e < 1 ? e.toFixed(2) : number(e), "per second"]];
+      },
     }),
     chart({
       title: "Memory",
@@ -131,12 +149,13 @@ export async function health() {
     ask("/api/v1/compaction"),
     ask("/api/v1/tables?sort=files&count=20"),
   ]);
+  const own = nodes.find((n) => n.memory_limit) || nodes[0];
   const isEmpty = tables.every((t) => /^(telemetry|system.*)$/.test(t.keyspace)) && tables.length < 20;
   const dial = ring(nodes, {
     requestsOf,
     told: `Ring of ${many(nodes.length, "node")}, ${nodes.filter((n) => n.state !== "down").length} of them up`,
   });
-  const charts = chartsOf(nodes[0], bounds.flash_write_budget);
+  const charts = chartsOf(own, bounds.flash_write_budget);
   const time = h("p", { class: "time", "aria-live": "off" });
   const pause = button(
     "",
@@ -150,7 +169,7 @@ export async function health() {
   const top = h("section", { class: "verdict" });
   const judge = () => {
     top.className = `verdict ${worst()?.level || "good"}`;
-    top.replaceChildren(...verdict(dial, isEmpty, nodes[0].address));
+    top.replaceChildren(...verdict(dial, isEmpty, own.address));
   };
   const range = choice("span", "Time range", spans, live.step, async (step) => {
     live.step = step;

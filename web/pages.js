@@ -65,7 +65,7 @@ export function pages(answer, question, label) {
       take(await page(state, pageRows));
     } catch (error) {
       wrong.hidden = false;
-      wrong.replaceChildren(prose(error.message));
+      wrong.replaceChildren(...prose(error.message));
     }
     next.disabled = false;
   });

@@ -9,6 +9,7 @@ import { editor } from "./editor.js";
 import { forgetSchema, namesFor, schema } from "./schema.js";
 import { pageRows, pages } from "./pages.js";
 import { placeOf, statements, weight } from "./cql.js";
+import { resultChart } from "./result_chart.js";
 import { bytes, many, millis, quoted, short, when } from "./words.js";
 import { waterfall } from "./waterfall.js";
 
@@ -62,8 +63,11 @@ const failure = (words) => h("p", { class: "failed", role: "alert" }, prose(word
 // What came of a statement that was done: { told, body }.
 function outcome(answer, question) {
   const rows = answer.columns.length > 0 ? pages(answer, question, "Result rows") : null;
+  const chart = resultChart(answer, question);
   const tabs = {
+    ...(chart?.isSeries && { Chart: chart.open }),
     ...(rows && { Rows: () => rows.element }),
+    ...(chart && { Chart: chart.open }),
     ...(answer.trace && { Trace: () => waterfall(answer.trace, answer.micros) }),
   };
   return {
@@ -104,7 +108,7 @@ export async function queryView(path) {
     ),
     list = h("ol", { class: "past" }),
     aside = h("aside", {}, h("h2", {}, "History"), list);
-  const trace = h("input", { type: "checkbox", id: "trace", checked: remember("trace") !== false });
+  const trace = h("input", { type: "checkbox", id: "trace", checked: remember("trace") === true });
   trace.addEventListener("change", () => remember("trace", trace.checked));
   const level = h("select", { "aria-label": "Consistency" }, levels.map((name) => h("option", {}, name)));
   const space = h("span", { class: "quiet" });

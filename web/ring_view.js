@@ -1,12 +1,12 @@
 // The ring and its nodes. Of the others this one knows less: they tell it themselves, on their own pages.
-import { button, h, heading, say } from "./elements.js";
-import { ask, live, loadHealth } from "./node.js";
+import { button, h, heading, notice, say } from "./elements.js";
+import { ask, live, loadHealth, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
+import { invite, removeMember, replaceMember } from "./members.js";
+import { refresh } from "./form.js";
 import { requestsOf } from "./health.js";
 import { ring } from "./ring.js";
-import { rollupsPart } from "./rollups.js";
 import { upgradePart } from "./upgrade.js";
-import { uplinksPart } from "./uplinks.js";
 import { bytes, many, number, span, when } from "./words.js";
 
 function stateOf(n) {
@@ -30,7 +30,18 @@ function facts(n, copies) {
   ].filter(Boolean);
   return h("dl", { class: "facts" }, told.map(([term, text]) => h("div", {}, h("dt", {}, term), h("dd", {}, say(text)))));
 }
-export const showNode = (n, copies) => dialog(say(n.name), facts(n, copies));
+const showNode = (n, copies, own) =>
+  dialog(
+    say(n.name),
+    [facts(n, copies), mayManage() && n !== own && n.state !== "down" && h("p", { class: "quiet" }, "To remove a running node, open its own console.")],
+    mayManage() && n === own ? [["Remove this node…", () => void setTimeout(removeMember, 0, n)]] : [],
+  );
+
+async function repair() {
+  notice("The repair is running.");
+  notice(`Repaired ${many((await ask("/api/v1/repair", {})).done.length, "table")}.`);
+}
+const membership = (nodes) => String(nodes.map((n) => [n.host_id, n.state]));
 
 export async function ringView() {
   const { nodes, copies, format } = await ask("/api/v1/ring");
@@ -43,7 +54,16 @@ export async function ringView() {
     requestsOf,
     told: `Ring of ${many(nodes.length, "node")}. The list of nodes has the same information.`,
   });
-  const [uplinks, rollups] = await Promise.all([uplinksPart(), rollupsPart()]);
+  const own = nodes.find((n) => n.memory_limit) || nodes[0],
+    unavailable = live.health.findings.find((f) => f.code === "data_unavailable");
+  const disks = nodes.map((n) => {
+    const cell = h("td", { class: "figure" }),
+      show = () => (cell.textContent = n.disk_total ? bytes(n.disk_total - n.disk_used) : "");
+    show();
+    if (n !== own && n.state !== "down") ask(`/api/v1/nodes/${n.host_id}/disk`).then((disk) => show(Object.assign(n, disk)), () => {});
+    return cell;
+  });
+  let ticks = 0;
   const rates = nodes.map(() => h("td", { class: "figure wide" }));
   const racks = [...new Set(nodes.map((n) => n.rack))].sort();
   const line = (n, i) =>
@@ -53,12 +73,13 @@ export async function ringView() {
       h(
         "th",
         { scope: "row" },
-        button(say(n.name), () => showNode(n, copies), "link"),
-        h("small", {}, n.state !== "down" ? say(n.address) : `down for ${span(Date.now() - n.since_ms)}`),
+        button(say(n.name), () => showNode(n, copies, own), "link"),
+        h("small", {}, n.state === "down" ? `down for ${span(Date.now() - n.since_ms)}` : say([n.name !== n.address && n.address, n === own && "this node", stateOf(n)].filter(Boolean).join(", "))),
+        n.state === "down" && mayManage() && h("div", { class: "actions" }, button("Replace…", () => replaceMember(n, own)), button("Remove…", () => removeMember(n))),
       ),
       rates[i],
       h("td", { class: "figure" }, `${(n.owns * 100).toFixed(0)} %`),
-      h("td", { class: "figure" }, n.disk_total ? bytes(n.disk_total - n.disk_used) : ""),
+      disks[i],
     );
   const list = () =>
     h(
@@ -93,8 +114,10 @@ export async function ringView() {
       heading(
         alone ? "This node stores all data." : `${up === nodes.length ? "All " : `${up} of `}${nodes.length} nodes are up.`,
         alone
-          ? "Each row has one replica. Take snapshots and copy them to another device."
-          : replicas ? ["Replicas: ", say(replicas), "."] : "Each keyspace sets its own number of replicas.",
+          ? "Each row has one replica. Add a backup target under Backups, or invite more nodes."
+          : unavailable ? say(unavailable.means) : replicas ? ["Replicas: ", say(replicas), "."] : "Each keyspace sets its own number of replicas.",
+        mayManage() && button("Invite a node…", () => invite(own, nodes.length), "main"),
+        mayManage() && !alone && button("Repair this node", repair),
       ),
       h(
         "div",
@@ -108,14 +131,12 @@ export async function ringView() {
         alone ? h("div", {}, h("h2", {}, say(nodes[0].name)), facts(nodes[0], 1)) : h("div", {}, list()),
       ),
       format && upgradePart(format),
-      uplinks.element,
-      rollups.element,
     ),
+    refresh: true,
     ready: () => dial.draw(),
     tick: () => {
       dial.draw();
-      uplinks.tick();
-      rollups.tick();
+      if (++ticks % 3 === 0) ask("/api/v1/ring").then((now) => document.body.dataset.at === "ring" && membership(now.nodes) !== membership(nodes) && refresh(), () => {});
       rates.forEach((rate, i) => (rate.textContent = number(requestsOf(i, 0) || 0)));
     },
   };

@@ -1,9 +1,14 @@
-// Which tables are filled with a row for each window of time of another, and how far each is. `ringlet rollup` makes and removes them.
-import { h, prose, say } from "./elements.js";
-import { ask } from "./node.js";
-import { many } from "./words.js";
+// Which tables are filled with a row for each window of time of another, and how far each is.
+import { button, h, prose, say } from "./elements.js";
+import { addRollup } from "./flow_forms.js";
+import { ask, mayManage } from "./node.js";
+import { confirmRemoval, section } from "./form.js";
+import { many, span } from "./words.js";
 
 const askEvery = 5; // seconds
+
+const remove = (r) =>
+  confirmRemoval(`${r.keyspace}.${r.into}`, "The table and its rows stay, but it is no longer updated.", () => ask("/api/v1/rollups", { keyspace: r.keyspace, table: r.into }, "DELETE"), "Stop");
 
 const line = (r) =>
   h(
@@ -13,21 +18,21 @@ const line = (r) =>
       "div",
       {},
       h("h3", {}, say(`${r.keyspace}.${r.into}: ${r.state}`)),
-      h("p", { class: "quiet" }, say(`One row per ${many(r.every_seconds, "second")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
+      h("p", { class: "quiet" }, say(`One row per ${span(r.every_seconds * 1000)} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
       r.warning && h("p", { class: "failed" }, prose(r.incomplete_windows ? `${many(r.incomplete_windows, "incomplete window")}; ${r.warning}` : r.warning)),
       r.trouble && h("p", { class: "failed" }, prose(r.trouble)),
     ),
+    h("div", { class: "actions" }, mayManage() && button("Stop…", () => remove(r), "plain")),
   );
 
 export async function rollupsPart() {
   const list = h("ul", { class: "rows" });
-  const part = h("section", { class: "uplinks" }, h("h2", {}, "Roll-ups"), list);
+  const part = section("Roll-ups", "A roll-up keeps one row per minute, hour or day of a larger table.", mayManage() && button("Add a roll-up…", addRollup), list);
   let ticks = 0;
   async function show() {
     const { rollups } = await ask("/api/v1/rollups");
-    part.hidden = rollups.length === 0;
     list.replaceChildren(...rollups.map(line));
   }
   await show();
-  return { element: part, tick: () => !part.hidden && ++ticks % askEvery === 0 && show().catch(() => {}) };
+  return { element: part, tick: () => list.childElementCount > 0 && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}) };
 }

@@ -4,9 +4,14 @@ import { ask, mayCreate, mayManage } from "./node.js";
 import { copy, dialog } from "./dialog.js";
 import { openQuery } from "./query.js";
 import { pageRows, pages } from "./pages.js";
-import { schema } from "./schema.js";
+import { layoutOf } from "./readings.js";
+import { seriesList } from "./series_list.js";
+import { setRetention } from "./retention.js";
+import { forgetSchema, schema } from "./schema.js";
 import { bytes, many, plural, quoted, short, span } from "./words.js";
 import { takeSnapshot } from "./backups.js";
+
+export const upload = async () => (await import("./upload.js")).upload();
 
 const high = 44, // px of a row
   asked = 200; // rows at once
@@ -97,7 +102,7 @@ export async function tablesView(path) {
     answer.tables.forEach((t, i) => rows.set(from + i, t));
     found = answer.found;
     most = answer.tables.reduce((greatest, t) => Math.max(greatest, sizeOf(t)), most);
-    count.textContent = `${many(found, "table")}, ${bytes(answer.found_bytes)}`;
+    count.textContent = `${many(found, "table")}, ${bytes(answer.found_bytes)} on this node`;
     outlook.textContent = answer.disk ? outlookOf(answer.disk) : "";
   }
   async function again() {
@@ -139,7 +144,7 @@ export async function tablesView(path) {
     element: h(
       "div",
       {},
-      heading("Tables", null, mayCreate() && link("query/first", { class: "button" }, "Create a table")),
+      heading("Tables", null, mayCreate() && button("Upload a CSV file…", upload, "main"), mayCreate() && link("query/first", { class: "button" }, "Create a table")),
       h("div", { class: "tools" }, search, count),
       outlook,
       box,
@@ -148,22 +153,46 @@ export async function tablesView(path) {
   };
 }
 
-// The first rows as they lie in the table, page by page: never a full scan.
-async function rowsOf(key) {
-  const question = { text: `SELECT * FROM ${key}` };
-  const rows = pages(await ask("/api/v1/query", { ...question, page_size: pageRows }), question, `Rows of ${key}`);
-  return h("div", { class: "result" }, h("header", {}, h("p", { role: "status" }, rows.told), rows.tools), rows.element);
+const failure = (error) => h("p", { class: "failed", role: "alert" }, prose(error.message));
+
+// The first rows as they lie in the table, or those of one partition, page by page: never a full scan.
+async function rowsOf(key, columns) {
+  const keys = columns.filter((c) => c.kind === "partition_key"),
+    inputs = keys.map((c) => h("input", { placeholder: c.name, "aria-label": `Filter by ${c.name}`, autocapitalize: "off", spellcheck: "false" })),
+    result = h("div", { class: "result" });
+  async function show() {
+    const values = inputs.map((input) => input.value),
+      where = keys.map((c) => `${quoted(c.name)} = ?`).join(" AND ");
+    const question = values.some(Boolean) ? { text: `SELECT * FROM ${key} WHERE ${where}`, values } : { text: `SELECT * FROM ${key}` };
+    try {
+      const rows = pages(await ask("/api/v1/query", { ...question, page_size: pageRows }), question, `Rows of ${key}`);
+      result.replaceChildren(h("header", {}, h("p", { role: "status" }, rows.told), rows.tools), rows.element);
+    } catch (error) {
+      result.replaceChildren(failure({ message: error.message.replace(/^"values\[\d+\]"/, "The filter") }));
+    }
+  }
+  // A partition key is given whole or not at all.
+  const oninput = () => inputs.forEach((input) => (input.required = inputs.some((other) => other.value)));
+  const onsubmit = (event) => {
+    event.preventDefault();
+    show();
+  };
+  await show();
+  return h("div", {}, keys.length > 0 && h("form", { class: "tools filter", oninput, onsubmit }, inputs, h("button", {}, "Filter")), result);
 }
 
 async function tableView(keyspace, name) {
   const key = `${quoted(keyspace)}.${quoted(name)}`;
-  const [all, answer] = await Promise.all([schema(), ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`)]);
+  forgetSchema(); // writers create tables and add columns
+  const [all, answer, { nodes }] = await Promise.all([schema(), ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`), ask("/api/v1/ring")]);
   const table = answer.tables.find((t) => t.keyspace === keyspace && t.table === name);
   if (!table && !all.has(key))
     return {
       element: h("div", {}, heading("Table not found.", say(key)), link("tables", { class: "button" }, "All tables")),
     };
-  const rows = await rowsOf(key).catch((error) => h("p", { class: "failed", role: "alert" }, prose(error.message)));
+  const columnsOfTable = all.get(key)?.columns || [],
+    layout = all.has(key) && layoutOf(all.get(key));
+  const [rows, series] = await Promise.all([rowsOf(key, columnsOfTable), layout && seriesList(layout).catch((error) => ({ element: failure(error) }))]);
   const kinds = { partition_key: "partition key", clustering: "clustering", static: "static", regular: "" };
   const columnsTab = () =>
     h(
@@ -177,7 +206,7 @@ async function tableView(keyspace, name) {
       h(
         "tbody",
         {},
-        (all.get(key)?.columns || []).map((c) =>
+        columnsOfTable.map((c) =>
           h(
             "tr",
             {},
@@ -190,10 +219,10 @@ async function tableView(keyspace, name) {
     );
   // A table that the node makes up as it is read has none.
   const facts = table && [
-    [bytes(table.sstable_bytes), `in ${many(table.sstables, "file")}`],
+    [table.sstables > 0 && bytes(table.sstable_bytes), `in ${many(table.sstables, "file")}`],
     [bytes(table.memtable_bytes), "in memory, not yet flushed"],
-    [short(table.rows_stored), `${plural(table.rows_stored, "row")} in files`],
-    [short(table.tombstones), plural(table.tombstones, "tombstone")],
+    [table.sstables > 0 && short(table.rows_stored), `${plural(table.rows_stored, "row")} in files`],
+    [table.tombstones > 0 && short(table.tombstones), plural(table.tombstones, "tombstone")],
     [ageOf(table), "since the oldest write"],
     [limitsOf(table.retention), "kept at most"],
   ].filter(([figure]) => figure);
@@ -210,12 +239,17 @@ async function tableView(keyspace, name) {
       heading(
         h("span", {}, h("span", { class: "keyspace" }, say(keyspace), "."), say(name)),
         null,
-        button("Query", () => openQuery(`SELECT * FROM ${key} LIMIT 100;`), "main"),
+        button("Query", () => openQuery(`SELECT * FROM ${key} LIMIT 100;`)),
         button("Definition", definition),
+        table && mayCreate() && !keyspace.startsWith("system") && button("Retention…", () => setRetention(table)),
         table && mayManage() && button("Take a snapshot", () => takeSnapshot({ keyspace, table: name })),
       ),
       facts && h("ul", { class: "figures" }, facts.map(([figure, word]) => h("li", {}, h("b", {}, figure), " ", word))),
-      tabbed({ Rows: () => rows, Columns: columnsTab }),
+      facts && nodes.length > 1 && h("p", { class: "quiet below" }, `These figures are this node's share. The ring has ${many(nodes.length, "node")}.`),
+      tabbed({ ...(series && { Series: () => series.element }), Rows: () => rows, Columns: columnsTab }),
     ),
+    title: `${keyspace}.${name}`,
+    tick: () => series?.tick?.(),
+    refresh: true,
   };
 }

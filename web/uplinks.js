@@ -1,6 +1,8 @@
-// Where the ring's rows flow on to, and how far each uplink is. `ringlet uplink` makes and removes them.
+// Where the ring's rows flow on to, and how far each uplink is.
 import { button, h, prose, say } from "./elements.js";
+import { addUplink } from "./flow_forms.js";
 import { ask, mayManage } from "./node.js";
+import { confirmRemoval, section } from "./form.js";
 import { bytes, many, when } from "./words.js";
 
 const askEvery = 5; // seconds
@@ -16,10 +18,13 @@ function never(u) {
   return told.length > 0 && `${told.join("; ")}. The target lacks them.`;
 }
 
+const remove = (u) =>
+  confirmRemoval(u.name, `Nothing more is sent to the target.${u.waiting_rows > 0 ? ` It will not get the backlog of ${many(u.waiting_rows, "row")}.` : ""}`, () => ask("/api/v1/uplinks", { name: u.name }, "DELETE"));
+
 export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
   const ringNote = h("p", { class: "quiet" }, "Until the upgrade is finalized, an uplink sends only the rows of its own node. Add it on every node.");
-  const part = h("section", { class: "uplinks" }, h("h2", {}, "Uplinks"), list, ringNote);
+  const part = section("Uplinks", "An uplink forwards writes to a central cluster, and stores them while the link is down.", mayManage() && button("Add an uplink…", addUplink), list, ringNote);
   let ticks = 0;
   const change = (u, what) => async () => {
     await ask("/api/v1/uplinks", { name: u.name, ...what });
@@ -46,19 +51,19 @@ export async function uplinksPart() {
         mayManage() && u.failing_rows > 0 && button(`Give up ${many(u.failing_rows, "failing row")}`, change(u, { skip: true }), "plain"),
         mayManage() && lost && button("Acknowledge", change(u, { noted: true })),
         mayManage() && (u.state === "paused" ? button("Resume", change(u, { paused: false })) : button("Pause", change(u, { paused: true }), "plain")),
+        mayManage() && button("Remove…", () => remove(u), "plain"),
       ),
     );
   };
   async function show() {
     const { uplinks, in_ring } = await ask("/api/v1/uplinks");
     ringNote.hidden = !in_ring || uplinks.every((u) => u.scope === "ring");
-    part.hidden = uplinks.length === 0;
     list.replaceChildren(...uplinks.map(line));
   }
   await show();
   return {
     element: part,
     // Not under the hand of whoever is about to press a button.
-    tick: () => !part.hidden && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}),
+    tick: () => list.childElementCount > 0 && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}),
   };
 }

@@ -32,9 +32,21 @@ Task<Result<FormatVersion>> supported_format(Env& env, NodeId peer) {
   co_return fail(Errc::unavailable, "it did not report its version");
 }
 
+Task<Response> show_disk(Env& env) {
+  const auto measure = [&env] { return env.disk.space(); };
+  const Result<DiskSpace> disk = co_await run_on(env.local, measure);
+  if (!disk) co_return refuse(disk.error());
+  co_return Response{.body = "{\"disk_total\": " + std::to_string(disk->total_bytes) +
+                             ", \"disk_used\": " + std::to_string(disk->total_bytes - disk->free_bytes) + "}\n"};
+}
+
 }  // namespace
 
-Relay::Relay(Node& node) : node_(node), for_peers_(admit_peer) {}
+Relay::Relay(Node& node) : node_(node), for_peers_(admit_peer) {
+  for_peers_.add(RouteSpec("GET", "/api/v1/disk", Need::login, "Reports the size of the node's disk.")
+                     .returns("`disk_total` and `disk_used`."),
+                 [&node](const Request&) { return show_disk(node.env()); });
+}
 
 void Relay::add_to(Routes& routes) {
   const auto relay = [this](const Request& request) { return forward(request); };
@@ -42,7 +54,7 @@ void Relay::add_to(Routes& routes) {
       RouteSpec(
           "GET", kRelayPrefix, Need::login,
           "`/api/v1/nodes/HOST_ID/restart` and `/api/v1/nodes/HOST_ID/firmware` relay the request to another node of "
-          "the ring over the peer connection.")
+          "the ring over the peer connection. `/api/v1/nodes/HOST_ID/disk` returns its `disk_total` and `disk_used`.")
           .returns("That node's response. 404 if the ring has no such node or it runs release 0.1.0; 503 if it does "
                    "not respond."),
       relay);

@@ -34,7 +34,8 @@ export async function cql(text) {
 }
 
 const tests = [];
-export const test = (sentence, run) => tests.push([sentence, run]);
+// RINGLET_ONLY is a pattern for the sentences of the tests to run.
+export const test = (sentence, run) => new RegExp(process.env.RINGLET_ONLY ?? "").test(sentence) && tests.push([sentence, run]);
 export const must = (holds, what) => {
   if (!holds) throw new Error(what);
 };

@@ -1,18 +1,10 @@
 // Getting in: a new node that others can reach is claimed with the code that it printed; then everybody logs in.
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { must, open, same, test } from "./browser.mjs";
-
-const freePort = () =>
-  new Promise((found) => {
-    const server = createServer().listen(0, "127.0.0.1", () => {
-      const { port } = server.address();
-      server.close(() => found(port));
-    });
-  });
+import { freePort } from "./nodes.mjs";
 
 async function withNode(run) {
   const folder = mkdtempSync(join(tmpdir(), "ringlet-")),

@@ -3,6 +3,9 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import "./words.mjs";
 import "./api.mjs";
+import "./scripts.mjs";
+import "./charts.mjs";
+import "./forms.mjs";
 import "./login.mjs";
 import "./manual.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
@@ -43,7 +46,10 @@ test("The charts tell rates, times to answer, errors and flash, for five minutes
   const reading = (title) => page.locator(".chart", { has: page.getByRole("heading", { name: title, exact: true }) }).locator(".reading");
   for (const title of ["Requests", "Latency", "Errors", "Memory", "Disk", "Flash written"]) await reading(title).waitFor();
   await page.locator(".chart", { hasText: "Errors" }).locator(".line.wrong").first().waitFor({ state: "attached" });
-  must(/B today/.test(await reading("Flash written").textContent()), await reading("Flash written").textContent());
+  must(/B in the last day/.test(await reading("Flash written").textContent()), await reading("Flash written").textContent());
+  must(/^[1-9][\d,]* in 5 minutes/.test(await reading("Errors").textContent()), await reading("Errors").textContent());
+  must(/p50.*p99/.test(await reading("Latency").textContent()), "the lines have no legend");
+  must((await page.locator(".chart").first().locator(".times text").count()) >= 2, "there is no time axis");
   for (const span of ["1 hour", "1 day", "7 days", "5 minutes"]) {
     await page.getByText(span, { exact: true }).click();
     await page.locator(".time", { hasText: "to now" }).waitFor();
@@ -93,7 +99,7 @@ test("On a gateway an update is chosen and sent in pieces, and installed then", 
 
 test("What flows on to another cluster is told with what waits and what was lost, and can be paused", async () => {
   const sent = [];
-  const page = await open("/#/ring", { before: (p) => p.route("**/api/v1/uplinks", async (route) => {
+  const page = await open("/#/flows", { before: (p) => p.route("**/api/v1/uplinks", async (route) => {
     if (route.request().method() === "POST") sent.push(route.request().postDataJSON());
     const uplink = { name: "cloud", state: sent.length > 0 ? "paused" : "waiting", trouble: "no route to host", to: [{ host: "db.example.com", port: 9042 }],
       tables: [{ keyspace: "k", table: "t" }], sent_rows: 12, waiting_rows: 3, waiting_bytes: 2048, keep_bytes: 1 << 30, refused_rows: 0,
@@ -110,7 +116,7 @@ test("What flows on to another cluster is told with what waits and what was lost
 
 test("A roll-up is told with how far it is, and with what is in its way", async () => {
   const rollup = { keyspace: "k", table: "t", into: "t_60s", every_seconds: 60, state: "waiting", written_windows: 7, open_windows: 2, trouble: "there is no table k.t" };
-  const page = await open("/#/ring", { before: (p) => p.route("**/api/v1/rollups", (route) => route.fulfill({ json: { rollups: [rollup] } })) });
+  const page = await open("/#/flows", { before: (p) => p.route("**/api/v1/rollups", (route) => route.fulfill({ json: { rollups: [rollup] } })) });
   await page.getByRole("heading", { name: "k.t_60s: waiting" }).waitFor();
   await page.getByText("7 windows written").waitFor();
   await page.getByText("there is no table k.t").waitFor();
@@ -152,6 +158,8 @@ test("A statement typed with the help of completion answers rows, and says where
   await page.getByRole("option", { name: `${space}.readings` }).waitFor();
   await pad.press("Tab");
   same(await pad.inputValue(), `SELECT * FROM ${space}.readings`);
+  same(await page.getByLabel("Trace").isChecked(), false);
+  await page.getByLabel("Trace").check();
   await pad.press("Control+Enter");
   await page.getByText("The first 100 rows", { exact: true }).waitFor();
   await page.getByRole("button", { name: "More rows" }).click();
@@ -407,7 +415,7 @@ test("Every view fits a phone, in the dark, and has nothing that a screen reader
     const page = await open("/", { width, height, scheme });
     await page.getByRole("heading", { level: 1 }).waitFor();
     await page.evaluate(axe);
-    for (const view of ["health", "ring", "tables", "query", "backups", "access", "log", "manual/tutorial"]) {
+    for (const view of ["health", "ring", "tables", "query", "flows", "backups", "access", "log", "manual/tutorial"]) {
       await page.goto(`${base}/#/${view}`);
       await page.waitForFunction((name) => document.body.dataset.at === name, view.split("/")[0]);
       const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);

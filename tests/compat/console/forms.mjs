@@ -1,0 +1,116 @@
+// The jobs of a box without a shell, done by the console's forms against real nodes.
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { complaints, must, open, same, test } from "./browser.mjs";
+import { call, inspect, query, until, withNodes } from "./nodes.mjs";
+
+const tablePath = `/#/tables/${encodeURIComponent('["plant","readings"]')}`;
+const press = (page, name) => page.getByRole("button", { name }).click();
+async function submit(page, name) {
+  const dialog = await page.getByRole("dialog").elementHandle();
+  await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+  await dialog.waitForElementState("hidden");
+}
+const createKeyspace = (name, url) => query(`CREATE KEYSPACE ${name} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}`, {}, url);
+async function createReadings(url, keyspace = "plant") {
+  await createKeyspace(keyspace, url);
+  await query(`CREATE TABLE ${keyspace}.readings (sensor text, ts timestamp, value double, PRIMARY KEY (sensor, ts))`, {}, url);
+  await query(`INSERT INTO ${keyspace}.readings (sensor, ts, value) VALUES (?, '2025-01-01', 2)`, { values_list: Array.from({ length: 40 }, (_, n) => [`s${n}`]) }, url);
+}
+const count = async (table, url) => (await query(`SELECT count(*) FROM ${table}`, {}, url)).rows[0][0];
+
+test("Forms set retention, and add and remove a roll-up, an uplink and an encrypted backup target", () =>
+  withNodes(async ({ folder, start }) => {
+    const [node, central] = await Promise.all([start(), start("127.0.0.2")]);
+    await createReadings(node.url);
+    await createKeyspace("plant", central.url);
+    const page = await open(node.url + tablePath, { width: 390, height: 844 });
+    await page.getByText("1 to 25 of 40 series").waitFor();
+    await press(page, "Retention");
+    await page.getByLabel("Maximum age").fill("30");
+    await page.getByLabel("Maximum size").fill("2");
+    await inspect(page, "retention-phone");
+    await submit(page, "Save");
+    await page.getByText("2.0 GiB or 30 days").waitFor();
+
+    await page.getByRole("link", { name: "Flows" }).click();
+    await press(page, "Add a roll-up");
+    await submit(page, "Add roll-up");
+    await until("the roll-up is filled", async () => (await count("plant.readings_3600s", node.url)) === 40);
+
+    await press(page, "Add an uplink");
+    await page.getByLabel("Host of the target").fill("127.0.0.2");
+    await page.getByLabel("Port").fill(String(central.cqlPort));
+    await page.getByLabel("CA certificate").setInputFiles(join(folder, "127.0.0.2/certs/ca.pem"));
+    await page.getByRole("button", { name: "Add uplink" }).click();
+    await page.getByRole("alert").getByText("Choose at least one table.").waitFor();
+    await page.getByLabel("plant.readings", { exact: true }).check();
+    await inspect(page, "uplink-phone");
+    await submit(page, "Add uplink");
+    await until("the stored rows reach the target", async () => (await count("plant.readings", central.url)) === 40);
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await inspect(page, "flows");
+    for (const [part, verb, list] of [["Uplinks", "Remove", "uplinks"], ["Roll-ups", "Stop", "rollups"]]) {
+      await press(page.getByRole("region", { name: part }), verb);
+      await submit(page, verb);
+      same((await call(node.url, `/api/v1/${list}`))[list], []);
+    }
+
+    const destination = join(folder, "usb");
+    await page.getByRole("link", { name: "Backups" }).click();
+    await press(page, "Add a target");
+    await page.getByLabel("Destination").fill(destination);
+    await page.getByLabel("Encrypt").check();
+    const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
+    await page.getByText(/encrypted\. The last backup is/).waitFor();
+    await inspect(page, "backups");
+    const [{ last_backup }] = (await call(node.url, "/api/v1/remote-backups")).schedules;
+    const flags = ["--from", destination, "--key-file", await key.path(), "--host", new URL(central.url).host];
+    await query("DROP KEYSPACE plant", {}, central.url);
+    const restored = spawnSync(process.env.RINGLET_BINARY, ["restore", last_backup, "plant", ...flags], { encoding: "utf8" });
+    same([restored.stderr, await count("plant.readings", central.url)], ["", 40]);
+  }));
+
+test("Nodes are invited with replicas of every row, and a dead one is removed only after its loss of rows was accepted", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start();
+    await createReadings(url);
+    const page = await open(url + "/#/ring");
+    await press(page, "Invite a node");
+    await page.getByLabel("Number of new nodes").fill("2");
+    await submit(page, "Create invitation");
+    const flags = (await page.getByRole("dialog").locator("pre").first().textContent()).split(" ").slice(-4);
+    await inspect(page, "invitation");
+    await page.keyboard.press("Escape");
+    const nodesAre = (states) => until(states, async () => String((await call(url, "/api/v1/ring")).nodes.map((node) => node.state).sort()) === states);
+    await start("127.0.0.2", flags);
+    await nodesAre("up,up");
+    const third = await start("127.0.0.3", flags);
+    await nodesAre("up,up,up");
+    await page.getByRole("row", { name: /^127\.0\.0\.3 up.* [KMGT]iB$/ }).waitFor();
+    await createReadings(url, "lone");
+    await third.kill();
+    await nodesAre("down,up,up");
+    same(await count("plant.readings", url), 40);
+
+    await page.goto(`${url}/#/tables/${encodeURIComponent('["lone","readings"]')}`);
+    await page.getByRole("alert").getByText("(down: 127.0.0.3)").waitFor();
+    await page.getByText("These figures are this node's share.").waitFor();
+    await page.getByRole("link", { name: "Health" }).click();
+    await page.getByRole("heading", { name: "Disk", exact: true }).waitFor();
+    await page.getByRole("link", { name: "Replace or remove the node" }).waitFor();
+    await inspect(page, "dead-node");
+    await page.getByRole("link", { name: "Replace or remove the node" }).click();
+    await page.locator(".lead", { hasText: /lone\.readings are stored only on 127\.0\.0\.3/ }).waitFor();
+    await inspect(page, "ring");
+    await press(page, "Remove…");
+    await page.getByRole("button", { name: "Remove", exact: true }).click();
+    await page.getByRole("alert").getByText("lone.readings").waitFor();
+    await page.getByLabel("Give up these rows").check();
+    await inspect(page, "removal");
+    await submit(page, "Remove");
+    await nodesAre("up,up");
+    await page.getByRole("heading", { name: "All 2 nodes are up." }).waitFor();
+    must(complaints.every((text) => /status of (409|500)/.test(text)), complaints.join("\n"));
+    complaints.length = 0; // the browser's, about the rejected requests
+  }));

@@ -1,0 +1,93 @@
+// The forms that change the ring: invite a node, and replace or remove one. Rows are given up only after the node has named them and the
+// user has agreed.
+import { dialog } from "./dialog.js";
+import { h, link, notice, prose, say } from "./elements.js";
+import { checkField, copyable, form, selectField, sideBySide, textField } from "./form.js";
+import { ask } from "./node.js";
+import { quoted } from "./words.js";
+
+/** @typedef {{ name: string, address: string, state: string, memory_limit?: number }} Member only the responding node has `memory_limit` */
+
+/**
+ * @param {Member} own
+ * @param {{ token: string, port: number }} invitation
+ */
+function showInvitation({ address }, { token, port }) {
+  const join = `${address.includes(":") ? `[${address}]` : address}:${port}`;
+  dialog("Start the new node", [
+    /^(127\.|::1$)/.test(address) && h("p", { class: "warned" }, prose("This node listens on loopback, so only nodes on the same machine can join. For other machines, start it with `--listen ADDRESS`.")),
+    h("p", {}, "The token is shown only once. Start the new node with an empty data directory and its own address:"),
+    copyable(`ringlet serve --data DIR --listen ADDRESS --join ${join} --token ${token}`, "Copy the command"),
+    h("p", {}, prose("For a gateway, put these lines into `ringlet.toml` on its boot partition before its first boot:")),
+    copyable(`join = "${join}"\ntoken = "${token}"`, "Copy the settings"),
+  ]);
+}
+
+/** @returns {Promise<{ name: string, replication: Record<string, string> }[]>} */
+async function keyspacesWithOneReplica() {
+  /** @type {{ rows: [string, Record<string, string>][] }} */
+  const { rows } = await ask("/api/v1/query", { text: "SELECT keyspace_name, replication FROM system_schema.keyspaces", format: "typed" });
+  const factors = (/** @type {Record<string, string>} */ replication) => Object.entries(replication).flatMap(([key, value]) => (key === "class" ? [] : [value]));
+  return rows.filter(([name, replication]) => !/^(system.*|telemetry)$/.test(name) && String(factors(replication)) === "1").map(([name, replication]) => ({ name, replication }));
+}
+
+/**
+ * A single node can raise its replication factors safely: it has every row, and each new node receives them when it joins.
+ * @param {Member} own
+ * @param {number} members
+ */
+export async function invite(own, members) {
+  const single = await keyspacesWithOneReplica(),
+    names = single.map(({ name }) => name).join(", ");
+  const uses = textField("Number of new nodes", { type: "number", min: 1, max: 256, value: 1, required: true }),
+    hours = selectField("Valid for", [[1, "1 hour"], [24, "1 day"], [168, "7 days"]], 24),
+    raise = checkField(say(`Keep up to 3 replicas of each row of ${names}`), members === 1);
+  const advice = members === 1 ? "Until a second node has joined, requests at QUORUM then fail." : link("manual/cluster", {}, "The manual explains how to add replicas.");
+  const risk = h("p", { class: "warned" }, say(`Each row of ${names} has one replica, and is lost with the node that stores it. `), advice);
+  form("Invite a node", [sideBySide(uses, hours), single.length > 0 && risk, single.length > 0 && members === 1 && raise], "Create invitation", async () => {
+    const invitation = await ask("/api/v1/invitations", { uses: Number(uses.value()), hours: Number(hours.value()) });
+    for (const { name, replication } of raise.control.checked ? single : []) {
+      const entries = Object.entries(replication).map(([key, value]) => `'${key.replaceAll("'", "''")}': '${key === "class" ? value : 3}'`);
+      await ask("/api/v1/query", { text: `ALTER KEYSPACE ${quoted(name)} WITH replication = {${entries.join(", ")}}` });
+    }
+    showInvitation(own, invitation);
+  });
+}
+
+/**
+ * @param {string} verb
+ * @param {Member} member
+ * @param {string} consequence
+ * @param {(accept_data_loss: boolean) => Promise<unknown>} action
+ */
+function changeMember(verb, member, consequence, action) {
+  const accept = checkField("Give up these rows for good");
+  accept.element.hidden = true;
+  const run = () =>
+    action(accept.control.checked).catch((error) => {
+      if (error.message.includes("--accept-data-loss")) accept.element.hidden = false;
+      throw error;
+    });
+  form([`${verb} `, say(member.name), "?"], [h("p", {}, consequence), accept], verb, run, "danger");
+}
+
+/** @param {Member} member a dead node, or the one that serves this page */
+export function removeMember(member) {
+  const isOwn = member.memory_limit !== undefined;
+  const consequence = isOwn
+    ? "This node hands its rows to the others and leaves the ring. Afterwards, use the console of another node."
+    : "Remove a node only if it is permanently down. The others restore its replicas, and it cannot return with its old data.";
+  changeMember("Remove", member, consequence, async (accept_data_loss) => {
+    await ask("/api/v1/ring", { leaves: isOwn ? "" : member.address, accept_data_loss });
+    notice("The removal has started.");
+  });
+}
+
+/**
+ * @param {Member} member a dead node
+ * @param {Member} own
+ */
+export const replaceMember = (member, own) =>
+  changeMember("Replace", member, "This creates an invitation for an empty node, which takes this node's place and receives its rows from the other replicas.", async (accept_data_loss) =>
+    showInvitation(own, await ask("/api/v1/invitations", { replaces: member.address, accept_data_loss })),
+  );

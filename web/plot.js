@@ -1,0 +1,244 @@
+// A chart of lines over time, with axes, a cursor, a legend and controls to zoom and pan. It draws what it is given and fetches nothing.
+//
+// Everything that a mouse can do has a button or a key too. A gap in the data is a gap in the line.
+import { h, icon, s, say } from "./elements.js";
+import { timeText, timeTicks, valueText, valueTicks } from "./scales.js";
+
+/**
+ * @typedef {{ at: number, value: number, low: number, high: number, count: number }} Point one reading, or the mean of a bucket
+ * @typedef {{ name: string, points: Point[] }} Line its points are in the order of time
+ * @typedef {{ from: number, to: number }} Range
+ */
+
+export const linesMost = 8; // one for each colour
+const margin = { top: 10, right: 8, bottom: 26 },
+  characterWidth = 7.5,
+  dragLeast = 8, // pixels
+  spanLeast = 10, // ms
+  timeMost = 8e15; // what a Date can hold
+
+/**
+ * Splits the points where they are much further apart than usual.
+ * @param {Point[]} points
+ */
+export function runsOf(points) {
+  const gaps = points.slice(1).map((point, i) => point.at - points[i].at),
+    usual = gaps.toSorted((a, b) => a - b)[Math.floor(gaps.length * 0.75)];
+  /** @type {Point[][]} */
+  const runs = [];
+  points.forEach((point, i) => (i === 0 || (usual > 0 && gaps[i - 1] > usual * 8) ? runs.push([point]) : runs[runs.length - 1].push(point)));
+  return runs;
+}
+
+/**
+ * @param {Point[]} points
+ * @param {number} at
+ */
+const nearest = (points, at) => points.reduce((best, point) => (Math.abs(point.at - at) < Math.abs(best.at - at) ? point : best), points[0]);
+
+/**
+ * @param {Point[]} points
+ * @param {Range} range
+ */
+const within = (points, { from, to }) => points.filter((point) => point.at >= from && point.at <= to);
+
+/**
+ * @param {Point[]} points
+ * @param {(at: number) => number} x
+ * @param {(value: number) => number} y
+ */
+function shapesOf(points, x, y) {
+  /** @param {Point[]} run @param {"value" | "low" | "high"} which */
+  const path = (run, which) => run.map((point) => `${x(point.at).toFixed(1)} ${y(point[which]).toFixed(1)}`).join("L");
+  const runs = runsOf(points),
+    bands = runs.filter((run) => run.some((point) => point.low < point.high));
+  return [
+    s("path", { class: "band", d: bands.map((run) => `M${path(run, "high")}L${path(run.toReversed(), "low")}Z`).join("") }),
+    s("path", { class: "trace", d: runs.map((run) => `M${path(run, "value")}`).join("") }),
+    s("path", { class: "lone", d: runs.map((run) => (run.length === 1 ? `M${path(run, "value")}h0` : "")).join("") }),
+  ];
+}
+
+/**
+ * A line without axes, for a table cell.
+ * @param {Point[]} points
+ */
+export function sparkline(points) {
+  const values = points.map((point) => point.value),
+    low = Math.min(...values),
+    height = Math.max(...values) - low,
+    last = points[points.length - 1];
+  /** @param {number} at */
+  const x = (at) => 157 - ((last.at - at) / (last.at - points[0].at || 1)) * 154;
+  /** @param {number} value */
+  const y = (value) => (height > 0 ? 27 - ((value - low) / height) * 24 : 15);
+  const end = last && s("path", { class: "lone", d: `M${x(last.at)} ${y(last.value)}h0` });
+  return s("svg", { class: "spark", viewBox: "0 0 160 30", preserveAspectRatio: "none", "aria-hidden": "true" }, shapesOf(points, x, y), end);
+}
+
+/**
+ * @param {string} label for screen readers
+ * @param {(range: Range | null) => void} move asks for another range, or with null for the initial one
+ */
+export function plot(label, move) {
+  const picture = s("svg", { "aria-hidden": "true" }),
+    overlay = s("g", {}),
+    area = h("div", { class: "canvas", tabindex: 0, role: "group", "aria-label": `${label}. The arrow keys move the cursor.` }, picture),
+    time = h("p", { class: "moment" }),
+    legend = h("ul", { class: "line-keys" });
+  /** @type {Line[]} */
+  let lines = [];
+  /** @type {HTMLElement[]} */
+  let figures = [];
+  /** @type {Set<string>} */
+  const hidden = new Set();
+  /** @type {number | null} */
+  let cursor = null;
+  /** @type {number | null} */
+  let dragFrom = null;
+  let range = { from: 0, to: 1 },
+    box = { left: 0, right: 1, bottom: 1, low: 0, high: 1 },
+    emptyText = "";
+
+  /** @param {number} at */
+  const x = (at) => box.left + ((at - range.from) / (range.to - range.from)) * (box.right - box.left);
+  /** @param {number} value */
+  const y = (value) => box.bottom - ((value - box.low) / (box.high - box.low)) * (box.bottom - margin.top);
+  const visible = () => lines.map((line) => (hidden.has(line.name) ? [] : within(line.points, range)));
+  /** @param {PointerEvent} event */
+  function timeAt(event) {
+    const share = (event.clientX - area.getBoundingClientRect().left - box.left) / (box.right - box.left);
+    return range.from + Math.max(0, Math.min(1, share)) * (range.to - range.from);
+  }
+
+  function draw() {
+    const width = area.clientWidth || 600,
+      height = area.clientHeight || 300,
+      shown = visible(),
+      all = shown.flat();
+    const low = all.reduce((least, point) => Math.min(least, point.low), Infinity),
+      high = all.reduce((most, point) => Math.max(most, point.high), -Infinity);
+    const values = all.length > 0 ? valueTicks(low, high, height / 56) : [];
+    const left = 10 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length));
+    box = { left, right: width - margin.right, bottom: height - margin.bottom, low: values[0]?.at ?? 0, high: values.at(-1)?.at ?? 1 };
+    const times = timeTicks(range.from, range.to, (width - left) / 76);
+    picture.setAttribute("viewBox", `0 0 ${width} ${height}`);
+    picture.replaceChildren(
+      s("path", { class: "grid", d: values.map((tick) => `M${left} ${Math.round(y(tick.at)) + 0.5}H${box.right}`).join("") }),
+      s("path", { class: "axis", d: `M${left} ${box.bottom + 0.5}H${box.right}` + times.map((tick) => `M${Math.round(x(tick.at)) + 0.5} ${box.bottom}v5`).join("") }),
+      s("g", { class: "values" }, values.map((tick) => s("text", { x: left - 8, y: y(tick.at) + 4 }, tick.label))),
+      s("g", { class: "times" }, times.map((tick) => s("text", { x: Math.min(x(tick.at), width - (tick.label.length * characterWidth) / 2), y: height - 6 }, tick.label))),
+      ...shown.map((points, i) => s("g", { class: `colour-${i}` }, shapesOf(points, x, y))),
+      s("text", { class: "empty", x: width / 2, y: height / 2 }, all.length === 0 && emptyText),
+      overlay,
+    );
+    drawCursor();
+  }
+
+  // Without a cursor, the legend has the last values.
+  function drawCursor() {
+    const shown = visible(),
+      span = range.to - range.from,
+      at = cursor;
+    const closest = at === null ? undefined : nearest(shown.flat(), at);
+    const points = shown.map((all) => {
+      const point = closest ? nearest(all, closest.at) : all.at(-1);
+      return closest && point && Math.abs(point.at - closest.at) > span / 20 ? undefined : point;
+    });
+    overlay.replaceChildren(
+      ...(at !== null && dragFrom !== null ? [s("path", { class: "selection", d: `M${x(dragFrom)} ${margin.top}H${x(at)}V${box.bottom}H${x(dragFrom)}Z` })] : []),
+      ...(closest ? [s("path", { class: "axis", d: `M${x(closest.at)} ${margin.top}V${box.bottom}` })] : []),
+      ...points.flatMap((point, i) => (point ? [s("circle", { class: `mark colour-${i}`, cx: x(point.at), cy: y(point.value), r: 4 })] : [])),
+    );
+    time.textContent = closest ? timeText(closest.at, 1) : `${timeText(range.from, span / 10)} to ${timeText(range.to, span / 10)}`;
+    points.forEach((point, i) => {
+      const spread = closest && point && point.low < point.high ? `${valueText(point.low)} to ${valueText(point.high)}` : "";
+      figures[i].replaceChildren(h("b", {}, point ? valueText(point.value, point.count > 1 ? 4 : 6) : ""), h("small", {}, spread));
+    });
+  }
+
+  function drawLegend() {
+    figures = lines.map(() => h("span", { class: "at-cursor" }));
+    const entry = (/** @type {Line} */ { name }, /** @type {number} */ i) => {
+      const toggle = h("button", { type: "button", class: `colour-${i}`, "aria-pressed": String(!hidden.has(name)) }, h("i", {}), say(name), figures[i]);
+      toggle.addEventListener("click", () => {
+        if (!hidden.delete(name)) hidden.add(name);
+        toggle.setAttribute("aria-pressed", String(!hidden.has(name)));
+        draw();
+      });
+      return h("li", {}, toggle);
+    };
+    legend.replaceChildren(...lines.map(entry));
+  }
+
+  /** @param {number} from @param {number} to */
+  function moveTo(from, to) {
+    if (to - from >= spanLeast && from > -timeMost && to < timeMost) move({ from: Math.floor(from), to: Math.ceil(to) });
+  }
+  /** @param {number} before @param {number} after how far each end moves, in widths of the chart */
+  const shift = (before, after) => moveTo(range.from + (range.to - range.from) * before, range.to + (range.to - range.from) * after);
+  /** @type {[string, string, () => void][]} */
+  const controls = [
+    ["Earlier", "back", () => shift(-0.5, -0.5)],
+    ["Zoom out", "minus", () => shift(-0.5, 0.5)],
+    ["Zoom in", "plus", () => shift(0.25, -0.25)],
+    ["Later", "forward", () => shift(0.5, 0.5)],
+    ["Reset the zoom", "reset", () => move(null)],
+  ];
+
+  // A finger moves the cursor, and a mouse also selects a range.
+  area.addEventListener("pointerdown", (event) => {
+    cursor = timeAt(event);
+    if (event.pointerType === "mouse" && event.button === 0) dragFrom = cursor;
+    area.setPointerCapture(event.pointerId);
+    drawCursor();
+  });
+  area.addEventListener("pointermove", (event) => {
+    cursor = timeAt(event);
+    drawCursor();
+  });
+  area.addEventListener("pointerup", (event) => {
+    const from = dragFrom,
+      to = timeAt(event);
+    dragFrom = null;
+    if (from !== null && Math.abs(x(to) - x(from)) >= dragLeast) moveTo(Math.min(from, to), Math.max(from, to));
+    drawCursor();
+  });
+  function leave() {
+    cursor = dragFrom = null;
+    drawCursor();
+  }
+  area.addEventListener("pointerleave", (event) => event.pointerType === "mouse" && leave());
+  area.addEventListener("pointercancel", leave);
+  area.addEventListener("blur", leave);
+  area.addEventListener("dblclick", () => move(null));
+  area.addEventListener("keydown", (event) => {
+    if (event.key === "Escape") return leave();
+    const direction = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    const times = [...new Set(visible().flatMap((points) => points.map((point) => point.at)))].sort((a, b) => a - b);
+    if (!direction || times.length === 0) return;
+    const at = cursor ?? Infinity;
+    cursor = direction < 0 ? (times.findLast((other) => other < at) ?? times[0]) : (times.find((other) => other > at) ?? times[times.length - 1]);
+    event.preventDefault();
+    drawCursor();
+  });
+  new ResizeObserver(() => area.isConnected && draw()).observe(area);
+
+  const buttons = controls.map(([name, symbol, run]) => h("button", { type: "button", class: "plain", "aria-label": name, title: name, onclick: run }, icon(symbol)));
+  return {
+    element: h("figure", { class: "time-chart" }, h("figcaption", {}, time, h("div", { class: "zoom" }, buttons)), area, legend),
+    /**
+     * @param {Line[]} newLines
+     * @param {Range} newRange
+     * @param {string} whenEmpty
+     */
+    show(newLines, { from, to }, whenEmpty = "No values in this range.") {
+      const isSame = String(newLines.map((line) => line.name)) === String(lines.map((line) => line.name));
+      lines = newLines;
+      range = to > from ? { from, to } : { from: from - 30000, to: from + 30000 };
+      emptyText = whenEmpty;
+      if (!isSame) drawLegend();
+      draw();
+    },
+  };
+}

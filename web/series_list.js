@@ -1,0 +1,145 @@
+// The series of a table of readings, each with its latest value and a sparkline. Only the series on the page are read, a few each second.
+import { button, h, link, prose, say } from "./elements.js";
+import { linesMost, sparkline } from "./plot.js";
+import { always, listSeries, nameOf, readingsOf } from "./readings.js";
+import { day, timeText, valueText } from "./scales.js";
+import { ago, many, number } from "./words.js";
+
+/**
+ * @typedef {import("./readings.js").Layout} Layout
+ * @typedef {import("./readings.js").Series} Series
+ */
+
+const pageSize = 25,
+  sparkReadings = 60,
+  rowsPerTick = 3,
+  listEvery = 10, // seconds, while the list is short
+  listShort = 1000;
+
+/**
+ * @param {Layout} layout
+ * @param {Series[]} chosen
+ * @param {string[]} fields
+ */
+export const chartPath = ({ table }, chosen, fields) =>
+  "chart/" + encodeURIComponent(JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields]));
+
+/** @param {Layout} layout */
+export async function seriesList(layout) {
+  let known = await listSeries(layout),
+    field = layout.fields[0],
+    first = 0,
+    ticks = 0,
+    isBusy = false;
+  /** @type {{ fill: () => Promise<void> }[]} */
+  let rows = [];
+  /** @type {Map<string, Series>} */
+  const chosen = new Map();
+  const body = h("tbody", {}),
+    count = h("p", { class: "quiet", role: "status" }),
+    failure = h("p", { class: "failed", role: "alert", hidden: true }),
+    search = h("input", { type: "search", id: "search", placeholder: "Find a series", "aria-label": "Find a series", oninput: () => show(0) }),
+    fields = h("select", { "aria-label": "Column", hidden: layout.fields.length === 1 }, layout.fields.map(({ name }) => h("option", {}, name))),
+    compare = button("", () => (location.hash = "#/" + chartPath(layout, [...chosen.values()], [field.name])), "main"),
+    previous = button("Previous", () => show(first - pageSize)),
+    next = button("Next", () => show(first + pageSize));
+  fields.addEventListener("change", () => {
+    field = layout.fields[fields.selectedIndex];
+    show(first);
+  });
+
+  function showChosen() {
+    compare.hidden = chosen.size === 0;
+    compare.disabled = chosen.size > linesMost;
+    compare.textContent = compare.disabled ? `Choose at most ${linesMost}` : `Chart ${many(chosen.size, "series", "series")}`;
+  }
+
+  /** @param {Series} series */
+  function rowOf(series) {
+    const id = JSON.stringify(series.key),
+      path = chartPath(layout, [series], [field.name]),
+      mark = h("input", { type: "checkbox", checked: chosen.has(id), "aria-label": `Compare ${nameOf(series)}` }),
+      spark = link(path, { tabindex: -1, "aria-hidden": "true" }),
+      latest = h("td", { class: "figure latest" });
+    mark.addEventListener("change", () => {
+      if (!chosen.delete(id)) chosen.set(id, series);
+      showChosen();
+    });
+    async function fill() {
+      const [points] = (await readingsOf(layout, series, [field], always, sparkReadings)).points,
+        last = points.at(-1),
+        isRecent = last && Date.now() - last.at < day && Date.now() - last.at > -5000;
+      spark.replaceChildren(sparkline(points));
+      latest.replaceChildren(h("b", {}, last ? valueText(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
+    }
+    const name = h("th", { scope: "row" }, link(path, {}, say(nameOf(series))));
+    return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };
+  }
+
+  /** @param {typeof rows} some */
+  async function fill(some) {
+    const shown = rows;
+    /** @type {string[]} */
+    const errors = [];
+    for (const row of some) if (rows === shown) await row.fill().catch((error) => errors.push(error.message));
+    failure.hidden = errors.length === 0;
+    failure.replaceChildren(...prose(errors[0] ?? ""));
+  }
+
+  /** @param {number} from */
+  function show(from) {
+    const wanted = search.value.trim(),
+      found = known.all.filter((series) => nameOf(series).toLowerCase().includes(wanted.toLowerCase()));
+    // A series beyond the listed ones is found by its full name.
+    if (!known.isComplete && found.length === 0 && wanted.split(" / ").length === layout.names.length) found.push({ key: wanted.split(" / "), days: [] });
+    const made = found.slice(from, from + pageSize).map(rowOf);
+    first = from;
+    rows = made;
+    const nothing = wanted ? `No series contains "${wanted}".` : "No readings yet. Series appear here as they arrive.";
+    body.replaceChildren(...(made.length > 0 ? made.map((row) => row.element) : [h("tr", {}, h("td", { colspan: 4, class: "nothing" }, say(nothing)))]));
+    const page = found.length > pageSize ? `${number(from + 1)} to ${number(from + made.length)} of ` : "";
+    count.textContent = page + many(found.length, "series", "series") + (known.isComplete ? "" : ". The table has more: type a full name to find one.");
+    previous.hidden = from === 0;
+    next.hidden = from + pageSize >= found.length;
+    fill(made);
+  }
+
+  async function refresh() {
+    ticks++;
+    if (known.all.length === 0 || (ticks % listEvery === 0 && known.isComplete && known.all.length < listShort && !layout.names.some(({ kind }) => kind === "clustering"))) {
+      const before = known.all.length;
+      known = await listSeries(layout);
+      if (known.all.length !== before) return show(first < known.all.length ? first : 0);
+    }
+    await fill(rows.filter((_, i) => Math.floor(i / rowsPerTick) === ticks % Math.ceil(rows.length / rowsPerTick)));
+  }
+
+  show(0);
+  showChosen();
+  const title = layout.names.map(({ name }) => name).join(" / ") || "series";
+  const head = h(
+    "tr",
+    {},
+    h("th", { scope: "col", class: "pick" }, h("span", { class: "hidden" }, "Compare")),
+    h("th", { scope: "col" }, say(title)),
+    h("th", { scope: "col" }, `Last ${sparkReadings} readings`),
+    h("th", { scope: "col", class: "figure" }, "Latest"),
+  );
+  const element = h(
+    "div",
+    {},
+    h("div", { class: "tools" }, search, fields, count, compare),
+    failure,
+    h("table", { class: "list series" }, h("caption", { class: "hidden" }, "Series"), h("thead", {}, head), body),
+    h("div", { class: "actions below" }, previous, next),
+  );
+  return {
+    element,
+    async tick() {
+      if (isBusy || !element.isConnected) return;
+      isBusy = true;
+      await refresh().catch(() => {}); // the frame reports a lost node
+      isBusy = false;
+    },
+  };
+}
