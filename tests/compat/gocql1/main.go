@@ -217,6 +217,7 @@ func main() {
 		{"batches are applied: logged, unlogged, of counters, conditional", batches},
 		{"errors come as the driver's own classes", requestErrors},
 		{"a traced query prints its trace", tracing},
+		{"the queries of Grafana's plugin and of the manual's page return the lines to draw", grafana},
 	} {
 		if err := test.run(session); err != nil {
 			fmt.Printf("FAIL  %s\n      %v\n", test.sentence, err)
