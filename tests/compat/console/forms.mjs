@@ -96,7 +96,7 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     await page.goto(`${url}/#/tables/${encodeURIComponent('["lone","readings"]')}`);
     await page.getByRole("alert").getByText("(down: 127.0.0.3)").waitFor();
     await page.getByText("These figures are this node's share.").waitFor();
-    await page.getByRole("link", { name: "Health" }).click();
+    await page.getByRole("link", { name: "Health", exact: true }).click();
     await page.getByRole("heading", { name: "Disk", exact: true }).waitFor();
     await page.getByRole("link", { name: "Replace or remove the node" }).waitFor();
     await inspect(page, "dead-node");
