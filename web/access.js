@@ -5,6 +5,7 @@ import { ask, live, mayManage } from "./node.js";
 import { certificates } from "./certificates.js";
 import { dialog } from "./dialog.js";
 import { resourceClause } from "./cql.js";
+import { tokensPart } from "./tokens.js";
 import { many, quoted } from "./words.js";
 
 const run = (text) => ask("/api/v1/query", { text });
@@ -192,6 +193,7 @@ function head(known) {
 
 export async function accessView() {
   const [known, papers, system] = await Promise.all([read(), certificates(), firmware()]);
+  const tokens = await tokensPart(known?.roles || []);
   const line = (r) =>
     h(
       "tr",
@@ -211,6 +213,7 @@ export async function accessView() {
           h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Role"), h("th", { scope: "col" }, "Permissions"))),
           h("tbody", {}, known.roles.map(line)),
         ),
+      tokens,
       papers,
       system,
     ),

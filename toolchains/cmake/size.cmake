@@ -3,11 +3,11 @@
 include(unused_code)
 
 # Paxos and hints spend their time on the disk and on cache misses, and their coroutines are large at -O2.
-set(RINGLET_SMALL_FOLDERS core/cluster/paxos core/cluster/repair core/compression core/parquet net/http)
+set(RINGLET_SMALL_FOLDERS core/cluster/paxos core/cluster/repair core/compression core/parquet net/http core/ingest/mqtt core/ingest/service)
 set(RINGLET_SMALLEST_FOLDERS
     cli net/admin net/client core/access core/backup core/cassandra core/cql/syntax core/dataset core/health core/lake core/local
     core/membership core/meta core/migrate core/node core/query/ddl core/query/system core/raft core/recovery core/remote_backup
-    core/retention core/rollup core/store core/services core/uplink)
+    core/retention core/rollup core/store core/services core/uplink core/ingest/schema net/mqtt)
 
 # ringlet_optimise_files(level folder name...)
 function(ringlet_optimise_files level folder)

@@ -6,6 +6,7 @@ import "./api.mjs";
 import "./scripts.mjs";
 import "./charts.mjs";
 import "./forms.mjs";
+import "./inputs.mjs";
 import "./login.mjs";
 import "./manual.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
