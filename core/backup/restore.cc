@@ -246,8 +246,9 @@ Task<Status> Restore::copy_all() {
 Task<Status> Restore::copy(Copy& copy) {
   const SnapshotFile& file = *copy.file;
   const std::string from = path_of(file);
+  const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
   CO_TRY(const auto adoption,
-         SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest}));
+         SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest, newest_version}));
   uint64_t counted = 0;
   for (bool more = true; more;) {
     CO_TRY_STATUS(all_.going_on());
@@ -293,8 +294,7 @@ Task<Status> Restore::save_rows(Copy& copy, SalvageReport& salvage) {
   work.output.manifest = parts_.manifest;
   work.output.shard = ShardId{file.shard};
   work.output.shard_count = file.shard_count;
-  work.output.compress = table_compresses(*work.table);
-  work.output.filter_fp_chance = work.table->options.bloom_filter_fp_chance;
+  apply_table_settings(*work.table, parts_.catalog.format().raw >= kNewestSstablesFormat, work.output);
   work.output_ids = {copy.id};
   work.now = to_seconds(parts_.env.clock.wall());
   work.gc_before = Seconds{INT64_MIN};

@@ -22,8 +22,13 @@ Result<std::string> hash_of_file(Disk& disk, const std::string& path) {
   }
 }
 
-DataSetWriter::DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest)
-    : disk_(disk), folder_(folder), folder_name_(std::move(folder_name)), manifest_(manifest) {}
+DataSetWriter::DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest,
+                             bool newest_version)
+    : disk_(disk),
+      folder_(folder),
+      folder_name_(std::move(folder_name)),
+      manifest_(manifest),
+      newest_version_(newest_version) {}
 
 Status DataSetWriter::begin(uint32_t bucket) {
   Bytes definition;
@@ -33,8 +38,7 @@ Status DataSetWriter::begin(uint32_t bucket) {
   options.id = FileId{bucket + 1};
   options.manifest = name_uuid(definition);
   options.shard_count = kShardsOfNobody;
-  options.compress = table_compresses(*manifest_.table);
-  options.filter_fp_chance = manifest_.table->options.bloom_filter_fp_chance;
+  apply_table_settings(*manifest_.table, newest_version_, options);
   TRY(writer_, SstableWriter::create(folder_, manifest_.table, options));
   bucket_ = bucket;
   return {};

@@ -14,8 +14,9 @@ namespace ringlet {
 class DataSetWriter {
  public:
   // Writes in `folder`, which the disk has under that name ("": its root), and moves what is done up into the disk's root. `manifest` says
-  // table and bits, and gets the files.
-  DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest);
+  // table and bits, and gets the files. Without `newest_version` the files are those that release 0.1.0 reads.
+  DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest,
+                bool newest_version = true);
 
   Status add(BytesView key, BytesView row);  // ascending
   Status finish();                           // of the last file
@@ -26,6 +27,7 @@ class DataSetWriter {
   Disk &disk_, &folder_;
   const std::string folder_name_;
   DataSetManifest& manifest_;
+  const bool newest_version_;
   std::unique_ptr<SstableWriter> writer_;  // null: no file is open
   uint32_t bucket_ = 0;
   Bytes prefix_;  // of the partition at hand

@@ -367,9 +367,11 @@ Task<Status> DataSets::fetch_file(const Wanted& wanted, ObjectStore& source, con
     fetch.bytes_done = done_before;
     if (copied.error().code != Errc::corrupt || tries == kTriesOfFile) co_return copied;
   }
-  CO_TRY(const auto adoption, SstableAdoption::begin(disk, {path, wanted.table, id, manifest}));
+  const bool newest_version = node_.catalog().format().raw >= kNewestSstablesFormat;
+  CO_TRY(const auto adoption, SstableAdoption::begin(disk, {path, wanted.table, id, manifest, newest_version}));
   for (bool more = true; more;) {
     CO_TRY(more, adoption->step());
+    if (more) CO_TRY_STATUS(co_await pace(0, 0));
   }
   co_return Status{};
 }

@@ -32,6 +32,7 @@ class OnlyMine final : public FragmentStream {
   Task<Status> load(const RequestContext& context) override { return inner_->load(context); }
   void skip_partition() override { inner_->skip_partition(); }
   Timestamp newest_timestamp() const override { return inner_->newest_timestamp(); }
+  bool take_run(const RunRequest& request, RowRun& run) override { return inner_->take_run(request, run); }
 
  private:
   std::unique_ptr<FragmentStream> inner_;

@@ -39,8 +39,7 @@ SstableOptions FileStore::output_options(const TableRef& table) const {
   options.manifest = shard_.manifest;
   options.shard = shard_.id;
   options.shard_count = shard_.shard_count;
-  options.compress = table_compresses(*table);
-  options.filter_fp_chance = table->options.bloom_filter_fp_chance;
+  apply_table_settings(*table, shard_.options.newest_sstables && shard_.options.newest_sstables(), options);
   // Index entries and change log streams are not users' partitions, so no guardrail watches them.
   if (shard_.options.watch && !table->keyspace.empty() && !is_change_log(table->id))
     options.watch = shard_.options.watch(table);

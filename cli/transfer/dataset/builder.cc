@@ -239,6 +239,8 @@ uint8_t bits_for(uint64_t input_bytes, uint64_t file_bytes) {
 Result<BuildSummary> build_data_set(const BuildOptions& options) {
   const auto name = TableName::parse(options.table);
   if (!name) return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
+  if (options.format_version < kFirstFormat.raw || options.format_version > kNewestFormat.raw)
+    return fail(Errc::config, "--format-version must be between 1 and " + to_string(kNewestFormat));
   TRY(TableFile table, read_table_file(options.schema_file, *name));
   TRY(std::vector<Input> inputs, files_in(options.from));
   uint64_t bytes = 0;
@@ -269,7 +271,7 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
     build.end();
     TRY_STATUS(read);
     TRY(const auto sorted, sorter.sort());
-    DataSetWriter writer(*out, *folder, work, summary.manifest);
+    DataSetWriter writer(*out, *folder, work, summary.manifest, options.format_version >= kNewestSstablesFormat);
     while (true) {
       BytesView key, row;
       TRY(const bool more, sorted->next(key, row));

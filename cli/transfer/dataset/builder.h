@@ -14,6 +14,7 @@
 #include "cli/transfer/import_source.h"
 #include "core/dataset/data_set_manifest.h"
 #include "core/env/disk.h"
+#include "core/meta/format_version.h"
 
 namespace ringlet::cli {
 
@@ -25,8 +26,9 @@ struct BuildOptions {
   size_t memory_bytes = 256u << 20;
   uint64_t file_bytes = 64u << 20;  // of the input, for each file that is made
   uint32_t part = 1, parts = 1;
-  Timestamp written{0};     // of all cells
-  uint64_t errors_max = 0;  // rows that may be refused
+  Timestamp written{0};                         // of all cells
+  uint64_t errors_max = 0;                      // rows that may be refused
+  uint32_t format_version = kNewestFormat.raw;  // the oldest one whose releases must read the files
   bool quiet = false;
 };
 

@@ -5,6 +5,8 @@
 #include "core/data/keys.h"
 #include "core/data/shard_of.h"
 #include "core/env/executor.h"
+#include "core/storage/sstable/sstable_source.h"
+#include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
 namespace {
@@ -26,6 +28,9 @@ class Split {
   Task<Result<std::vector<std::optional<FileId>>>> run() {
     CO_TRY(const auto reader,
            SstableReader::open(disk_, work_.table->id, work_.input, SstableAccess::background, nullptr));
+    // A node has a file of the newest version only if it may write one.
+    CO_TRY(const Footer footer, read_footer(*reader->file(), sstable_path(work_.table->id, work_.input), work_.input));
+    if (footer.version >= kSstableVersionOfNewCodecs) apply_table_settings(*work_.table, true, work_.output);
     work_.output.level = reader->statistics().level;
     work_.output.compacted_from = {work_.input};
     const auto stream = reader->stream(everything_);

@@ -9,6 +9,7 @@
 #include "core/data/horizons.h"
 #include "core/data/reconcile.h"
 #include "core/data/timestamps.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 namespace {
@@ -119,6 +120,13 @@ class CutStream final : public FragmentStream {
     source_->skip_partition();
   }
   Timestamp newest_timestamp() const override { return source_->newest_timestamp(); }
+  // In a read, rows at or above the horizon pass unchanged, and the row before them has released what was held back.
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    if (range_ == nullptr || taken_ != queued_) return false;
+    RunRequest narrowed = request;
+    narrowed.covered = std::max(request.covered, rule_.kept.first);
+    return source_->take_run(narrowed, run);
+  }
 
  private:
   bool keeps_all() const { return rows_removed_ != nullptr && *rows_removed_ >= rule_.rows_removed_max; }

@@ -45,6 +45,9 @@ struct PartitionWatch {
   std::function<void(BytesView prefix, BytesView row)> row;                              // static ones too
 };
 
+inline constexpr uint32_t kNewestSstablesFormat =
+    2;  // the format version (core/meta/format_version.h) of sstable version 5
+
 struct SstableOptions {
   FileId id;
   Uuid manifest;  // the manifest that will know this file
@@ -55,6 +58,9 @@ struct SstableOptions {
   ShardId shard;
   uint16_t shard_count = 1;
   bool compress = true;
+  // Whether the file may have version 5, which needs kNewestSstablesFormat. Then `compress` includes column blocks.
+  bool newest_version = false;
+  int zstd_level = 0;              // 0: LZ4. Zstandard needs `compress` and `newest_version`
   double filter_fp_chance = 0.01;  // 1.0: no filter
   size_t block_bytes = 4u << 10;   // of data, before compression: all of it is read for one row
   PartitionWatch watch;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/storage/sstable/stray_files.h"
+#include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
 namespace {
@@ -45,6 +46,7 @@ Status SstableAdoption::open() {
   TRY(const Bytes stored, read_at(*from_, properties.offset, properties.bytes, work_.from));
   TRY(const Bytes block, unseal_block(BlockKind::properties, stored, footer_.seed, properties.offset, work_.from));
   TRY(properties_, decode_properties(block, work_.from));
+  if (footer_.version >= kSstableVersionOfNewCodecs && !work_.newest_version) return begin_rewrite();
   TRY_STATUS(make_sstable_folder(disk_, work_.table->id));
   const std::string name = sstable_path(work_.table->id, work_.id) + std::string(kUnfinishedSuffix);
   const bool in_place = name == work_.from;
@@ -54,7 +56,38 @@ Status SstableAdoption::open() {
   return {};
 }
 
+// A source that has the copy's unfinished name is unlinked, and read through its open file.
+Status SstableAdoption::begin_rewrite() {
+  TRY(const auto reader, SstableReader::open_at(disk_, work_.from, footer_.id));
+  rewritten_ = reader->stream(everything_);
+  if (work_.from == sstable_path(work_.table->id, work_.id) + std::string(kUnfinishedSuffix))
+    TRY_STATUS(disk_.remove(work_.from));
+  SstableOptions options{.id = work_.id,
+                         .manifest = work_.manifest,
+                         .level = properties_.statistics.level,
+                         .shard = properties_.shard,
+                         .shard_count = properties_.shard_count};
+  apply_table_settings(*work_.table, false, options);
+  TRY(writer_, SstableWriter::create(disk_, work_.table, options));
+  return {};
+}
+
+Result<bool> SstableAdoption::rewrite_some() {
+  Fragment fragment;
+  for (uint64_t bytes = 0; bytes < kCopyBytes; bytes += fragment.prefix.size() + fragment.row.size()) {
+    TRY(const Step step, rewritten_->next(fragment));
+    if (step == Step::end) {
+      TRY_STATUS(writer_->finish());
+      return false;
+    }
+    TRY_STATUS(writer_->add(fragment));
+  }
+  done_ = std::max(done_, writer_->bytes());
+  return true;
+}
+
 Result<bool> SstableAdoption::step() {
+  if (writer_) return rewrite_some();
   if (done_ < footer_.properties.offset) {
     const uint64_t size = std::min(kCopyBytes, footer_.properties.offset - done_);
     TRY(const Bytes part, read_at(*from_, done_, size, work_.from));

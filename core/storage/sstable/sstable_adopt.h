@@ -2,6 +2,7 @@
 // are (their checksums go by a seed that the footer keeps); what names origins is written anew: properties without the files
 // that it was compacted from, the dictionary of the table it now belongs to, the footer. Blocks its thread: for the background.
 // A file that lies where its unfinished copy would is adopted in place: only its end is written.
+// A file of a version that the node may not store yet is rewritten row by row instead.
 //
 // Always holds
 //   - the source is only read, and has been verified by the caller
@@ -23,6 +24,7 @@ class SstableAdoption {
     TableRef table;  // the table that the copy belongs to
     FileId id;       // the copy's
     Uuid manifest;
+    bool newest_version = false;  // as in SstableOptions
   };
   static Result<std::unique_ptr<SstableAdoption>> begin(Disk& disk, Work work);
   ~SstableAdoption();
@@ -34,6 +36,8 @@ class SstableAdoption {
  private:
   SstableAdoption(Disk& disk, Work work) : disk_(disk), work_(std::move(work)) {}
   Status open();
+  Status begin_rewrite();
+  Result<bool> rewrite_some();
   Status write_tail();
   Status write_block(BlockKind kind, BytesView block, BlockPlace& place);
   Status finish();
@@ -46,6 +50,9 @@ class SstableAdoption {
   Properties properties_;
   uint64_t done_ = 0;
   bool finished_ = false;
+  const ReadRange everything_;
+  std::unique_ptr<FragmentStream> rewritten_;
+  std::unique_ptr<SstableWriter> writer_;
 };
 
 }  // namespace ringlet

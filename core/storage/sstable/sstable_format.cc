@@ -18,7 +18,7 @@ constexpr BytesView kMagic = "RINGLSST";
 constexpr size_t kVersionAt = 112, kChecksumAt = 116, kMagicAt = 120;
 static_assert(kMagicAt + 8 == kFooterBytes, "where version, checksum and magic stand is frozen for all versions");
 
-enum Codec : uint8_t { kPlain = 0, kLz4 = 1 };
+enum Codec : uint8_t { kPlain = 0, kLz4 = 1, kColumns = 2 };  // BlockCodec
 constexpr size_t kLz4ExpansionMax = 255;  // the format cannot say more in a byte: a larger claim is a lie
 
 void encode_root(const TreeRoot& root, ByteWriter& out) {
@@ -60,7 +60,7 @@ uint64_t checksum_seed(uint64_t seed, uint64_t offset) { return seed + offset * 
 std::optional<BlockKind> kind_of_mark(char mark) {
   const auto kind = static_cast<uint8_t>(mark) >> 4, codec = static_cast<uint8_t>(mark) & 15;
   if (kind < static_cast<uint8_t>(BlockKind::data) || kind > static_cast<uint8_t>(BlockKind::dictionary)) return {};
-  if (codec > kLz4) return {};
+  if (codec > kColumns) return {};
   return static_cast<BlockKind>(kind);
 }
 
@@ -89,10 +89,10 @@ Result<Footer> decode_footer(BytesView bytes, const std::string& path) {
     return fail(Errc::corrupt, path + ": the footer fails its checksum");
   }
   const auto version = load_little<uint32_t>(bytes.data() + kVersionAt);
-  if (version != kSstableVersion && version != kSstableVersionOfLargeBlocks) {
+  if (version < kSstableVersion || version > kSstableVersionOfNewCodecs) {
     return fail(Errc::invalid, path + ": sstable format version " + std::to_string(version) +
-                                   ", this ringlet reads versions " + std::to_string(kSstableVersion) + " and " +
-                                   std::to_string(kSstableVersionOfLargeBlocks) +
+                                   ", this ringlet reads versions " + std::to_string(kSstableVersion) + " to " +
+                                   std::to_string(kSstableVersionOfNewCodecs) +
                                    "; start the ringlet that wrote it, or a newer one");
   }
   ByteReader in(bytes);
@@ -228,6 +228,14 @@ void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, u
   writer.little(checksum32(BytesView(out).substr(start), checksum_seed(seed, offset)));
 }
 
+void seal_payload(BlockKind kind, BlockCodec codec, BytesView payload, uint64_t seed, uint64_t offset, Bytes& out) {
+  const size_t start = out.size();
+  ByteWriter writer(out);
+  writer.bytes(payload);
+  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | static_cast<uint8_t>(codec)));
+  writer.little(checksum32(BytesView(out).substr(start), checksum_seed(seed, offset)));
+}
+
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,
                               const std::string& path) {
   if (stored.size() <= kTrailerBytes) return corrupt_sstable(path, offset, "a block is truncated");
@@ -239,12 +247,14 @@ Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, u
   const BytesView payload = checked.substr(0, checked.size() - 1);
   if (mark >> 4 != static_cast<uint8_t>(kind)) return corrupt_sstable(path, offset, "a block has an unexpected type");
   if ((mark & 15) == kPlain) return SealedBlock{payload, payload.size()};
+  if ((mark & 15) == kColumns && kind == BlockKind::data)
+    return SealedBlock{payload, payload.size(), false, BlockCodec::columns};
   if ((mark & 15) != kLz4) return corrupt_sstable(path, offset, "a block's codec is unknown");
   const size_t size = payload.size() < 4 ? 0 : load_little<uint32_t>(payload.data());
   if (payload.size() < 4 || size > payload.size() * kLz4ExpansionMax || size > LZ4_MAX_INPUT_SIZE) {
     return corrupt_sstable(path, offset, "a compressed block has an invalid size");
   }
-  return SealedBlock{payload.substr(4), size, true};
+  return SealedBlock{payload.substr(4), size, true, BlockCodec::lz4};
 }
 
 Status unpack_block(const SealedBlock& sealed, char* to, uint64_t offset, const std::string& path) {

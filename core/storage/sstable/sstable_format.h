@@ -1,11 +1,13 @@
-// The bytes of an sstable. Version 3; 4 where the file has large blocks. Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
+// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2.
+// Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //
 // File            blocks | footer
 //   blocks        data, index and filter blocks as they fill, then properties, then dictionary. Every byte of the file is
 //                 in one block or the footer.
 // Block on flash  payload | u8 kind * 16 + codec | u32 checksum of all before it, seeded with (file's seed, offset): a
 //                 block of another file, another life or another place never verifies
-//   codec         0: payload is the block; 1: u32 block bytes, then LZ4
+//   codec         0: payload is the block; 1: u32 block bytes, then LZ4; 2: a column block (core/storage/columns/column_block.h),
+//                 for data only
 // Data block      sstable_block.h; key = core/data/keys.h, value:
 //   tag 0         partition deletion: signed vint at, signed vint local
 //   tag 1         static row, encoded
@@ -18,7 +20,7 @@
 //   bit 2         that partition's deletion follows: signed vint at, signed vint local
 //   bit 3         the range deletion open at the block's start follows: the same form
 // Filter          a tree of the same kind over filter blocks (bloom.h), key = a separator of partition prefixes
-// Properties      statistics and origin, in the order of encode_properties(); last, in version 4 alone, the size of the largest block
+// Properties      statistics and origin, in the order of encode_properties(); last, from version 4 on, the size of the largest block if it is large
 // Dictionary      encode_table() of the table as it was at writing
 // Footer          the last 128 bytes
 //   offset  size  field
@@ -47,7 +49,7 @@
 
 namespace ringlet {
 
-inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4;
+inline constexpr uint32_t kSstableVersion = 3, kSstableVersionOfLargeBlocks = 4, kSstableVersionOfNewCodecs = 5;
 inline constexpr size_t kFooterBytes = 128;
 inline constexpr uint64_t kFooterSeed = 0x52494E474C535354;  // of every version's footer
 inline constexpr size_t kTrailerBytes = 5;
@@ -56,6 +58,8 @@ inline constexpr size_t kIndexBlockBytes = 4u << 10;
 inline constexpr size_t kFilterBlockBytes = 8u << 10;
 
 enum class BlockKind : uint8_t { data = 1, index = 2, filter = 3, properties = 4, dictionary = 5 };
+
+enum class BlockCodec : uint8_t { plain = 0, lz4 = 1, columns = 2 };
 
 struct BlockPlace {
   uint64_t offset = 0;
@@ -107,6 +111,8 @@ bool decode_marker(BytesView bytes, Deletion& before, Deletion& after);
 
 // Block to bytes on flash: appends payload and trailer to `out`. Compression is kept only where it saves an eighth.
 void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, uint64_t offset, Bytes& out);
+// The same for a payload that the caller has encoded.
+void seal_payload(BlockKind kind, BlockCodec codec, BytesView payload, uint64_t seed, uint64_t offset, Bytes& out);
 // And back. The error names the file and the place.
 Result<Bytes> unseal_block(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset, const std::string& path);
 
@@ -116,6 +122,7 @@ struct SealedBlock {
   BytesView payload;  // in what was given
   size_t bytes = 0;   // of the block
   bool packed = false;
+  BlockCodec codec = BlockCodec::plain;  // a column block is not unpacked but prepared
 };
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,
                               const std::string& path);

@@ -10,6 +10,7 @@
 #include "core/base/numbers.h"
 #include "core/data/keys.h"
 #include "core/storage/sstable/block_search.h"
+#include "core/storage/sstable/data_cursor.h"
 
 namespace ringlet {
 namespace {
@@ -145,7 +146,7 @@ class SalvageStream final : public FragmentStream {
   Status take_block(const IndexEntry& entry) {
     BlockCache::Handle block;
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
-    BlockCursor cursor;
+    DataCursor cursor;
     const auto bad = [&] { return source_.corrupt(entry.place, "a data block is corrupt"); };
     if (!cursor.open(block.bytes())) return bad();
     bool first = true;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/storage/columns/column_block.h"
 
 namespace ringlet {
 namespace {
@@ -39,6 +40,7 @@ Result<SealedBlock> SstableSource::verify(BlockKind kind, const BlockPlace& plac
 // the block is copied once more.
 Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                                  BlockLayout& layout) const {
+  if (sealed.codec == BlockCodec::columns) return prepare_columns(place, sealed.payload);
   const bool has_entries = kind == BlockKind::data || kind == BlockKind::index;
   size_t none = 0;
   size_t& room = has_entries ? file_.heads_bytes[kind == BlockKind::data ? 0 : 1] : none;
@@ -61,6 +63,14 @@ Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlac
     room = head + kHeadBytesSpare / 2;
   }
   if (spare > kHeadBytesSpare) room -= spare / 16;
+  return block;
+}
+
+Result<BlockCache::Handle> SstableSource::prepare_columns(const BlockPlace& place, BytesView payload) const {
+  Bytes prepared;
+  if (!columns::prepare_block(payload, prepared)) return corrupt(place, "a block of columns is corrupt");
+  BlockCache::Handle block = memory_for(prepared.size());
+  prepared.copy(block.room(), prepared.size());
   return block;
 }
 

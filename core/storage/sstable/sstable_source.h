@@ -52,6 +52,7 @@ class SstableSource final : public BlockSource {
   Result<SealedBlock> verify(BlockKind kind, const BlockPlace& place, BytesView stored) const;
   Result<BlockCache::Handle> unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                     BlockLayout& layout) const;
+  Result<BlockCache::Handle> prepare_columns(const BlockPlace& place, BytesView payload) const;
   bool needs_share(BlockKind kind, size_t bytes) const;
   bool blocked_on(BlockKind kind, const BlockPlace& place);  // false, for get() to return
   void drop_large_window();

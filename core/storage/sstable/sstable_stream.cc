@@ -219,6 +219,11 @@ class SstableStream final : public FragmentStream {
 
   Timestamp newest_timestamp() const override { return statistics_.max_timestamp; }
 
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    return phase_ == Phase::rows && step_due_ &&
+           cursor_.take_run(request, range_.reversed ? slice().start : slice().end, run);
+  }
+
  private:
   // In the order in which a stream goes through them: see the drawing at the top.
   enum class Phase : uint8_t {
@@ -330,11 +335,12 @@ class SstableStream final : public FragmentStream {
   }
 
   // Begins right at the wanted rows if the index entry of their block tells what the partition's beginning would have
-  // told: the partition's deletion, and that no static row is missed. Else seeks the partition's beginning.
+  // told: the partition's deletion, and that no static row is missed. A partition that begins with a column block has
+  // neither. Else seeks the partition's beginning.
   Result<Turn> jump(Fragment& out) {
     TRY(const Step step, cursor_.settle());
     if (step == Step::blocked) return Turn::blocked;
-    const bool told = step == Step::fragment && cursor_.block_entry().inside_partition &&
+    const bool told = step == Step::fragment && (cursor_.block_entry().inside_partition || cursor_.in_columns()) &&
                       cursor_.key().starts_with(prefix_.view()) && cursor_.block_begins_with(prefix_.view()) &&
                       !(range_.static_row && cursor_.block_entry().has_static);
     if (!told) return seek_first();
@@ -367,7 +373,7 @@ class SstableStream final : public FragmentStream {
       out.deletion = decode_deletion(in);
       if (in.bad() || !in.done()) return cursor_.corrupt("a partition tombstone is corrupt");
       step_due_ = true;
-    } else if (!range_.one_partition && cursor_.value().size() >= kReadTwiceBytes) {
+    } else if (!range_.one_partition && !cursor_.in_columns() && cursor_.value().size() >= kReadTwiceBytes) {
       cursor_.let_go_of_block();
     }
     phase_ = Phase::static_row;
@@ -457,6 +463,7 @@ class SstableStream final : public FragmentStream {
     step_due_ = true;
     if (rest.back() == kMarkerKind) return yield_marker(position, out);
     out = Fragment{.kind = Fragment::Kind::row, .prefix = prefix_.view(), .position = position, .row = cursor_.value()};
+    if (out.row.empty()) return cursor_.corrupt("a row is corrupt");
     return Turn::yield;
   }
 

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "core/storage/sstable/data_cursor.h"
 #include "core/storage/sstable/sstable_source.h"
 
 namespace ringlet {
@@ -22,6 +23,10 @@ class KeyCursor {
 
   BytesView key() const { return block_.key(); }
   BytesView value() const { return block_.value(); }
+  bool in_columns() const { return block_.has_columns(); }  // such a block has only rows, of one partition
+  bool take_run(const RunRequest& request, BytesView slice_edge, RowRun& run) {
+    return settled() && in_columns() && block_.take_run(request, slice_edge, backwards_, run);
+  }
   const IndexEntry& block_entry() const { return index_.entry(); }  // of the block stood in
   bool block_begins_with(BytesView prefix);                         // its first key does
   const Deletion& open_at_target() const { return open_; }          // the range deletion open just below the sought key
@@ -40,7 +45,7 @@ class KeyCursor {
   const bool has_markers_;
   IndexCursor index_;
   BlockCache::Handle bytes_;
-  BlockCursor block_;
+  DataCursor block_;
   KeyBuffer target_;
   Deletion open_;
   State state_ = State::ended;

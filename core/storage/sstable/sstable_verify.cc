@@ -5,6 +5,7 @@
 #include "core/base/checksum.h"
 #include "core/data/keys.h"
 #include "core/storage/sstable/bloom.h"
+#include "core/storage/sstable/data_cursor.h"
 
 namespace ringlet {
 namespace {
@@ -85,7 +86,7 @@ class Verifier final : public SstableCheck {
   Status check_block(const IndexEntry& entry) {
     BlockCache::Handle block;
     TRY_STATUS(source_.get(BlockKind::data, entry.place, block));
-    BlockCursor cursor;
+    DataCursor cursor;
     if (!cursor.open(block.bytes())) return bad(entry.place, "a data block is corrupt");
     bool first = true;
     for (bool more = cursor.first(); more; more = cursor.next(), first = false) {

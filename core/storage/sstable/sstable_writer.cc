@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/data/keys.h"
 #include "core/storage/sstable/bloom.h"
+#include "core/storage/sstable/column_chooser.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_index.h"
 #include "core/storage/sstable/sstable_statistics.h"
@@ -21,7 +22,7 @@ constexpr size_t kWriteBytes = 256u << 10;
 // A crash while writing leaves a name that says so, and a start removes it (stray_files.h).
 std::string unfinished(const std::string& path) { return path + std::string(kUnfinishedSuffix); }
 
-class Writer final : public SstableWriter, BlockSink {
+class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
  public:
   // `file` is open under the unfinished name.
   Writer(Disk& disk, std::string path, std::unique_ptr<File> file, TableRef table, const SstableOptions& options)
@@ -32,6 +33,9 @@ class Writer final : public SstableWriter, BlockSink {
         table_(std::move(table)),
         options_(options) {
     if (options_.filter_fp_chance < 1.0) bloom_.emplace(bloom_shape(options_.filter_fp_chance));
+    if (options_.compress && options_.newest_version)
+      columns_.emplace(*table_, options_.block_bytes, static_cast<Sink&>(*this));
+    if (columns_ && !columns_->is_useful()) columns_.reset();
   }
 
   ~Writer() override {
@@ -41,6 +45,7 @@ class Writer final : public SstableWriter, BlockSink {
   }
 
   Status add(const Fragment& fragment) override {
+    if (columns_ && fragment.kind != Fragment::Kind::row) TRY_STATUS(columns_->flush());
     if (fragment.kind == Fragment::Kind::partition) return begin_partition(fragment);
     MUST(!prefix_.empty() && fragment.prefix == BytesView(prefix_));
     if (options_.watch.row && fragment.kind != Fragment::Kind::marker) options_.watch.row(prefix_, fragment.row);
@@ -53,21 +58,27 @@ class Writer final : public SstableWriter, BlockSink {
       case Fragment::Kind::row:
         counts_.row(fragment.position, fragment.row);
         key_with(KeyTag::rows, fragment.position, '\x01');
-        return put(fragment.row, false);
+        if (!columns_) return put(fragment.row, false);
+        key_.swap(offered_key_);  // key_ changes while earlier rows are written
+        return columns_->add(prefix_.size(), offered_key_, fragment.row);
       default:
         return add_marker(fragment);
     }
   }
 
-  uint64_t bytes() const override { return written_ + buffer_.size() + data_.bytes(); }
+  uint64_t bytes() const override {
+    return written_ + buffer_.size() + data_.bytes() + (columns_ ? columns_->waiting_bytes() : 0);
+  }
 
   Result<SstableStatistics> finish() override {
     MUST(open_.none());
+    if (columns_) TRY_STATUS(columns_->flush());
     end_partition();
     TRY_STATUS(flush_data());
     TRY_STATUS(flush_filter());
     Footer footer{.id = options_.id, .manifest = options_.manifest, .seed = seed_};
     if (counts_.result().largest_block_bytes != 0) footer.version = kSstableVersionOfLargeBlocks;
+    if (has_new_codecs_) footer.version = kSstableVersionOfNewCodecs;
     TRY(footer.index, index_.finish());
     TRY(footer.filter, filter_index_.finish());
     TRY(footer.properties, write_properties());
@@ -144,6 +155,40 @@ class Writer final : public SstableWriter, BlockSink {
     if (data_.bytes() < options_.block_bytes + (prefix_.size() < kLongKeyBytes ? 0 : prefix_.size())) return {};
     // What is open after this entry belongs to the next block; flush_data() only closes this one.
     return flush_data();
+  }
+
+  Status put_row(BytesView key, BytesView row) override {
+    key_ = key;
+    return put(row, false);
+  }
+
+  Status put_columns(const Columns& columns) override {
+    constexpr size_t kEntryBytes = 6;  // about what a block of rows has beside each row
+    TRY_STATUS(flush_data());
+    key_ = columns.first_key;
+    begin_block();
+    if (!begun_) TRY_STATUS(begin_stored_partition());
+    last_key_ = columns.last_key;
+    partition_bytes_ += columns.rows * (key_.size() - prefix_.size()) + columns.row_bytes;
+    counts_.data_block(columns.rows * kEntryBytes + columns.row_bytes);
+    TRY(block_entry_.place, write_encoded(BlockCodec::columns, columns.block));
+    return index_.add(separator_, block_entry_);
+  }
+
+  size_t open_block_bytes() const override { return data_.empty() ? 0 : data_.bytes(); }
+
+  size_t compressed_bytes(BytesView block) override {
+    trial_.clear();
+    seal_block(BlockKind::data, block, true, seed_, 0, trial_);
+    return trial_.size();
+  }
+
+  Result<BlockPlace> write_encoded(BlockCodec codec, BytesView payload) {
+    has_new_codecs_ = true;
+    const BlockPlace place{written_ + buffer_.size(), static_cast<uint32_t>(payload.size() + kTrailerBytes)};
+    seal_payload(BlockKind::data, codec, payload, seed_, place.offset, buffer_);
+    if (buffer_.size() >= kWriteBytes) TRY_STATUS(flush_buffer(buffer_.size() / kWriteBytes * kWriteBytes));
+    return place;
   }
 
   // The index entry says what a reader that starts here must know of what came before.
@@ -241,6 +286,9 @@ class Writer final : public SstableWriter, BlockSink {
   Bytes separator_;               // of the block being filled
   IndexEntry block_entry_;
   BlockIndexBuilder index_{*this};
+  std::optional<ColumnChooser> columns_;  // rows pass through it on their way to data_
+  Bytes offered_key_, trial_;
+  bool has_new_codecs_ = false;
 
   Bytes prefix_;  // of the current partition
   uint64_t partition_bytes_ = 0, tombstones_before_ = 0;

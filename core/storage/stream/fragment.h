@@ -24,6 +24,9 @@
 
 namespace ringlet {
 
+struct RowRun;
+struct RunRequest;
+
 struct Fragment {
   enum class Kind : uint8_t { partition, static_row, row, marker };
   Kind kind = Kind::partition;
@@ -51,6 +54,9 @@ class FragmentStream : public Pooled {
   // This stream holds no newer write of the current partition: a deletion of this time or later hides all that the
   // stream has of it.
   virtual Timestamp newest_timestamp() const { return Timestamp{INT64_MAX}; }
+  // Directly after next() has yielded a row: hands over the rows that follow it, if they form a run (row_run.h). next() continues after
+  // them. A stream may always decline.
+  virtual bool take_run(const RunRequest&, RowRun&) { return false; }
 };
 
 }  // namespace ringlet

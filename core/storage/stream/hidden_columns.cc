@@ -1,6 +1,8 @@
 // Copies only rows that hold a cell of a hidden column.
 #include "core/storage/stream/hidden_columns.h"
 
+#include "core/storage/stream/row_run.h"
+
 namespace ringlet {
 namespace {
 
@@ -23,6 +25,11 @@ class WithoutHidden final : public FragmentStream {
   Task<Status> load(const RequestContext& context) override { return source_->load(context); }
   void skip_partition() override { source_->skip_partition(); }
   Timestamp newest_timestamp() const override { return source_->newest_timestamp(); }
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    RunRequest narrowed = request;
+    narrowed.hidden = *hidden_;
+    return request.hidden.empty() && source_->take_run(narrowed, run);
+  }
 
  private:
   const std::unique_ptr<FragmentStream> source_;

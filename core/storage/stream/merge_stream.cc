@@ -8,6 +8,7 @@
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
 #include "core/env/executor.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 namespace {
@@ -78,6 +79,19 @@ class MergeStream final : public FragmentStream {
       use(*source);
     }
     inside_.clear();
+  }
+
+  // The run comes from the source of the last row, and ends before the head of every other source.
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    if (at_least_.size() != 1) return false;
+    RunRequest narrowed = request;
+    narrowed.covered = std::max({request.covered, partition_deletion_.at, open_.at});
+    for (const Source* source : inside_) {
+      if (source == at_least_.front()) continue;
+      const BytesView head = source->head.position;
+      if (!narrowed.limit || (reversed_ ? head > *narrowed.limit : head < *narrowed.limit)) narrowed.limit = head;
+    }
+    return at_least_.front()->stream->take_run(narrowed, run);
   }
 
  private:

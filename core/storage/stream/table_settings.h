@@ -5,6 +5,10 @@
 
 namespace ringlet {
 
+struct SstableOptions;
+
 bool table_compresses(const Table& table);
+// Sets the compression and the filter of a new file.
+void apply_table_settings(const Table& table, bool newest_version, SstableOptions& options);
 
 }  // namespace ringlet

@@ -1,0 +1,195 @@
+// Prepares a stored column block for reading: parses and checks every header, and decodes the dictionaries. Residuals are checked when
+// they are decoded.
+#include "core/storage/columns/column_block.h"
+
+#include <array>
+#include <utility>
+
+#include "core/data/keys.h"
+
+namespace ringlet::columns {
+namespace {
+
+template <class T>
+void append_struct(const T& value, Bytes& out) {
+  out.append(reinterpret_cast<const char*>(&value), sizeof value);
+}
+
+class Parser {
+ public:
+  Parser(BytesView key, BytesView strings, BytesView bits)
+      : key_(key),
+        strings_(strings),
+        bits_(padded(bits)),
+        in_(bits_.data(), 0, static_cast<uint32_t>(8 * bits.size())) {
+    sequences_.reserve(8 * sizeof(ParsedSequence));
+    add_sequence({});
+  }
+
+  bool parse() {
+    head_.rows = static_cast<uint16_t>(in_.number_up_to(kBlockRowsMax));
+    head_.oldest = static_cast<int64_t>(in_.signed_number());
+    head_.live_until = in_.flag() ? static_cast<int64_t>(in_.signed_number()) : INT64_MAX;
+    if (head_.rows == 0 || !parse_key()) return false;
+    groups_.reserve(4 * sizeof(ParsedGroup) * groups_of(head_.rows));
+    head_.clock_factor = in_.signed_number();
+    head_.time_base = static_cast<uint64_t>(head_.oldest) - head_.clock_factor * first_field_;
+    head_.time = optional_sequence();
+    head_.ttl = optional_sequence();
+    head_.skew = optional_sequence();
+    head_.boot = optional_sequence();
+    const uint32_t columns = in_.number_up_to(kBlockColumnsMax);
+    if (columns * head_.rows > kBlockCellsMax) return false;
+    head_.slots = static_cast<uint16_t>(1 + columns);
+    slots_.reserve(head_.slots * sizeof(Slot));
+    for (uint32_t i = 0; i <= columns; ++i)
+      if (!parse_slot(i != 0)) return false;
+    const bool is_all_read =
+        (in_.position() + 7) / 8 == bits_.size() - kBitPaddingBytes && strings_used_ == strings_.size();
+    return !in_.bad() && is_all_read;
+  }
+
+  void write(Bytes& out) {
+    auto size = static_cast<uint32_t>(sizeof head_ + slots_.size());
+    const auto place = [&size](BytesView part) {
+      return std::exchange(size, size + static_cast<uint32_t>(part.size()));
+    };
+    head_.sequences_at = place(sequences_);
+    head_.groups_at = place(groups_);
+    head_.dictionaries_at = place(dictionaries_);
+    head_.key_at = place(key_);
+    head_.strings_at = place(strings_);
+    head_.bits_at = place(bits_);
+    out.clear();
+    out.reserve(size);
+    append_struct(head_, out);
+    for (const BytesView part :
+         std::initializer_list<BytesView>{slots_, sequences_, groups_, dictionaries_, key_, strings_, bits_})
+      out += part;
+  }
+
+ private:
+  static Bytes padded(BytesView bits) {
+    Bytes copy;
+    copy.reserve(bits.size() + kBitPaddingBytes);
+    copy.append(bits).append(kBitPaddingBytes, '\0');
+    return copy;
+  }
+
+  SequenceId add_sequence(const ParsedSequence& sequence) {
+    append_struct(sequence, sequences_);
+    return head_.sequences++;
+  }
+
+  SequenceId optional_sequence() { return in_.flag() ? add_sequence(parse_sequence(in_, head_.rows, groups_)) : 0; }
+
+  // Fields lie between the tag and the kind, so every key is a row's key of the same partition.
+  bool parse_key() {
+    const size_t prefix = partition_prefix_bytes(key_);
+    if (prefix == 0 || key_.size() < prefix + 2 || key_.size() > kKeyBytesMax) return false;
+    if (static_cast<KeyTag>(key_[prefix]) != KeyTag::rows || key_.back() != '\x01') return false;
+    head_.key_bytes = static_cast<uint16_t>(key_.size());
+    head_.prefix_bytes = static_cast<uint16_t>(prefix);
+    head_.fields = static_cast<uint16_t>(in_.number_up_to(kKeyFieldsMax));
+    size_t end = prefix + 1;
+    for (size_t i = 0; i < head_.fields; ++i) {
+      const size_t offset = end + in_.number_up_to(kKeyBytesMax), width = in_.bits(3) + 1;
+      end = offset + width;
+      if (end >= key_.size()) return false;
+      head_.field[i] = {static_cast<uint16_t>(offset), static_cast<uint8_t>(width)};
+      const uint64_t first = load_field(key_.data() + offset, width);
+      if (i == 0) first_field_ = first;
+      ParsedSequence sequence = parse_sequence(in_, head_.rows, groups_);
+      sequence.base += first;
+      add_sequence(sequence);
+    }
+    return true;
+  }
+
+  bool parse_slot(bool is_column) {
+    Slot slot;
+    slot.state = optional_sequence();
+    slot.timestamp = optional_sequence();
+    slot.ttl = optional_sequence();
+    slot.local = optional_sequence();
+    if (is_column && !parse_values(slot)) return false;
+    append_struct(slot, slots_);
+    return !in_.bad();
+  }
+
+  bool parse_values(Slot& slot) {
+    const uint64_t column = next_column_ + in_.number_up_to(UINT32_MAX);
+    next_column_ = column + 1;
+    slot.column = static_cast<uint32_t>(column);
+    const uint64_t bits = in_.bits(12);
+    const ValueCoding coding{static_cast<ValueKind>(bits & 3), static_cast<uint8_t>(bits >> 2 & 31),
+                             static_cast<uint8_t>(bits >> 7)};
+    slot.coding = coding;
+    slot.entries = static_cast<uint16_t>(in_.number_up_to(head_.rows));
+    slot.dictionary_at = static_cast<uint32_t>(dictionaries_.size());
+    if (column > UINT32_MAX || !coding.is_valid()) return false;
+    if (coding.kind == ValueKind::bytes && (slot.entries == 0 || !parse_strings(slot.entries))) return false;
+    if (coding.kind != ValueKind::bytes && slot.entries != 0 && !parse_words(coding, slot.entries)) return false;
+    slot.digits = optional_sequence();
+    if (slot.entries == 0) slot.corrections = optional_sequence();
+    return true;
+  }
+
+  // Decodes a whole sequence, and replaces each entry of the newest dictionary by update(entry, value).
+  template <class Update>
+  bool update_entries(uint32_t entries, bool is_stored, Update update) {
+    const size_t groups_before = groups_.size();
+    const ParsedSequence sequence = is_stored ? parse_sequence(in_, entries, groups_) : ParsedSequence{};
+    if (in_.bad()) return false;
+    const SequenceReader reader{bits_.data(), reinterpret_cast<const ParsedGroup*>(groups_.data())};
+    char* entry = dictionaries_.data() + dictionaries_.size() - size_t{8} * entries;
+    std::array<uint64_t, kGroupRows> values;
+    for (uint32_t group = 0; group < groups_of(entries); ++group) {
+      const uint32_t count = std::min(entries - group * kGroupRows, kGroupRows);
+      if (!reader.read_group(sequence, group, count, values.data())) return false;
+      for (uint32_t i = 0; i < count; ++i, entry += 8)
+        store_little(entry, update(load_little<uint64_t>(entry), values[i]));
+    }
+    groups_.resize(groups_before);
+    return true;
+  }
+
+  bool parse_words(const ValueCoding& coding, uint32_t entries) {
+    dictionaries_.append(size_t{8} * entries, '\0');
+    if (!update_entries(entries, in_.flag(), [coding](uint64_t, uint64_t digits) { return coding.predict(digits); }))
+      return false;
+    return !in_.flag() ||
+           update_entries(entries, true, [](uint64_t word, uint64_t correction) { return word + correction; });
+  }
+
+  bool parse_strings(uint32_t entries) {
+    dictionaries_.append(size_t{8} * entries, '\0');
+    bool fits = true;
+    const auto place = [&](uint64_t, uint64_t length) {
+      fits = fits && length <= kValueBytesMax && length <= strings_.size() - strings_used_;
+      return fits ? std::exchange(strings_used_, strings_used_ + length) << 8 | length : 0;
+    };
+    return update_entries(entries, true, place) && fits;
+  }
+
+  const BytesView key_, strings_;
+  const Bytes bits_;
+  BitReader in_;
+  Head head_;
+  Bytes slots_, sequences_, groups_, dictionaries_;
+  uint64_t first_field_ = 0, next_column_ = 0, strings_used_ = 0;
+};
+
+}  // namespace
+
+bool prepare_block(BytesView stored, Bytes& out) {
+  ByteReader in(stored);
+  const BytesView key = in.sized_bytes(), strings = in.sized_bytes();
+  if (in.bad() || stored.size() > kBlockBytesMax) return false;
+  Parser parser(key, strings, in.rest());
+  if (!parser.parse()) return false;
+  parser.write(out);
+  return true;
+}
+
+}  // namespace ringlet::columns

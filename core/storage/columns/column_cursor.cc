@@ -1,0 +1,216 @@
+// Searches compare the first key field as an integer, and build a key only on a tie.
+#include "core/storage/columns/column_cursor.h"
+
+#include <utility>
+
+namespace ringlet::columns {
+namespace {
+
+constexpr SequenceId kFirstField = 1;
+
+bool has_value(uint64_t state) {
+  return state == static_cast<uint64_t>(CellState::live) || state == static_cast<uint64_t>(CellState::expiring);
+}
+
+// The first number in [low, high) that is not below.
+template <class IsBelow>
+uint32_t partition_point(uint32_t low, uint32_t high, IsBelow is_below) {
+  while (low < high) {
+    const uint32_t middle = (low + high) / 2;
+    const bool below = is_below(middle);
+    low = below ? middle + 1 : low;
+    high = below ? high : middle;
+  }
+  return low;
+}
+
+}  // namespace
+
+void ColumnCursor::open(BytesView prepared) {
+  block_ = prepared;
+  head_ = &head_of(prepared);
+  sequences_ = reinterpret_cast<const ParsedSequence*>(prepared.data() + head_->sequences_at);
+  reader_ = {prepared.data() + head_->bits_at,
+             reinterpret_cast<const ParsedGroup*>(prepared.data() + head_->groups_at)};
+  bad_ = reads_groups_ = has_read_row_ = false;
+  first_field_group_ = kNoGroup;
+  loaded_.clear();
+  first_key().copy(key_, head_->key_bytes);
+}
+
+const uint64_t* ColumnCursor::group(SequenceId id, uint32_t index) {
+  if (loaded_.empty()) {
+    loaded_.assign(head_->sequences, kNoGroup);
+    groups_.resize(size_t{kGroupRows} * head_->sequences);
+  }
+  uint64_t* const values = groups_.data() + size_t{kGroupRows} * id;
+  if (std::exchange(loaded_[id], static_cast<uint8_t>(index)) != index)
+    bad_ |= !reader_.read_group(sequences_[id], index, rows_in(index), values);
+  return values;
+}
+
+inline uint64_t ColumnCursor::at(SequenceId id, uint32_t row) {
+  if (id == 0) return 0;
+  if (reads_groups_ && sequences_[id].factor != 0) return group(id, row / kGroupRows)[row % kGroupRows];
+  uint64_t value = 0;
+  bad_ |= !reader_.read_one(sequences_[id], row, value);
+  return value;
+}
+
+// --- keys ---
+
+void ColumnCursor::load_first_field(uint32_t group) {
+  first_field_group_ = static_cast<uint8_t>(group);
+  if (reader_.read_group(sequences_[kFirstField], group, rows_in(group), first_fields_.data())) return;
+  bad_ = true;
+  first_fields_.fill(0);
+}
+
+uint64_t ColumnCursor::first_field(uint32_t row) {
+  if (head_->fields == 0) return 0;
+  if (row / kGroupRows != first_field_group_) {
+    if (sequences_[kFirstField].factor == 0 || !has_read_row_) return at(kFirstField, row);
+    load_first_field(row / kGroupRows);
+  }
+  return first_fields_[row % kGroupRows];
+}
+
+BytesView ColumnCursor::key(uint32_t row) { return key(row, first_field(row)); }
+
+BytesView ColumnCursor::key(uint32_t row, uint64_t first_field) {
+  for (SequenceId i = 0; i < head_->fields; ++i) {
+    const KeyField field = head_->field[i];
+    uint64_t value = i == 0 ? first_field : at(kFirstField + i, row);
+    if (field.width == 8)
+      store_big(key_ + field.offset, value);
+    else
+      for (size_t byte = field.width; byte > 0; --byte, value >>= 8)
+        key_[field.offset + byte - 1] = static_cast<char>(value);
+  }
+  return {key_, head_->key_bytes};
+}
+
+// Compares the target with the bytes [begin, end) of the keys.
+uint32_t ColumnCursor::find(BytesView target, size_t begin, size_t end) {
+  if (head_->fields == 0) return first_key().substr(begin, end - begin) < target ? rows() : 0;
+  const KeyField field = head_->field[0];
+  const size_t common = field.offset - begin;
+  if (const int order = first_key().substr(begin, common).compare(target.substr(0, common)); order != 0)
+    return order < 0 ? rows() : 0;
+  char padded[8] = {};
+  target.copy(padded, field.width, common);
+  const uint64_t wanted = load_field(padded, field.width);
+  const auto is_below = [&](uint32_t row, uint64_t value) {
+    return value != wanted ? value < wanted : key(row, value).substr(begin, end - begin) < target;
+  };
+  const ParsedSequence sequence = sequences_[kFirstField];
+  if (sequence.factor == 0)
+    return partition_point(0, rows(), [&](uint32_t row) { return is_below(row, sequence.base + sequence.step * row); });
+  const auto is_row_below = [&](uint32_t row) {
+    uint64_t value = 0;
+    bad_ |= !reader_.read_one(sequence, row, value);
+    return is_below(row, value);
+  };
+  uint32_t group = first_field_group_;
+  if (group == kNoGroup || wanted <= first_fields_[0] || wanted >= first_fields_[rows_in(group) - 1]) {
+    group = partition_point(1, groups_of(rows()), [&](uint32_t index) { return is_row_below(index * kGroupRows); }) - 1;
+  }
+  const uint32_t first = group * kGroupRows, last = first + rows_in(group);
+  if (group != first_field_group_) {
+    if (!has_read_row_ && reader_.has_random_access(sequence, group)) return partition_point(first, last, is_row_below);
+    load_first_field(group);
+  }
+  return partition_point(first, last, [&](uint32_t row) { return is_below(row, first_fields_[row - first]); });
+}
+
+// --- rows ---
+
+uint64_t ColumnCursor::entry(const Slot& slot, uint64_t index) {
+  bad_ |= index >= slot.entries;
+  const size_t offset =
+      head_->dictionaries_at + slot.dictionary_at + 8 * static_cast<size_t>(index < slot.entries ? index : 0);
+  return load_little<uint64_t>(block_.data() + offset);
+}
+
+BytesView ColumnCursor::stored_value(const Slot& slot, uint32_t row) {
+  const ValueCoding coding = slot.coding;
+  const uint64_t digits = at(slot.digits, row);
+  const uint64_t word = slot.entries != 0 ? entry(slot, digits) : coding.predict(digits) + at(slot.corrections, row);
+  if (coding.kind != ValueKind::bytes) return coding.bytes_of(word, number_);
+  return {block_.data() + head_->strings_at + (word >> 8), static_cast<size_t>(word & 0xFF)};
+}
+
+// Everything but the column and the value. Returns false if the row has no such cell.
+inline bool ColumnCursor::read_cell(const Slot& slot, uint32_t row, const Clock& clock, CellView& cell) {
+  const uint64_t state = at(slot.state, row);
+  if (state == static_cast<uint64_t>(CellState::absent)) return false;
+  cell.at = Timestamp{static_cast<int64_t>(clock.timestamp + at(slot.timestamp, row))};
+  bad_ |= cell.at == kNoTimestamp || state > static_cast<uint64_t>(CellState::tombstone);
+  if (state == static_cast<uint64_t>(CellState::live)) return !bad_;
+  const bool expires = state == static_cast<uint64_t>(CellState::expiring);
+  cell.kind = expires ? CellKind::expiring : CellKind::tombstone;
+  cell.ttl = expires ? static_cast<uint32_t>(clock.ttl + at(slot.ttl, row)) : 0;
+  cell.boot = expires ? static_cast<uint32_t>(clock.boot) : 0;
+  cell.local = Seconds{static_cast<int64_t>(seconds_of(clock.timestamp) + cell.ttl + clock.skew + at(slot.local, row))};
+  return !bad_;
+}
+
+BytesView ColumnCursor::row(uint32_t row) {
+  reads_groups_ = std::exchange(has_read_row_, true);
+  const uint64_t followed = head_->clock_factor == 0 ? 0 : head_->clock_factor * first_field(row);
+  const Clock clock{head_->time_base + at(head_->time, row) + followed, at(head_->ttl, row), at(head_->skew, row),
+                    at(head_->boot, row)};
+  const std::span<const Slot> slots = slots_of(block_);
+  row_.clear();
+  RowBuilder builder(row_);
+  if (CellView marker; read_cell(slots[0], row, clock, marker)) {
+    bad_ |= marker.kind == CellKind::tombstone;
+    builder.liveness({marker.at, marker.ttl, marker.local, marker.boot});
+  }
+  for (const Slot& slot : slots.subspan(1)) {
+    CellView cell{.column = ColumnId{slot.column}};
+    if (!read_cell(slot, row, clock, cell)) continue;
+    if (cell.kind != CellKind::tombstone) cell.value = stored_value(slot, row);
+    builder.cell(cell);
+  }
+  builder.finish();
+  bad_ |= row_.empty();
+  return bad_ ? BytesView{} : row_;
+}
+
+// --- columns ---
+
+const Slot* ColumnCursor::slot(ColumnId column) const {
+  for (const Slot& slot : slots_of(block_).subspan(1))
+    if (slot.column == column.raw) return &slot;
+  return nullptr;
+}
+
+bool ColumnCursor::is_uniform(const Slot& slot) const {
+  return sequences_[slot.state].factor == 0 && sequences_[slot.state].step == 0;
+}
+
+uint32_t ColumnCursor::words(const Slot& slot, uint32_t begin, uint32_t end, uint64_t* out) {
+  const uint32_t index = begin / kGroupRows, offset = begin % kGroupRows, count = end - begin;
+  const uint64_t* const digits = group(slot.digits, index) + offset;
+  if (slot.entries != 0) {
+    for (uint32_t i = 0; i < count; ++i) out[i] = entry(slot, digits[i]);
+  } else {
+    const ValueCoding coding = slot.coding;
+    const uint64_t* const corrections = group(slot.corrections, index) + offset;
+    for (uint32_t i = 0; i < count; ++i) out[i] = coding.predict(digits[i]) + corrections[i];
+  }
+  if (is_uniform(slot)) return has_value(sequences_[slot.state].base) ? count : 0;
+  const uint64_t* const states = group(slot.state, index) + offset;
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < count; ++i)
+    if (has_value(states[i])) out[kept++] = out[i];
+  return kept;
+}
+
+std::optional<BytesView> ColumnCursor::value(const Slot& slot, uint32_t row) {
+  reads_groups_ = has_read_row_ = true;
+  return has_value(at(slot.state, row)) ? std::optional(stored_value(slot, row)) : std::nullopt;
+}
+
+}  // namespace ringlet::columns

@@ -1,0 +1,242 @@
+// Column blocks by themselves. These tests also run on the other processors, where the golden bytes show that the bits are the same.
+#include <doctest/doctest.h>
+
+#include <cstdlib>
+#include <fstream>
+
+#include "core/base/checksum.h"
+#include "core/storage/columns/column_cursor.h"
+#include "core/storage/columns/column_encoder.h"
+#include "tests/unit/storage/columns/column_kit.h"
+
+namespace ringlet::testing {
+namespace {
+
+using namespace columns;
+using Rows = std::map<Bytes, Bytes>;
+
+const Bytes kKeyBegin = prefix_of_series("boiler-1") + '\x02';
+
+struct Encoded {
+  size_t rows = 0;
+  Bytes block;
+};
+
+Encoded encode(const Table& table, const Rows& rows) {
+  const KeyTail tail(table);
+  std::vector<PlainRow> plain;
+  for (const auto& [position, row] : rows)
+    plain.push_back({BytesView(position).substr(position.size() - tail.bytes()), row});
+  const Bytes& first = rows.begin()->first;
+  Encoded encoded;
+  encoded.rows =
+      encode_block(table, tail, kKeyBegin + first.substr(0, first.size() - tail.bytes()), plain, 1, encoded.block);
+  return encoded;
+}
+
+Rows decode(BytesView block) {
+  Bytes prepared;
+  REQUIRE(prepare_block(block, prepared));
+  ColumnCursor cursor;
+  cursor.open(prepared);
+  Rows rows;
+  for (uint32_t i = 0; i < cursor.rows(); ++i) {
+    const Bytes position(cursor.position(i));
+    rows[position] = cursor.row(i);
+  }
+  REQUIRE_FALSE(cursor.bad());
+  return rows;
+}
+
+Bytes position_at(const Table& table, int64_t time) {
+  const Bytes component = big_endian(time);
+  return make_position(table, {component});
+}
+
+// 1,024 readings a minute apart that change by up to 0.3.
+double bytes_per_reading(const std::function<int64_t(int64_t index, int64_t time)>& timestamp, uint32_t ttl,
+                         int64_t jitter_ms = 1) {
+  const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::double_}, true);
+  std::mt19937_64 rng(1);
+  Rows rows;
+  int64_t tenths = 215;
+  for (int64_t i = 0; i < 1024; ++i) {
+    const int64_t time =
+        1'767'225'600'000 + 60'000 * i + static_cast<int64_t>(rng() % static_cast<uint64_t>(jitter_ms));
+    tenths += static_cast<int64_t>(rng() % 7) - 3;
+    rows[position_at(*table, time)] =
+        inserted_row(timestamp(i, time), {double_value(static_cast<double>(tenths) / 10)}, ttl);
+  }
+  const Encoded encoded = encode(*table, rows);
+  REQUIRE(decode(encoded.block) == rows);
+  return static_cast<double>(encoded.block.size()) / 1024;
+}
+
+}  // namespace
+
+TEST_SUITE("column blocks") {
+  TEST_CASE("a sequence gives back any integers, by group and one by one") {
+    for (uint64_t seed = 1; seed <= 600; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      RandomIntegers integers(rng);
+      std::vector<uint64_t> values(1 + rng() % 260);
+      for (uint64_t& value : values) value = integers.next();
+      const auto count = static_cast<uint32_t>(values.size());
+      BitWriter out;
+      encode_sequence(values, static_cast<unsigned>(seed % 2 * 3), out);
+      Bytes bits, groups;
+      out.finish(bits);
+      bits.append(kBitPaddingBytes, '\xFF');
+      BitReader in(bits.data(), 0, static_cast<uint32_t>(out.size()));
+      const ParsedSequence sequence = parse_sequence(in, count, groups);
+      REQUIRE_EQ(in.position(), out.size());
+      const SequenceReader reader{bits.data(), reinterpret_cast<const ParsedGroup*>(groups.data())};
+      std::vector<uint64_t> by_group(count), singly(count);
+      bool is_intact = true;
+      for (uint32_t first = 0; first < count; first += kGroupRows)
+        is_intact &=
+            reader.read_group(sequence, first / kGroupRows, std::min(count - first, kGroupRows), &by_group[first]);
+      for (uint32_t i = 0; i < count; ++i) is_intact &= reader.read_one(sequence, i, singly[i]);
+      REQUIRE(is_intact);
+      REQUIRE(by_group == values);
+      REQUIRE(singly == values);
+    }
+  }
+
+  TEST_CASE("random rows come back byte for byte, in order and one by one, and searches find them") {
+    for (uint64_t seed = 1; seed <= 300; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      const TableRef table = random_series_table(rng);
+      const Rows rows = random_series(rng, *table, 8 + rng() % 200);
+      const Encoded encoded = encode(*table, rows);
+      REQUIRE_EQ(encoded.rows, rows.size());
+      REQUIRE(decode(encoded.block) == rows);
+      Bytes prepared;
+      REQUIRE(prepare_block(encoded.block, prepared));
+      ColumnCursor cursor;
+      for (int i = 0; i < 20; ++i) {
+        if (i % 2 == 0) cursor.open(prepared);
+        Bytes target = std::next(rows.begin(), static_cast<ptrdiff_t>(rng() % rows.size()))->first;
+        if (rng() % 3 == 0) target[rng() % target.size()] = static_cast<char>(rng());
+        if (rng() % 3 == 0) target.resize(rng() % (target.size() + 2), rng() % 2 == 0 ? '\0' : '\xFF');
+        const auto expected = rows.lower_bound(target);
+        const uint32_t found = cursor.find_position(target);
+        REQUIRE_EQ(found, std::distance(rows.begin(), expected));
+        if (expected == rows.end()) continue;
+        REQUIRE(cursor.row(found) == expected->second);
+        REQUIRE(cursor.key(found) == kKeyBegin + expected->first + '\x01');
+        REQUIRE_EQ(cursor.find_key(kKeyBegin + expected->first), found);
+      }
+    }
+  }
+
+  TEST_CASE("a block ends before a row that it cannot hold") {
+    const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::text});
+    const Bytes long_value(kValueBytesMax + 1, 'x');
+    const std::function<void(RowBuilder&)> others[] = {
+        [](RowBuilder& row) { row.deletion({Timestamp{9}, Seconds{1}}); },
+        [](RowBuilder& row) { row.complex_deletion(ColumnId{1}, {Timestamp{9}, Seconds{1}}); },
+        [](RowBuilder& row) { row.cell({.column = ColumnId{1}, .at = Timestamp{9}, .has_path = true, .path = "p"}); },
+        [](RowBuilder& row) { row.cell({.column = ColumnId{1}, .kind = CellKind::counter, .at = Timestamp{9}}); },
+        [&](RowBuilder& row) { row.cell({.column = ColumnId{1}, .at = Timestamp{9}, .value = long_value}); },
+        [](RowBuilder& row) {
+          row.liveness({.at = Timestamp{9}});
+          row.clustering_as_written("c");
+        },
+        [](RowBuilder& row) {
+          row.liveness({Timestamp{9}, 5, Seconds{5}, 1});
+          row.cell({.column = ColumnId{1},
+                    .kind = CellKind::expiring,
+                    .at = Timestamp{9},
+                    .ttl = 5,
+                    .local = Seconds{5},
+                    .boot = 2});
+        },
+        [](RowBuilder& row) {
+          for (uint32_t column = 1; column <= kBlockColumnsMax + 1; ++column)
+            row.cell({.column = ColumnId{column}, .at = Timestamp{9}});
+        }};
+    for (const auto& build : others) {
+      Rows rows;
+      for (int64_t time = 0; time < 3; ++time) rows[position_at(*table, time)] = inserted_row(5, {"on"});
+      const Rows before = rows;
+      RowBuilder builder(rows[position_at(*table, 3)]);
+      build(builder);
+      builder.finish();
+      rows[position_at(*table, 4)] = inserted_row(5, {"off"});
+      CHECK(decode(encode(*table, rows).block) == before);
+    }
+  }
+
+  TEST_CASE("timestamps and TTLs that follow a pattern take almost no space") {
+    constexpr int64_t kNow = 1'767'312'000'000'000;
+    const double alone = bytes_per_reading([](int64_t, int64_t) { return kNow; }, 0);
+    CHECK_LT(alone, 0.5);
+    CHECK_LT(bytes_per_reading([](int64_t index, int64_t) { return kNow + index; }, 0), alone + 0.01);
+    CHECK_LT(bytes_per_reading([](int64_t index, int64_t) { return kNow + index; }, 2'592'000), alone + 0.03);
+    const double jittered = bytes_per_reading([](int64_t, int64_t) { return kNow; }, 0, 200);
+    CHECK_LT(jittered, alone + 1.2);
+    CHECK_LT(bytes_per_reading([](int64_t, int64_t time) { return 1000 * time + 350; }, 2'592'000, 200),
+             jittered + 0.03);
+  }
+
+  TEST_CASE("a block that is truncated or has more bytes is rejected") {
+    std::mt19937_64 rng(3);
+    const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::double_, TypeKind::text});
+    const Bytes block = encode(*table, random_series(rng, *table, 100)).block;
+    Bytes prepared;
+    for (size_t size = 0; size < block.size(); ++size) REQUIRE_FALSE(prepare_block(block.substr(0, size), prepared));
+    CHECK_FALSE(prepare_block(block + '\0', prepared));
+  }
+
+  TEST_CASE("the bytes of a block stay as they are: version 1") {
+    using enum TypeKind;
+    const TableRef table = series_table({timestamp}, {double_, float_, decimal, text, int_}, true);
+    constexpr uint64_t kDoubles[] = {0x4035800000000000, 0x403599999999999A, 0x3FD3333333333334, 0x8000000000000000,
+                                     0x7FF8000000000001, 0xC05EDD2F1A9FBE77, 0x4035B33333333333, 0x4035CCCCCCCCCCCD};
+    constexpr uint32_t kFloats[] = {0x41AC0000, 0x41ACCCCD, 0x3E99999A, 0xC2F6E979};
+    Rows rows;
+    for (uint32_t i = 0; i < 70; ++i) {
+      const int64_t time = 1'767'225'600'000 + int64_t{1000} * i + i * i % 7;
+      const std::vector<Bytes> values = {big_endian(kDoubles[i * i % 11 % 8]), big_endian(kFloats[i % 4]),
+                                         big_endian(1 + i % 2) + big_endian(static_cast<uint16_t>(2001 + 3 * i)),
+                                         i % 9 == 0 ? "alarm" : "ok", big_endian(i * i - 100)};
+      rows[position_at(*table, time)] =
+          inserted_row(1000 * time + i % 5, {values.begin(), values.end() - (i == 7 ? 2 : 0)}, i < 60 ? 3600 : 0);
+    }
+    constexpr std::string_view kGolden =
+        "1d89e04c0ae430a158626f696c65722d31000102fd7ffffe6489244a7601076f6b616c61726d6e001900201023a4238308e2b82add1e"
+        "0efdc0e00d12c641c23848180709e320611c248c83847190300e12c60d248cfcf92061f9e6200383cf29e014700a38059c024e01a780"
+        "53c029e014700a38059c32e0144c1008534024c900a07893a2804892014061521410493200282c345ea83fe239041200009078ff1419"
+        "8049915fea7c3f355ebacd80894160e5d02299bfffffffffffffff3f00000000000000a0200383cf700c2181e1184202c33184048663"
+        "08090cc71012188e213402c34d8a02224906008544c289948650071601001badd9c668430b766820107f3320784b4b4b4b4b4b4b4b4b"
+        "4b4b4b4b4b4b4bb3b493a280489201402106911850e40286f60f50680f00e80eb0670e60e70d10670dc0e60c70660c20e60bd0650b80"
+        "e50a30650ae0e40990640940e408f06308a0e30750630700e306b0620660e205106205c0e10470610420e103d0600380e002306002e0"
+        "df01905f0140df00f05e00a0de4f009a370086170072773208087119106076080260ae4180be490820b60b018ec62100cb632d408088"
+        "27a3801827ddc71f001c6400eadc4c060201020408102040801870320a8871d27dfc01c0412020513542126386a8e0c1c1dfdddbd9d7"
+        "d5d3d1cfcdcbc9c7c5c3e17f7f9fbfd7e7f1777b9d3e97c72190886442a9582e988c66c3e9785e40424446484a4c4e5052948a1248d0"
+        "3f0078e8d1c50f28";
+    Bytes golden;
+    REQUIRE(from_hex(kGolden, golden));
+    CHECK_EQ(to_hex(encode(*table, rows).block), to_hex(golden));
+    CHECK(decode(golden) == rows);
+  }
+
+  // RINGLET_WRITE_FUZZ_SEEDS=1 writes the first of these blocks as seeds, from the repository's root.
+  TEST_CASE("every processor encodes the same rows as the same bytes") {
+    Bytes all;
+    for (uint64_t seed = 1; seed <= 60; ++seed) {
+      std::mt19937_64 rng(seed);
+      const TableRef table = random_series_table(rng);
+      const Bytes block = encode(*table, random_series(rng, *table, 70)).block;
+      all += block;
+      if (seed <= 30 && std::getenv("RINGLET_WRITE_FUZZ_SEEDS") != nullptr)
+        std::ofstream("tests/fuzz/corpus/columns_fuzz/block_" + std::to_string(seed), std::ios::binary) << block;
+    }
+    CHECK_EQ(checksum32(all, 0), 1067776746u);
+  }
+}
+
+}  // namespace ringlet::testing

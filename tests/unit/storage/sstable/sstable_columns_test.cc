@@ -1,0 +1,267 @@
+// Sstables with column blocks: what readers get, what the writer chooses, and the version gate.
+#include <doctest/doctest.h>
+
+#include <set>
+
+#include "core/storage/columns/column_run.h"
+#include "core/storage/compaction/split_run.h"
+#include "core/storage/retention/cut_stream.h"
+#include "core/storage/sstable/block_cache.h"
+#include "core/storage/sstable/sstable_adopt.h"
+#include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/sstable/stray_files.h"
+#include "tests/unit/storage/columns/column_kit.h"
+#include "tests/unit/storage/fragment_kit.h"
+#include "tests/unit/storage/memory_disk.h"
+
+namespace ringlet::testing {
+namespace {
+
+using Fragments = std::vector<OwnedFragment>;
+constexpr FileId kFile{7};
+
+struct WrittenFile {
+  WrittenFile(TableRef of, const Fragments& fragments, SstableOptions options) : table(std::move(of)) {
+    options.id = kFile;
+    const auto writer = SstableWriter::create(disk, table, options).value();
+    bool is_written = true;
+    for (const OwnedFragment& fragment : fragments) is_written &= writer->add(fragment.view()).has_value();
+    REQUIRE((is_written && writer->finish()));
+  }
+  Bytes& bytes(FileId id = kFile) { return disk.files.at(sstable_path(table->id, id))->bytes; }
+  uint32_t version(FileId id = kFile) {
+    return decode_footer(BytesView(bytes(id)).substr(bytes(id).size() - kFooterBytes), "").value().version;
+  }
+  std::shared_ptr<SstableReader> open(BlockCache* cache = nullptr, FileId id = kFile) {
+    return SstableReader::open(disk, table->id, id, cache != nullptr ? SstableAccess::shard : SstableAccess::background,
+                               cache)
+        .value();
+  }
+  Fragments read_all(FileId id = kFile) {
+    const ReadRange everything;
+    return drain(*open(nullptr, id)->stream(everything));
+  }
+
+  TableRef table;
+  MemoryDisk disk;
+};
+
+SstableOptions newest() { return {.newest_version = true}; }
+TableRef readings_table() { return series_table({TypeKind::timestamp}, {TypeKind::double_}); }
+
+Fragments table_of(const Table& table, int partitions, int rows,
+                   const std::function<Bytes(int partition, int row)>& row_of) {
+  Model model;
+  for (int partition = 0; partition < partitions; ++partition)
+    for (int row = 0; row < rows; ++row) {
+      const Bytes time = big_endian(int64_t{1'767'225'600'000} + int64_t{60'000} * row);
+      model[prefix_of_series("sensor-" + std::to_string(partition))].rows.emplace_back(make_position(table, {time}),
+                                                                                       row_of(partition, row));
+    }
+  return fragments_of(model, false);
+}
+
+Fragments readings(int partitions, int rows) {
+  return table_of(*readings_table(), partitions, rows, [](int partition, int row) {
+    return inserted_row(1'767'312'000'000'000 + row, {double_value((200 + partition + row * row % 23) / 10.0)});
+  });
+}
+
+// Long series with a few of the things that interrupt them.
+Fragments random_fragments(std::mt19937_64& rng, const Table& table, std::vector<Bytes>& positions) {
+  Model model;
+  for (int i = 0; i < 3; ++i) {
+    PartitionModel& partition = model[prefix_of_series("key" + std::to_string(i))];
+    for (const auto& [position, row] : random_series(rng, table, 20 + rng() % (rng() % 8 == 0 ? 1500 : 200))) {
+      partition.rows.emplace_back(position, rng() % 150 == 0 ? random_row(rng, 8) : row);
+      positions.push_back(position);
+    }
+    const Deletion old{Timestamp{INT64_MIN + 2 + i}, Seconds{3}};
+    if (rng() % 3 == 0) partition.deletion = {Timestamp{INT64_MIN + 1}, Seconds{3}};
+    if (rng() % 3 == 0) partition.statics.push_back(inserted_row(9, {"static"}));
+    const Bytes &one = positions[rng() % positions.size()], &other = positions[rng() % positions.size()];
+    if (rng() % 2 == 0 && one != other) partition.ranges.push_back({{std::min(one, other), std::max(one, other)}, old});
+  }
+  return fragments_of(model, false);
+}
+
+// Like drain(), but takes runs at random, and decodes them.
+Fragments drain_with_runs(FragmentStream& stream, bool reversed, std::mt19937_64& rng, size_t& rows_in_runs) {
+  Fragments all;
+  for (Fragment fragment;;) {
+    const Step step = stream.next(fragment).value();
+    if (step == Step::end) return all;
+    if (step == Step::blocked) {
+      REQUIRE(load_now(stream));
+      continue;
+    }
+    all.emplace_back(fragment);
+    RowRun run;
+    if (fragment.kind != Fragment::Kind::row || rng() % 8 != 0 || !stream.take_run({.now = Seconds{INT64_MIN}}, run))
+      continue;
+    columns::ColumnCursor cursor;
+    cursor.open(run.block);
+    for (uint32_t i = 0; i < run.end - run.begin; ++i, ++rows_in_runs) {
+      const uint32_t row = reversed ? run.end - 1 - i : run.begin + i;
+      all.push_back(all.back());
+      all.back().row = cursor.row(row);
+      all.back().position = cursor.position(row);
+    }
+  }
+}
+
+}  // namespace
+
+TEST_SUITE("sstable columns") {
+  TEST_CASE("a file with column blocks yields what was written: whole, sliced, reversed, and in runs") {
+    size_t files_with_columns = 0, rows_in_runs = 0;
+    for (uint64_t seed = 1; seed <= 40; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      const TableRef table = random_series_table(rng);
+      std::vector<Bytes> positions;
+      const Fragments fragments = random_fragments(rng, *table, positions);
+      WrittenFile file(table, fragments, newest());
+      files_with_columns += file.version() == 5 ? 1 : 0;
+      if (rng() % 2 == 0) file.disk.page_cache_dice = &rng;
+      BlockCache cache(rng() % 2 == 0 ? 0 : 1u << 20);
+      const auto reader = file.open(rng() % 4 == 0 ? nullptr : &cache);
+      REQUIRE(reader->verify());
+      REQUIRE(file.read_all() == fragments);
+      for (int i = 0; i < 10; ++i) {
+        CAPTURE(i);
+        std::set<Bytes> bounds;
+        for (const size_t count = 2 + 2 * (rng() % 2); bounds.size() < count;)
+          bounds.insert(positions[rng() % positions.size()] + (rng() % 2 == 0 ? "" : "\xFF"));
+        ReadRange range{
+            .one_partition = rng() % 2 == 0, .slices = {}, .static_row = rng() % 2 == 0, .reversed = rng() % 2 == 0};
+        for (auto bound = bounds.begin(); bound != bounds.end(); std::advance(bound, 2))
+          range.slices.push_back({*bound, *std::next(bound)});
+        if (range.one_partition) range.first_prefix = prefix_of_series("key" + std::to_string(rng() % 3));
+        Fragments got = drain_with_runs(*reader->stream(range), range.reversed, rng, rows_in_runs),
+                  expected = select(fragments, range);
+        for (Fragments* each : {&got, &expected})  // a stream may skip a partition of which it has nothing
+          std::erase_if(
+              *each, [](const OwnedFragment& f) { return f.kind == Fragment::Kind::partition && f.deletion.none(); });
+        REQUIRE(got == expected);
+      }
+    }
+    CHECK_GT(files_with_columns, 30);
+    CHECK_GT(rows_in_runs, 2000);
+  }
+
+  TEST_CASE("a run holds no row below a table's retention horizon") {
+    constexpr int64_t kHorizon = 1000;
+    const TableRef table = readings_table();
+    const auto row_of = [](int, int row) {
+      return inserted_row(row % 100 == 50 && row < 1024 ? kHorizon - 1 : kHorizon + 1, {double_value(row)});
+    };
+    WrittenFile file(table, table_of(*table, 1, 2048, row_of), newest());
+    const ReadRange everything;
+    const auto above = above_horizon(file.open()->stream(everything), Timestamp{kHorizon}, everything);
+    std::mt19937_64 rng(1);
+    size_t rows_in_runs = 0;
+    CHECK_EQ(drain_with_runs(*above, false, rng, rows_in_runs).size(), 1 + 2048 - 10);
+    CHECK_GT(rows_in_runs, 900);
+  }
+
+  TEST_CASE("readings take a byte each, and the file has version 5") {
+    WrittenFile file(readings_table(), readings(4, 2500), newest());
+    CHECK_EQ(file.version(), 5);
+    CHECK_LT(file.bytes().size(), 4 * 2500);
+  }
+
+  TEST_CASE("before the format is finalized, and without compression, a file has version 3") {
+    const Fragments fragments = readings(2, 300);
+    for (const SstableOptions& options :
+         {SstableOptions{}, SstableOptions{.compress = false, .newest_version = true}}) {
+      WrittenFile file(readings_table(), fragments, options);
+      CHECK_EQ(file.version(), 3);
+      CHECK_GT(file.bytes().size(), 5 * 600);
+    }
+  }
+
+  TEST_CASE("other tables get no larger") {
+    const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::text});
+    const auto hashed = [](int partition, int row) {
+      return std::to_string(token_of(std::to_string(partition * 1000 + row)).raw);
+    };
+    const std::function<Bytes(int, int)> values[] = {
+        [](int, int) { return "the same"; }, [&](int, int row) { return hashed(0, row); }, hashed,
+        [&](int partition, int row) {
+          return "GET /api/v1/tables/plant/readings?page=" + hashed(partition, row).substr(0, 6) + " HTTP/1.1 200 OK";
+        },
+        [&](int partition, int row) { return Bytes(row % 20 == 19 ? 300 : 100, 'x') + hashed(partition, row); }};
+    for (size_t kind = 0; kind < std::size(values); ++kind)
+      for (const int rows : {3, 20, 70, 400}) {
+        CAPTURE(kind);
+        CAPTURE(rows);
+        const Fragments fragments = table_of(*table, 1200 / rows, rows, [&](int partition, int row) {
+          return inserted_row(77, {values[kind](partition, row)});
+        });
+        CHECK_LE(WrittenFile(table, fragments, newest()).bytes().size(),
+                 WrittenFile(table, fragments, {}).bytes().size());
+      }
+  }
+
+  TEST_CASE("a corrupt column block fails verification, and salvage recovers the other blocks") {
+    const Fragments fragments = readings(1, 3072);
+    WrittenFile file(readings_table(), fragments, newest());
+    file.bytes()[100] ^= 1;
+    const auto reader = file.open();
+    CHECK_EQ(reader->verify().error().code, Errc::corrupt);
+    SalvageReport report;
+    Fragments expected = fragments;
+    expected.erase(expected.begin() + 1, expected.begin() + 1 + 1024);
+    CHECK(drain(*reader->salvage(report).value()) == expected);
+    CHECK_EQ(report.lost_blocks, 1);
+  }
+
+  TEST_CASE("column blocks are found in a file that has lost its end") {
+    const Fragments fragments = readings(2, 1500);
+    WrittenFile file(readings_table(), fragments, newest());
+    file.bytes().resize(file.bytes().size() - kFooterBytes);
+    SalvageReport report;
+    CHECK(drain(*salvage_beginning(file.disk, sstable_path(file.table->id, kFile), kFile, {Uuid{}}, report).value()) ==
+          fragments);
+  }
+
+  TEST_CASE("the parts of a split file have column blocks only if it had") {
+    const Fragments fragments = readings(8, 300);
+    for (const bool newest_version : {false, true}) {
+      WrittenFile file(readings_table(), fragments, {.newest_version = newest_version});
+      SplitWork work;
+      work.table = file.table;
+      work.input = kFile;
+      work.output.shard_count = 2;
+      work.output_ids = {FileId{8}, FileId{9}};
+      const auto split = [&]() -> Task<void> { REQUIRE((co_await run_split(file.disk, work)).has_value()); };
+      run_now(split());
+      for (const FileId id : work.output_ids) CHECK_EQ(file.version(id), newest_version ? 5 : 3);
+      CHECK_EQ(file.read_all(FileId{8}).size() + file.read_all(FileId{9}).size(), fragments.size());
+    }
+  }
+
+  TEST_CASE("a node that is not finalized adopts a file of version 5 as one of version 3") {
+    const Fragments fragments = readings(3, 2500);
+    constexpr FileId kCopy{9};
+    for (const bool newest_version : {false, true})
+      for (const bool in_place : {false, true}) {
+        CAPTURE(in_place);
+        WrittenFile file(readings_table(), fragments, {.shard = ShardId{1}, .shard_count = 3, .newest_version = true});
+        const std::string written = sstable_path(file.table->id, kFile);
+        const std::string from =
+            in_place ? sstable_path(file.table->id, kCopy) + std::string(kUnfinishedSuffix) : written;
+        if (in_place) REQUIRE(file.disk.rename(written, from));
+        const auto adoption =
+            SstableAdoption::begin(file.disk, {from, file.table, kCopy, Uuid{}, newest_version}).value();
+        while (adoption->step().value()) continue;
+        CHECK_EQ(file.version(kCopy), newest_version ? 5 : 3);
+        CHECK_EQ(file.disk.files.size(), in_place ? 1 : 2);
+        CHECK_EQ(file.open(nullptr, kCopy)->shard_count(), 3);
+        CHECK(file.read_all(kCopy) == fragments);
+      }
+  }
+}
+
+}  // namespace ringlet::testing
