@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/data/reconcile.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 uint32_t dead_cells(BytesView row, Seconds now) {
@@ -100,6 +101,10 @@ Result<Step> LiveRows::next(LiveItem& out) {
       }
     }
   }
+}
+
+bool LiveRows::take_run(RowRun& run) {
+  return stream_->take_run({.now = now_, .covered = std::max(partition_.at, range_.at)}, run);
 }
 
 void LiveRows::skip_partition() {

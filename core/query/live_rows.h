@@ -40,6 +40,8 @@ class LiveRows {
     tombstones_ += number;
     return tombstones_ <= tombstones_max_ ? Status{} : too_many();
   }
+  // Directly after next() has given a row: the rows that follow it, if they are a run (row_run.h) in which everything is live.
+  bool take_run(RowRun& run);
   void skip_partition();
   uint32_t tombstones() const { return tombstones_ + deleted_partitions_; }
 

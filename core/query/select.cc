@@ -11,6 +11,7 @@
 #include "core/data/row_position.h"
 #include "core/query/live_rows.h"
 #include "core/query/paging_state.h"
+#include "core/query/select_runs.h"
 
 namespace ringlet {
 namespace {
@@ -34,6 +35,7 @@ class SelectRun {
     // Aggregates without GROUP BY answer one row, whatever the page size. Sorted partitions, and the nearest rows, are never paged.
     paged_ = request.page_size > 0 && (groups_ || !run_.folds()) && !request.bound.nearest;
     rows_left_in_page_ = paged_ ? static_cast<uint64_t>(request.page_size) : UINT64_MAX;
+    if (run_.folds()) plan_shortcuts();
   }
 
   Task<Result<RowsResult>> run() {
@@ -69,6 +71,18 @@ class SelectRun {
                                      : std::min(kUnpagedResultBytesMax, context.memory->bytes() / 2);
   }
 
+  // first() and last() read each partition from their end, unless something else depends on the direction.
+  void plan_shortcuts() {
+    const cql::FoldPlan& fold = plan_.selection().fold_plan();
+    const cql::BoundSelect& bound = request_.bound;
+    if (bound.merge_partitions || plan_.distinct()) return;
+    folds_runs_ = fold.folds_runs && bound.where.filter.empty();
+    if (!fold.end) return;
+    const bool from_last = *fold.end == cql::RowEnd::last;
+    if (!fold.shows_first_row && bound.where.values.empty() && !plan_.table()->is_virtual) reversed_ = from_last;
+    stops_early_ = reversed_ == from_last;
+  }
+
   std::string quoted_text() const {
     constexpr size_t kQuotedBytesMax = 512;
     const std::string_view text = request_.text.substr(0, kQuotedBytesMax);
@@ -101,6 +115,7 @@ class SelectRun {
     CO_TRY(const size_t first, first_range());
     for (size_t i = first; i < bound.range_count() && !done(); ++i) {
       ReadRange range = bound.read_range(i);
+      range.reversed = reversed_;
       if (resumed_ && !resume_after(range, resumed_->at())) continue;
       if (context_.trace != nullptr) range.counts = &counts_;
       CO_TRY_STATUS(co_await run_range(range));
@@ -114,6 +129,7 @@ class SelectRun {
         counted(partitions_, "partition") + " from " + counted(counts_.memtables, "memtable") + " and " +
         counted(counts_.sstables - counts_.filtered, "sstable") + "; " + counted(counts_.filtered, "sstable") +
         " skipped by Bloom filters, " + std::to_string(counts_.out_of_range) + " out of range");
+    if (rows_folded_ != 0) context_.trace->event("Aggregated " + counted(rows_folded_, "row") + " from column blocks");
   }
 
   // Partitions that are named come in the order of their keys' values, which their prefixes do not tell: earlier pages
@@ -129,6 +145,8 @@ class SelectRun {
   }
 
   uint32_t rows_hint() const {
+    constexpr uint32_t kRowsAtEnd = 8;
+    if (stops_early_) return kRowsAtEnd;
     const uint64_t wanted = std::min({limit_, rows_left_in_page_, request_.bound.per_partition_limit, uint64_t{1024}});
     return static_cast<uint32_t>(run_.folds() || request_.bound.nearest ? 1024 : wanted);
   }
@@ -185,12 +203,48 @@ class SelectRun {
         has_large_answer_ = memory_.held() != 0;
       }
       CO_TRY_STATUS(take(item, rows));
+      if (folds_runs_ && item.kind == LiveItem::Kind::row) CO_TRY_STATUS(fold_following_rows(item, rows));
       if (is_time_to_look(item)) {
         CO_TRY_STATUS(context_.check());
         co_await executor.yield_if_due();
       }
     }
     co_return Status{};
+  }
+
+  // Folds the run that follows the row in `item`, if there is one. `item` becomes the last row that was taken singly.
+  Status fold_following_rows(LiveItem& item, LiveRows& rows) {
+    constexpr uint32_t kRowsBetweenTries = 8;
+    if (done() || partition_done_) return {};
+    if (rows_until_try_ != 0) {
+      --rows_until_try_;
+      return {};
+    }
+    RowRun run;
+    if (!rows.take_run(run)) {
+      rows_until_try_ = kRowsBetweenTries;
+      return {};
+    }
+    if (!folder_) folder_ = std::make_unique<RunFolder>(plan_.selection().fold_plan(), run_);
+    steps_ += run.end - run.begin;
+    folder_->open(run, reversed_);
+    for (bool moved_window = false; folder_->has_rows() && !done() && !partition_done_;) {
+      TRY(const uint32_t folded, folder_->fold());
+      rows_live_ += folded;
+      rows_folded_ += folded;
+      if (folded != 0) state_.position = folder_->last_position();
+      if (!folder_->has_rows()) break;
+      if (moved_window && folded == 0) return columns::corrupt_columns();  // its keys are out of order
+      request_.evaluation.context.begin_work();
+      const bool starts_group = folder_->next_row_starts_group();
+      if (starts_group) TRY_STATUS(finish_group());
+      if (done()) break;
+      moved_window = starts_group && left_in_partition_ != 0 && run_.open_next_window(folder_->next_position());
+      if (moved_window) continue;
+      TRY_STATUS(folder_->next_row(item));
+      TRY_STATUS(take(item, rows));
+    }
+    return {};
   }
 
   // Looking whether others wait costs as much as an ordinary row: that is done after so many of them, or after one that took longer.
@@ -227,6 +281,7 @@ class SelectRun {
     key_parts_ = split_partition_key(*plan_.table(), partition_key_);
     input_.partition(key_parts_);
     input_.no_static_row();
+    if (stops_early_) run_.begin_partition();
     had_static_ = had_row_ = partition_done_ = false;
     left_in_partition_ = request_.bound.per_partition_limit;
     const bool resumes = resumed_ && resumed_->begun && resumed_->prefix == prefix_;
@@ -255,7 +310,7 @@ class SelectRun {
     if (!wanted) return {};
     TRY_STATUS(emit(item.position));
     if (paused_) return {};
-    if (plan_.distinct() || left_in_partition_ == 0) {
+    if (plan_.distinct() || left_in_partition_ == 0 || (stops_early_ && run_.has_met_all_values())) {
       partition_done_ = true;
       rows.skip_partition();
     }
@@ -287,13 +342,13 @@ class SelectRun {
     if (request_.bound.nearest) return keep_if_near(*request_.bound.nearest);
     if (groups_ && run_.starts_new_group(input_)) {
       TRY_STATUS(finish_group());
-      if (done() || left_in_partition_ == 0) return {};
     }
+    if (groups_ && (done() || left_in_partition_ == 0)) return {};
     if (request_.bound.merge_partitions && !run_.group_is_open()) {
       const auto clustering = input_.clustering().first(std::min(plan_.ordered_columns(), input_.clustering().size()));
       next_sorted_by_ = make_position(*plan_.table(), {clustering.begin(), clustering.end()});
     }
-    TRY_STATUS(run_.add(input_, cells_));
+    TRY_STATUS(run_.add(input_, cells_, position));
     if (!run_.folds()) count_result_row();
     note_used_up(position, true);
     return check_size();
@@ -483,6 +538,9 @@ class SelectRun {
   const bool groups_ = plan_.selection().groups();
   bool paged_ = false, page_full_ = false, paused_ = false;
   bool had_static_ = false, had_row_ = false, partition_done_ = false;
+  bool reversed_ = plan_.reversed(), stops_early_ = false, folds_runs_ = false;
+  uint32_t rows_until_try_ = 0;
+  std::unique_ptr<RunFolder> folder_;  // made at the first run
   std::optional<PagingState> resumed_;
   PagingState state_;
   Bytes cells_;
@@ -492,7 +550,7 @@ class SelectRun {
   size_t merged_bytes_ = 0;
   std::vector<Near> nearest_;
   uint32_t merged_rows_ = 0, tombstones_ = 0, partitions_ = 0;
-  uint64_t rows_live_ = 0, steps_ = 0;
+  uint64_t rows_live_ = 0, rows_folded_ = 0, steps_ = 0;
   ReadCounts counts_;  // of a traced request
   Bytes prefix_, partition_key_, static_row_;
   Bytes sorted_by_, next_sorted_by_;  // of sorted partitions: where the last result row stands, and the one being made

@@ -1,10 +1,13 @@
 // One state class for each aggregate, with Cassandra's rules for types, overflow and digits.
 #include "core/cql/expr/aggregates.h"
 
+#include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "core/cql/expr/number.h"
 #include "core/data/value.h"
+#include "core/data/value_order.h"
 
 namespace ringlet::cql {
 namespace {
@@ -17,12 +20,28 @@ Bytes bigint(int64_t value) {
 
 TypeKind kind_of(const TypeRef& type) { return type->kind == TypeKind::counter ? TypeKind::bigint : type->kind; }
 
+// The width of the types whose values are signed integers; else 0.
+size_t integer_width(TypeKind kind) {
+  if (kind == TypeKind::bigint || kind == TypeKind::timestamp) return 8;
+  return kind == TypeKind::int_ ? 4 : kind == TypeKind::smallint ? 2 : kind == TypeKind::tinyint ? 1 : 0;
+}
+size_t floating_width(TypeKind kind) { return kind == TypeKind::double_ ? 8 : kind == TypeKind::float_ ? 4 : 0; }
+
+int64_t integer_of(uint64_t word, size_t width) {
+  return static_cast<int64_t>(word << (64 - 8 * width)) >> (64 - 8 * width);
+}
+
 class Count : public AggregateState {
  public:
   Status add(BytesView) override {
     ++count_;
     return {};
   }
+  Status add_words(std::span<const uint64_t> words, size_t) override {
+    add_count(words.size());
+    return {};
+  }
+  void add_count(uint64_t count) override { count_ += static_cast<int64_t>(count); }
   Result<FunctionValue> result() const override { return bigint(count_); }
 
  private:
@@ -41,12 +60,57 @@ class Extreme : public AggregateState {
     best_ = Bytes(value);
     return {};
   }
+  Status add_words(std::span<const uint64_t> words, size_t width) override {
+    if (width == integer_width(type_->kind))
+      words = best_of(words, [width](uint64_t word) { return integer_of(word, width); });
+    else if (width == 8 && type_->kind == TypeKind::double_)
+      words = best_of(words, [](uint64_t word) { return ordered_double_bits(word); });
+    else if (width == 4 && type_->kind == TypeKind::float_)
+      words = best_of(words, [](uint64_t word) { return ordered_float_bits(static_cast<uint32_t>(word)); });
+    return AggregateState::add_words(words, width);
+  }
   Result<FunctionValue> result() const override { return best_; }
   size_t bytes() const override { return best_ ? best_->size() : 0; }
 
  private:
+  // The first of the best ones, as add() would choose.
+  template <class Rank>
+  static std::span<const uint64_t> best_of(std::span<const uint64_t> words, Rank rank) {
+    if (words.empty()) return words;
+    size_t best = 0;
+    auto best_rank = rank(words[0]);
+    for (size_t i = 1; i < words.size(); ++i) {
+      const auto ranked = rank(words[i]);
+      if (kLargest ? ranked <= best_rank : ranked >= best_rank) continue;
+      best = i;
+      best_rank = ranked;
+    }
+    return words.subspan(best, 1);
+  }
+
   TypeRef type_;
   FunctionValue best_;
+};
+
+// The value of the first or last row in clustering order, in whatever order the rows arrive. Of equal positions the earlier one stays.
+template <bool kLast>
+class AtEnd : public AggregateState {
+ public:
+  explicit AtEnd(const TypeRef&) {}
+  Status add(BytesView value) override { return add_at({}, value); }
+  Status add_at(BytesView position, BytesView value) override {
+    if (has_value_ && (kLast ? position <= BytesView(position_) : position >= BytesView(position_))) return {};
+    has_value_ = true;
+    position_ = position;
+    value_ = value;
+    return {};
+  }
+  Result<FunctionValue> result() const override { return has_value_ ? FunctionValue(value_) : std::nullopt; }
+  size_t bytes() const override { return value_.size(); }
+
+ private:
+  Bytes position_, value_;
+  bool has_value_ = false;
 };
 
 // In the argument's own type: sums of integers wrap, as Cassandra's do.
@@ -57,6 +121,12 @@ class Sum : public AggregateState {
     if (value.empty()) return {};
     TRY(sum_, compute(ArithmeticOperator::add, kind_, sum_, value));
     return {};
+  }
+  Status add_words(std::span<const uint64_t> words, size_t width) override {
+    if (width != integer_width(kind_)) return AggregateState::add_words(words, width);
+    uint64_t sum = 0;
+    for (const uint64_t word : words) sum += word;
+    return AggregateState::add_words({&sum, 1}, width);
   }
   Result<FunctionValue> result() const override { return sum_; }
 
@@ -72,24 +142,42 @@ class FloatingSum : public AggregateState {
   explicit FloatingSum(const TypeRef& type) : kind_(type->kind) {}
   Status add(BytesView value) override {
     if (value.empty()) return {};
-    const double number = to_double(kind_, value), next = number - lost_, sum = sum_ + next;
-    lost_ = (sum - sum_) - next;
-    sum_ = sum;
-    plain_ += number;
+    sums_.add(to_double(kind_, value));
     ++count_;
+    return {};
+  }
+  Status add_words(std::span<const uint64_t> words, size_t width) override {
+    if (width != floating_width(kind_)) return AggregateState::add_words(words, width);
+    Sums sums = sums_;
+    for (const uint64_t word : words)
+      sums.add(width == 8 ? std::bit_cast<double>(word) : std::bit_cast<float>(static_cast<uint32_t>(word)));
+    sums_ = sums;
+    count_ += static_cast<int64_t>(words.size());
     return {};
   }
   Result<FunctionValue> result() const override {
     // What was lost of infinity is no number.
-    double sum = std::isnan(sum_) ? plain_ : sum_;
+    double sum = std::isnan(sums_.compensated) ? sums_.plain : sums_.compensated;
+    if (std::isnan(sum))
+      sum = std::numeric_limits<double>::quiet_NaN();  // which NaN an addition passes on is up to the compiler
     if (kAverage && count_ != 0) sum /= static_cast<double>(count_);
     TRY(Bytes value, convert_number(TypeKind::double_, double_bytes(sum), kind_));
     return value;
   }
 
  private:
+  struct Sums {
+    void add(double number) {
+      const double next = number - lost, sum = compensated + next;
+      lost = (sum - compensated) - next;
+      compensated = sum;
+      plain += number;
+    }
+    double compensated = 0, lost = 0, plain = 0;
+  };
+
   TypeKind kind_;
-  double sum_ = 0, lost_ = 0, plain_ = 0;
+  Sums sums_;
   int64_t count_ = 0;
 };
 
@@ -122,6 +210,16 @@ class Average : public AggregateState {
     ++count_;
     return {};
   }
+  Status add_words(std::span<const uint64_t> words, size_t width) override {
+    int64_t sum = 0;
+    const auto overflows = [&](uint64_t word) { return __builtin_add_overflow(sum, integer_of(word, width), &sum); };
+    if (width != integer_width(kind_) || std::ranges::any_of(words, overflows))
+      return AggregateState::add_words(words, width);
+    TRY(const Bytes wide, convert_number(TypeKind::bigint, bigint(sum), TypeKind::varint));
+    TRY(sum_, compute(ArithmeticOperator::add, TypeKind::varint, sum_, wide));
+    count_ += static_cast<int64_t>(words.size());
+    return {};
+  }
   Result<FunctionValue> result() const override {
     if (count_ == 0) {
       TRY(Bytes zero, convert_number(TypeKind::varint, sum_, kind_));
@@ -146,20 +244,33 @@ std::unique_ptr<AggregateState> start(const TypeRef& type) {
 
 }  // namespace
 
+Status AggregateState::add_words(std::span<const uint64_t> words, size_t width) {
+  char bytes[8];
+  for (const uint64_t word : words) {
+    store_big(bytes, word);
+    TRY_STATUS(add({bytes + 8 - width, width}));
+  }
+  return {};
+}
+
 std::unique_ptr<AggregateState> start_count() { return std::make_unique<Count>(); }
 
 Result<Aggregate> find_aggregate(const std::string& name, const TypeRef& argument) {
-  if (name == "count") return Aggregate{native_type(TypeKind::bigint), [](const TypeRef&) { return start_count(); }};
-  if (name == "min") return Aggregate{argument, start<Extreme<false>>};
-  if (name == "max") return Aggregate{argument, start<Extreme<true>>};
+  using Kind = AggregateKind;
+  if (name == "count")
+    return Aggregate{Kind::count, native_type(TypeKind::bigint), [](const TypeRef&) { return start_count(); }};
+  if (name == "min") return Aggregate{Kind::extreme, argument, start<Extreme<false>>};
+  if (name == "max") return Aggregate{Kind::extreme, argument, start<Extreme<true>>};
+  if (name == "first") return Aggregate{Kind::first, argument, start<AtEnd<false>>};
+  if (name == "last") return Aggregate{Kind::last, argument, start<AtEnd<true>>};
   if (!is_number(argument->kind))
     return fail(Errc::invalid, "Invalid call to function " + name +
                                    ", none of its type signatures match (known type signatures: " + "system." + name +
                                    " : (number) -> number)");
   if (argument->kind == TypeKind::float_ || argument->kind == TypeKind::double_)
-    return Aggregate{argument, name == "sum" ? start<FloatingSum<false>> : start<FloatingSum<true>>};
-  if (name == "sum") return Aggregate{argument, start<Sum>};
-  return Aggregate{argument, argument->kind == TypeKind::decimal ? start<DecimalAverage> : start<Average>};
+    return Aggregate{Kind::sum, argument, name == "sum" ? start<FloatingSum<false>> : start<FloatingSum<true>>};
+  if (name == "sum") return Aggregate{Kind::sum, argument, start<Sum>};
+  return Aggregate{Kind::sum, argument, argument->kind == TypeKind::decimal ? start<DecimalAverage> : start<Average>};
 }
 
 }  // namespace ringlet::cql

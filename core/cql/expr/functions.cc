@@ -149,11 +149,17 @@ Result<FunctionRef> find_function(const FunctionLookup& lookup) {
     }
   }
   const std::string full = lookup.name.keyspace ? *lookup.name.keyspace + "." + name : name;
-  return invalid(lookup.in_selection ? "Unknown function '" + full + "'" : "Unknown function " + full + " called");
+  const char* const hint =
+      name == "date_trunc" || name == "time_bucket"
+          ? ": use floor(time, 1h) to round a time down to an interval, as in GROUP BY sensor, floor(time, 1h)"
+          : "";
+  return invalid((lookup.in_selection ? "Unknown function '" + full + "'" : "Unknown function " + full + " called") +
+                 hint);
 }
 
 bool is_aggregate_name(const std::string& name) {
-  return name == "count" || name == "min" || name == "max" || name == "sum" || name == "avg";
+  return name == "count" || name == "min" || name == "max" || name == "sum" || name == "avg" || name == "first" ||
+         name == "last";
 }
 
 std::string signature(const Function& function) {

@@ -1,5 +1,6 @@
 // floor(time, duration [, start]): which bucket a time falls into.
 #include "core/cql/expr/functions.h"
+#include "core/cql/expr/time_window.h"
 #include "core/data/text_value.h"
 
 namespace ringlet::cql {
@@ -25,7 +26,9 @@ int64_t moved(int64_t ms, const CalendarDuration& duration, int64_t times) {
   return days * kDayMs + (ms - day * kDayMs) + duration.ns / 1000000 * times;
 }
 
-Result<int64_t> floor_ms(int64_t ms, const CalendarDuration& duration, int64_t start) {
+}  // namespace
+
+Result<TimeWindow> time_window(int64_t ms, const CalendarDuration& duration, int64_t start) {
   if (duration.months < 0 || duration.days < 0 || duration.ns < 0)
     return failed("Negative durations are not supported by the floor function");
   if (duration.ns % 1000000 != 0)
@@ -33,8 +36,13 @@ Result<int64_t> floor_ms(int64_t ms, const CalendarDuration& duration, int64_t s
                   " duration as precision is below 1 millisecond");
   if (start > ms) return failed("The floor function starting time is greater than the provided time");
   const int64_t part = duration.days * kDayMs + duration.ns / 1000000;
-  if (duration.months == 0 && part == 0) return ms;
-  if (duration.months == 0) return start + (ms - start) / part * part;
+  if (duration.months == 0 && part == 0) return TimeWindow{ms, ms};
+  if (duration.months == 0) {
+    const auto past =
+        static_cast<int64_t>((static_cast<uint64_t>(ms) - static_cast<uint64_t>(start)) % static_cast<uint64_t>(part));
+    const int64_t left = part - 1 - past;
+    return TimeWindow{ms - past, ms > INT64_MAX - left ? INT64_MAX : ms + left};
+  }
   constexpr int64_t kYearsMax = 10000;  // months are counted on the calendar, which needs a bound
   if (ms / kDayMs / 365 > kYearsMax || -start / kDayMs / 365 > kYearsMax || duration.months > 12 * kYearsMax)
     return failed("The floor function supports months only within ten thousand years of 1970");
@@ -44,8 +52,10 @@ Result<int64_t> floor_ms(int64_t ms, const CalendarDuration& duration, int64_t s
     const int64_t middle = (low + high) / 2;
     (moved(start, duration, middle) <= ms ? low : high) = middle;
   }
-  return moved(start, duration, low);
+  return TimeWindow{moved(start, duration, low), moved(start, duration, high) - 1};
 }
+
+namespace {
 
 Bytes timestamp_bytes(int64_t ms) {
   Bytes bytes;
@@ -66,7 +76,8 @@ Result<FunctionValue> floor_of(TypeKind kind, FunctionArguments a) {
   if (kind == TypeKind::date && duration.ns != 0)
     return failed("The floor on date values cannot be computed for the " + duration_text(duration) +
                   " duration as precision is below 1 day");
-  TRY(const int64_t ms, floor_ms(ms_of(kind, *a[0]), duration, a.size() > 2 ? ms_of(kind, *a[2]) : 0));
+  TRY(const TimeWindow window, time_window(ms_of(kind, *a[0]), duration, a.size() > 2 ? ms_of(kind, *a[2]) : 0));
+  const int64_t ms = window.first_ms;
   if (kind != TypeKind::date) return timestamp_bytes(ms);
   Bytes bytes;
   ByteWriter(bytes).big<uint32_t>(static_cast<uint32_t>(floor_divide(ms, kDayMs) + kDateEpoch));

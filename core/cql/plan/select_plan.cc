@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/cql/plan/fold_plan.h"
 #include "core/cql/plan/modify_usings.h"
 #include "core/cql/plan/select_checks.h"
 #include "core/data/keys.h"
@@ -21,6 +22,14 @@ bool only_statics(const Select& select, const Selection& selection) {
     any |= column->kind == ColumnKind::static_;
   }
   return any;
+}
+
+bool sorts_newest_first(const Table& table) {
+  const auto is_time = [](const Column& column) {
+    return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
+  };
+  const auto time = std::ranges::find_if(table.clustering, is_time);
+  return time != table.clustering.end() && time->descending;
 }
 
 Result<TermRef> prepare_limit(const std::optional<Term>& term, const char* name, const Table& table,
@@ -86,6 +95,10 @@ Result<SelectPlan> SelectPlan::prepare(const Select& select, size_t marker_count
     else if (plan.restrictions_.partition_key_is_in())
       plan.warnings_.push_back("Aggregation query used on multiple partition keys (IN restriction)");
   }
+  if (plan.selection_.fold_plan().has_last_alone && sorts_newest_first(table))
+    plan.warnings_.push_back(
+        "last() gives the oldest value here, because the table's clustering order is newest first: use first() for the "
+        "latest value");
   plan.names_one_row_ = plan.restrictions_.is_plain() && plan.restrictions_.clustering_is_full() &&
                         plan.selection_.plain() && !plan.distinct_ && !plan.limit_ && !plan.per_partition_limit_ &&
                         !plan.timeout_ && !table.is_virtual;

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "core/base/must.h"
+#include "core/cql/plan/fold_plan.h"
 #include "core/cql/plan/selection_builder.h"
 #include "core/cql/syntax/render.h"
 #include "core/data/json_value.h"
@@ -56,6 +57,8 @@ Result<Selection> Selection::prepare(const Select& select, TableRef table, RowSh
   selection.metadata_ = make_result_metadata(std::move(columns));
   selection.aggregate_calls_ = std::move(builder.aggregates);
   selection.aggregates_ = !selection.aggregate_calls_.empty();
+  selection.fold_plan_ = std::make_shared<FoldPlan>(
+      plan_fold(*table, shape, selection.aggregate_calls_, selection.group_keys_, builder.shown_columns));
   selection.shape_ = &shape;
   std::map<std::pair<SelectionNode::Source, size_t>, size_t> shown;
   for (const NodeRef& node : selection.nodes_)
@@ -71,7 +74,9 @@ Result<Selection> Selection::prepare(const Select& select, TableRef table, RowSh
 SelectionRun::SelectionRun(const Selection& selection, const Evaluation& evaluation, size_t row_bytes_max)
     : selection_(selection),
       state_(std::make_unique<SelectionState>(
-          SelectionState{evaluation, {}, RowCopy(*selection.shape_), {}, {}, false, row_bytes_max, 0})) {}
+          SelectionState{evaluation, {}, RowCopy(*selection.shape_), {}, {}, false, row_bytes_max, 0, {}, {}})) {
+  begin_partition();
+}
 SelectionRun::~SelectionRun() = default;
 SelectionRun::SelectionRun(SelectionRun&&) noexcept = default;
 
@@ -82,25 +87,59 @@ bool SelectionRun::starts_new_group(const RowInput& row) const {
   if (!selection_.groups() || !state_->open) return false;
   state_->scratch.clear();
   for (const NodeRef& key : selection_.group_keys_)
-    if (!append_key(key, row, *state_, state_->scratch)) return false;  // add() meets the same error and says it
+    if (!append_key(key, row, *state_, state_->scratch)) return true;  // add() meets the same error and says it
   return state_->scratch != state_->group_key;
 }
 
-Status SelectionRun::add(const RowInput& row, Bytes& out) {
-  if (folds()) return fold(row, out);
+Status SelectionRun::add(const RowInput& row, Bytes& out, BytesView position) {
+  if (folds()) return fold(row, position, out);
   return append_row(row, out);
 }
 
-Status SelectionRun::fold(const RowInput& row, Bytes& out) {
+Status SelectionRun::fold(const RowInput& row, BytesView position, Bytes& out) {
   if (starts_new_group(row)) TRY_STATUS(finish_group(out));
   if (!state_->open) {
     state_->group_key.clear();
     for (const NodeRef& key : selection_.group_keys_) TRY_STATUS(append_key(key, row, *state_, state_->group_key));
     open_group();
     row.copy_to(state_->first);
+    state_->window.forget();
   }
-  for (const auto& call : selection_.aggregate_calls_) TRY_STATUS(call->add(row, *state_));
+  for (const auto& call : selection_.aggregate_calls_) TRY_STATUS(call->add(row, position, *state_));
   return {};
+}
+
+void SelectionRun::begin_partition() { state_->has_met_value.assign(selection_.aggregate_calls_.size(), false); }
+
+bool SelectionRun::has_met_all_values() const {
+  for (size_t i = 0; i < selection_.aggregate_calls_.size(); ++i) {
+    const NodeRef& argument = selection_.aggregate_calls_[i]->argument();
+    const auto slot = argument ? argument->slot() : std::nullopt;
+    const bool is_static = slot && selection_.shape_->columns()[*slot]->kind == ColumnKind::static_;
+    if (!state_->has_met_value[i] && !is_static) return false;
+  }
+  return true;
+}
+
+bool SelectionRun::group_edge(bool backwards, Bytes& position) {
+  return state_->window.find_edge(selection_.fold_plan(), *state_, backwards, position);
+}
+
+bool SelectionRun::open_next_window(BytesView position) {
+  MUST(!state_->open);
+  if (!state_->window.move_to(selection_.fold_plan(), *state_, position)) return false;
+  open_group();
+  return true;
+}
+
+void SelectionRun::add_count(size_t call, uint64_t count) { state_->aggregates[call]->add_count(count); }
+
+Status SelectionRun::add_value(size_t call, BytesView value) {
+  return state_->add_to(call, [value](AggregateState& own) { return own.add(value); });
+}
+
+Status SelectionRun::add_words(size_t call, std::span<const uint64_t> words, size_t width) {
+  return state_->add_to(call, [words, width](AggregateState& own) { return own.add_words(words, width); });
 }
 
 void SelectionRun::open_group() {
@@ -126,7 +165,7 @@ Status SelectionRun::append_row(const RowInput& row, Bytes& out) {
   if (!selection_.json_keys_.empty()) return append_json(row, out);
   const size_t begin = out.size();
   for (const NodeRef& node : selection_.nodes_) {
-    if (selection_.plain_)
+    if (selection_.plain_ || node->source().first != SelectionNode::Source::computed)
       selection_.append_source(*node, row, out);
     else
       TRY_STATUS(append_key(node, row, *state_, out));

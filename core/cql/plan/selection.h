@@ -15,6 +15,9 @@ namespace ringlet::cql {
 class SelectionNode;    // one prepared selector
 class AggregateNode;    // ... that calls an aggregate
 struct SelectionState;  // what a run remembers: the open group
+struct FoldPlan;        // fold_plan.h
+
+enum class RowEnd : uint8_t { first, last };  // in clustering order
 
 class Selection {
  public:
@@ -29,6 +32,7 @@ class Selection {
   bool aggregates() const { return aggregates_; }       // some selector is an aggregate: rows are folded
   bool groups() const { return !group_keys_.empty(); }  // GROUP BY
   const std::vector<const Column*>& columns() const { return columns_; }  // between SELECT and FROM, each once
+  const FoldPlan& fold_plan() const { return *fold_plan_; }
 
  private:
   friend class SelectionRun;
@@ -39,6 +43,7 @@ class Selection {
   std::vector<const Column*> columns_;
   std::vector<std::string> json_keys_;  // not empty: SELECT JSON, one for each node
   ResultMetadataRef metadata_;
+  std::shared_ptr<const FoldPlan> fold_plan_;
   const RowShape* shape_ = nullptr;
   size_t repeats_ = 1;  // how often the column is shown that is shown most
   bool aggregates_ = false;
@@ -58,15 +63,28 @@ class SelectionRun {
   bool group_is_open() const;  // a row of it was added, and it is not finished
   // Would add() of this row first end the group before it? That is where a page of groups ends.
   bool starts_new_group(const RowInput& row) const;
-  Status add(const RowInput& row, Bytes& out);
+  Status add(const RowInput& row, Bytes& out, BytesView position = {});  // first() and last() need the row's position
   Status finish_group(Bytes& out);  // appends the open group's row, if there is one
   Status finish(Bytes& out);        // the last group; the one row of aggregates without GROUP BY, even over nothing
   uint32_t rows() const { return rows_; }  // appended so far
 
+  // --- for readers that skip rows or fold columns, as the FoldPlan allows ---
+  void begin_partition();
+  bool has_met_all_values() const;  // since then, each aggregate has got a value or cannot get one
+  // The position at which the open group ends, or begins if `backwards`. False if it is not known. REQUIRES: FoldPlan::folds_runs.
+  bool group_edge(bool backwards, Bytes& position);
+  // After finish_group(): opens the group of the row at this position without that row, if only its window of time differs from the last
+  // group's. False: the row must be added instead.
+  bool open_next_window(BytesView position);
+  // Add to one aggregate of the open group, like the calls of AggregateState.
+  void add_count(size_t call, uint64_t count);
+  Status add_value(size_t call, BytesView value);
+  Status add_words(size_t call, std::span<const uint64_t> words, size_t width);
+
  private:
   Status append_row(const RowInput& row, Bytes& out);
   Status append_json(const RowInput& row, Bytes& out);
-  Status fold(const RowInput& row, Bytes& out);
+  Status fold(const RowInput& row, BytesView position, Bytes& out);
   void open_group();
   const Selection& selection_;
   std::unique_ptr<SelectionState> state_;

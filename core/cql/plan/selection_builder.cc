@@ -53,8 +53,8 @@ Result<NodeRef> SelectionBuilder::prepare(const Selector& selector, const TypeRe
           [&](const CountRowsSelector&) -> Result<NodeRef> {
             if (inside_aggregate_)
               return invalid("aggregate functions cannot be used as arguments of aggregate functions");
-            auto node =
-                std::make_shared<AggregateNode>(aggregates.size(), native_type(TypeKind::bigint), nullptr, nullptr);
+            const Aggregate count{AggregateKind::count, native_type(TypeKind::bigint), nullptr};
+            auto node = std::make_shared<AggregateNode>(aggregates.size(), count, nullptr);
             aggregates.push_back(node);
             return node;
           },
@@ -77,6 +77,7 @@ Result<NodeRef> SelectionBuilder::prepare(const Selector& selector, const TypeRe
 
 NodeRef SelectionBuilder::column_node(const Column& column) {
   if (std::ranges::find(columns, &column) == columns.end()) columns.push_back(&column);
+  if (!inside_aggregate_) shown_columns.push_back(&column);
   if (column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering) return key_node(column);
   return cell_node(column, shape_.slot_of(column));
 }
@@ -154,7 +155,7 @@ Result<NodeRef> SelectionBuilder::prepare_aggregate(const FunctionSelector& sele
   inside_aggregate_ = false;
   TRY(NodeRef node, std::move(argument));
   TRY(const Aggregate aggregate, find_aggregate(name, node->type()));
-  auto call = std::make_shared<AggregateNode>(aggregates.size(), aggregate.result, std::move(node), aggregate.start);
+  auto call = std::make_shared<AggregateNode>(aggregates.size(), aggregate, std::move(node));
   aggregates.push_back(call);
   return call;
 }

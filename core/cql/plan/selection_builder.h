@@ -17,6 +17,7 @@ class SelectionBuilder {
   std::vector<std::shared_ptr<const AggregateNode>> aggregates;
   std::vector<const Column*> columns;           // looked at, each once
   std::vector<const CastSelector*> idle_casts;  // to the type that is there already
+  std::vector<const Column*> shown_columns;     // used outside the aggregates
 
  private:
   Result<NodeRef> prepare_column(const ColumnSelector& selector);

@@ -62,6 +62,7 @@ class TermNode : public SelectionNode {
     if (value.is_unset()) return fail(Errc::invalid, "Invalid unset value in the selection");
     return value;
   }
+  bool is_term() const override { return true; }
 
  private:
   TermRef term_;
@@ -94,14 +95,29 @@ class CallNode : public SelectionNode {
   CallNode(FunctionRef function, std::vector<NodeRef> arguments)
       : SelectionNode(function->result), function_(std::move(function)), arguments_(std::move(arguments)) {}
   Result<TermValue> value(const RowInput& row, const SelectionState& state) const override {
+    if (arguments_.size() == 2) {  // floor() and the operators, without allocating
+      TRY(const TermValue left, arguments_[0]->value(row, state));
+      TRY(const TermValue right, arguments_[1]->value(row, state));
+      const std::optional<BytesView> views[] = {view_of(left), view_of(right)};
+      if (left.bytes().size() + right.bytes().size() > state.row_bytes_max) return row_too_large(state.row_bytes_max);
+      return call(views, state);
+    }
     Values values;
     TRY_STATUS(values.take(arguments_, row, state));
-    TRY(FunctionValue result, function_->call(values.views, state.evaluation.context));
+    return call(values.views, state);
+  }
+  std::span<const NodeRef> arguments() const override { return arguments_; }
+
+ private:
+  static std::optional<BytesView> view_of(const TermValue& value) {
+    return value.is_null() ? std::nullopt : std::optional(value.bytes());
+  }
+  Result<TermValue> call(FunctionArguments arguments, const SelectionState& state) const {
+    TRY(FunctionValue result, function_->call(arguments, state.evaluation.context));
     if (result && result->size() > state.row_bytes_max) return row_too_large(state.row_bytes_max);
     return result ? TermValue::own(*std::move(result)) : TermValue::null();
   }
 
- private:
   FunctionRef function_;
   std::vector<NodeRef> arguments_;
 };
@@ -359,17 +375,14 @@ class CellTimeNode : public SelectionNode {
 
 }  // namespace
 
-Status AggregateNode::add(const RowInput& row, SelectionState& state) const {
+Status AggregateNode::add(const RowInput& row, BytesView position, SelectionState& state) const {
   if (!argument_) return state.aggregates[index_]->add({});
   TRY(const TermValue value, argument_->value(row, state));
   if (value.is_null()) return {};
+  state.has_met_value[index_] = true;
   // Collections are compared element by element.
   if (argument_->type()->is_collection()) TRY_STATUS(state.evaluation.context.work(value.bytes().size()));
-  AggregateState& own = *state.aggregates[index_];
-  const size_t before = own.bytes();
-  TRY_STATUS(own.add(value.bytes()));
-  state.aggregate_bytes += own.bytes() - before;
-  return state.aggregate_bytes <= state.row_bytes_max ? Status{} : row_too_large(state.row_bytes_max);
+  return state.add_to(index_, [&](AggregateState& own) { return own.add_at(position, value.bytes()); });
 }
 
 std::unexpected<Error> row_too_large(size_t bytes_max) {

@@ -3,9 +3,12 @@
 
 #include "core/cql/expr/aggregates.h"
 #include "core/cql/expr/row_input.h"
+#include "core/cql/plan/group_window.h"
 #include "core/cql/plan/selection.h"
 
 namespace ringlet::cql {
+
+std::unexpected<Error> row_too_large(size_t bytes_max);
 
 struct SelectionState {
   Evaluation evaluation;
@@ -15,6 +18,18 @@ struct SelectionState {
   bool open = false;     // a group has begun
   size_t row_bytes_max;  // of a result row, and of what its aggregates hold until there is one
   size_t aggregate_bytes = 0;
+  std::vector<bool> has_met_value;  // by aggregate, in this partition
+  GroupWindow window;
+
+  // Calls add(state) of one aggregate, within row_bytes_max.
+  template <class Add>
+  Status add_to(size_t index, Add add) {
+    AggregateState& own = *aggregates[index];
+    const size_t before = own.bytes();
+    TRY_STATUS(add(own));
+    aggregate_bytes += own.bytes() - before;
+    return aggregate_bytes <= row_bytes_max ? Status{} : row_too_large(row_bytes_max);
+  }
 };
 
 class SelectionNode {
@@ -28,6 +43,8 @@ class SelectionNode {
   virtual std::pair<Source, size_t> source() const { return {Source::computed, 0}; }
   // Where it is a static or regular column as it is: the slot, whose parts the row takes apart once for all who ask.
   virtual std::optional<size_t> slot() const { return std::nullopt; }
+  virtual bool is_term() const { return false; }  // it does not depend on the row
+  virtual std::span<const std::shared_ptr<const SelectionNode>> arguments() const { return {}; }  // of a function call
 
  private:
   TypeRef type_;
@@ -37,15 +54,21 @@ using NodeRef = std::shared_ptr<const SelectionNode>;
 // A call of an aggregate: `argument` is null for COUNT(*).
 class AggregateNode : public SelectionNode {
  public:
-  AggregateNode(size_t index, TypeRef result, NodeRef argument,
-                std::unique_ptr<AggregateState> (*start)(const TypeRef&))
-      : SelectionNode(std::move(result)), index_(index), argument_(std::move(argument)), start_(start) {}
+  AggregateNode(size_t index, const Aggregate& aggregate, NodeRef argument)
+      : SelectionNode(aggregate.result),
+        index_(index),
+        kind_(aggregate.kind),
+        argument_(std::move(argument)),
+        start_(aggregate.start) {}
+  AggregateKind kind() const { return kind_; }
+  const NodeRef& argument() const { return argument_; }
   std::unique_ptr<AggregateState> start() const { return argument_ ? start_(argument_->type()) : start_count(); }
-  Status add(const RowInput& row, SelectionState& state) const;
+  Status add(const RowInput& row, BytesView position, SelectionState& state) const;
   Result<TermValue> value(const RowInput& row, const SelectionState& state) const override;
 
  private:
   size_t index_;
+  AggregateKind kind_;
   NodeRef argument_;
   std::unique_ptr<AggregateState> (*start_)(const TypeRef&);
 };
@@ -55,8 +78,6 @@ struct ElementKey {
   TermRef term;
   std::string of;  // for errors
 };
-
-std::unexpected<Error> row_too_large(size_t bytes_max);
 
 NodeRef key_node(const Column& column);                // partition key or clustering
 NodeRef cell_node(const Column& column, size_t slot);  // static or regular
