@@ -2,7 +2,8 @@
 //
 // First byte 0: the rest is the file as it is, so checksums stop nearly everything. Else the rest is parts (u16 size, bytes):
 // one data block, one index block (none: the data block is the root), one filter block, properties; they are sealed with true
-// checksums and given a true footer, so that the decoders behind the checksums are reached.
+// checksums and given a true footer, so that the decoders behind the checksums are reached. With a first byte of 0xC2 or 0xC3 the data
+// block is the payload of codec 2 or 3.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -99,7 +100,7 @@ void open_and_read(const Bytes& file) {
   }
 }
 
-Bytes file_of_parts(ByteReader in) {
+Bytes file_of_parts(uint8_t mode, ByteReader in) {
   Bytes file;
   Footer footer{.id = kId, .seed = block_seed(kId, {})};
   const auto seal_next = [&](BlockKind kind) {
@@ -109,7 +110,10 @@ Bytes file_of_parts(ByteReader in) {
     Bytes block(part);
     if (block.empty()) block.push_back('\0');
     const size_t start = file.size();
-    seal_block(kind, block, false, footer.seed, place.offset, file);
+    if (kind == BlockKind::data && (mode == 0xC2 || mode == 0xC3))
+      seal_payload(kind, static_cast<BlockCodec>(mode & 3), block, footer.seed, place.offset, file);
+    else
+      seal_block(kind, block, false, footer.seed, place.offset, file);
     return BlockPlace{place.offset, static_cast<uint32_t>(file.size() - start)};
   };
   footer.index = {seal_next(BlockKind::data), 0};
@@ -128,6 +132,6 @@ Bytes file_of_parts(ByteReader in) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const BytesView rest(reinterpret_cast<const char*>(data) + 1, size - 1);
-  open_and_read(data[0] == 0 ? Bytes(rest) : file_of_parts(ByteReader(rest)));
+  open_and_read(data[0] == 0 ? Bytes(rest) : file_of_parts(data[0], ByteReader(rest)));
   return 0;
 }

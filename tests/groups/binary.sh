@@ -42,8 +42,8 @@ lists_what_is_linked_in() {
   grep -q '"name": "lz4"' "$list" && grep -q '"name": "tzdata"' "$list" && python3 -m json.tool "$list" >/dev/null
 }
 
-# The decoders are 6 of zlib's object files and 14 of libzstd's at most; a compressor needs more.
-links_only_decoders() { awk '($3 ~ "/libz.a$" && $2 > 6) || ($3 ~ "/libzstd.a$" && $2 > 14) {exit 1}' "$binary.archives"; }
+# zlib's decoder is 6 object files. libzstd's decoder and its compressor for one thread are 25.
+links_only_what_is_used() { awk '($3 ~ "/libz.a$" && $2 > 6) || ($3 ~ "/libzstd.a$" && $2 > 25) {exit 1}' "$binary.archives"; }
 
 check "the binary is static" is_static
 check "the binary is stripped" is_stripped
@@ -52,6 +52,6 @@ check "--version tells the commit" is_of_this_commit
 check "--version tells version, target and compiler" names_target_and_compiler
 check "wrong usage exits with 2" refuses_wrong_usage
 check "ringlet.cdx.json lists every library that is linked in" lists_what_is_linked_in
-check "the compressors of zlib and libzstd are not linked in" links_only_decoders
+check "zlib's compressor, and libzstd's threads and dictionary builder, are not linked in" links_only_what_is_used
 check "completion asks the node that --host names for its tables" completes_tables_of_the_named_node
 report

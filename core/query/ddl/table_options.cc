@@ -266,7 +266,8 @@ Result<Map> stored_compression(Map given, std::vector<std::string>& warnings) {
   if (!kClasses.contains(name)) return config("Could not create Compression for type " + std::string(kPackage) + name);
   named->second = std::string(kPackage) + name;
   if (name == "NoopCompressor") return given;
-  if (name != "LZ4Compressor") warnings.push_back(name + " is not available: data is compressed with LZ4");
+  if (name != "LZ4Compressor" && name != "ZstdCompressor")
+    warnings.push_back(name + " is not available: data is compressed with LZ4");
   for (const auto& [key, value] : given) {
     static const std::set<std::string> kKeys = {"class",
                                                 "enabled",

@@ -9,6 +9,7 @@
 #include "core/base/checksum.h"
 #include "core/base/error_payload.h"
 #include "core/base/must.h"
+#include "core/compression/zstd_block.h"
 #include "core/storage/sstable/bloom.h"
 
 namespace ringlet {
@@ -18,7 +19,7 @@ constexpr BytesView kMagic = "RINGLSST";
 constexpr size_t kVersionAt = 112, kChecksumAt = 116, kMagicAt = 120;
 static_assert(kMagicAt + 8 == kFooterBytes, "where version, checksum and magic stand is frozen for all versions");
 
-enum Codec : uint8_t { kPlain = 0, kLz4 = 1, kColumns = 2 };  // BlockCodec
+enum Codec : uint8_t { kPlain = 0, kLz4 = 1, kColumns = 2, kZstd = 3 };  // BlockCodec
 constexpr size_t kLz4ExpansionMax = 255;  // the format cannot say more in a byte: a larger claim is a lie
 
 void encode_root(const TreeRoot& root, ByteWriter& out) {
@@ -60,7 +61,7 @@ uint64_t checksum_seed(uint64_t seed, uint64_t offset) { return seed + offset * 
 std::optional<BlockKind> kind_of_mark(char mark) {
   const auto kind = static_cast<uint8_t>(mark) >> 4, codec = static_cast<uint8_t>(mark) & 15;
   if (kind < static_cast<uint8_t>(BlockKind::data) || kind > static_cast<uint8_t>(BlockKind::dictionary)) return {};
-  if (codec > kColumns) return {};
+  if (codec > kZstd) return {};
   return static_cast<BlockKind>(kind);
 }
 
@@ -249,18 +250,24 @@ Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, u
   if ((mark & 15) == kPlain) return SealedBlock{payload, payload.size()};
   if ((mark & 15) == kColumns && kind == BlockKind::data)
     return SealedBlock{payload, payload.size(), false, BlockCodec::columns};
-  if ((mark & 15) != kLz4) return corrupt_sstable(path, offset, "a block's codec is unknown");
+  const bool is_zstd = (mark & 15) == kZstd;
+  if ((mark & 15) != kLz4 && !is_zstd) return corrupt_sstable(path, offset, "a block's codec is unknown");
   const size_t size = payload.size() < 4 ? 0 : load_little<uint32_t>(payload.data());
-  if (payload.size() < 4 || size > payload.size() * kLz4ExpansionMax || size > LZ4_MAX_INPUT_SIZE) {
+  if (payload.size() < 4 || size > uint64_t{payload.size()} * (is_zstd ? kZstdExpansionMax : kLz4ExpansionMax) ||
+      size > LZ4_MAX_INPUT_SIZE) {
     return corrupt_sstable(path, offset, "a compressed block has an invalid size");
   }
-  return SealedBlock{payload.substr(4), size, true, BlockCodec::lz4};
+  return SealedBlock{payload.substr(4), size, true, is_zstd ? BlockCodec::zstd : BlockCodec::lz4};
 }
 
 Status unpack_block(const SealedBlock& sealed, char* to, uint64_t offset, const std::string& path) {
   if (!sealed.packed) {
     sealed.payload.copy(to, sealed.bytes);
     return {};
+  }
+  if (sealed.codec == BlockCodec::zstd) {
+    if (unpack_zstd_block(sealed.payload, {to, sealed.bytes})) return {};
+    return corrupt_sstable(path, offset, "a block cannot be decompressed");
   }
   const int got = LZ4_decompress_safe(sealed.payload.data(), to, static_cast<int>(sealed.payload.size()),
                                       static_cast<int>(sealed.bytes));

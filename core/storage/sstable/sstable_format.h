@@ -1,4 +1,4 @@
-// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2.
+// The bytes of an sstable. Version 3; 4 where the file has large blocks; 5 where it has blocks of codec 2 or 3.
 // Integers are little-endian where a width is given, else the vints of core/base/bytes.h.
 //
 // File            blocks | footer
@@ -7,7 +7,7 @@
 // Block on flash  payload | u8 kind * 16 + codec | u32 checksum of all before it, seeded with (file's seed, offset): a
 //                 block of another file, another life or another place never verifies
 //   codec         0: payload is the block; 1: u32 block bytes, then LZ4; 2: a column block (core/storage/columns/column_block.h),
-//                 for data only
+//                 for data only; 3: u32 block bytes, at most kZstdExpansionMax times the payload, then one Zstandard frame
 // Data block      sstable_block.h; key = core/data/keys.h, value:
 //   tag 0         partition deletion: signed vint at, signed vint local
 //   tag 1         static row, encoded
@@ -59,7 +59,8 @@ inline constexpr size_t kFilterBlockBytes = 8u << 10;
 
 enum class BlockKind : uint8_t { data = 1, index = 2, filter = 3, properties = 4, dictionary = 5 };
 
-enum class BlockCodec : uint8_t { plain = 0, lz4 = 1, columns = 2 };
+enum class BlockCodec : uint8_t { plain = 0, lz4 = 1, columns = 2, zstd = 3 };
+inline constexpr size_t kZstdExpansionMax = 1024;
 
 struct BlockPlace {
   uint64_t offset = 0;

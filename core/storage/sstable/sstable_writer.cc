@@ -4,6 +4,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/compression/zstd_block.h"
 #include "core/data/keys.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/column_chooser.h"
@@ -36,6 +37,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     if (options_.compress && options_.newest_version)
       columns_.emplace(*table_, options_.block_bytes, static_cast<Sink&>(*this));
     if (columns_ && !columns_->is_useful()) columns_.reset();
+    if (options_.compress && options_.newest_version && options_.zstd_level != 0) zstd_.emplace(options_.zstd_level);
   }
 
   ~Writer() override {
@@ -177,7 +179,23 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
 
   size_t open_block_bytes() const override { return data_.empty() ? 0 : data_.bytes(); }
 
+  // Makes trial_ the block's payload, if the table asks for Zstandard and that saves an eighth.
+  bool pack_zstd(BytesView block) {
+    if (!zstd_) return false;
+    trial_.clear();
+    ByteWriter(trial_).little(static_cast<uint32_t>(block.size()));
+    return zstd_->pack(block, block.size() - block.size() / 8, trial_) &&
+           block.size() / kZstdExpansionMax < trial_.size();
+  }
+
+  Result<BlockPlace> write_rows(BytesView block) {
+    auto place = pack_zstd(block) ? write_encoded(BlockCodec::zstd, trial_) : write(BlockKind::data, block);
+    if (trial_.capacity() > kLargeBlockBytes) Bytes().swap(trial_);
+    return place;
+  }
+
   size_t compressed_bytes(BytesView block) override {
+    if (pack_zstd(block)) return trial_.size() + kTrailerBytes;
     trial_.clear();
     seal_block(BlockKind::data, block, true, seed_, 0, trial_);
     return trial_.size();
@@ -220,7 +238,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     last_key_ = data_.last_key();
     const BytesView block = data_.finish();
     counts_.data_block(block.size());
-    TRY(block_entry_.place, write(BlockKind::data, block));
+    TRY(block_entry_.place, write_rows(block));
     data_.clear();
     return index_.add(separator_, block_entry_);
   }
@@ -287,6 +305,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   IndexEntry block_entry_;
   BlockIndexBuilder index_{*this};
   std::optional<ColumnChooser> columns_;  // rows pass through it on their way to data_
+  std::optional<ZstdPacker> zstd_;
   Bytes offered_key_, trial_;
   bool has_new_codecs_ = false;
 
