@@ -36,6 +36,7 @@ class OnlyMine final : public FragmentStream {
   void skip_partition() override { inner_->skip_partition(); }
   bool set_aside() override { return inner_->set_aside(); }
   Timestamp newest_timestamp() const override { return inner_->newest_timestamp(); }
+  bool take_run(const RunRequest& request, RowRun& run) override { return inner_->take_run(request, run); }
 
  private:
   std::unique_ptr<FragmentStream> inner_;

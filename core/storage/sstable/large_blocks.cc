@@ -37,6 +37,7 @@ class GatedStream final : public FragmentStream, LargeRowGate {
 
   void skip_partition() override { stream_->skip_partition(); }
   Timestamp newest_timestamp() const override { return stream_->newest_timestamp(); }
+  bool take_run(const RunRequest& request, RowRun& run) override { return stream_->take_run(request, run); }
 
  private:
   Task<Status> admit(size_t row_bytes, const RequestContext& /*gated*/) override {

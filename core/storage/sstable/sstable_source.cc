@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/storage/columns/column_block.h"
 
 namespace ringlet {
 namespace {
@@ -41,6 +42,7 @@ Result<SealedBlock> SstableSource::verify(BlockKind kind, const BlockPlace& plac
 // the block is copied once more.
 Result<BlockCache::Handle> SstableSource::unpack(BlockKind kind, const BlockPlace& place, const SealedBlock& sealed,
                                                  BlockLayout& layout) const {
+  if (sealed.codec == BlockCodec::columns) return prepare_columns(place, sealed.payload);
   const bool has_entries = kind == BlockKind::data || kind == BlockKind::index;
   size_t none = 0;
   size_t& room = has_entries ? file_.heads_bytes[kind == BlockKind::data ? 0 : 1] : none;
@@ -72,12 +74,20 @@ Result<BlockCache::Handle> SstableSource::unpack_in_place(const BlockPlace& plac
   if (read_bytes != place.bytes) return corrupt(place, "the file is truncated");
   char* const begin = stored.room() + kLargeHeadBytes;
   TRY(const SealedBlock sealed, verify(BlockKind::data, place, {begin, place.bytes}));
-  if (sealed.packed || !layout.take(sealed.payload) || layout.head_bytes() > kLargeHeadBytes)
+  if (sealed.codec != BlockCodec::plain || !layout.take(sealed.payload) || layout.head_bytes() > kLargeHeadBytes)
     return unpack(BlockKind::data, place, sealed, layout);
   MUST(sealed.payload.data() == begin);
   layout.write_head(begin - layout.head_bytes());
   stored.trim(kLargeHeadBytes - layout.head_bytes(), place.bytes - layout.entries().size());
   return stored;
+}
+
+Result<BlockCache::Handle> SstableSource::prepare_columns(const BlockPlace& place, BytesView payload) const {
+  Bytes prepared;
+  if (!columns::prepare_block(payload, prepared)) return corrupt(place, "a block of columns is corrupt");
+  BlockCache::Handle block = memory_for(prepared.size());
+  prepared.copy(block.room(), prepared.size());
+  return block;
 }
 
 BlockCache::Handle SstableSource::memory_for(size_t bytes) const {
