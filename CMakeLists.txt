@@ -27,7 +27,7 @@ ringlet_folder(core/data    LINKS core/base)
 embed_tzdata(ringlet_core_data)
 ringlet_folder(core/cql     LINKS core/base core/data thirdparty::mbedtls)
 ringlet_folder(core/local   LINKS core/base core/env core/data thirdparty::sqlite)
-ringlet_folder(core/storage LINKS core/base core/env core/data core/local thirdparty::lz4)
+ringlet_folder(core/storage LINKS core/base core/compression core/env core/data core/local thirdparty::lz4)
 ringlet_folder(core/cassandra LINKS core/base core/compression core/env core/data core/cql core/storage thirdparty::lz4)
 ringlet_folder(core/raft LINKS core/base core/env)
 ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft)
@@ -113,6 +113,7 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/transport/aes_gcm_test.cc tests/unit/transport/tls_channel_test.cc tests/unit/transport/tcp_test.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
+                                          tests/unit/storage/columns/*.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
                    LINKS core/compression core/storage core/os net/transport)
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc LINKS core/node net/cql tests/sim)

@@ -163,7 +163,8 @@ def configuration_page(serve: Json, sample: str) -> Iterator[str]:
 
 
 HTTP_INTRODUCTION = """The node serves this API on its HTTP port, which is `127.0.0.1:8080` unless `--http-listen` or `--http-port` says \
-otherwise. Request bodies and responses are JSON, and no `Content-Type` header is needed. A body can be up to 1 MiB. Fields are \
+otherwise. Request bodies and responses are JSON, and no `Content-Type` header is needed. A body can be up to 1 MiB. \
+[Line protocol](line-protocol.md) has its own format and limits. Fields are \
 optional unless marked as required. A request responds when its work is done, unless its description says otherwise.
 
 ```sh
@@ -185,7 +186,8 @@ EOF
 
 ## Authentication
 
-While passwords are off, every caller has full access. Once they are on, send a role and its password with HTTP Basic authentication. \
+While passwords are off, every caller has full access. Once they are on, send a role and its password with HTTP Basic authentication, \
+or an [API token](security.md#give-a-device-a-token) as `Authorization: Bearer TOKEN`. \
 Other machines must use HTTPS on the same port and trust the node's `certs/ca.pem`:
 
 ```sh

@@ -282,6 +282,8 @@ void add_dataset(CommandLine& line) {
       ->type_name("DIR");
   command->add_option("--timestamp", &work->written,
                       "for build: write time of the rows in microseconds, as returned by writetime()");
+  command->add_option("--format-version", &work->build.format_version,
+                      "for build: 1 makes larger files that nodes of release 0.1.0 can load too");
   command->add_option("--max-errors", &work->build.errors_max, "for build: number of rejected rows to tolerate");
   add_file_flags(*command, work->build.file, "for build: ");
   add_admin_options(*command, work->admin);

@@ -11,6 +11,7 @@ class BorrowedStream final : public FragmentStream {
   Result<Step> next(Fragment& out) override { return stream_.next(out); }
   Task<Status> load(const RequestContext& context) override { return stream_.load(context); }
   void skip_partition() override { stream_.skip_partition(); }
+  bool take_run(const RunRequest& request, RowRun& run) override { return stream_.take_run(request, run); }
 
  private:
   FragmentStream& stream_;

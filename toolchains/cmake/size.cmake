@@ -30,7 +30,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
   # Planning. The files at -Os also evaluate collections, function calls or parts of values.
   ringlet_optimise_files(-Oz core/cql/expr functions functions_mask plan_context type_class type_resolver)
   ringlet_optimise_files(-Os core/cql/expr term_collections term_operations)
-  ringlet_optimise_files(-Oz core/cql/plan index_rules modify_operations relations restrictions_builder select_checks selection_builder)
+  ringlet_optimise_files(-Oz core/cql/plan fold_plan index_rules modify_operations relations restrictions_builder select_checks selection_builder)
   ringlet_optimise_files(-Os core/cql/plan edited_list modify_conditions selection_parts)
   ringlet_optimise_files(-Oz core/query epoch_times processor_audit processor_trace trace trouble_log)
 

@@ -16,6 +16,21 @@ foreach(version v05 v06 v07)
   endforeach()
 endforeach()
 
+# libzstd: the strategies above `dfast`, which core/compression/zstd_block.cc never selects.
+foreach(strategy greedy lazy lazy2)
+  foreach(variant "" _dedicatedDictSearch _dictMatchState _extDict)
+    list(APPEND RINGLET_UNREACHABLE ZSTD_compressBlock_${strategy}${variant} ZSTD_compressBlock_${strategy}${variant}_row)
+  endforeach()
+endforeach()
+foreach(strategy btlazy2 btopt btultra)
+  foreach(variant "" _dictMatchState _extDict)
+    list(APPEND RINGLET_UNREACHABLE ZSTD_compressBlock_${strategy}${variant})
+  endforeach()
+endforeach()
+foreach(function compressBlock_btultra2 dedicatedDictSearch_lazy_loadDictionary insertAndFindFirstIndex row_update updateTree)
+  list(APPEND RINGLET_UNREACHABLE ZSTD_${function})
+endforeach()
+
 # mbedTLS: ciphers and a key exchange that no suite of net/transport/tls_context.cc has. Encrypted private keys, which could name DES, are
 # rejected before that for lack of a password.
 foreach(cipher aria camellia)
