@@ -19,7 +19,6 @@ constexpr BytesView kMagic = "RINGLSST";
 constexpr size_t kVersionAt = 112, kChecksumAt = 116, kMagicAt = 120;
 static_assert(kMagicAt + 8 == kFooterBytes, "where version, checksum and magic stand is frozen for all versions");
 
-enum Codec : uint8_t { kPlain = 0, kLz4 = 1, kColumns = 2, kZstd = 3 };  // BlockCodec
 constexpr size_t kLz4ExpansionMax = 255;  // the format cannot say more in a byte: a larger claim is a lie
 
 void encode_root(const TreeRoot& root, ByteWriter& out) {
@@ -61,7 +60,7 @@ uint64_t checksum_seed(uint64_t seed, uint64_t offset) { return seed + offset * 
 std::optional<BlockKind> kind_of_mark(char mark) {
   const auto kind = static_cast<uint8_t>(mark) >> 4, codec = static_cast<uint8_t>(mark) & 15;
   if (kind < static_cast<uint8_t>(BlockKind::data) || kind > static_cast<uint8_t>(BlockKind::dictionary)) return {};
-  if (codec > kZstd) return {};
+  if (codec > static_cast<uint8_t>(BlockCodec::zstd)) return {};
   return static_cast<BlockKind>(kind);
 }
 
@@ -220,21 +219,21 @@ static bool append_compressed(BytesView block, Bytes& out) {
   return worth_it;
 }
 
-static void append_trailer(BlockKind kind, Codec codec, size_t start, uint64_t seed, Bytes& out) {
+static void append_trailer(BlockKind kind, BlockCodec codec, size_t start, uint64_t seed, Bytes& out) {
   ByteWriter writer(out);
-  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | codec));
+  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | static_cast<uint8_t>(codec)));
   writer.little(checksum32(BytesView(out).substr(start), seed));
 }
 
 void seal_block(BlockKind kind, BytesView block, bool compress, uint64_t seed, uint64_t offset, Bytes& out) {
   const size_t start = out.size();
-  const Codec codec = compress && append_compressed(block, out) ? kLz4 : kPlain;
-  if (codec == kPlain) out.append(block);
+  const BlockCodec codec = compress && append_compressed(block, out) ? BlockCodec::lz4 : BlockCodec::plain;
+  if (codec == BlockCodec::plain) out.append(block);
   append_trailer(kind, codec, start, checksum_seed(seed, offset), out);
 }
 
 void seal_plain_block(BlockKind kind, size_t start, uint64_t seed, uint64_t offset, Bytes& out) {
-  append_trailer(kind, kPlain, start, checksum_seed(seed, offset), out);
+  append_trailer(kind, BlockCodec::plain, start, checksum_seed(seed, offset), out);
 }
 
 bool may_compress(BytesView block) {
@@ -247,10 +246,8 @@ bool may_compress(BytesView block) {
 
 void seal_payload(BlockKind kind, BlockCodec codec, BytesView payload, uint64_t seed, uint64_t offset, Bytes& out) {
   const size_t start = out.size();
-  ByteWriter writer(out);
-  writer.bytes(payload);
-  writer.u8(static_cast<uint8_t>(static_cast<uint8_t>(kind) << 4 | static_cast<uint8_t>(codec)));
-  writer.little(checksum32(BytesView(out).substr(start), checksum_seed(seed, offset)));
+  out.append(payload);
+  append_trailer(kind, codec, start, checksum_seed(seed, offset), out);
 }
 
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,
@@ -263,21 +260,21 @@ Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, u
   const auto mark = static_cast<uint8_t>(checked.back());
   const BytesView payload = checked.substr(0, checked.size() - 1);
   if (mark >> 4 != static_cast<uint8_t>(kind)) return corrupt_sstable(path, offset, "a block has an unexpected type");
-  if ((mark & 15) == kPlain) return SealedBlock{payload, payload.size()};
-  if ((mark & 15) == kColumns && kind == BlockKind::data)
-    return SealedBlock{payload, payload.size(), false, BlockCodec::columns};
-  const bool is_zstd = (mark & 15) == kZstd;
-  if ((mark & 15) != kLz4 && !is_zstd) return corrupt_sstable(path, offset, "a block's codec is unknown");
+  const auto codec = static_cast<BlockCodec>(mark & 15);
+  if (codec == BlockCodec::plain || (codec == BlockCodec::columns && kind == BlockKind::data))
+    return SealedBlock{payload, payload.size(), codec};
+  const bool is_zstd = codec == BlockCodec::zstd;
+  if (codec != BlockCodec::lz4 && !is_zstd) return corrupt_sstable(path, offset, "a block's codec is unknown");
   const size_t size = payload.size() < 4 ? 0 : load_little<uint32_t>(payload.data());
   if (payload.size() < 4 || size > uint64_t{payload.size()} * (is_zstd ? kZstdExpansionMax : kLz4ExpansionMax) ||
       size > LZ4_MAX_INPUT_SIZE) {
     return corrupt_sstable(path, offset, "a compressed block has an invalid size");
   }
-  return SealedBlock{payload.substr(4), size, true, is_zstd ? BlockCodec::zstd : BlockCodec::lz4};
+  return SealedBlock{payload.substr(4), size, codec};
 }
 
 Status unpack_block(const SealedBlock& sealed, char* to, uint64_t offset, const std::string& path) {
-  if (!sealed.packed) {
+  if (sealed.codec == BlockCodec::plain || sealed.codec == BlockCodec::columns) {
     sealed.payload.copy(to, sealed.bytes);
     return {};
   }

@@ -123,9 +123,8 @@ Result<Bytes> unseal_block(BlockKind kind, BytesView stored, uint64_t seed, uint
 // unseal_block() in two steps, for callers that bring the memory to unpack to. open_seal() verifies the checksum and
 // tells the size, unpack_block() then unpacks.
 struct SealedBlock {
-  BytesView payload;  // in what was given
-  size_t bytes = 0;   // of the block
-  bool packed = false;
+  BytesView payload;                     // in what was given
+  size_t bytes = 0;                      // of the block
   BlockCodec codec = BlockCodec::plain;  // a column block is not unpacked but prepared
 };
 Result<SealedBlock> open_seal(BlockKind kind, BytesView stored, uint64_t seed, uint64_t offset,
