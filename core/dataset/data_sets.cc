@@ -8,7 +8,7 @@
 #include "core/base/numbers.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
-#include "core/meta/catalog.h"
+#include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/ring/node_info.h"
 #include "core/shard/shard.h"
@@ -25,7 +25,6 @@ constexpr Duration kLookUpAfter = millis(100);                            // is 
 constexpr int kTriesOfFile = 3;                                           // of one whose bytes are wrong
 constexpr int kResumptionsMax = 6;     // in a row without a byte, after 0, 1, 2, 4, ... seconds
 constexpr int kSilentSecondsMax = 15;  // of a server, while Env::asked waits
-constexpr int kPlansMax = 256;         // other changes of the catalog that may come first
 
 std::string full_name(const Table& table) { return table.keyspace + "." + std::string(name_in_use(table.name)); }
 
@@ -44,16 +43,7 @@ Task<Result<TableLock>> hold_files(Shard& shard, const Clock& clock, TableId set
 
 // --- what people ask for ------------------------------------------------------------------------------------------------
 
-Task<Status> DataSets::propose(Plan plan) {
-  for (int tries = 1;; ++tries) {
-    const SchemaRef schema = node_.catalog().schema();
-    CO_TRY(CatalogCommand command, plan(*schema));
-    if (command.changes.empty()) co_return Status{};
-    const auto done = co_await node_.catalog().propose(std::move(command));
-    if (done) co_return Status{};
-    if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
-  }
-}
+Task<Status> DataSets::propose(Plan plan) { return propose_with_retry(node_.catalog(), std::move(plan)); }
 
 Task<Result<std::string>> DataSets::load(DataSetWish wish) {
   const StoreAddress source = wish.address();

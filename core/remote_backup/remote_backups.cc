@@ -10,7 +10,7 @@
 #include "core/cluster/replicas.h"
 #include "core/env/run_on.h"
 #include "core/local/local_store.h"
-#include "core/meta/catalog.h"
+#include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/ring/node_info.h"
 
@@ -22,7 +22,6 @@ constexpr const char* kFeature = "a backup to another disk or store";
 constexpr Duration kSuperviseEvery = seconds(1), kOutcomeCheckEvery = millis(50);
 constexpr Duration kAbsentNodePatience = seconds(300);  // long enough for a gateway to reboot
 constexpr Duration kStoreAgesEvery = seconds(600);      // the running time that a power cut can lose
-constexpr int kPlansMax = 64;
 constexpr int kRequestSilentSecondsMax = 10;
 constexpr size_t kErrorBytesMax = 2000, kNotesMax = 32, kTablesReportedMax = 1000;
 
@@ -132,16 +131,14 @@ Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use,
 // --- the catalog --------------------------------------------------------------------------------------------------------
 
 Task<Status> RemoteBackups::propose(const Plan& plan) {
-  for (int tries = 1;; ++tries) {
-    const SchemaRef schema = node_.catalog().schema();
-    CatalogCommand command{schema->version, {}};
-    CO_TRY(command.changes, plan(*schema, *node_.catalog().entries()));
-    if (command.changes.empty()) co_return Status{};
-    const auto done = co_await node_.catalog().propose(std::move(command));
-    if (done) break;
-    if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
-  }
-  worker_.wake();
+  bool has_changes = false;
+  CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
+    TRY(std::vector<CatalogChange> changes, plan(schema, *node_.catalog().entries()));
+    has_changes = !changes.empty();
+    return CatalogCommand{schema.version, std::move(changes)};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
+  if (has_changes) worker_.wake();
   co_return Status{};
 }
 

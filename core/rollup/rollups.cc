@@ -8,6 +8,7 @@
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
 #include "core/env/run_on.h"
+#include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/rollup/rollup_window.h"
@@ -24,7 +25,6 @@ constexpr Duration kStatementWithin = seconds(30), kRestoreCheckEvery = seconds(
 constexpr int32_t kPageRows = 500;
 constexpr int kScanPagesAtOnce = 100;
 constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
-constexpr int kPlansMax = 256;
 // Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
 constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
@@ -75,15 +75,12 @@ Task<Status> Rollups::remove(std::string keyspace, std::string target) {
 }
 
 Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t every_seconds, int64_t ticks_per_second) {
-  for (int tries = 1;; ++tries) {
-    const SchemaRef schema = node_.catalog().schema();
-    const TableRef table = schema->table(keyspace, target);
-    if (!table) co_return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
-    CatalogCommand command{schema->version, {PutTable{with_rollup_note(*table, every_seconds, ticks_per_second)}}};
-    const auto done = co_await node_.catalog().propose(std::move(command));
-    if (done) break;
-    if (done.error().code != Errc::schema_conflict || tries == kPlansMax) co_return fail(done.error());
-  }
+  CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
+    const TableRef table = schema.table(keyspace, target);
+    if (!table) return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
+    return CatalogCommand{schema.version, {PutTable{with_rollup_note(*table, every_seconds, ticks_per_second)}}};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
   task().wake();
   co_return Status{};
 }

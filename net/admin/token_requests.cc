@@ -3,7 +3,7 @@
 
 #include "core/access/api_tokens.h"
 #include "core/base/json.h"
-#include "core/meta/change_entry.h"
+#include "core/meta/catalog_retry.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 

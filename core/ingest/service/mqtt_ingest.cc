@@ -5,7 +5,7 @@
 
 #include "core/base/numbers.h"
 #include "core/ingest/limits.h"
-#include "core/meta/change_entry.h"
+#include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 
 namespace ringlet::ingest {

@@ -1,4 +1,4 @@
-// Changes one catalog entry, planning again if another command commits first.
+// Proposes a change of the catalog, and plans it again if another command commits first.
 #pragma once
 
 #include <functional>
@@ -6,6 +6,10 @@
 #include "core/meta/catalog.h"
 
 namespace ringlet {
+
+// Proposes nothing if the plan has no changes. Errc::schema_conflict: other commands came first too often.
+using CommandPlan = std::function<Result<CatalogCommand>(const Schema&)>;
+Task<Status> propose_with_retry(Catalog& catalog, CommandPlan plan);
 
 using EntryPlan = std::function<Result<SetEntry>(const Schema&, const CatalogEntries&)>;
 
