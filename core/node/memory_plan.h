@@ -21,7 +21,7 @@ struct MemoryPlan {
   size_t request_bytes = 0;        // of each shard: requests and answers in flight
   size_t large_request_bytes =
       0;                       // of the node: for one request at a time that is too large for request_bytes; 0: none is
-  size_t read_bytes = 0;       // of each shard: what reads under way hold of files, beside the cache
+  size_t read_bytes = 0;       // of each shard: the blocks that running reads hold outside the cache
   size_t large_row_bytes = 0;  // of the node: the copies of large rows in reads, writes and compactions
   size_t row_bytes = 0;  // of the largest row that writes may make: a read or a merge holds the row two to four times
   size_t background_bytes = 0;  // of the node: flush, compaction, SQLite

@@ -119,7 +119,7 @@ class Server:
         before = -1.0
         while (now := self.cpu_seconds()) > before + 0.025:
             before = now
-            time.sleep(1.5)
+            time.sleep(1.5)  # the period over which the CPU time is sampled
 
 
 class Ringlet(Server):
@@ -170,7 +170,7 @@ class InfluxDb(Server):
         self.post("/query?q=CREATE+DATABASE+bench+WITH+SHARD+DURATION+1000w")
 
     def flush(self) -> None:
-        time.sleep(2)
+        time.sleep(2)  # InfluxDB has no flush request, and writes its cache once it is idle
 
     def count(self) -> int:
         return int(json.loads(self.post("/query?db=bench&q=SELECT+count(*)+FROM+readings"))["results"][0]["series"][0]["values"][0][1])
@@ -185,7 +185,7 @@ class VictoriaMetrics(Server):
 
     def flush(self) -> None:
         self.post("/internal/force_flush")
-        time.sleep(2)
+        time.sleep(2)  # nothing reports when the flushed parts have reached the disk
 
     def compact(self) -> None:
         self.post("/internal/force_merge")

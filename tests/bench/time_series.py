@@ -159,7 +159,7 @@ class Influx:
         for first in range(0, len(readings), 10_000):
             lines = (f"readings,site={site},sensor={sensor} value={value!r} {ms}" for site, sensor, ms, value in readings[first:first + 10_000])
             self.post("/write?db=plant&precision=ms", "\n".join(lines))
-        time.sleep(6)
+        time.sleep(6)  # InfluxDB has no flush request, and writes its cache once it is idle
 
 
 @contextlib.contextmanager

@@ -1,5 +1,5 @@
 // Where one stream's blocks come from. On a shard: the cache, then what the page cache holds, else blocked until load() has
-// read the medium. In the background: plain reads with read-ahead, past the cache. On a shard a large block comes by load() alone,
+// read the disk. In the background: plain reads with read-ahead, past the cache. On a shard a large block comes by load() alone,
 // even from the cache, because the request's gate must admit it first (large_blocks.h).
 #pragma once
 

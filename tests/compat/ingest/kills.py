@@ -65,12 +65,12 @@ def acknowledged_points_survive():
             with contextlib.suppress(OSError, http.client.HTTPException):
                 node.write("".join(f"m,s={i % 13} v={i} {i}\n" for i in numbers)).has(204)
                 written.extend(numbers)
-            time.sleep(0.002)
+            time.sleep(0.002)  # limits the rate; no check depends on it
 
         def publish(number):
             payload = f'{{"time": {SECOND + number}, "value": {number}}}'
             published[publisher.client.publish(f"plant/{number % 13}", payload, 1 + number % 2).mid] = number
-            time.sleep(0.002)
+            time.sleep(0.002)  # limits the rate; no check depends on it
 
         with repeating(write), repeating(publish):
             kill_repeatedly(node, int(os.environ.get("RINGLET_KILL_CYCLES", "5")), lambda: (len(written), len(publisher.reasons)))
