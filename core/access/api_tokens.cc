@@ -104,7 +104,7 @@ Result<Identity> log_in_by_token(const Schema& schema, const CatalogEntries& ent
     if (!it->second.ends_with(hash)) continue;
     const auto token = decode_token({}, it->second);
     const Role* role = token && schema.access ? schema.access->find(token->role) : nullptr;
-    if (role != nullptr && role->login) return Identity{role->id, role->name, schema.version, {}};
+    if (role != nullptr && role->login) return Identity{role->id, role->name, schema.version, {}, true};
   }
   return fail(Errc::bad_credentials, "the token is unknown or revoked, or its role cannot log in");
 }

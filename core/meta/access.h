@@ -62,6 +62,7 @@ struct Identity {
   std::string name = "anonymous";
   SchemaVersion since;      // schema version at the login
   std::string certificate;  // the identity in it, where one was shown instead of a password
+  bool by_token = false;    // the login was an API token
 };
 
 // Does the login still hold? Not after the role was dropped, got another password or lost LOGIN; nor, for those that came without a

@@ -35,7 +35,14 @@ Status check_last_administrator(const Access& access, const std::vector<CatalogC
   return invalid("this would leave no superuser who can log in: create another one first");
 }
 
+// A password or certificate that a token had set would keep working after the token is revoked.
+Status check_may_set_credentials(const RolePlanning& p) {
+  if (!p.who.by_token) return {};
+  return unauthorized("an API token cannot set a password or bind a certificate: log in with a password to do this");
+}
+
 Status check_options(const cql::RoleOptions& options, const RolePlanning& p) {
+  if (options.password || options.hashed_password) TRY_STATUS(check_may_set_credentials(p));
   if (options.options) return invalid("org.apache.cassandra.auth.CassandraRoleManager doesn't support OPTIONS");
   if (options.cidr_groups && !options.cidr_groups->empty())
     return invalid("Invalid CIDR group(s): [" + options.cidr_groups->front() + "]. Available CIDR Groups are: []");
@@ -189,6 +196,7 @@ Result<RolePlan> plan_role_statement(const cql::AddIdentity& add, const RolePlan
   const Access& access = *p.schema.access;
   TRY_STATUS(need_role(p, Permission::create, std::string(kAllRoles)));
   TRY_STATUS(need_role(p, Permission::alter, role_resource(add.role)));
+  TRY_STATUS(check_may_set_credentials(p));
   const Role* role = access.find(add.role);
   if (role == nullptr) return invalid("Can not add identity for non-existent role '" + add.role + "'");
   if (access.is_superuser(role->id) && !asked_by_superuser(p))

@@ -218,6 +218,8 @@ def logins_and_tokens():
         node.request("POST", "/query?q=CREATE+DATABASE+other", headers=bearer).has(403)
         node.request("POST", "/api/v1/query", json.dumps({"text": "SELECT * FROM plant.m"}), bearer).has(403)
         node.request("GET", "/api/v1/tokens", headers=bearer).has(403)
+        takeover = json.dumps({"text": "ALTER ROLE sensor WITH PASSWORD = 'stolen'"})
+        node.request("POST", "/api/v1/query", takeover, bearer).has(403, "token cannot set a password")
         node.write("m v=1", "db=other").has(204)
         node.write("m v=1", "db=other", bearer).has(403, "MODIFY permission")
         assert count(node, "plant.m") == 8
