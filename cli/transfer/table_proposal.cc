@@ -218,6 +218,21 @@ Result<Key> choose_key(const std::vector<Sample>& samples, const ProposalWishes&
               "row of units with --skip-lines or --skip-rows");
 }
 
+// The constants lead the key, unless the user has named its columns.
+std::vector<std::string> key_names(const Key& key, const std::vector<std::string>& constants,
+                                   const ProposalWishes& wishes) {
+  std::vector<std::string> names;
+  if (wishes.key.empty()) {
+    names = constants;
+    for (const Sample* column : key) names.push_back(column->name);
+  }
+  for (const std::string& name : wishes.key) {
+    const auto constant = std::ranges::find(constants, column_name_of(name), column_name_of);
+    names.push_back(constant != constants.end() ? *constant : column_name_of(name));
+  }
+  return names;
+}
+
 }  // namespace
 
 std::string TableProposal::statement(const std::string& table) const {
@@ -239,18 +254,19 @@ Result<TableProposal> propose_table(BytesView text, bool is_all, const FileOptio
   if (wishes.key.empty())
     for (const Sample& sample : samples) TRY_STATUS(check_notation(sample, options));
   TRY(const Key key, choose_key(samples, wishes));
-  TableProposal proposal{.partition_key = wishes.constants, .sampled_rows = samples.front().values.size()};
+  TableProposal proposal{.sampled_rows = samples.front().values.size()};
   proposal.replaced_rows = count_replaced(key, proposal.sampled_rows);
   const bool is_series = !key.empty() && key.back()->type == TypeKind::timestamp;
   const auto need = [&](const char* flag) {
     proposal.needed_flags += (proposal.needed_flags.empty() ? "" : " ") + std::string(flag);
   };
-  if (is_series && key.size() == 1 && wishes.constants.empty() && wishes.key.empty()) {
-    proposal.partition_key = {"series"};
+  std::vector<std::string> constants = wishes.constants;
+  if (is_series && key.size() == 1 && constants.empty() && wishes.key.empty()) {
+    constants = {"series"};
     need("--set series=NAME");
   }
-  for (const std::string& name : proposal.partition_key) proposal.columns.push_back({name, TypeKind::text});
-  for (const Sample* column : key) proposal.partition_key.push_back(column->name);
+  for (const std::string& name : constants) proposal.columns.push_back({name, TypeKind::text});
+  proposal.partition_key = key_names(key, constants, wishes);
   if (!key.empty() && proposal.partition_key.size() > 1) {
     proposal.clustering = proposal.partition_key.back();
     proposal.partition_key.pop_back();

@@ -31,7 +31,7 @@ struct TableProposal {
 
 struct ProposalWishes {
   std::vector<std::string> key;        // the primary key, if the user names it
-  std::vector<std::string> constants;  // columns that the file lacks; they become part of the partition key
+  std::vector<std::string> constants;  // columns that the file lacks; they lead the partition key unless `key` is given
 };
 
 // `text` is the beginning of the file, or all of it.

@@ -39,6 +39,12 @@ TEST_SUITE("table_proposal") {
     CHECK(proposed("a,b\nx,1.5\nx,2.5\n").contains("--key"));
     CHECK_EQ(proposed("a,b\nx,1.5\nx,2.5\n", {.key = {"a", "B"}}), "a text, b double, PRIMARY KEY (a, b)");
   }
+  TEST_CASE("a constant is part of a key that the user names only if the user names it, and in that position") {
+    CHECK_EQ(proposed("a,b\nx,1\n", {.key = {"a", "b"}, .constants = {"site"}}),
+             "site text, a text, b bigint, PRIMARY KEY (a, b)");
+    CHECK_EQ(proposed("a,b\nx,1\n", {.key = {"a", "site", "b"}, .constants = {"site"}}),
+             "site text, a text, b bigint, PRIMARY KEY ((a, site), b)");
+  }
   TEST_CASE("dates and numbers in another notation do not become text unless the user insists") {
     CHECK(proposed("k,ts\na,13.01.2026\n").contains("add --date-format '%d.%m.%Y'"));
     CHECK(proposed("k;v\na;1,5\n").contains("add --decimal-comma"));
