@@ -155,11 +155,13 @@ export async function upload() {
       isCreated = details.disabled = file.control.disabled = skipped.control.disabled = true;
     }
     const text = `INSERT INTO ${target()} (${all.map(({ name }) => quoted(name)).join(", ")}) VALUES (${all.map(() => "?").join(", ")})`;
+    // A single node may hold keyspaces whose replication factor was raised for nodes that have not joined yet.
+    const consistency = (await ask("/api/v1/ring")).nodes.length > 1 ? "LOCAL_QUORUM" : "ONE";
     progress.hidden = false;
     progress.max = lines.length;
     while (sent < lines.length && made.open) {
       const values_list = nextRows(all, sent);
-      await ask("/api/v1/query", { text, values_list, consistency: "LOCAL_QUORUM" }).catch((error) => {
+      await ask("/api/v1/query", { text, values_list, consistency }).catch((error) => {
         const [, row] = /^values_list\[(\d+)\]/.exec(error.body?.field ?? "") ?? [];
         const cause = row ? `Line ${lines[sent + Number(row)]}${error.message.replace(/^"[^"]*"/, "")}` : error.message;
         throw new Error(`${cause} (${number(sent)} of ${many(lines.length, "row")} are stored. Upload continues from there.)`);
