@@ -88,9 +88,7 @@ Result<JsonValue> parse_json(std::string_view text) {
   return std::move(builder.root);
 }
 
-size_t json_memory(std::string_view text) {
-  constexpr size_t kValuesFree = 1000;
-  constexpr size_t kValueBytes = 320;  // with its name, in vectors that grow, and once more when a map is sorted
+size_t count_json_values(std::string_view text) {
   size_t values = 1;
   bool quoted = false;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -102,6 +100,13 @@ size_t json_memory(std::string_view text) {
     else if (!quoted && (c == ',' || c == '[' || c == '{'))
       ++values;
   }
+  return values;
+}
+
+size_t json_memory(std::string_view text) {
+  constexpr size_t kValuesFree = 1000;
+  constexpr size_t kValueBytes = 320;  // with its name, in vectors that grow, and once more when a map is sorted
+  const size_t values = count_json_values(text);
   return values <= kValuesFree ? 0 : text.size() + kValueBytes * std::min(values, kJsonValuesMax);
 }
 

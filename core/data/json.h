@@ -19,6 +19,8 @@ struct JsonValue {
 
 // Errc::invalid where it is not JSON, or nested deeper than kParserDepthMax, or more than kJsonValuesMax.
 Result<JsonValue> parse_json(std::string_view text);
+// An upper bound on the values in this text, counted without parsing it.
+size_t count_json_values(std::string_view text);
 // About what it takes at most to parse this text and to make a value of it. Nothing where there is little in it.
 size_t json_memory(std::string_view text);
 

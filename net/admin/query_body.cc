@@ -33,19 +33,6 @@ std::unexpected<FieldError> wrong(const std::string& field, const std::string& p
   return std::unexpected(FieldError{field, '"' + field + "\" " + problem});
 }
 
-// Counted before parsing, because the tree takes about fifty times the memory of the text "0,".
-size_t count_values(std::string_view json) {
-  size_t count = 0;
-  bool is_quoted = false;
-  for (size_t i = 0; i < json.size(); ++i) {
-    const char c = json[i];
-    if (c == '\\') ++i;
-    if (c == '"') is_quoted = !is_quoted;
-    if (!is_quoted && (c == ',' || c == '[' || c == '{')) ++count;
-  }
-  return count;
-}
-
 Checked read_consistency(const std::string& name, QueryBody& body) {
   for (uint16_t code = 0; code <= static_cast<uint16_t>(Consistency::local_one); ++code) {
     if (!equal_ignoring_case(name, to_string(static_cast<Consistency>(code)))) continue;
@@ -143,7 +130,8 @@ std::string QueryBody::field_of(size_t value_set) const {
 
 std::expected<QueryBody, FieldError> read_query_body(std::string_view text) {
   const auto rejected = [](const std::string& message) { return std::unexpected(FieldError{"", message}); };
-  if (count_values(text) > kQueryValuesMax)
+  // Counted before parsing, because the tree takes about fifty times the memory of the text "0,".
+  if (count_json_values(text) - 1 > kQueryValuesMax)
     return rejected("the body has more than " + grouped(kQueryValuesMax) + " JSON values: send fewer in each request");
   auto json = ringlet::parse_json(text);
   if (!json || json->kind != Kind::object) return rejected("the body must be a JSON object: " + std::string(kExample));

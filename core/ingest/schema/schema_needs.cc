@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/data/identifier.h"
 #include "core/ingest/limits.h"
 #include "core/query/authorization.h"
 
@@ -14,15 +15,9 @@ constexpr size_t kReplicasMax = 3;
 constexpr const char* kTableOptions =
     " WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'min_threshold': 8}";
 
-std::string identifier(std::string_view name) {
-  std::string text = "\"";
-  for (const char c : name) text.append(c == '"' ? 2 : 1, c);
-  return text + "\"";
-}
-
 std::string names_of(const std::vector<Column>& columns) {
   std::string text;
-  for (const Column& column : columns) text += (text.empty() ? "" : ", ") + identifier(column.name);
+  for (const Column& column : columns) text += (text.empty() ? "" : ", ") + quote_if_needed(column.name);
   return text;
 }
 
@@ -66,9 +61,9 @@ Result<std::string> SchemaPlanner::create_keyspace(const std::string& name) cons
   if (allowed) allowed = check_limit(schema.keyspaces.size() + 1, kCreatedKeyspacesMax, " keyspaces");
   // Telegraf recognizes the first words, and keeps its batch.
   if (!allowed)
-    return fail(allowed.error().code,
-                "database not found: " + identifier(name) + ", and it cannot be created: " + allowed.error().detail);
-  return "CREATE KEYSPACE IF NOT EXISTS " + identifier(name) +
+    return fail(allowed.error().code, "database not found: " + quote_if_needed(name) +
+                                          ", and it cannot be created: " + allowed.error().detail);
+  return "CREATE KEYSPACE IF NOT EXISTS " + quote_if_needed(name) +
          " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
          std::to_string(std::clamp<size_t>(data_nodes, 1, kReplicasMax)) + "}";
 }
@@ -81,12 +76,13 @@ Result<std::string> SchemaPlanner::create_or_alter(const TableNeeds& needs) cons
   TRY_STATUS(std::move(allowed));
   std::string columns;
   const auto append = [&columns](const std::string& name, const Type& type, bool is_static) {
-    columns += (columns.empty() ? "" : ", ") + identifier(name) + " " + to_cql(type) + (is_static ? " STATIC" : "");
+    columns +=
+        (columns.empty() ? "" : ", ") + quote_if_needed(name) + " " + to_cql(type) + (is_static ? " STATIC" : "");
   };
   if (needs.is_missing)
     for (const Column* column : table.star()) append(column->name, *column->type, false);
   for (const NeededColumn& column : needs.columns) append(column.name, *native_type(column.type), column.is_static);
-  const std::string name = identifier(table.keyspace) + "." + identifier(table.name);
+  const std::string name = quote_if_needed(table.keyspace) + "." + quote_if_needed(table.name);
   if (!needs.is_missing) return "ALTER TABLE " + name + " ADD IF NOT EXISTS (" + columns + ")";
   return "CREATE TABLE IF NOT EXISTS " + name + " (" + columns + ", PRIMARY KEY ((" + names_of(table.partition_key) +
          "), " + names_of(table.clustering) + "))" + kTableOptions;

@@ -178,12 +178,8 @@ const Guardrails* Ingest::guardrails_for(const Identity& who) const {
 }
 
 Status Ingest::check_disks(const Mutation& mutation, const Guardrails& guardrails) const {
-  Replicas* const replicas = node_.coordinator(kHome).replicas();
-  const PlacementRef placement = replicas != nullptr ? replicas->placement_of(mutation.table) : nullptr;
-  DiskLevel fullest = placement ? DiskLevel::fine : disk_level(guardrails, disk_usage_.percent());
-  if (placement)
-    for (const NodeIndex node : placement->replicas_of(mutation.token).owners)
-      fullest = std::max(fullest, replicas->member().disks[node.raw].load(std::memory_order_relaxed));
+  const DiskLevel own = disk_level(guardrails, disk_usage_.percent());
+  const DiskLevel fullest = node_.coordinator(kHome).disk_level(mutation.table, mutation.token, own);
   std::vector<std::string> warnings;
   return check_disk_level(fullest, warnings);
 }
