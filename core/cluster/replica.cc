@@ -78,10 +78,7 @@ bool needs_task(const Mutation& mutation, const WriteOptions& options) {
 }  // namespace
 
 Replica::Replica(const Clock& clock, Shards& shards, ShardId home)
-    : clock_(clock),
-      shards_(shards),
-      home_(shards[home]),
-      batches_(std::make_unique<ShardBatches>(tasks_, *this, clock)) {}
+    : clock_(clock), shards_(shards), home_(shards[home]), batches_(std::make_unique<ShardBatches>(tasks_, *this)) {}
 Replica::~Replica() = default;
 
 // Every unbatched hop that depends on the order of writes goes through here.

@@ -93,9 +93,7 @@ Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, const Replic
 void StepBatcher::add(size_t destination, Pending& pending) {
   Batch* batch = batches_.find(destination);
   if (batch == nullptr || !batch->takes(pending)) {
-    const bool is_paced =
-        paxos::Request::is_of_acceptors(pending.step.request.kind);  // a step in a line may wait for long
-    batch = &batches_.open(destination, is_paced ? kPeerBatchHold : Duration{});
+    batch = &batches_.open(destination);
     batch->earliest = batch->latest = pending.deadline;
   }
   batch->steps.push_back(&pending);

@@ -59,7 +59,7 @@ class StepBatcher {
   ShardContext& context_;
   PeerClient& peers_;
   std::map<std::pair<NodeId, bool>, Lane> lanes_;  // never erased: pending steps refer to them
-  Batcher<Batch> batches_{context_.background, peers_, context_.env.clock};
+  Batcher<Batch> batches_{context_.background, peers_};
 };
 
 }  // namespace ringlet

@@ -202,7 +202,7 @@ void PeerReads::Batch::submit(PeerReads& all, RowRequest request, const TableId&
       return replicas.behind().spawn(read_own_row_first(all, std::move(request), {table, one_row, kRowAndEnd}, owner));
     Batch* batch = all.batcher_->find(route->peer.raw);
     if (batch == nullptr || !batch->accepts()) {
-      batch = &all.batcher_->open(route->peer.raw, kPeerBatchHold);
+      batch = &all.batcher_->open(route->peer.raw);
       batch->begin(route->peer);
     }
     if (batch->add(request, table, one_row, *route, own_row)) return;
@@ -224,8 +224,7 @@ Task<void> PeerReads::Batch::read_own_row_first(PeerReads& all, RowRequest reque
 }
 
 PeerReads::PeerReads(Replicas& replicas)
-    : replicas_(replicas),
-      batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas, replicas.context().env.clock)) {}
+    : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
 PeerReads::~PeerReads() = default;
 
 bool PeerReads::fetch(const PlacementRef& placement, const TableId& table, const ReadRange& one_row, Consistency level,

@@ -129,8 +129,7 @@ class PeerWrites::Batch {
 };
 
 PeerWrites::PeerWrites(Replicas& replicas)
-    : replicas_(replicas),
-      batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas, replicas.context().env.clock)) {}
+    : replicas_(replicas), batcher_(std::make_unique<Batcher<Batch>>(replicas.behind(), replicas)) {}
 PeerWrites::~PeerWrites() = default;
 
 void PeerWrites::send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
@@ -144,7 +143,7 @@ void PeerWrites::send(NodeIndex peer, const Mutation& mutation, Instant deadline
   }
   Batch* batch = batcher_->find(destination);
   if (batch == nullptr || !batch->accepts(deadline)) {
-    batch = &batcher_->open(destination, traffic == Traffic::data ? kPeerBatchHold : Duration{});
+    batch = &batcher_->open(destination);
     batch->begin({replicas_.ring(), peer, traffic, deadline});
   }
   batch->add(mutation, deadline, std::move(waiter));

@@ -65,8 +65,8 @@ struct ShardPlaceBatch : ShardBatch {
 };
 
 struct ShardBatches {
-  ShardBatches(TaskGroup& tasks, Replica& replica, const Clock& clock)
-      : reads(tasks, replica, clock), writes(tasks, replica, clock), places(tasks, replica, clock) {}
+  ShardBatches(TaskGroup& tasks, Replica& replica)
+      : reads(tasks, replica), writes(tasks, replica), places(tasks, replica) {}
   Batcher<ShardReadBatch> reads;
   Batcher<ShardWriteBatch> writes;
   Batcher<ShardPlaceBatch> places;
