@@ -99,10 +99,10 @@ TEST_SUITE("ingest batches") {
     run.store("m,t=1 v=1 1\nm v=2,w=2 2");
     run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=1i 5");
     const std::vector<std::string> expected = {
-        R"(CREATE TABLE IF NOT EXISTS "k"."m" ("series" text, "time" timestamp, "nanos" int, "t" text STATIC, )"
-        R"("v" double, "w" double, PRIMARY KEY (("series"), "time", "nanos")) )"
+        R"(CREATE TABLE IF NOT EXISTS k.m (series text, time timestamp, nanos int, t text STATIC, )"
+        R"(v double, w double, PRIMARY KEY ((series), time, nanos)) )"
         R"(WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'min_threshold': 8})",
-        R"(ALTER TABLE "k"."m" ADD IF NOT EXISTS ("x""" double, "u" text STATIC))"};
+        R"(ALTER TABLE k.m ADD IF NOT EXISTS ("x""" double, u text STATIC))"};
     CHECK_EQ(run.statements, expected);
     CHECK_EQ(run.rejected, 1);
   }
