@@ -1,6 +1,7 @@
 // Large rows in a ring. They wait for memory at several places, and no combination of requests may wait in a circle or get a wrong row.
 #include <doctest/doctest.h>
 
+#include "core/base/error_payload.h"
 #include "tests/sim/statement_scene.h"
 
 namespace ringlet::sim {
@@ -21,6 +22,21 @@ Task<void> expect_row(StatementScene& scene, size_t machine, int key, int versio
   const auto& rows = std::get<RowsResult>(answer->body);
   CHECK_MESSAGE(rows.row_count == 1, "row ", key, " through node ", machine);
   CHECK(rows.cells.ends_with(std::string(kValueBytes, static_cast<char>('a' + version))));
+}
+
+// A turn that waits for memory for over a second may be overtaken, and its outcome is then unknown. A client repeats such a write.
+Task<void> write_if_exists(StatementScene& scene, size_t machine, int key, int version) {
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 1;; ++attempt) {
+    auto answer =
+        co_await scene.cluster.query(machine, update_of(key, version, kValueBytes) + " IF EXISTS", Consistency::quorum);
+    if (!answer && attempt < kAttemptsMax && answer.error().code == Errc::timeout &&
+        timeout_of(answer.error()).outcome_unknown)
+      continue;
+    require_ok(answer ? Status{} : fail(answer.error()));
+    CHECK(numbers_in(*answer) == Numbers{1});
+    co_return;
+  }
 }
 
 // A budget this small admits about one such row at a time.
@@ -58,8 +74,8 @@ TEST_CASE("sim: large writes, conditional writes, serial reads and scans through
       TaskGroup clients;
       for (size_t machine = 0; machine < 3; ++machine) {
         const int key = static_cast<int>(machine);
-        clients.spawn(scene.expect(machine, update_of(key, version, kValueBytes) + " IF EXISTS", {1}));
-        clients.spawn(scene.expect(machine, update_of(0, version, kValueBytes) + " IF EXISTS", {1}));
+        clients.spawn(write_if_exists(scene, machine, key, version));
+        clients.spawn(write_if_exists(scene, machine, 0, version));
         clients.spawn(scene.expect(machine, update_of(10 + key, version, kValueBytes), {}));
         clients.spawn(scene.expect(machine, "SELECT k FROM k.w WHERE k = 1", {1}, Consistency::serial));
         clients.spawn(scene.expect(machine, "SELECT count(t) FROM k.w WHERE k IN (0, 1, 2)", {3}));
