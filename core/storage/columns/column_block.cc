@@ -192,4 +192,17 @@ bool prepare_block(BytesView stored, Bytes& out) {
   return true;
 }
 
+void frame_block(BytesView first_key, BytesView strings, Bytes& out) {
+  out.clear();
+  ByteWriter(out).sized_bytes(first_key);
+  ByteWriter(out).sized_bytes(strings);
+}
+
+void stored_form(BytesView prepared, Bytes& out) {
+  const Head& head = head_of(prepared);
+  frame_block(prepared.substr(head.key_at, head.key_bytes),
+              prepared.substr(head.strings_at, head.bits_at - head.strings_at), out);
+  out += prepared.substr(head.bits_at, prepared.size() - head.bits_at - kBitPaddingBytes);
+}
+
 }  // namespace ringlet::columns

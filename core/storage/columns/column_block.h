@@ -75,6 +75,9 @@ struct [[gnu::packed, gnu::may_alias]] Head {
 
 // Checks a stored block and replaces `out` with its prepared form. Returns false if it is corrupt.
 bool prepare_block(BytesView stored, Bytes& out);
+void stored_form(BytesView prepared, Bytes& out);  // replaces `out` with the block that was prepared
+void frame_block(BytesView first_key, BytesView strings,
+                 Bytes& out);  // replaces `out` with what precedes a block's bits
 
 inline bool is_column_block(BytesView prepared) {
   return prepared.size() >= sizeof(Head) && ByteReader(prepared).little<uint32_t>() == 0;

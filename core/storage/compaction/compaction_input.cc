@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/storage/stream/row_run.h"
+
 namespace ringlet {
 namespace {
 
@@ -39,6 +41,11 @@ class Run final : public FragmentStream {
     if (stream_) stream_->skip_partition();
   }
   bool set_aside() override { return stream_->set_aside(); }
+  bool take_run(const RunRequest& request, RowRun& run) override {
+    if (!stream_->take_run(request, run)) return false;
+    run.file = ids_[at_];
+    return true;
+  }
   Timestamp newest_timestamp() const override {
     return stream_ ? stream_->newest_timestamp() : FragmentStream::newest_timestamp();
   }

@@ -18,11 +18,13 @@
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/stream/merge_stream.h"
+#include "core/storage/stream/row_run.h"
 
 namespace ringlet {
 namespace {
 
-constexpr uint64_t kStepBytes = 64u << 10;  // between looks at the clock, the budget and the cancel flag
+constexpr uint64_t kStepBytes = 64u << 10;        // between looks at the clock, the budget and the cancel flag
+constexpr uint32_t kRowsBetweenRunRequests = 16;  // after a request that was declined
 
 class Merge {
  public:
@@ -135,13 +137,40 @@ class Merge {
       TRY(const Step step, merged_->next(fragment));
       if (step == Step::end) return false;
       if (step == Step::blocked) break;  // others get their turn: background streams never wait for the medium
-      const uint64_t cost = fragment.position.size() + fragment.row.size() + 8;
+      uint64_t cost = fragment.position.size() + fragment.row.size() + 8;
+      RowRun run;
+      const bool begins_run = fragment.kind == Fragment::Kind::row && take_run(run);
+      if (begins_run) cost *= run.end - run.begin;
       bytes += cost;
       data_done_ += cost;
-      TRY_STATUS(take(fragment));
+      TRY_STATUS(begins_run ? write_run(run) : take(fragment));
       if (kept_row_.capacity() >= kLargeRowBytes) Bytes().swap(kept_row_);
     }
     return true;
+  }
+
+  // The row that was just yielded and those after it in its column block, if the merge would change none of them.
+  bool take_run(RowRun& run) {
+    if (work_.only_measure || work_.timestamps_most) return false;
+    if (rows_until_request_ > 0) {
+      --rows_until_request_;
+      return false;
+    }
+    if (!merged_->take_run({.now = work_.now, .hidden = dropped_}, run)) {
+      rows_until_request_ = kRowsBetweenRunRequests;
+      return false;
+    }
+    MUST(run.begin > 0);
+    --run.begin;  // a run's conditions hold for its whole block
+    return true;
+  }
+
+  Status write_run(const RowRun& run) {
+    if (!announced_) TRY_STATUS(announce());
+    Status written = writer_->add_run(run);
+    if (!written && written.error().code == Errc::corrupt && work_.damaged != nullptr)
+      work_.damaged->push_back(run.file);
+    return written;
   }
 
   Status take(Fragment fragment) {
@@ -183,6 +212,7 @@ class Merge {
     prefix_ = fragment.prefix;
     deletion_ = fragment.deletion;
     announced_ = false;
+    rows_until_request_ = 0;
     return deletion_.none() ? Status{} : announce();
   }
 
@@ -262,6 +292,8 @@ class Merge {
   CompactionWork work_;
   CompactionPause pause_;
   const ReadRange everything_;
+  const std::vector<HiddenColumn> dropped_ = hidden_columns(*work_.table);
+  uint32_t rows_until_request_ = 0;
   std::unique_ptr<FragmentStream> merged_;
   std::unique_ptr<SstableWriter> writer_;
   size_t next_id_ = 0;

@@ -1,4 +1,4 @@
-// The alternative to a column block is measured, not estimated: its rows are compressed block by block until they are larger.
+// The alternative to a column block is measured unless it cannot win: its rows are compressed block by block until they are larger.
 #include "core/storage/sstable/column_chooser.h"
 
 #include <algorithm>
@@ -18,6 +18,11 @@ constexpr size_t kColumnBlockBytes =
 constexpr size_t kIndexEntryBytes = 24;  // about
 
 }  // namespace
+
+bool is_worth_copying(BytesView prepared) {
+  const columns::Head& head = columns::head_of(prepared);
+  return head.rows >= kRunRowsMax * 3 / 4 || prepared.size() - head.key_at >= kColumnBlockBytes / 2;
+}
 
 Status ColumnChooser::add(size_t prefix_bytes, BytesView key, BytesView row) {
   if (!columns::may_be_encoded(tail_, prefix_bytes, key.size(), row.size())) {
@@ -102,6 +107,7 @@ bool ColumnChooser::is_worth_it(Rows rows) {
   const size_t cost =
       encoded_.size() + kIndexEntryBytes + (open_bytes == 0 ? 0 : head_.size() + std::min<size_t>(open_bytes / 4, 256));
   const size_t needed = cost + cost / 7;
+  if (needed <= rows.size() * sink_.row_bytes_min()) return true;
   size_t as_rows = 0;
   trial_.clear();
   for (const columns::PlainRow& row : rows) {

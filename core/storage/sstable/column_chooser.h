@@ -15,6 +15,9 @@
 
 namespace ringlet {
 
+// Whether a prepared column block is so full that encoding its rows again, together with their neighbors, would save little.
+bool is_worth_copying(BytesView prepared);
+
 class ColumnChooser {
  public:
   class Sink {
@@ -26,6 +29,7 @@ class ColumnChooser {
     };
     virtual Status put_columns(const Columns& columns) = 0;
     virtual size_t open_block_bytes() const = 0;           // of the block of rows that is being filled
+    virtual size_t row_bytes_min() const = 0;              // that a compressed row takes on disk
     virtual size_t compressed_bytes(BytesView block) = 0;  // that a block of rows would take on disk
 
    protected:

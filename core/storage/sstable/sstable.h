@@ -77,6 +77,7 @@ class SstableWriter {
   static Result<std::unique_ptr<SstableWriter>> create(Disk& disk, TableRef table, const SstableOptions& options);
   virtual ~SstableWriter() = default;                // unfinished: the file is removed
   virtual Status add(const Fragment& fragment) = 0;  // in stream order; MUST ascend
+  virtual Status add_run(const RowRun& run) = 0;     // rows of the open partition; a full block is copied as it is
   virtual uint64_t bytes() const = 0;                // written or waiting so far
   virtual Result<SstableStatistics> finish() = 0;    // everything written, file and folder synced
 };

@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/compression/zstd_block.h"
 #include "core/data/keys.h"
+#include "core/storage/columns/column_run.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/column_chooser.h"
 #include "core/storage/sstable/large_blocks.h"
@@ -50,15 +51,15 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     if (columns_ && fragment.kind != Fragment::Kind::row) TRY_STATUS(columns_->flush());
     if (fragment.kind == Fragment::Kind::partition) return begin_partition(fragment);
     MUST(!prefix_.empty() && fragment.prefix == BytesView(prefix_));
-    if (options_.watch.row && fragment.kind != Fragment::Kind::marker) options_.watch.row(prefix_, fragment.row);
     switch (fragment.kind) {
       case Fragment::Kind::static_row:
+        if (options_.watch.row) options_.watch.row(prefix_, fragment.row);
         counts_.static_row(fragment.row);
         key_with(KeyTag::static_row);
         has_static_ = true;  // before put(): the entry of a block that begins with this row says so, too
         return put(fragment.row, false);
       case Fragment::Kind::row:
-        counts_.row(fragment.position, fragment.row);
+        count_row(fragment.position, fragment.row);
         key_with(KeyTag::rows, fragment.position, '\x01');
         if (!columns_) return put(fragment.row, false);
         key_.swap(offered_key_);  // key_ changes while earlier rows are written
@@ -66,6 +67,28 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
       default:
         return add_marker(fragment);
     }
+  }
+
+  Status add_run(const RowRun& run) override {
+    MUST(!prefix_.empty() && run.begin < run.end);
+    if (!run_cursor_) run_cursor_ = std::make_unique_for_overwrite<columns::ColumnCursor>();
+    columns::ColumnCursor& cursor = *run_cursor_;
+    cursor.open(run.block);
+    const bool is_copied = columns_ && run.begin == 0 && run.end == cursor.rows() && is_worth_copying(run.block);
+    if (is_copied) TRY_STATUS(columns_->flush());
+    size_t row_bytes = 0;
+    for (uint32_t i = run.begin; i < run.end; ++i) {
+      const BytesView row = cursor.row(i), position = cursor.position(i);
+      if (cursor.bad()) return columns::corrupt_columns();
+      row_bytes += row.size();
+      if (is_copied)
+        count_row(position, row);
+      else
+        TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row}));
+    }
+    if (!is_copied) return {};
+    columns::stored_form(run.block, trial_);
+    return put_columns({cursor.first_key(), cursor.key(run.end - 1), trial_, run.end, row_bytes});
   }
 
   uint64_t bytes() const override {
@@ -100,6 +123,11 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   }
 
  private:
+  void count_row(BytesView position, BytesView row) {
+    if (options_.watch.row) options_.watch.row(prefix_, row);
+    counts_.row(position, row);
+  }
+
   Status begin_partition(const Fragment& fragment) {
     MUST(fragment.prefix > BytesView(prefix_) && open_.none());
     end_partition();
@@ -193,6 +221,9 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     if (trial_.capacity() > kLargeBlockBytes) Bytes().swap(trial_);
     return place;
   }
+
+  // LZ4 spends a token, an offset and a literal on each row, because its key differs from the one before.
+  size_t row_bytes_min() const override { return zstd_ ? 0 : 4; }
 
   size_t compressed_bytes(BytesView block) override {
     if (pack_zstd(block)) return trial_.size() + kTrailerBytes;
@@ -319,6 +350,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   IndexEntry block_entry_;
   BlockIndexBuilder index_{*this};
   std::optional<ColumnChooser> columns_;  // rows pass through it on their way to data_
+  std::unique_ptr<columns::ColumnCursor> run_cursor_;
   std::optional<ZstdPacker> zstd_;
   Bytes offered_key_, trial_;
   bool has_new_codecs_ = false;

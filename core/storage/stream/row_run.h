@@ -20,6 +20,7 @@ struct RunRequest {
 struct RowRun {
   BytesView block;  // prepared (core/storage/columns/column_block.h); valid until the stream is called again
   uint32_t begin = 0, end = 0;
+  FileId file{};  // set for a compaction, which reports the file if the block turns out to be corrupt
 };
 
 }  // namespace ringlet

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/storage/columns/column_run.h"
+#include "core/storage/compaction/compaction_run.h"
 #include "core/storage/compaction/split_run.h"
 #include "core/storage/retention/cut_stream.h"
 #include "core/storage/sstable/block_cache.h"
@@ -110,6 +111,37 @@ Fragments drain_with_runs(FragmentStream& stream, bool reversed, std::mt19937_64
   }
 }
 
+class StoppedClock final : public Clock {
+ public:
+  Instant now() const override { return {}; }
+  Timestamp wall() const override { return Timestamp{0}; }
+  uint64_t boot() const override { return 1; }
+};
+
+// Writes the inputs with or without column blocks, and returns the rows and the statistics of their compaction.
+std::pair<Fragments, SstableStatistics> compacted(const TableRef& table, const std::vector<Fragments>& inputs,
+                                                  bool has_columns, Seconds now) {
+  WrittenFile files(table, {}, {});
+  CompactionWork work;
+  for (const Fragments& input : inputs) {
+    work.inputs.push_back(FileId{10 + work.inputs.size()});
+    const auto writer =
+        SstableWriter::create(files.disk, table, {.id = work.inputs.back(), .newest_version = has_columns}).value();
+    const auto add = [&writer](const OwnedFragment& fragment) { return writer->add(fragment.view()).has_value(); };
+    REQUIRE((std::ranges::all_of(input, add) && writer->finish()));
+  }
+  work.table = table;
+  work.output = newest();
+  work.output_ids = {FileId{20}};
+  work.now = work.gc_before = now;
+  const StoppedClock clock;
+  Result<CompactionResult> result;
+  const auto compact = [&]() -> Task<void> { result = co_await run_compaction(files.disk, clock, work); };
+  run_now(compact());
+  REQUIRE((result && files.open(nullptr, FileId{20})->verify()));
+  return {files.read_all(FileId{20}), result->outputs.front().statistics};
+}
+
 }  // namespace
 
 TEST_SUITE("sstable columns") {
@@ -163,6 +195,50 @@ TEST_SUITE("sstable columns") {
     size_t rows_in_runs = 0;
     CHECK_EQ(drain_with_runs(*above, false, rng, rows_in_runs).size(), 1 + 2048 - 10);
     CHECK_GT(rows_in_runs, 900);
+  }
+
+  TEST_CASE("compacting column blocks gives the same rows and statistics as compacting blocks of rows") {
+    constexpr int64_t kStart = 1'767'312'000'000'000, kRows = 1100;
+    for (uint64_t seed = 1; seed <= 24; ++seed) {
+      CAPTURE(seed);
+      std::mt19937_64 rng(seed);
+      auto table =
+          std::make_shared<Table>(*series_table({TypeKind::timestamp}, {TypeKind::double_, TypeKind::double_}));
+      if (seed % 6 == 1)
+        table->dropped.push_back({.id = ColumnId{2},
+                                  .name = "gone",
+                                  .type = native_type(TypeKind::double_),
+                                  .dropped_at = Timestamp{kStart + kRows + 5}});
+      const auto position = [&table](int64_t row) { return make_position(*table, {big_endian(1000 * row)}); };
+      std::vector<Fragments> inputs;
+      for (int64_t file = 0; file < 3; ++file) {
+        Model model;
+        PartitionModel& partition = model[prefix_of_series("sensor")];
+        const int64_t first = file * (seed % 6 == 2 ? kRows - 90 : kRows);
+        const uint32_t ttl = seed % 6 == 3 ? 10 + 100 * static_cast<uint32_t>(file) : 0;
+        for (int64_t row = 0; row < kRows; ++row)
+          partition.rows.emplace_back(
+              position(first + row),
+              inserted_row(kStart + file * kRows + row / 7,
+                           {double_value(static_cast<double>(rng() % 9)), double_value(1)}, ttl));
+        const Deletion deletion{Timestamp{kStart + static_cast<int64_t>(rng() % 100)},
+                                Seconds{kStart / 1'000'000 + 1000}};
+        if (file == 2 && seed % 6 == 4) partition.deletion = deletion;
+        if (file == 2 && seed % 6 == 5)
+          partition.ranges.push_back({{position(static_cast<int64_t>(rng() % 900)), position(kRows)}, deletion});
+        inputs.push_back(fragments_of(model, false));
+      }
+      const Seconds now{kStart / 1'000'000 + 50};
+      const auto [rows, counts] = compacted(table, inputs, true, now);
+      const auto [expected_rows, expected] = compacted(table, inputs, false, now);
+      REQUIRE(rows == expected_rows);
+      const auto summary = [](const SstableStatistics& of) {
+        return std::tie(of.rows, of.cells, of.expiring_cells, of.first_position, of.last_position, of.min_timestamp,
+                        of.max_timestamp, of.min_expiry, of.max_expiry, of.all_expire);
+      };
+      CHECK(summary(counts) == summary(expected));
+      CHECK_LT(counts.file_bytes, expected.file_bytes * 5 / 4);
+    }
   }
 
   TEST_CASE("readings take a byte each, and the file has version 5") {
