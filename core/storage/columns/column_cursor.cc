@@ -111,6 +111,12 @@ uint32_t ColumnCursor::find(BytesView target, size_t begin, size_t end) {
     bad_ |= !reader_.read_one(sequence, row, value);
     return is_below(row, value);
   };
+  // Times that jitter stay near their line, which then names the row of a point read. With one field, no earlier row has that time.
+  if (!has_read_row_ && head_->fields == 1 && sequence.step != 0) {
+    const uint64_t nearest = (wanted - sequence.base + sequence.step / 2) / sequence.step;
+    const auto row = static_cast<uint32_t>(nearest);
+    if (nearest < rows() && at(kFirstField, row) == wanted) return is_below(row, wanted) ? row + 1 : row;
+  }
   uint32_t group = first_field_group_;
   if (group == kNoGroup || wanted <= first_fields_[0] || wanted >= first_fields_[rows_in(group) - 1]) {
     group = partition_point(1, groups_of(rows()), [&](uint32_t index) { return is_row_below(index * kGroupRows); }) - 1;

@@ -122,10 +122,12 @@ class Encoder {
   Encoder(const Table& table, std::span<const PlainRow> rows)
       : table_(table), rows_(rows.first(std::min<size_t>(rows.size(), kBlockRowsMax))) {
     slots_.emplace_back();
+    clocks_.reserve(rows_.size());
     size_t bytes = 0;
     for (const PlainRow& row : rows_) {
       bytes += row.tail.size() + row.row.size();
-      if (bytes > kBlockBytesMax / 2 || !parse(row.row) || !add_parsed()) break;
+      if (bytes > kBlockBytesMax / 2) break;
+      if (!add_like_last(row.row) && (!parse(row.row) || !add_parsed())) break;
     }
     rows_ = rows_.first(clocks_.size());
     for (ColumnCells& slot : slots_) slot.cells.resize(rows_.size());
@@ -150,14 +152,36 @@ class Encoder {
       bits_.number(slots_[i].id.raw - (i == 1 ? 0 : slots_[i - 1].id.raw + 1));
       write_values(slots_[i]);
     }
-    out.clear();
-    ByteWriter(out).sized_bytes(Bytes(key_head).append(rows_[0].tail).append(1, '\x01'));
-    ByteWriter(out).sized_bytes(strings_);
+    frame_block(Bytes(key_head).append(rows_[0].tail).append(1, '\x01'), strings_, out);
     bits_.finish(out);
   }
 
  private:
   // --- rows to slots ---
+
+  // The rows of one write often differ only in their values. Such a row needs no parsing: it has the cells of the row before it.
+  bool add_like_last(BytesView row) {
+    const size_t index = clocks_.size();
+    if (index == 0 || (slots_.size() - 1) * (index + 1) > kBlockCellsMax) return false;
+    const BytesView last = rows_[index - 1].row;
+    if (row.size() != last.size()) return false;
+    size_t compared = 0;
+    for (const ColumnCells& slot : slots_) {
+      if (slot.cells.empty() || slot.cells[index - 1].value_bytes == 0) continue;
+      const Cell& cell = slot.cells[index - 1];
+      const auto value_at = static_cast<size_t>(cell.value - last.data());
+      if (row.substr(compared, value_at - compared) != last.substr(compared, value_at - compared)) return false;
+      compared = value_at + cell.value_bytes;
+    }
+    if (row.substr(compared) != last.substr(compared)) return false;
+    clocks_.push_back(clocks_.back());
+    for (ColumnCells& slot : slots_) {
+      if (slot.cells.empty()) continue;
+      Cell& cell = slot.cells[index] = slot.cells[index - 1];
+      if (cell.value_bytes != 0) cell.value = row.data() + (cell.value - last.data());
+    }
+    return true;
+  }
 
   // Fills parsed_, with the liveness first. A row is taken only if building it again gives the same bytes.
   bool parse(BytesView row) {
@@ -321,6 +345,10 @@ class Encoder {
   }
 
   void write_states(const std::vector<Cell>& cells) {
+    const auto is_plain = [](const Cell& cell, const RowClock& clock) {
+      return cell.state == CellState::live && cell.timestamp == clock.timestamp;
+    };
+    if (std::ranges::equal(cells, clocks_, is_plain)) return bits_.bits(0, 4);  // all four sequences are zeros
     write_optional(of_rows([&](size_t row) { return static_cast<uint64_t>(cells[row].state); }), bits_);
     const auto timestamp = [](const Cell& cell, const RowClock& clock) { return cell.timestamp - clock.timestamp; };
     const auto ttl = [](const Cell& cell, const RowClock& clock) { return uint64_t{cell.ttl} - clock.ttl; };
