@@ -112,7 +112,7 @@ Task<Response> write(const Request& request, const Identity& who, ingest::Ingest
   ingest::LineSource lines(parameters->keyspace, parameters->unit_ns, ingest.arrival_ns());
   DecodedBody body(*request.streamed, encoding == "gzip");
   MemoryShare memory(&ingest.buffers());
-  Bytes text;
+  Bytes text = std::exchange(ingest.spare_text(), {});
   const auto charge = [&text] {
     return std::max(text.capacity(), 2 * text.size()) - std::min(text.capacity(), kUnchargedBytes);
   };
@@ -134,6 +134,9 @@ Task<Response> write(const Request& request, const Identity& who, ingest::Ingest
       co_return retry_later(stored.error().detail);
     text.erase(0, text.size() - lines.rest().size());
   }
+  text.clear();
+  if (text.capacity() <= 2 * kSliceBytesMax && text.capacity() > ingest.spare_text().capacity())
+    ingest.spare_text() = std::move(text);
   co_return outcome_of(lines);
 }
 

@@ -47,6 +47,7 @@ class Ingest final : public Service {
   int64_t arrival_ns();
   MemoryBudget& buffers() { return buffers_; }
   Task<bool> reserve(MemoryShare& of_buffers, size_t bytes);  // waits for at most kWriteSecondsMax
+  Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
 
   Task<void> stop() override;
@@ -65,6 +66,7 @@ class Ingest final : public Service {
   MemoryBudget buffers_;
   ByteSemaphore batches_;
   std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
+  Bytes spare_text_;
   ArrivalTimes arrivals_;
   Timestamp last_timestamp_{0};
   DiskUsage disk_usage_;
