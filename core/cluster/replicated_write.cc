@@ -294,10 +294,8 @@ Task<void> admit_and_write(Replicas& replicas, PlacementRef placement, Mutation 
   client.written(
       co_await write_above_all(replicas, std::move(placement), std::move(mutation), level, context, manner, round));
   if (!round || bytes <= kLargeRequestBytes) co_return;
-  // The copies stay in memory until the last replica has responded, so the permit waits for a replica that is only a little slower.
-  constexpr Duration kSlowReplicaWait = millis(250);
-  const Instant until = replicas.now() + kSlowReplicaWait;
-  while ((round->own || round->open.any()) && co_await round->told.wait_until(until)) {
+  const Instant until = replicas.now() + ReplicationLoad::kStragglerWait;
+  while ((round->own || round->open.any()) && co_await round->told.wait_until(round->own ? round->deadline : until)) {
   }
 }
 

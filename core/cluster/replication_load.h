@@ -45,6 +45,8 @@ class ReplicationLoad {
   // peer, and a page from each replica that was asked, as merged, and as a repair. Errc::timeout at the deadline.
   static constexpr size_t kCopiesOfWrite = 2, kCopiesOfPage = 4;
   Task<Result<ByteSemaphore::Permit>> admit(ByteSemaphore::Claim claim, Instant deadline);
+  // The copies stay in memory until the last replica has responded, so a permit is held this long for one that is slower than the quorum.
+  static constexpr Duration kStragglerWait = seconds(2);
 
  private:
   static size_t slot_of(const TableId& table, bool one_partition) {

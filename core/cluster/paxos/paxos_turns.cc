@@ -14,7 +14,7 @@
 
 namespace ringlet {
 
-constexpr Duration kSlowAcceptor = millis(50);
+constexpr Duration kSlowAcceptor = millis(50), kSlowAcceptorOfLarge = seconds(1);
 
 struct PaxosTurns::Round {
   PlacementRef placement;
@@ -27,6 +27,7 @@ struct PaxosTurns::Round {
   Timestamp stamp{0};
   paxos::Ballot highest{};
   size_t asking = 0;
+  bool is_asking_self = false;
   size_t unanswered = 0, refused = 0;  // unanswered: they may have agreed
   std::string problem{};               // the first
   Event told{};
@@ -102,7 +103,11 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
   ++round->unanswered;
   ++round->asking;
   round->quorum.asked(from);
-  auto answer = co_await replicas.ask(round->placement->ring().node(from), round->what, round->deadline);
+  const RingNode& acceptor = round->placement->ring().node(from);
+  const bool is_self = replicas.is_self(acceptor);
+  round->is_asking_self |= is_self;
+  auto answer = co_await replicas.ask(acceptor, round->what, round->deadline);
+  if (is_self) round->is_asking_self = false;
   MUST(round->unanswered > 0 && round->asking > 0);
   --round->asking;
   if (answer || was_not_heard(answer.error().code)) --round->unanswered;
@@ -145,10 +150,11 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request request) {
   std::erase_if(order, [&](NodeIndex node) { return !round->quorum.counts(node); });
   round->agreed.reserve(order.size());
   const auto is_open = [&] { return round->quorum.verdict() == Quorum::Verdict::wait; };
-  const bool asks_all = asks_all_ || !nodes.joining.empty() || replicas_.ballots().asks_all();
+  const bool is_large = std::max(expected_bytes(), round->what.request.proposal.update.bytes()) > kLargeRequestBytes;
+  const bool asks_all = asks_all_ || !nodes.joining.empty() || (!is_large && replicas_.ballots().asks_all());
   for (size_t asked = 0; asked < order.size(); ++asked) {
     if (asked == round->quorum.required() && !asks_all) {
-      const Instant slow = std::min(deadline_, replicas_.now() + kSlowAcceptor);
+      const Instant slow = std::min(deadline_, replicas_.now() + (is_large ? kSlowAcceptorOfLarge : kSlowAcceptor));
       if (is_open() && !round->has_failure && !co_await round->told.wait_until(slow))
         replicas_.ballots().record_slow_round();
       if (!is_open()) break;
@@ -165,11 +171,22 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request request) {
     if (!replicas_.view().is_current(*placement_)) ++round->refused;
     break;
   }
+  if (is_large) co_await wait_for_stragglers(*round);
   MUST(round->agreed.size() >= round->quorum.received());
   highest_ = std::max(highest_, round->highest);
   // Neither enough who agree nor anybody who refuses: asking again at once would change nothing.
   if (round->quorum.verdict() != Quorum::Verdict::done && round->refused == 0) co_return too_few(*round);
   co_return round;
+}
+
+// A step that outlives its round keeps copies of the proposal that no permit covers, and this node's own step keeps the most.
+Task<void> PaxosTurns::wait_for_stragglers(Round& round) const {
+  const Instant now = replicas_.now();
+  const Duration left = deadline_ - now;
+  const Instant for_self = now + Duration{left.nanos / 2};
+  const Instant for_peers = now + std::min(ReplicationLoad::kStragglerWait, Duration{left.nanos / 4});
+  while (round.asking > 0 && co_await round.told.wait_until(round.is_asking_self ? for_self : for_peers)) {
+  }
 }
 
 std::unexpected<Error> PaxosTurns::give_up(uint32_t received, std::string detail, bool outcome_unknown) const {

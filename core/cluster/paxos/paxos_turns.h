@@ -65,6 +65,7 @@ class PaxosTurns {
   static paxos::Proposal take_proposal(const RoundRef& round);
   static Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from);
   Task<Result<RoundRef>> ask(paxos::Request request);
+  Task<void> wait_for_stragglers(Round& round) const;
   paxos::Request prepare_request(const ReadRange* read) const;
   Task<Status> write(paxos::Proposal proposal, Consistency level);
   Task<Status> pause();

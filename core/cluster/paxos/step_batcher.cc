@@ -34,11 +34,11 @@ bool StepBatcher::Batch::takes(const Pending& next) const {
 
 Bytes StepBatcher::Batch::encode() const {
   const ReplicatedRequest& first = steps.front()->step;
-  const Bytes large = first.step.empty() ? encode_paxos_step(first.request) : Bytes();
-  MUST(large.empty() || steps.size() == 1);
+  MUST(!first.step.empty() || steps.size() == 1);
+  if (first.step.empty()) return encode_lone_paxos_step(first.known, first.request);
   std::vector<BytesView> all;
   all.reserve(steps.size());
-  for (const Pending* pending : steps) all.emplace_back(large.empty() ? pending->step.step : large);
+  for (const Pending* pending : steps) all.emplace_back(pending->step.step);
   return encode_paxos_steps(first.known, all);
 }
 

@@ -61,6 +61,18 @@ Bytes message(Kind kind, const KnownVersions& known, Body body) {
   return bytes;
 }
 
+// Like ByteWriter::sized_bytes(), without a second copy of a part that holds `update`.
+template <class Part>
+void write_sized(const Mutation* update, ByteWriter& out, Part part) {
+  constexpr size_t kHeaderBytes = 256;
+  const size_t begin = out.size();
+  out.out().reserve(begin + kHeaderBytes + (update != nullptr ? update->bytes() : 0));
+  part();
+  Bytes size;
+  ByteWriter(size).unsigned_vint(out.size() - begin);
+  out.out().insert(begin, size);
+}
+
 void write_slices(const std::vector<Slice>& slices, ByteWriter& out) {
   out.unsigned_vint(slices.size());
   for (const Slice& slice : slices) {
@@ -378,15 +390,19 @@ Bytes encode_agreed(const KnownVersions& known, const paxos::Answer& answer) {
   return message(Kind::agreed, known, [&](ByteWriter& out) { paxos::encode_answer(answer, out); });
 }
 
+static void write_paxos_step(const paxos::Request& step, ByteWriter& out) {
+  out.u8(static_cast<uint8_t>((step.keeps_promise ? kKeepsPromise : 0) | (step.read ? kReadsRows : 0) |
+                              (step.read && step.read->static_row ? kReadsStaticRow : 0)));
+  if (step.read) write_slices(step.read->slices, out);
+  paxos::encode_request(step, out);
+}
+
 Bytes encode_paxos_step(const paxos::Request& step) {
   constexpr size_t kHeaderBytes = 96;
   Bytes bytes;
   bytes.reserve(kHeaderBytes + step.proposal.update.bytes());
   ByteWriter out(bytes);
-  out.u8(static_cast<uint8_t>((step.keeps_promise ? kKeepsPromise : 0) | (step.read ? kReadsRows : 0) |
-                              (step.read && step.read->static_row ? kReadsStaticRow : 0)));
-  if (step.read) write_slices(step.read->slices, out);
-  paxos::encode_request(step, out);
+  write_paxos_step(step, out);
   return bytes;
 }
 
@@ -412,9 +428,14 @@ Bytes encode_paxos_steps(const KnownVersions& known, std::span<const BytesView> 
   });
 }
 
+Bytes encode_lone_paxos_step(const KnownVersions& known, const paxos::Request& step) {
+  return message(Kind::steps, known, [&](ByteWriter& out) {
+    write_sized(&step.proposal.update, out, [&] { write_paxos_step(step, out); });
+  });
+}
+
 Bytes encode_paxos_answers(const KnownVersions& known, const PaxosAnswers& answers) {
   return message(Kind::answers, known, [&](ByteWriter& out) {
-    Bytes encoded;
     for (const Result<paxos::Answer>& answer : answers.answers) {
       if (!answer) {
         const bool is_refused = answer.error().code != Errc::would_block;
@@ -422,11 +443,9 @@ Bytes encode_paxos_answers(const KnownVersions& known, const PaxosAnswers& answe
         if (is_refused) write_refusal(answer.error(), out);
         continue;
       }
-      encoded.clear();
-      ByteWriter one(encoded);
-      paxos::encode_answer(*answer, one);
       out.u8(static_cast<uint8_t>(answer->rows ? AnswerTag::with_rows : AnswerTag::plain));
-      out.sized_bytes(encoded);
+      const auto& accepted = answer->acceptor.accepted;
+      write_sized(accepted ? &accepted->update : nullptr, out, [&] { paxos::encode_answer(*answer, out); });
       if (answer->rows) out.sized_bytes(answer->rows->packed());
     }
   });

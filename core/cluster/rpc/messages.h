@@ -135,6 +135,7 @@ Bytes encode_paxos(const KnownVersions& known, const paxos::Request& request);
 Bytes encode_agreed(const KnownVersions& known, const paxos::Answer& answer);
 Bytes encode_paxos_step(const paxos::Request& step);  // a part of the next one
 Bytes encode_paxos_steps(const KnownVersions& known, std::span<const BytesView> steps);
+Bytes encode_lone_paxos_step(const KnownVersions& known, const paxos::Request& step);  // the same, for one large step
 Bytes encode_paxos_answers(const KnownVersions& known, const PaxosAnswers& answers);
 Bytes encode_greeting(const KnownVersions& known, const Greeting& greeting = {});
 Bytes encode_welcome(const KnownVersions& known, Welcome welcome);

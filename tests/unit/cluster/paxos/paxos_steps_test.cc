@@ -32,6 +32,8 @@ TEST_SUITE("paxos_steps") {
     REQUIRE_EQ(steps.size(), 2);
     CHECK_EQ(encode_paxos_step(steps[0]), first);
     CHECK_EQ(encode_paxos_step(steps[1]), second);
+    CHECK_EQ(encode_lone_paxos_step(kStepVersions, prepare),
+             encode_paxos_steps(kStepVersions, std::vector<BytesView>{first}));
   }
 
   TEST_CASE("a batch of answers has frozen bytes") {
