@@ -26,6 +26,11 @@ int64_t divide_down(int64_t number, int64_t by) { return number / by - (number %
 
 std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
 
+// A broker may restrict each device to its own topics, so a payload must not override them.
+bool is_set_by_topic(const Destination& to, const Field& field) {
+  return !to.table.empty() && std::ranges::find(to.tags, field.name, &Tag::name) != to.tags.end();
+}
+
 [[gnu::cold]] std::unexpected<Error> missing_key(const Table& table, const Column& column) {
   return fail(Errc::invalid,
               "the point has no value for the key column " + excerpt(column.name) + " of " + full_name(table));
@@ -141,13 +146,18 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   fields_name_key_ = false;
   const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
-  for (size_t i = 0; i < point.fields.size(); ++i) TRY_STATUS(take(use, to, point.fields[i], i, false));
+  for (size_t i = 0; i < point.fields.size(); ++i)
+    if (!is_set_by_topic(to, point.fields[i])) TRY_STATUS(take(use, to, point.fields[i], i, false));
   if (!missing_.empty()) [[unlikely]]
     return record_needs(use);
   if (regulars_.size() == cells_before && statics_.empty() && bytes_.size() == bytes_before) [[unlikely]]
     return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
-  if (!point.time_ns && use.layout.merges_milliseconds)
-    arrival_ns = context_.arrivals->in_free_millisecond(series.hash, arrival_ns);
+  if (!point.time_ns && use.layout.merges_milliseconds) {
+    uint64_t key_hash = hash64(use.layout.table->id.bytes());
+    for (const Slice part : key_)
+      if (part.at != kNone) key_hash = hash64(view(part), key_hash);
+    arrival_ns = context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
+  }
   return add_row(index, point.time_ns.value_or(arrival_ns), source);
 }
 

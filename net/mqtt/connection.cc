@@ -221,7 +221,9 @@ Status Connection::handle(const Packet& packet) {
 }
 
 Status Connection::enqueue(const Packet& packet) {
-  TRY(const Publish publish, decode_publish(packet, packet.skipped_bytes > 0 ? 4 : version_));
+  Result<Publish> decoded = decode_publish(packet, version_);
+  if (!decoded && packet.skipped_bytes > 0) decoded = decode_publish(packet, 4);  // its properties may be cut off
+  TRY(const Publish publish, std::move(decoded));
   ingest::Message& message = queued_.messages.emplace_back();
   message.topic = publish.topic;
   message.payload =

@@ -22,10 +22,15 @@ std::string_view trimmed_payload(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-PayloadFormat format_of(const MqttRule& rule, std::string_view payload) {
+// `table` is null if it is missing. Bytes and sentences may look like the other formats, so the column for bare values has a say.
+PayloadFormat format_of(const MqttRule& rule, const Table* table, std::string_view payload) {
   if (rule.table.empty()) return PayloadFormat::line;
   if (rule.format != PayloadFormat::automatic) return rule.format;
+  const Column* const only = table != nullptr && table->regulars.size() == 1 ? table->find(rule.column) : nullptr;
+  if (only != nullptr && only->type->kind == TypeKind::blob) return PayloadFormat::value;
   if (payload.starts_with('{')) return PayloadFormat::json;
+  if (only != nullptr && only->type->kind == TypeKind::text && !payload.contains(rule.column + "=\""))
+    return PayloadFormat::value;
   const size_t space = payload.find(' ');
   return space != std::string_view::npos && payload.substr(space).contains('=') ? PayloadFormat::line
                                                                                 : PayloadFormat::value;
@@ -126,7 +131,7 @@ bool MessageSource::add_message(const Message& message, Batch& batch) {
     tags_.push_back({"topic", message.topic});
   Destination to{rule.keyspace, rule.table, message.topic, tags_, rule.unknown};
   const std::string_view payload = trimmed_payload(message.payload);
-  const PayloadFormat format = format_of(rule, payload);
+  const PayloadFormat format = format_of(rule, layout_ ? layout_->table.get() : nullptr, payload);
   const Column* column = format == PayloadFormat::value && layout_ ? layout_->table->find(rule.column) : nullptr;
   const bool is_binary = column != nullptr && column->type->kind == TypeKind::blob;
   Status added;

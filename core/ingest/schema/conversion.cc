@@ -58,9 +58,12 @@ bool takes(TypeKind column, const Value& value, bool is_strict) {
 Result<Bytes> from_text(const Type& type, std::string_view text) {
   if (!type.parameters.empty()) return fail(Errc::invalid, "only a member of a JSON object can fill such a column");
   TRY(Bytes bytes, parse_text(type.kind, is_integer(type.kind) ? without_zero_fraction(text) : text));
-  if (type.kind == TypeKind::float_ && bytes.size() == sizeof(float) &&
-      std::isinf(std::bit_cast<float>(load_big<uint32_t>(bytes.data()))))
-    return fail(Errc::invalid, "it is out of range");
+  double real = 0;
+  if (type.kind == TypeKind::float_ && bytes.size() == sizeof(float))
+    real = std::bit_cast<float>(load_big<uint32_t>(bytes.data()));
+  if (type.kind == TypeKind::double_ && bytes.size() == sizeof(double))
+    real = std::bit_cast<double>(load_big<uint64_t>(bytes.data()));
+  if (!std::isfinite(real)) return fail(Errc::invalid, std::isnan(real) ? "it is not a number" : "it is out of range");
   return bytes;
 }
 

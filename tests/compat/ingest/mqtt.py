@@ -92,6 +92,26 @@ def payloads():
 
 
 @test
+def own_tables():
+    """Topics that share a key overwrite nothing, bytes and sentences stay values, and a payload cannot override its topic."""
+    with Server() as node, Publisher(node, paho.MQTTv5) as publisher:
+        node.rows(KEYSPACE)
+        for kind in ("int", "blob", "text"):
+            node.rows(f"CREATE TABLE plant.of_{kind} (d text, ts timestamp, v {kind}, PRIMARY KEY (d, ts))")
+            node.mqtt("add", kind + "/{d}/+", "--table", f"plant.of_{kind}")
+        for i in range(199):
+            publisher.client.publish(f"int/a/{i % 2}", str(i), 1)
+        assert publisher.publish("int/a/1", "199") == 0
+        assert node.values("SELECT v FROM plant.of_int") == [(i,) for i in range(200)]
+
+        for topic, payload in [("blob/a/x", '{"a":1}'), ("blob/a/x", "error code=5"), ("text/a/x", "door state=open"),
+                               ("text/a/x", 'm,d=b v="line"'), ("text/a/x", {"d": "b", "v": "json"}), ("text/a/x", 'm d="b",v="field"')]:
+            assert publisher.publish(topic, payload) == 0, node.mqtt("rejected")
+        assert node.values("SELECT blobAsText(v) FROM plant.of_blob") == [('{"a":1}',), ("error code=5",)]
+        assert node.values("SELECT d, v FROM plant.of_text") == [("a", v) for v in ("door state=open", "line", "json", "field")]
+
+
+@test
 def rejected_messages():
     """A message that can never be stored is acknowledged, counted and shown with its reason, and blocks nothing."""
     with Server() as node, Publisher(node, client_id="old") as old, Publisher(node, paho.MQTTv5) as new:
@@ -99,7 +119,7 @@ def rejected_messages():
         bad = [("plant/a/x", "warm", "has the type double"), ("plant/a/x", '{"value": ', "JSON"), ("plant/a/x", "", "empty"),
                ("plant/a/x", '{"time": "noon", "value": 1}', "the time 'noon'"), ("plant/a/x", "m value=1x", "'1x'"),
                ("elsewhere", "\x1b[2J1", "no rule matches"), ("plant/a/" + "x" * 2000, "1", "topic is longer"),
-               ("plant/a/x", "1" * 300_000, "larger than 256")]
+               ("plant/a/x", "1" * 300_000, "larger than 256"), ("plant/a/x", "1e400", "'1e400'"), ("plant/a/x", "NaN", "not a number")]
         for topic, payload, _ in bad:
             assert old.publish(topic, payload) == 0
         assert old.publish("plant/a/x", "1", qos=2) == 0 and old.publish("$SYS/state", "1") == 0
@@ -112,6 +132,8 @@ def rejected_messages():
         assert "no rule matches" in shown and "\x1b" not in shown
         assert new.publish("elsewhere", "1") == BAD_TOPIC and new.publish("plant/a/x", "warm") == BAD_PAYLOAD
         assert count(node, "plant.readings") == 1
+        new.publish("plant/a/x", "2" * 263_000)
+        assert node.mqtt("rejected")["messages"][0]["payload"] == "2" * 256
         for _ in range(100):
             new.client.publish("elsewhere", "1")
         new.publish("elsewhere", "1")
