@@ -45,6 +45,7 @@ Result<ImportSummary> Importer::run(const ImportOptions& options) {
   Importer importer(options, *table, std::move(source));
   TRY_STATUS(importer.prepare());
   const uint64_t resumed_at = importer.next_row_;
+  importer.keep_first_mark();
   Status sent = importer.send_rows();
   if (sent) sent = importer.drain();
   importer.progress_.clear();
@@ -240,7 +241,7 @@ Status Importer::send(const CsvRecord& record) {
   }
   if (row % 256 == 0) {
     TRY_STATUS(keep_mark());
-    progress_.update(source_.input().bytes_read(), source_.input().bytes(), acknowledged_);
+    show_progress();
   }
   return {};
 }
@@ -286,7 +287,7 @@ Status Importer::drain() {
   while (pipeline_ && pipeline_->in_flight() > 0) {
     TRY_STATUS(turn(100));
     advance();
-    progress_.update(source_.input().bytes_read(), source_.input().bytes(), acknowledged_);
+    show_progress();
     TRY_STATUS(keep_mark());
   }
   return check_errors();
@@ -329,6 +330,17 @@ void Importer::advance() {
   }
 }
 
+// It records the time of the first attempt. A folder that cannot be written is reported only if the import lasts until its next mark.
+void Importer::keep_first_mark() {
+  has_mark_ = goes_on_ || (keeps_marks_ && write_mark(mark_path(options_.file.path), mark_));
+}
+
+// The source has read ahead, by megabytes if a table was proposed from it.
+void Importer::show_progress() {
+  const TextInput& input = source_.input();
+  progress_.update(input.can_go_on() ? mark_.offset : input.bytes_read(), input.bytes(), acknowledged_);
+}
+
 Status Importer::keep_mark() {
   if (!keeps_marks_) return {};
   const auto time = std::chrono::steady_clock::now();
@@ -341,6 +353,7 @@ Status Importer::keep_mark() {
   }
   if (!trusted) return {};
   const Status kept = write_mark(mark_path(options_.file.path), *trusted);
+  has_mark_ |= kept.has_value();
   if (kept) return {};
   keeps_marks_ = false;  // a folder that may not be written is no reason to stop: a later run begins anew
   progress_.clear();
@@ -367,7 +380,7 @@ Status Importer::check_errors() const {
 Status Importer::interrupted(const Error& error) {
   if (error.code == Errc::invalid) return fail(error);
   return fail(error.code, error.detail + "; " + std::to_string(mark_.rows - mark_.refused) + " rows were imported" +
-                              (keeps_marks_ ? "; run the same command again to resume" : ""));
+                              (has_mark_ ? "; run the same command again to resume" : ""));
 }
 
 }  // namespace ringlet::cli

@@ -87,7 +87,9 @@ class Importer {
   void acknowledge(uint64_t row, const CqlError* error);
   void refuse(Pending& pending, const std::string& problem);
   void advance();
+  void keep_first_mark();
   Status keep_mark();
+  void show_progress();
   Status check_errors() const;
   Status interrupted(const Error& error);
 
@@ -108,7 +110,7 @@ class Importer {
   uint64_t refused_ = 0, refused_by_node_ = 0;
   bool goes_on_ = false;  // where an earlier attempt was interrupted
   bool has_retention_ = false;
-  bool keeps_marks_ = true;
+  bool keeps_marks_ = true, has_mark_ = false;
   ValueNotes notes_;
   std::string first_problem_;
   std::string node_problem_;  // why the node takes no rows, such as a full disk; it ends the run
