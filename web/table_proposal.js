@@ -127,8 +127,9 @@ function seriesOf(columns, time) {
     isPastMeasurement = false;
   for (const column of columns) {
     const type = typeOf(column),
-      canName = isComplete(column) && (type === "text" || type === "uuid" || (type === "bigint" && namesIdentifier(column)));
-    isPastMeasurement ||= !canName && (type === "bigint" || type === "double");
+      isOddReading = firstMisfit(column) >= 0,
+      canName = !isOddReading && isComplete(column) && (type === "text" || type === "uuid" || (type === "bigint" && namesIdentifier(column)));
+    isPastMeasurement ||= isOddReading || (!canName && (type === "bigint" || type === "double"));
     if (!canName || (type === "bigint" && column.values.length > 10 && countReplaced([column]) === 0)) continue;
     const withIt = countReplaced([...series, column, time]);
     if (!isPastMeasurement || withIt < replaced || (series.length === 0 && namesIdentifier(column))) series.push(column);

@@ -46,6 +46,17 @@ BytesView without_lines(BytesView text, uint64_t lines) {
   return text;
 }
 
+// Only the first field may have values without a name: pandas writes its index there.
+Status check_named(const CsvRecord& header, const CsvRecord& row) {
+  const auto is_blank = [](const auto& field) { return !field || without_blanks(*field).empty(); };
+  for (size_t i = 1; i < header.fields.size(); ++i)
+    if (is_blank(header.fields[i]) && !is_blank(row.fields[i]))
+      return fail(Errc::invalid, "field " + std::to_string(i + 1) +
+                                     " has values but no name; skip a title with --skip-lines, or name the fields with "
+                                     "--columns and --skip-header");
+  return {};
+}
+
 // One for each field. A field that is not imported has no name.
 Result<std::vector<Sample>> read_samples(BytesView text, bool is_all, const FileOptions& options) {
   text = without_lines(text, options.lines_skipped);
@@ -76,6 +87,7 @@ Result<std::vector<Sample>> read_samples(BytesView text, bool is_all, const File
     const auto& fields = reader.record().fields;
     if (next == CsvReader::Next::bad || row < options.rows_skipped || fields.size() < samples.size()) continue;
     if (row == 0 && fields == header.fields) continue;
+    if (options.columns.empty()) TRY_STATUS(check_named(header, reader.record()));
     for (size_t i = 0; i < samples.size(); ++i) {
       const bool is_null = !fields[i] || fields[i] == options.null || without_blanks(*fields[i]).empty();
       samples[i].values.push_back(is_null ? std::nullopt : fields[i]);
@@ -138,21 +150,35 @@ TypeKind type_of(const Sample& sample, const FileOptions& options) {
   return fits(sample, TypeKind::uuid, options) ? TypeKind::uuid : TypeKind::text;
 }
 
-// A type cannot be changed later, so a column of dates or numbers in another notation must not silently become text.
+// Whether the first value is a date in another notation. With a short year, it could as well be a version number.
+bool begins_with_date(const Sample& sample, const FileOptions& options) {
+  const auto first = std::ranges::find_if(sample.values, [](const auto& text) { return text.has_value(); });
+  if (first == sample.values.end() || is_digits(**first)) return false;
+  const auto value = value_of(*first, {}, *native_type(TypeKind::timestamp), options);
+  return !value && value.error().detail.contains("add --date-format") && value.error().detail.contains("%Y");
+}
+
+// A type cannot be changed later, so a column of dates or numbers must not silently become text because of its notation or a few odd values.
 Status check_notation(const Sample& sample, const FileOptions& options) {
   if (sample.type != TypeKind::text || names_identifier(sample.name)) return {};
-  const bool is_date = names_time(sample.name);
+  const bool is_date = names_time(sample.name) || begins_with_date(sample, options);
   const auto has_form = [is_date](const std::optional<std::string>& text) {
     return text && text->find_first_of(kDigits) != text->npos &&
            (is_date || text->find_first_not_of("0123456789.,-' ") == text->npos);
   };
   if (2 * static_cast<size_t>(std::ranges::count_if(sample.values, has_form)) <= sample.values.size()) return {};
   const TypeRef type = native_type(is_date ? TypeKind::timestamp : TypeKind::double_);
-  for (const auto& text : sample.values)
-    if (const auto value = value_of(text, {.name = sample.name}, *type, options);
-        !value && value.error().detail.contains("add --"))
-      return fail(Errc::invalid, value.error().detail + "; or, to keep it as text, name the primary key with --key");
-  return {};
+  const std::string or_text = "; or, to keep it as text, name the primary key with --key";
+  std::string first_misfit;
+  size_t fitting = 0;
+  for (const auto& text : sample.values) {
+    const auto value = value_of(text, {.name = sample.name}, *type, options);
+    if (!value && value.error().detail.contains("add --")) return fail(Errc::invalid, value.error().detail + or_text);
+    if (!value && first_misfit.empty()) first_misfit = value.error().detail;
+    fitting += value && text ? 1 : 0;
+  }
+  if (first_misfit.empty() || fitting <= sample.values.size() * 9 / 10) return {};
+  return fail(Errc::invalid, first_misfit + "; correct it, or add --null if it stands for a missing value" + or_text);
 }
 
 using Key = std::vector<const Sample*>;

@@ -215,6 +215,7 @@ test("The console reads a file however it was saved, and asks where a value has 
     for (const encoding of ["utf8", "utf16le"]) same(valuesOf(decode(Buffer.from("\ufeff" + text, encoding)).text), expected);
   same(read("ts;v;w\n01/02/2026;1,234;31.02.2026\n").map(({ format }) => format), ["", "", "text"]);
   same(read("k,v\na,1\nb,#DIV/0!\nc,3\n").map(firstMisfit), [-1, 1]);
+  same(read("k,ts,v\na,2026-01-05,1\na,2026-01-06,ERR\na,2026-01-07,3\n").map(({ role }) => role), ["series", "time", "value"]);
   for (const [text, words] of [['a,b\n1,"2\n', "Line 2: a quote"], ["Title\na,b\n1,2", "Line 2 has 2 fields"], ["a,b\n", "at least one row"], ["x,1.5\ny,2", "header"]]) {
     let message = "";
     try {

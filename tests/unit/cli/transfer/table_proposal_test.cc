@@ -51,6 +51,19 @@ TEST_SUITE("table_proposal") {
     CHECK(proposed("k,v\na,1\nb,2\nc,n/a\n").contains("add --null 'n/a'"));
     CHECK_EQ(proposed("k;v\na;1,5\n", {.key = {"k"}}), "k text, v text, PRIMARY KEY (k)");
   }
+  TEST_CASE("one odd reading stops the proposal instead of making its column a label") {
+    std::string text = "sensor,ts,temp\n";
+    for (int day = 10; day < 30; ++day) text += "a,2026-01-" + std::to_string(day) + ",21.5\n";
+    CHECK(proposed(text + "a,2026-01-30,ERR\n").contains("'ERR'"));
+  }
+  TEST_CASE("dates are recognized whatever their column is called, and versions and addresses stay text") {
+    CHECK(proposed("k,day\na,05/01/2026\n").contains("add --date-format"));
+    CHECK_EQ(proposed("k,version,ip\na,1.2.30,10.0.0.1\n"), "k text, version text, ip text, PRIMARY KEY (k)");
+  }
+  TEST_CASE("a title above the header makes no table") {
+    CHECK(proposed("Report,,\n,,\nid,name,price\n1,a,2\n").contains("--skip-lines"));
+    CHECK_EQ(proposed("k,v,,\na,1,,\n"), "k text, v bigint, PRIMARY KEY (k)");
+  }
   TEST_CASE("a file without a header needs --columns, and a row that the sample cuts off is ignored") {
     CHECK(proposed("x,1.5\ny,2\n").contains("--columns"));
     CHECK_EQ(proposed("x,1.5\ny,2\n", {}, {.columns = "k,v"}), "k text, v double, PRIMARY KEY (k)");
