@@ -46,7 +46,7 @@ function wayBack(snapshots) {
   }
   const usable = snapshots.filter((snapshot) => !snapshot.damage),
     cost = "A full snapshot is quick and initially uses no extra disk space.";
-  if (usable.length === 0) return ["There is nothing to restore from yet.", cost];
+  if (usable.length === 0) return ["There is no snapshot yet.", cost];
   if (usable.some(({ nodes = [] }) => nodes.some((node) => node.state !== "whole")))
     return ["No full snapshot is confirmed on every node.", "Some nodes are down or lack a snapshot, as listed below, so a restore may miss their rows. Take a snapshot when every node is up."];
   return ["There is no full snapshot yet.", `The snapshots below hold only some of the tables. ${cost}`];

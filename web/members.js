@@ -41,8 +41,8 @@ export async function invite(own, members) {
     names = single.map(({ name }) => name).join(", ");
   const uses = textField("Number of new nodes", { type: "number", min: 1, max: 256, value: 1, required: true }),
     hours = selectField("Valid for", [[1, "1 hour"], [24, "1 day"], [168, "7 days"]], 24),
-    raise = checkField(say(`Keep up to 3 replicas of each row of ${names}`), members === 1);
-  const advice = members === 1 ? "Until a second node has joined, requests at QUORUM then fail." : link("manual/cluster", {}, "The manual explains how to add replicas.");
+    raise = checkField(say(`Keep up to 3 replicas of each row of ${names}. This applies at once: requests at QUORUM fail until a second node has joined.`));
+  const advice = members > 1 && link("manual/cluster", {}, "The manual explains how to add replicas.");
   const risk = h("p", { class: "warned" }, say(`Each row of ${names} has one replica, and is lost with the node that stores it. `), advice);
   form("Invite a node", [sideBySide(uses, hours), single.length > 0 && risk, single.length > 0 && members === 1 && raise], "Create invitation", async () => {
     const invitation = await ask("/api/v1/invitations", { uses: Number(uses.value()), hours: Number(hours.value()) });

@@ -114,7 +114,7 @@ export async function ringView() {
       heading(
         alone ? "This node stores all data." : `${up === nodes.length ? "All " : `${up} of `}${nodes.length} nodes are up.`,
         alone
-          ? "Each row has one replica. Add a backup target under Backups, or invite more nodes."
+          ? "Each row has one replica. To survive a disk failure, keep backups on another disk or invite more nodes."
           : unavailable ? say(unavailable.means) : replicas ? ["Replicas: ", say(replicas), "."] : "Each keyspace sets its own number of replicas.",
         mayManage() && button("Invite a node…", () => invite(own, nodes.length), "main"),
         mayManage() && !alone && button("Repair this node", repair),

@@ -256,8 +256,8 @@ void add_query_requests(Routes& routes, Node& node) {
                  "A value for each `?`, or a member for each `:name`, written as in `INSERT JSON`. A number for a "
                  "timestamp means milliseconds since 1970.")
           .field("values_list", "list",
-                 "Runs a write once for each element, which has the form of `values`. All values are checked first. "
-                 "The writes are not atomic together. A body holds at most 20,000 JSON values.")
+                 "Runs a write once for each element, which has the form of `values`. All types are checked first. "
+                 "If a write then fails, earlier ones stay. A body holds at most 20,000 JSON values.")
           .field("format", "string",
                  "`text` (the default): a row is a list of strings. `typed`: a list of JSON values. `objects`: an "
                  "object of JSON values by column name.")

@@ -78,6 +78,8 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     const page = await open(url + "/#/ring");
     await press(page, "Invite a node");
     await page.getByLabel("Number of new nodes").fill("2");
+    same(await page.getByLabel("Keep up to 3 replicas").isChecked(), false); // an unused invitation must change nothing
+    await page.getByLabel("Keep up to 3 replicas").check();
     await submit(page, "Create invitation");
     const flags = (await page.getByRole("dialog").locator("pre").first().textContent()).split(" ").slice(-4);
     await inspect(page, "invitation");
