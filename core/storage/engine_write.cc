@@ -13,6 +13,8 @@
 
 namespace ringlet {
 
+constexpr Duration kFlushWaitMax = seconds(2);
+
 bool Engine::admits_at_once(const Mutation& mutation) const {
   return shard_->has_memtable_room() && !shard_->is_disk_full() && !throttle_->is_throttled(mutation.table);
 }
@@ -53,6 +55,13 @@ Task<Status> Engine::apply_borrowed(const Mutation& mutation, const RequestConte
   // The permit covers what the write has put beyond the memtables' bound, until a flush has made room.
   if (written && is_large && !shard_->has_memtable_room()) [[unlikely]]
     (void)co_await flusher_->wait_for_room(context);
+  // A flush copies each row twice, so the permit of a very large one also covers the flush that it has started.
+  if (written && is_large && kCopiesInWrite * bytes > shard_->options.large_rows->capacity() / 2) [[unlikely]] {
+    RequestContext brief = context;
+    const Instant now = context.clock.now();
+    brief.deadline = now + std::min(kFlushWaitMax, Duration{(std::max(context.deadline, now) - now).nanos / 2});
+    (void)co_await flusher_->wait_for_room(brief, shard_->options.memtable_bytes);
+  }
   co_return written;
 }
 
