@@ -2,11 +2,11 @@
 #include "core/cluster/rpc/messages.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 #include "core/base/checksum.h"
 #include "core/cluster/generations.h"
+#include "core/cluster/rpc/read_bounds.h"
 #include "core/cluster/rpc/row_questions.h"
 #include "core/data/keys.h"
 
@@ -73,61 +73,8 @@ void write_sized(const Mutation* update, ByteWriter& out, Part part) {
   out.out().insert(begin, size);
 }
 
-void write_slices(const std::vector<Slice>& slices, ByteWriter& out) {
-  out.unsigned_vint(slices.size());
-  for (const Slice& slice : slices) {
-    out.sized_bytes(slice.start);
-    out.sized_bytes(slice.end);
-  }
-}
-
 std::unexpected<Error> malformed(const std::string& what) {
   return fail(Errc::corrupt, "malformed peer message: " + what);
-}
-
-// Ascending and disjoint, as ReadRange wants them.
-Result<std::vector<Slice>> read_slices(ByteReader& in) {
-  std::vector<Slice> slices;
-  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
-    Slice slice{Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
-    if (slice.start >= slice.end || (!slices.empty() && slice.start < slices.back().end))
-      return malformed("slices are out of order");
-    slices.push_back(std::move(slice));
-  }
-  return slices;
-}
-
-void write_values(const std::vector<ValueCondition>& values, ByteWriter& out) {
-  out.unsigned_vint(values.size());
-  for (const ValueCondition& condition : values) {
-    out.u8(condition.of_partition ? 1 : 0);
-    out.sized_bytes(condition.all_bits);
-    out.unsigned_vint(condition.ranges.size());
-    for (const ValueRange& range : condition.ranges) {
-      out.sized_bytes(range.first);
-      out.sized_bytes(range.last);
-    }
-  }
-}
-
-// Each condition has a range at least, and those ascend.
-Result<std::vector<ValueCondition>> read_values(ByteReader& in) {
-  std::vector<ValueCondition> values;
-  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
-    ValueCondition condition;
-    const uint8_t of_partition = in.u8();
-    condition.of_partition = of_partition == 1;
-    condition.all_bits = in.sized_bytes();
-    for (uint64_t ranges = in.unsigned_vint(); ranges > 0 && !in.bad(); --ranges) {
-      ValueRange range{Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
-      const bool ascends = condition.ranges.empty() || condition.ranges.back().first < range.first;
-      if (!ascends || (!range.is_one() && range.last < range.first)) return malformed("values are out of order");
-      condition.ranges.push_back(std::move(range));
-    }
-    if (condition.ranges.empty() || of_partition > 1) return malformed("a condition has no values");
-    values.push_back(std::move(condition));
-  }
-  return values;
 }
 
 Result<PageCommand> read_command(ByteReader& in) {
@@ -147,7 +94,7 @@ Result<PageCommand> read_command(ByteReader& in) {
   if (flags & kFirstApart) {
     TRY(range.slices_of_first, read_slices(in));
   }
-  TRY(range.values, read_values(in));
+  TRY(range.values, read_conditions(in));
   const uint64_t rows = in.unsigned_vint();
   if (in.bad() || !in.done() || flags >= 2 * kDigest || rows > UINT32_MAX) return malformed("invalid read request");
   const size_t prefix_bytes = partition_prefix_bytes(range.first_prefix);
@@ -306,12 +253,8 @@ Bytes encode_writes(const KnownVersions& known, BytesView sized_mutations) {
 
 // The size is inserted afterwards, so that a large mutation is not copied.
 Bytes encode_one_write(const KnownVersions& known, const Mutation& mutation) {
-  return message(Kind::writes, known, [&](ByteWriter& out) {
-    const size_t begin = out.size();
-    encode_mutation(mutation, out);
-    std::array<char, kVintBytesMax> size{};
-    out.out().insert(begin, size.data(), store_unsigned_vint(size.data(), out.size() - begin));
-  });
+  return message(Kind::writes, known,
+                 [&](ByteWriter& out) { write_sized(&mutation, out, [&] { encode_mutation(mutation, out); }); });
 }
 
 Bytes encode_writes_taken(const KnownVersions& known, const WritesTaken& taken) {
@@ -335,7 +278,7 @@ Bytes encode_read(const KnownVersions& known, const PageCommand& command) {
     out.sized_bytes(range.last_prefix);
     write_slices(range.slices, out);
     if (range.slices_of_first) write_slices(*range.slices_of_first, out);
-    write_values(range.values, out);
+    write_conditions(range.values, out);
     out.unsigned_vint(command.rows_max);
   });
 }

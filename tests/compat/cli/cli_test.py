@@ -366,20 +366,6 @@ def import_names_bad_rows():
 
 
 @test
-def import_again_keeps_newer_writes():
-    """An import that stops within its first second is repeated with its first time, so that a newer write survives."""
-    fresh_keyspace("cli_again")
-    done(cql("CREATE TABLE cli_again.t (k int PRIMARY KEY, v int)"))
-    with Folder() as folder:
-        (folder / "x.csv").write_text("k,v\n1,1\ntwo,2\n3,3\n")
-        refused(ringlet("import", "cli_again.t", folder / "x.csv", *CQL), "line 3")
-        done(cql("UPDATE cli_again.t SET v = 999 WHERE k = 1"))
-        done(ringlet("import", "cli_again.t", folder / "x.csv", *CQL, "--max-errors", 1))
-        assert {row["k"]: row["v"] for row in done(cql("SELECT * FROM cli_again.t", "--json")).rows()} == {1: 999, 3: 3}
-        assert not list(folder.glob("*.ringlet-import*"))
-
-
-@test
 def export_fails_cleanly():
     """Export leaves no file behind when the table is not there or the folder cannot be written."""
     with Folder() as folder:

@@ -192,3 +192,17 @@ def text_stays_text():
     assert guarded[1:] == [["-1", str(c), "'" * (c < 5) + text] for c, text in enumerate(texts)], guarded
     assert "'=1+1" in done(cql("COPY cli_saved.t TO STDOUT WITH ESCAPEFORMULAS = true")).out
     assert "'" not in exported("cli_saved.t")
+
+
+@test
+def import_again_keeps_newer_writes():
+    """An import that stops within its first second is repeated with its first time, so that a newer write survives."""
+    fresh_keyspace("cli_again")
+    done(cql("CREATE TABLE cli_again.t (k int PRIMARY KEY, v int)"))
+    with Folder() as folder:
+        (folder / "x.csv").write_text("k,v\n1,1\ntwo,2\n3,3\n")
+        refused(ringlet("import", "cli_again.t", folder / "x.csv", *CQL), "line 3")
+        done(cql("UPDATE cli_again.t SET v = 999 WHERE k = 1"))
+        done(ringlet("import", "cli_again.t", folder / "x.csv", *CQL, "--max-errors", 1))
+        assert {row["k"]: row["v"] for row in done(cql("SELECT * FROM cli_again.t", "--json")).rows()} == {1: 999, 3: 3}
+        assert not list(folder.glob("*.ringlet-import*"))
