@@ -14,7 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "compat"))
 from large_values import KINDS, LargeValues, largest_value, peak_kib
 from members import Ring
 
-CLIENTS = 24
+CLIENTS, CLIENTS_OF_16_MIB = 24, 8  # more would wait longer than a request may on a machine with two cores
 PLAIN = ("write", "read")
 # name, nodes, shards, MiB of memory, fraction of the largest value, kinds of request, requests, outage
 ROWS = [("one", 1, 1, 64, 1, KINDS, 300, False),
@@ -27,8 +27,8 @@ ROWS = [("one", 1, 1, 64, 1, KINDS, 300, False),
         ("quarter", 3, 2, 64, 1 / 4, KINDS, 600, False),
         ("sixteenth", 3, 1, 64, 1 / 16, KINDS, 2000, False),
         ("smallest", 3, 1, 32, 1, KINDS, 300, False),
-        ("default", 3, 1, 256, 1, KINDS, 90, False),
-        ("default-shards", 3, 4, 256, 1, KINDS, 90, False)]
+        ("default", 3, 1, 256, 1, KINDS, 60, False),
+        ("default-shards", 3, 4, 256, 1, KINDS, 60, False)]
 
 
 def with_outage(ring, load, kinds, requests):
@@ -55,7 +55,7 @@ def measure(nodes, shards, memory, fraction, kinds, requests, outage):
         if outage:
             peaks.append(with_outage(ring, load, kinds, requests))
         else:
-            load.run(kinds, CLIENTS, requests)
+            load.run(kinds, CLIENTS if memory < 256 else CLIENTS_OF_16_MIB, requests)
         took = time.monotonic() - began
         peak = max(peaks + [peak_kib(member) for member in ring.members]) / 1024
     what = ("Writes and reads" if kinds == PLAIN else "All kinds") + (", with an outage" if outage else "")
