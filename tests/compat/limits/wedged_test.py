@@ -6,10 +6,12 @@ import tempfile
 
 from gateway_disk import BINARY, MIB, CannotMount, Readings, bytes_in, node_on_disk
 
+ATTEMPTS = 10
 SENTENCE = "a node whose disk the previous release filled with its commit log starts, keeps its rows and accepts writes"
 
 
-def recovers(directory: str) -> None:
+def recovers(directory: str) -> bool:
+    """False if the previous release happened to flush part of its log in time, so that there was nothing to recover from."""
     with node_on_disk(directory, 64) as node:
         log = os.path.join(node.directory, "commitlog")
         node.binary = os.environ["RINGLET_PREVIOUS"]
@@ -17,7 +19,8 @@ def recovers(directory: str) -> None:
         readings = Readings(node, 20, 2000)
         readings.fill()
         node.kill()
-        assert bytes_in(log) >= 48 * MIB, "the previous release flushed its log"
+        if bytes_in(log) < 48 * MIB:
+            return False
         node.binary = BINARY
         node.start(seconds=120)
         readings.check()
@@ -27,12 +30,13 @@ def recovers(directory: str) -> None:
         node.kill()
         node.start()
         readings.check()
+    return True
 
 
 def main() -> int:
     with tempfile.TemporaryDirectory(prefix="ringlet-wedged-") as directory:
         try:
-            recovers(directory)
+            assert any(recovers(tempfile.mkdtemp(dir=directory)) for _ in range(ATTEMPTS)), "the previous release always flushed its log"
         except CannotMount:
             print(f"SKIPPED: this machine does not allow mounting a tmpfs: {SENTENCE}\n0 passed, 0 failed")
         except AssertionError as error:
