@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <optional>
 
 #include "core/base/types.h"
 
@@ -32,14 +33,44 @@ class Clock {
   virtual uint64_t boot() const = 0;   // a number that changes with every boot of the machine
 
   // Is the wall clock right? Asks the kernel: not for every request.
-  bool trusted() const { return vouched() || synchronized(); }
+  bool trusted() const { return system_trusted() || uses_ring_time(); }
   void vouch(bool is_right) { vouched_.store(is_right, std::memory_order_relaxed); }  // an operator's word
   bool vouched() const { return vouched_.load(std::memory_order_relaxed); }
+
+  // The machine's own clock. wall() differs from it only while it is more than an hour from the time of the node's ring.
+  virtual Timestamp system_wall() const { return wall(); }
+  bool system_trusted() const { return vouched() || synchronized(); }
+
+  // The time of a trusted majority of the ring, which advances with now() from this call on. Any thread may read it.
+  void set_ring_time(std::optional<Timestamp> time) {
+    if (time) ring_offset_us_ = time->raw - now().nanos / 1000;
+    ring_sample_us_ = time ? time->raw : kNoRingTime;
+  }
+  std::optional<Timestamp> ring_time() const {
+    if (ring_sample_us_ == kNoRingTime) return std::nullopt;
+    return Timestamp{ring_offset_us_ + now().nanos / 1000};
+  }
+  bool uses_ring_time() const {
+    const std::optional<Timestamp> ring = ring_time();
+    return ring && !is_near(system_wall().raw, ring->raw);
+  }
 
  protected:
   virtual bool synchronized() const { return false; }  // something keeps the wall clock right
 
+  // What wall() returns for this reading of system_wall(). A reading near the last sample costs no second clock read.
+  Timestamp corrected(Timestamp system) const {
+    const int64_t sample = ring_sample_us_.load(std::memory_order_relaxed);
+    if (sample == kNoRingTime || is_near(system.raw, sample)) return system;
+    const Timestamp ring = ring_time().value_or(system);
+    return is_near(system.raw, ring.raw) ? system : ring;
+  }
+
  private:
+  static constexpr int64_t kNoRingTime = INT64_MIN, kHourMicros = 3'600'000'000;
+  static bool is_near(int64_t a, int64_t b) { return a - b <= kHourMicros && b - a <= kHourMicros; }
+
+  std::atomic<int64_t> ring_sample_us_{kNoRingTime}, ring_offset_us_{0};
   std::atomic<bool> vouched_{false};
 };
 

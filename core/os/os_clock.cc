@@ -32,7 +32,9 @@ Instant OsClock::now() const {
   return {static_cast<int64_t>(at.tv_sec) * 1000000000 + at.tv_nsec};
 }
 
-Timestamp OsClock::wall() const {
+Timestamp OsClock::wall() const { return corrected(system_wall()); }
+
+Timestamp OsClock::system_wall() const {
   const timespec at = read_clock(CLOCK_REALTIME);
   return Timestamp{static_cast<int64_t>(at.tv_sec) * 1000000 + at.tv_nsec / 1000};
 }

@@ -10,6 +10,7 @@ class OsClock final : public Clock {
   OsClock();
   Instant now() const override;
   Timestamp wall() const override;
+  Timestamp system_wall() const override;
   uint64_t boot() const override { return boot_; }
 
  protected:

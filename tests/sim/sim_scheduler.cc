@@ -5,6 +5,7 @@
 namespace ringlet::sim {
 
 void SimScheduler::make_ready(SimExecutor& executor, std::coroutine_handle<> next) {
+  if (now_ < executor.paused_until_) return void(executor.start_timer(executor.paused_until_, next));
   if (executor.ready_.empty())
     ready_.insert(std::ranges::lower_bound(ready_, executor.number_, {}, &SimExecutor::number_), &executor);
   executor.ready_.push_back(next);

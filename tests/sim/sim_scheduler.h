@@ -61,6 +61,8 @@ class SimExecutor final : public Executor {
   }
   // As on a host whose processors others keep busy: whatever is posted waits so long.
   void starve(Duration each) { starved_ = each; }
+  // As a stopped process: nothing that is posted or falls due runs before that time.
+  void pause_until(Instant end) { paused_until_ = end; }
   TimerId start_timer(Instant when, std::coroutine_handle<> next) override {
     scheduler_.no_timer_before_ = std::min(scheduler_.no_timer_before_, when);
     return timers_.start(when, next);
@@ -84,6 +86,7 @@ class SimExecutor final : public Executor {
   std::deque<std::coroutine_handle<>> ready_;
   TimerHeap timers_;
   Duration starved_{};
+  Instant paused_until_{};
 };
 
 }  // namespace ringlet::sim
