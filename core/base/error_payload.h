@@ -38,6 +38,9 @@ struct Unavailable {
   bool operator==(const Unavailable&) const = default;
 };
 
+// Errc::unavailable: the host was reached, and nothing listens on its port.
+struct ConnectionRefused {};
+
 // Errc::already_exists. `table` is empty for a keyspace.
 struct AlreadyExists {
   std::string keyspace, table;
@@ -79,7 +82,7 @@ struct Advice {
 
 struct ErrorPayload::Value {
   std::variant<Timeout, Unavailable, AlreadyExists, Unprepared, FunctionFailure, SyntaxPosition, AnswerTooLarge,
-               NeedsFiltering, SpaceNeeded, Advice>
+               NeedsFiltering, SpaceNeeded, Advice, ConnectionRefused>
       held;
 };
 

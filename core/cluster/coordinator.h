@@ -36,6 +36,7 @@ class Coordinator {
   void take_part(Env& env, RingMember& self, std::shared_ptr<const Ring> ring);
   void schema_changed();  // call once the shard has the new schema: peers' requests may be waiting for it
   Replicas* replicas() { return replicas_.get(); }  // null: this node is alone
+  void reject_writes() { is_read_only_ = true; }
 
   Status can_write(uint32_t replication_factor, Consistency level) const;  // are enough replicas alive?
   // Before a client's write (replica.h). In a ring this node judges by its own copy: by none, of a partition that others hold.
@@ -102,6 +103,7 @@ class Coordinator {
   Replica replica_;
   std::unique_ptr<Replicas> replicas_;  // null: this node is alone
   const ShardId home_;
+  bool is_read_only_ = false;
 };
 
 }  // namespace ringlet

@@ -23,6 +23,7 @@ namespace ringlet {
 using CopyObserver = std::function<Task<void>(NodeId to, const std::vector<Mutation>& mutations)>;
 
 class Catalog;
+class PeerFence;
 
 struct RingMember {
   RingMember(Env& env, const NodeInfo& own, PaxosMedium medium, const DiskReserve& reserve, const Catalog& shared)
@@ -43,7 +44,8 @@ struct RingMember {
   PeerPlaces places;
   Hints hints;
   Generations generations;
-  CopyObserver before_copy;  // set before the node takes part; may be empty
+  PeerFence* fence = nullptr;  // set before the node takes part
+  CopyObserver before_copy;    // set before the node takes part; may be empty
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
@@ -53,6 +55,7 @@ struct RingMember {
   std::atomic<bool> serves_clients{false};  // its port for CQL takes connections
   std::atomic<bool> is_too_old{false};      // its data directory, a copy: the node counts as let go
   std::atomic<bool> was_let_go{false};      // while it did not answer: a peer with a newer ring has said so
+  std::atomic<bool> is_cut_off{false};      // from peers that may still be serving
   // Rows of ranges that have gone to others, and logged batches that are half done: no repair brings deletions to either.
   bool holds_old_writes(RingVersion ring) const { return has_left_batches || cleaned_up_ring < ring.raw; }
   std::atomic<bool> has_left_batches{true};

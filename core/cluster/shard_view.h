@@ -31,6 +31,8 @@ class ShardView {
   bool is_owner(const Placement& placement, Token token) const;  // whether reads of the token go to this node
 
   Status check_member(Consistency level) const;  // Errc::unavailable once this node has left its ring
+  // After a pause, waits until the peers have said whether this node is still a member. Errc::unavailable if it is not.
+  Task<Status> confirm_member(Consistency level, Instant deadline) const;
   // Before a request is served. Errc::stale_ring unless this shard has the sender's ring and at least its schema.
   Status check_versions(const KnownVersions& sender) const;
   // After a write is applied. Fails with `code` if any shard of this node has a ring newer than `under`.

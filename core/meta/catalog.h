@@ -60,6 +60,8 @@ class Catalog {
   Task<void> stop();  // nothing runs behind it any more, and proposals that wait for others end
   Task<Bytes> hear(PeerRequest message);               // from any executor; the answer is a receipt
   Task<Status> change_members(raft::Members members);  // as raft.h says; Errc::unavailable: another node leads
+  // Raft messages for other nodes are dropped, as if the network had lost them.
+  void send_only_to(std::function<bool(const NodeId&)> may_send) { may_send_ = std::move(may_send); }
   bool leads() const { return raft_ && raft_->leads(); }
   std::optional<NodeId> leader() const { return leader_; }
   // Waits until the leader changes or a command is committed, at most until the deadline.
@@ -112,6 +114,7 @@ class Catalog {
   bool is_carrying_out_ = false;
   Semaphore carrying_out_{1};
 
+  std::function<bool(const NodeId&)> may_send_;
   bool stopping_ = false;
   Event pace_;        // this node is no longer alone, or stopping_
   size_t heard_ = 0;  // messages that wait for their step

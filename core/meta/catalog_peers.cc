@@ -78,6 +78,7 @@ Task<Status> Catalog::change_members(raft::Members members) {
 }
 
 void Catalog::post(raft::Outgoing outgoing) {
+  if (may_send_ && !may_send_(outgoing.to)) return;
   if (auto* snapshot = std::get_if<raft::Snapshot>(&outgoing.message.body)) {
     ByteWriter state(snapshot->state);
     encode_catalog_snapshot(state_, state);

@@ -40,6 +40,8 @@ struct NodeInfo {
   Timestamp built{0};         // no clock that is right says an earlier time
   Timestamp started;
   uint16_t shards = 1;
+  bool is_witness = false;
+  bool is_export_only = false;  // the node contacts no peer and serves its own rows read-only
   size_t memory_bytes = 0;
   TombstoneBounds tombstones;
   int64_t timestamp_ahead_seconds_max = 0;  // of a write, while the clock is trusted: further is Invalid; 0: no bound

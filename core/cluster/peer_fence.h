@@ -1,0 +1,24 @@
+// PeerFence: what the request path asks of core/membership/fence.h, which decides whether this node may act as a member of its ring.
+//
+// Every function may be called on any shard's executor, and resumes there.
+#pragma once
+
+#include "core/base/types.h"
+#include "core/env/net.h"
+
+namespace ringlet {
+
+class PeerFence {
+ public:
+  virtual ~PeerFence() = default;
+
+  // Whether the peer has accepted this run of the node. Until it has, it is sent nothing but check-ins.
+  virtual bool is_open(ShardId shard, const NodeId& peer) const = 0;
+  virtual Task<Status> check_in(NodeId peer) = 0;  // succeeds if is_open() now holds
+
+  // Whether the process was paused, and has not asked its peers since. It must then acknowledge nothing before await_check().
+  virtual bool was_paused() const = 0;
+  virtual Task<void> await_check(Instant deadline) = 0;
+};
+
+}  // namespace ringlet
