@@ -6,9 +6,14 @@
 
 namespace ringlet {
 
+constexpr int kCopyShift = 6;
+
 Ring::Ring(RingVersion version, std::vector<RingNode> nodes) : version_(version), nodes_(std::move(nodes)) {
-  for (size_t i = 0; i < nodes_.size(); ++i)
-    for (const Token token : nodes_[i].tokens) positions_.push_back({token, NodeIndex{static_cast<uint16_t>(i)}});
+  for (NodeIndex i{0}; i.raw < nodes_.size(); ++i.raw) {
+    for (const Token token : node(i).tokens) positions_.push_back({token, i});
+    if (node(i).is_witness()) witness_ = i;
+    if (node(i).copy == RingNode::Copy::stale) stale_ = i;
+  }
   std::ranges::sort(positions_, {}, &Position::token);
 }
 
@@ -18,6 +23,8 @@ Result<RingRef> Ring::make(RingVersion version, std::vector<RingNode> nodes) {
   std::set<NodeId> ids;
   for (const RingNode& node : nodes)
     if (!ids.insert(node.id).second) return fail(Errc::invalid, "the ring has node " + to_string(node.id) + " twice");
+  if (std::ranges::count_if(nodes, [](const RingNode& node) { return node.copy != RingNode::Copy::current; }) > 1)
+    return fail(Errc::invalid, "a ring must keep one current copy");
   const RingRef ring(new Ring(version, std::move(nodes)));
   const std::span<const Position> positions = ring->positions();
   if (positions.size() > kRingTokensMax)
@@ -44,7 +51,7 @@ NodeSet Ring::in_data_center(std::string_view name) const {
 
 void encode_node(const RingNode& node, ByteWriter& out) {
   out.bytes(node.id.bytes());
-  out.u8(static_cast<uint8_t>(node.state));
+  out.u8(static_cast<uint8_t>(static_cast<int>(node.state) | static_cast<int>(node.copy) << kCopyShift));
   out.sized_bytes(node.address);
   out.unsigned_vint(node.peer_port);
   out.unsigned_vint(node.cql_port);
@@ -58,14 +65,16 @@ Result<RingNode> decode_node(ByteReader& in) {
   RingNode node;
   if (const BytesView id = in.bytes(16); !in.bad()) node.id = uuid_from_bytes(id);
   const uint8_t state = in.u8();
-  node.state = RingNode::State{state};
+  node.state = static_cast<RingNode::State>(state % (1 << kCopyShift));
+  node.copy = static_cast<RingNode::Copy>(state >> kCopyShift);
   node.address = in.sized_bytes();
   node.peer_port = static_cast<uint16_t>(in.unsigned_vint());
   node.cql_port = static_cast<uint16_t>(in.unsigned_vint());
   node.data_center = in.sized_bytes();
   node.rack = in.sized_bytes();
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) node.tokens.push_back(Token{in.big<int64_t>()});
-  if (in.bad() || state > static_cast<uint8_t>(RingNode::State::replacing))
+  if (in.bad() || node.state > RingNode::State::witness || node.copy > RingNode::Copy::catching_up ||
+      (node.is_witness() && !node.tokens.empty()))
     return fail(Errc::corrupt, "a ring node's entry is malformed");
   return node;
 }

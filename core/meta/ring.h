@@ -7,6 +7,7 @@
 //
 // Bytes, in catalog commands and snapshots. Ring: vint version, vint n, n nodes. Node: 16 bytes id, u8 state in the order below, address, vint peer port,
 // vint CQL port, data centre, rack, vint n, n times 8 bytes token (big-endian). Texts are vint length and bytes.
+// From format version 2 on, the state may be `witness`, and the two high bits of its byte hold the RingNode::Copy.
 #pragma once
 
 #include <bitset>
@@ -38,6 +39,13 @@ struct RingNode {
     left,     // nobody reads there any more; it still receives every write. Without tokens: it had none, and is told so
     dead,  // as `leaving`, but it does not come back: others bring what further copies there are to those who take over
     replacing,  // has the tokens of one whose data is lost: receives what that one had and every write; nobody reads there yet
+    witness,  // votes in Raft and never has tokens
+  };
+  // Whether one of two data nodes has every write that was acknowledged at QUORUM (core/ring/current_copies.h).
+  enum class Copy : uint8_t {
+    current,
+    stale,        // quorums consist of the other node alone
+    catching_up,  // quorums need both nodes again, and the other node is sending what this one missed
   };
   NodeId id;
   std::string address;  // where peers and clients reach it
@@ -45,6 +53,8 @@ struct RingNode {
   std::string data_center, rack;
   std::vector<Token> tokens;
   State state = State::normal;
+  Copy copy = Copy::current;
+  bool is_witness() const { return state == State::witness; }
   bool is_moving() const { return state != State::normal && !tokens.empty(); }
   bool is_at(const std::string& host, uint16_t port) const { return address == host && peer_port == port; }
 };
@@ -75,6 +85,8 @@ class Ring {
   std::optional<NodeIndex> find(const NodeId& id) const;
   NodeSet in_data_center(std::string_view name) const;
   std::span<const Position> positions() const { return positions_; }  // of all nodes, by token
+  std::optional<NodeIndex> witness() const { return witness_; }
+  std::optional<NodeIndex> stale_node() const { return stale_; }
 
   void encode(ByteWriter& out) const;
   static Result<RingRef> decode(BytesView bytes);  // Errc::corrupt
@@ -84,6 +96,7 @@ class Ring {
   const RingVersion version_;
   const std::vector<RingNode> nodes_;
   std::vector<Position> positions_;
+  std::optional<NodeIndex> witness_, stale_;
 };
 
 }  // namespace ringlet
