@@ -7,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/ring_finalize.h"
+#include "cli/commands/ring_recover.h"
 #include "cli/rolling/rolling_command.h"
 #include "core/base/json.h"
 
@@ -24,6 +25,9 @@ void print_ring(const Json& ring) {
   for (const Json& node : ring.at("nodes")) {
     std::string state = node.at("state");
     if (node.contains("progress")) state += " " + percent(node.at("progress"));
+    if (node.value("witness", false)) state += ", witness";
+    if (const std::string copy = node.value("copy", "current"); copy != "current")
+      state += copy == "stale" ? ", stale" : ", catching up";
     rows.push_back({node.at("address"), std::move(state), percent(node.at("owns")),
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
                     node.at("host_id"), node.value("version", "?")});
@@ -40,14 +44,18 @@ struct RingWork {
   AdminOptions admin;
   std::string action, file;
   RollingFlags rolling;
+  RecoverFlags recover;
 };
 
 int run(const RingWork& work) {
+  for (const Argument* flag : work.recover.all)
+    if (flag->is_given() && work.action != "recover") return wrong_usage(flag->name() + " needs the action recover");
   if (work.action == "update") return run_rolling_update(work.admin, work.rolling, work.file);
   if (!work.file.empty()) return wrong_usage("only `ringlet ring update` takes a file");
   if (work.action == "restart") return run_rolling_restart(work.admin, work.rolling);
   for (const Argument* flag : work.rolling.all)
     if (flag->is_given()) return wrong_usage(flag->name() + " needs the action restart or update");
+  if (work.action == "recover") return run_recover(work.recover, work.admin.json);
   if (work.action == "finalize") return finalize_ring(work.admin);
   return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/ring"), work.admin.json, print_ring);
 }
@@ -96,15 +104,19 @@ void add_ring(CommandLine& line) {
       ->add_option(
           "action", &work->action,
           "restart: restart the nodes one at a time, into the binary now at their path; update: install a firmware "
-          "update on one gateway at a time; finalize: raise the ring's format version once every node is upgraded")
-      ->one_of({"restart", "update", "finalize"});
+          "update on one gateway at a time; finalize: raise the ring's format version once every node is upgraded; "
+          "recover: continue without a permanently lost majority")
+      ->one_of({"restart", "update", "finalize", "recover"});
   command->add_option("file", &work->file, "update: the firmware update");
   add_rolling_flags(*command, work->rolling);
+  add_recover_flags(*command, work->recover);
   add_admin_options(*command, work->admin);
-  command->add_examples({{"ringlet ring", "show each node's state, share of the data and version"},
-                         {"ringlet ring restart --dry-run", "check every node and show the plan of a rolling restart"},
-                         {"ringlet ring update ringlet-BOARD.update --host gateway.local --tls-ca ca.pem --user admin",
-                          "update a ring of gateways while it keeps serving"}});
+  command->add_examples(
+      {{"ringlet ring", "show each node's state, share of the data and version"},
+       {"ringlet ring restart --dry-run", "check every node and show the plan of a rolling restart"},
+       {"ringlet ring recover --data mydata", "on a stopped survivor, show what a recovery would lose"},
+       {"ringlet ring update ringlet-BOARD.update --host gateway.local --tls-ca ca.pem --user admin",
+        "update a ring of gateways while it keeps serving"}});
   command->runs([work] { return run(*work); });
 }
 

@@ -6,6 +6,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/password_file.h"
+#include "cli/serve/data_directory.h"
 #include "cli/serve/machine.h"
 #include "core/base/json.h"
 #include "core/node/recover_role.h"
@@ -29,8 +30,14 @@ Status recover(const RoleWork& work, std::string password) {
   if (work.data.empty())
     return fail(Errc::config,
                 "role recover works on the files of a stopped node: specify its directory with --data DIR");
+  if (!holds_node(work.data)) return fail(Errc::config, work.data + " is not a node's data directory");
   TRY(const auto machine, Machine::open(work.data, 1, {.format = text_line}));
-  return run_and_wait(*machine->loops().front(), recover_role(machine->env(), work.name, std::move(password)));
+  TRY(const RoleRecovered when,
+      run_and_wait(*machine->loops().front(), recover_role(machine->env(), work.name, std::move(password))));
+  machine->log().keep_in(work.data + "/system.log");
+  if (when == RoleRecovered::at_next_start)
+    std::printf("Start this node again. As soon as its ring has a majority, on every node:\n");
+  return {};
 }
 
 int run(const RoleWork& work) {

@@ -84,8 +84,12 @@ bool is_same_file(int one, int other) {
 // Each stream gets its own form. Where both are one file, a script may wait for either, so one line has both.
 void print_ready_line(const Server& server, const ServeConfig& config) {
   const NodeInfo& info = server.node().info();
-  const std::string cql = join_host_port(config.listen, server.cql().port());
   const std::string url = "http://" + join_host_port(server.http().host(), server.http().port()) + "/";
+  if (info.is_witness)
+    return server.node().env().log.info("node", "ringlet " + info.version + " is ready: a witness on " +
+                                                    join_host_port(config.listen, info.peer_port) + ", console on " +
+                                                    url);
+  const std::string cql = join_host_port(config.listen, server.cql().port());
   const std::string ready = "ringlet " + info.version + " is ready: CQL on " + cql + ", console on " + url + ", with " +
                             counted(info.shards, "shard") + " and " + config.memory + " of memory";
   const std::string serves = "serves CQL on " + cql + " and its page on " + url;
@@ -136,9 +140,13 @@ void run_until_told(const Env& env, const sigset_t& signals, SelfRestart& restar
 // No node is made that could not begin to serve: --must-exist would take what is left of it for a node.
 Status check_before_new(const ServeConfig& config) {
   if (holds_node(config.data)) return {};
+  if (config.export_only)
+    return fail(Errc::config, "--export-only: " + config.data + " is not a node's data directory");
+  if (config.witness && config.join.empty())
+    return fail(Errc::config, "--witness requires --join HOST:PORT and a --token from `ringlet invite` on that node");
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca})
     if (!file.empty()) TRY_STATUS(read_whole_file(file));
-  TRY_STATUS(can_listen(config.listen, config.cql_port));
+  if (!config.witness) TRY_STATUS(can_listen(config.listen, config.cql_port));
   TRY_STATUS(HttpListeners::check_available(config));
   if (config.mqtt_port != 0) TRY_STATUS(can_listen(config.listen, config.mqtt_port));
   return config.join.empty() ? Status{} : can_listen(config.listen, config.peer_port);

@@ -58,6 +58,7 @@ NodeCondition seen_by_contact(const Json& listed, bool is_contact) {
   node.up = state != "down";
   node.moving = node.up && state != "up" && state != "full";
   node.takes_writes = state != "full" && !listed.contains("trouble");
+  node.is_current = listed.value("copy", "current") == "current";
   node.up_since_ms = listed.at("since_ms");
   if (is_contact) node.started_s = node.up_since_ms / 1000;
   return node;
@@ -90,7 +91,8 @@ Result<RingClient> RingClient::connect(AdminAddress contact) {
     node.rack = entry.at("rack");
     for (const Json& row : rows)
       if (id_of(row.at("host_id")) == node.id) add_tokens(row, node);
-    if (node.tokens.empty()) node.state = RingNode::State::joining;
+    if (node.tokens.empty())
+      node.state = entry.value("witness", false) ? RingNode::State::witness : RingNode::State::joining;
   }
   RingClient client;
   client.address_ = std::move(contact);

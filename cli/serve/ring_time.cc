@@ -16,7 +16,7 @@ namespace {
 constexpr Duration kAskEvery = seconds(20), kAnswerWithin = seconds(4), kSetWithin = seconds(2),
                    kLookEvery = millis(20);
 
-bool wants_time(const Clock& clock) { return RingTime::is_possible() && !clock.trusted(); }
+bool wants_time(const Clock& clock) { return RingTime::is_possible() && !clock.system_trusted(); }
 
 Task<void> take_time(Machine& machine, std::string address, std::string authority) {
   const Clock& clock = machine.env().clock;
@@ -24,8 +24,9 @@ Task<void> take_time(Machine& machine, std::string address, std::string authorit
   if (!told) co_return;
   ServiceManager(std::getenv("NOTIFY_SOCKET"), nullptr).tell("TIME_US=" + std::to_string(told->raw));
   const Instant end = clock.now() + kSetWithin;
-  while (!clock.trusted() && clock.now() < end) co_await Executor::current()->sleep_until(clock.now() + kLookEvery);
-  if (clock.trusted()) machine.env().log.info("clock", "set the clock from the node at " + address);
+  while (!clock.system_trusted() && clock.now() < end)
+    co_await Executor::current()->sleep_until(clock.now() + kLookEvery);
+  if (clock.system_trusted()) machine.env().log.info("clock", "set the clock from the node at " + address);
 }
 
 }  // namespace

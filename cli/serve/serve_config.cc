@@ -79,6 +79,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   if (config.data.empty()) return fail(Errc::config, "--data is required: specify the directory for the node's data");
   TRY_STATUS(check_texts(config));
   TRY_STATUS(check_ports(config));
+  if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");
   if (config.shards > kShardsMax) return fail(Errc::config, "--shards must be at most " + std::to_string(kShardsMax));
   if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)
     return fail(Errc::config,
@@ -106,6 +107,7 @@ void lift_limits_for_migrated_data(const ServeConfig& config, NodeOptions& optio
 }
 
 uint16_t shard_count(const ServeConfig& config) {
+  if (config.witness) return 1;
   if (config.shards != 0) return config.shards;
   return default_shards(read_process_limits(), parse_size(config.memory).value_or(0));
 }
@@ -147,6 +149,8 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   info.cluster_name = config.cluster_name;
   info.data_center = config.dc;
   info.rack = config.rack;
+  info.is_witness = config.witness;
+  info.is_export_only = config.export_only;
   info.address = !config.advertise.empty()      ? config.advertise
                  : config.listen == "localhost" ? "127.0.0.1"
                                                 : config.listen;
@@ -164,7 +168,7 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   info.cql_port = config.cql_port;
   info.http_port = config.http_port;
   info.peer_port = config.peer_port;
-  if (!config.join.empty()) {
+  if (!config.join.empty() && !config.export_only) {
     TRY(const HostPort ring, parse_host_port(config.join));
     options.join.through = join_host_port(ring.host, ring.port.value_or(kPeerPort));
     options.join.token = config.token;

@@ -17,6 +17,9 @@ constexpr Setting kSettings[] = {
     {kKept, "data", &C::data, "DIR", "directory for all of the node's data"},
     {kKept, "must-exist", &C::must_exist, "",
      "fail instead of creating a new node if --data contains none, for example because its disk is not mounted"},
+    {kKept, "export-only", &C::export_only, "",
+     "contact no other node and serve this node's own rows read-only, to export them after it was removed from its "
+     "ring"},
     {kReached, "listen", &C::listen, "HOST", "address or host name to listen on for CQL clients and other nodes"},
     {kReached, "http-listen", &C::http_listen, "HOST",
      "address for the web console and the admin API (default: --listen if that is a loopback address, otherwise "
@@ -36,6 +39,8 @@ constexpr Setting kSettings[] = {
      "node whose ring to join at the first start; later starts contact it if no member responds at its known address"},
     {kReached, "token", &C::token, "TOKEN",
      "join token for --join, printed by `ringlet invite` on a member of the ring"},
+    {kReached, "witness", &C::witness, "",
+     "join as the third vote of two data nodes; a witness stores no rows and opens no CQL port"},
     {kReached, "tls-cert", &C::tls_cert, "FILE",
      "your own certificate and its chain, in PEM (default: the node issues a certificate, and clients trust "
      "certs/ca.pem in the data directory)"},

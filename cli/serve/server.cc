@@ -2,6 +2,7 @@
 #include "cli/serve/server.h"
 
 #include "cli/gateway/time_client.h"
+#include "cli/serve/code_trimmer.h"
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
@@ -22,10 +23,11 @@ namespace {
 constexpr Duration kAnswersWithin = seconds(2);
 static_assert(kDrainWithin.nanos + mqtt::kStopWithin.nanos + kAnswersWithin.nanos < kStopWithin.nanos);
 
-Task<http::CqlCounts> count_clients(CqlServer& cql) {
+Task<http::CqlCounts> count_clients(CqlServer* cql) {
   http::CqlCounts counts;
-  counts.connections = cql.connections();
-  counts.requests = co_await cql.requests();
+  if (cql == nullptr) co_return counts;
+  counts.connections = cql->connections();
+  counts.requests = co_await cql->requests();
   co_return counts;
 }
 
@@ -65,8 +67,9 @@ Task<Status> Server::start_services() {
   node_->invitations().keep_time_while(has_time_of_peer);
   // A joining node receives the authority for its certificates, so this comes before they are read.
   CO_TRY_STATUS(co_await node_->membership().join_ring(peer_port_, node_->membership().entry().token));
+  if (node_->info().is_witness) services.add(std::make_unique<CodeTrimmer>(machine_.env().clock));
   CO_TRY_STATUS(co_await start_certificates());
-  if (RingTime::is_possible()) services.add(std::make_unique<RingTime>(machine_, *node_));
+  if (RingTime::is_possible() && !config_.export_only) services.add(std::make_unique<RingTime>(machine_, *node_));
   services.add_steps({.stop = [this] { return stop_cql(); }});
 
   const auto certificate = [this] {
@@ -102,30 +105,31 @@ Task<Status> Server::start_certificates() {
 // Connections wait in the backlog until accept_clients(). The CQL port is bound last, because scripts wait for it and then use the other.
 Status Server::bind_ports() {
   admin_ = std::make_unique<http::AdminApi>(
-      *node_, probe_, node_->service<HealthMonitor>(), [this] { return count_clients(*cql_); }, *certificates_,
+      *node_, probe_, node_->service<HealthMonitor>(), [this] { return count_clients(cql_.get()); }, *certificates_,
       node_->service<DataSets>(), node_->service<Rollups>(), process_);
   std::vector<std::string> names = own_names();
   for (std::string& name : host_names(config_)) names.push_back(std::move(name));
   admin_->know_hosts(std::move(names));
   const auto remote = is_migrated_ ? http::Exposure::maintenance : http::Exposure::monitoring;
-  if (config_.mqtt_port != 0) {
+  if (config_.mqtt_port != 0 && !node_->info().is_witness && !config_.export_only) {
     TRY(mqtt_, mqtt::MqttServer::open(*node_, *machine_.loops().front(), config_.listen, config_.mqtt_port, *tls_));
   }
   TRY(http_, HttpListeners::open(*machine_.loops().front(), config_, *admin_, remote, *tls_, machine_.env().log));
+  if (node_->info().is_witness) return {};
   TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
   return {};
 }
 
 // A lone node serves its clients even if its peer port cannot be opened.
 Task<void> Server::let_others_join() {
-  if (!node_->is_alone() || config_.peer_port == 0) co_return;
+  if (!node_->is_alone() || config_.peer_port == 0 || config_.export_only) co_return;
   const Status opened = co_await node_->membership().open_peer_port(peer_port_);
   if (!opened) machine_.env().log.info("ring", "other nodes cannot join this one: " + opened.error().detail);
 }
 
 Task<Status> Server::accept_clients() {
   machine_.peers().divert(http::is_relay_message, admin_->relay());
-  cql_->run();
+  if (cql_) cql_->run();
   node_->ring_keeper().set_serves_clients(true);
   // Drivers must not mistake this node for a ring's missing node at the same address (core/membership/missed_node.h).
   const auto close = [this] { closing_cql_.spawn(close_cql(Duration{})); };
@@ -141,8 +145,8 @@ Task<Status> Server::accept_clients() {
 }
 
 Task<void> Server::drain_clients() {
-  if (!node_->is_alone()) co_await cql_->announce_shutdown();
-  co_await drain(*node_, cql_->connections() > 0);
+  if (cql_ && !node_->is_alone()) co_await cql_->announce_shutdown();
+  co_await drain(*node_, cql_ && cql_->connections() > 0);
   if (mqtt_) co_await mqtt_->stop();
   admin_->stop();
   http_->stop();

@@ -46,7 +46,7 @@ class Server {
   std::unique_ptr<TlsServer> tls_;
   std::unique_ptr<CertificateKeeper> certificates_;
   std::unique_ptr<Node> node_;
-  std::unique_ptr<CqlServer> cql_;
+  std::unique_ptr<CqlServer> cql_;  // null on a witness
   std::unique_ptr<http::AdminApi> admin_;
   std::unique_ptr<HttpListeners> http_;
   std::unique_ptr<mqtt::MqttServer> mqtt_;  // null without --mqtt-port

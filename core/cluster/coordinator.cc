@@ -7,6 +7,7 @@
 #include "core/base/planted.h"
 #include "core/cluster/counted.h"
 #include "core/cluster/paxos/paxos_turns.h"
+#include "core/cluster/peer_fence.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_count.h"
@@ -95,6 +96,7 @@ void Coordinator::count_hop(const Placement* placement, Token token) {
 }
 
 Status Coordinator::can_write(uint32_t replication_factor, Consistency level) const {
+  if (is_read_only_) return fail(Errc::invalid, "this node runs with --export-only and accepts no changes");
   return check_write(level, replication_factor, alive());
 }
 
@@ -109,7 +111,7 @@ Task<Status> Coordinator::check_growth(std::vector<Mutation>& mutations, const R
 Task<Status> Coordinator::write(Mutation mutation, uint32_t replication_factor, Consistency level,
                                 const RequestContext& context, PartitionLock* lock) {
   MUST(home().executor.is_current());
-  CO_TRY_STATUS(check_write(level, replication_factor, alive()));
+  CO_TRY_STATUS(can_write(replication_factor, level));
   AwaitedWrite written;
   start_write(mutation, level, {&context, lock}, written);
   co_return co_await written;
@@ -151,7 +153,7 @@ Task<void> Coordinator::write_part(Mutation mutation, Consistency level, bool lo
 Task<Status> Coordinator::write_all(std::vector<Mutation> mutations, uint32_t replication_factor, Consistency level,
                                     bool logged, const RequestContext& context) {
   MUST(home().executor.is_current());
-  CO_TRY_STATUS(check_write(level, replication_factor, alive()));
+  CO_TRY_STATUS(can_write(replication_factor, level));
   for (const Mutation& mutation : mutations)
     if (const PlacementRef placement = placement_of(mutation.table)) {
       CO_TRY_STATUS(replicas_->view().check_member(level));
@@ -239,7 +241,7 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
   PlacementRef placement = placement_of(table.id);
   if (range.one_partition) count_hop(placement.get(), token_of_prefix(range.first_prefix));
   if (placement) {
-    CO_TRY_STATUS(replicas_->view().check_member(level));
+    CO_TRY_STATUS(co_await replicas_->view().confirm_member(level, context.deadline));
     co_return read_from_replicas(*replicas_, std::move(placement), table.id, range, level, rows_hint);
   }
   co_return co_await read_own_copy(shards_, home_, table.id, range, rows_hint, context);
@@ -249,7 +251,8 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
                                            uint32_t replication_factor, Consistency level, RowWaiter& waiter) {
   if (!check_read(level, replication_factor, alive())) return {};
   if (const PlacementRef placement = placement_of(table)) {
-    if (is_serial(level) || !replicas_->view().check_member(level)) return {};
+    if (is_serial(level) || !replicas_->view().check_member(level) || replicas_->member().fence->was_paused())
+      return {};
     const bool own_copy_does =
         (level == Consistency::one || level == Consistency::local_one) &&
         replicas_->view().is_owner(*placement, token) &&

@@ -2,11 +2,17 @@
 #include "core/cluster/failure_detector.h"
 
 #include "core/base/ring_limits.h"
+#include "core/cluster/peer_fence.h"
 #include "core/cluster/rpc/heartbeat.h"
 
 namespace ringlet {
 
 Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
+  if (PeerFence& fence = *context_.member.fence; !fence.is_open(context_.home, node))
+    if (const Status opened = co_await fence.check_in(node); !opened) {
+      health_.record_missed_heartbeat(node, opened.error().code == Errc::unauthorized);
+      co_return std::nullopt;
+    }
   Bytes greeting =
       horizons_.add_to_request(node, encode_greeting(view_.known(), make_greeting(context_, *view_.ring())));
   const auto bytes = co_await context_.env.net.call(node, Traffic::data, std::move(greeting),

@@ -42,7 +42,8 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
   else
     answer = fail(Errc::stale_ring, "the ring has changed");
   if (!answer) {
-    if (answer.error().code == Errc::stale_ring) round->outdated = true;
+    if (answer.error().code == Errc::stale_ring || !replicas.view().is_current(*round->placement))
+      round->outdated = true;
     if (answer.error().code == Errc::would_block) round->is_too_large = true;
     round->quorum.failed(from, answer.error().code);
     ++round->failures;

@@ -17,6 +17,7 @@ std::vector<NodeIndex> choose_holders(const Replicas& replicas, const Ring& ring
   std::vector<NodeIndex> others;
   for (uint16_t index = 0; index < ring.nodes().size(); ++index) {
     const RingNode& node = ring.node(NodeIndex{index});
+    if (node.is_witness() || node.copy == RingNode::Copy::stale) continue;
     if (!replicas.is_self(node) && !replicas.health().is_down(node.id)) others.push_back(NodeIndex{index});
   }
   const auto is_silent = [&](NodeIndex index) { return replicas.health().is_silent(ring.node(index).id); };

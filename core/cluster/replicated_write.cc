@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "core/base/ring_limits.h"
+#include "core/cluster/peer_fence.h"
 
 namespace ringlet {
 namespace {
@@ -70,11 +71,13 @@ void leave_behind(WriteRound& round) {
     if (round.open[node]) round.replicas.load().add_lag(nodes[node].id, round.lag_bytes);
 }
 
+bool may_acknowledge(const RingMember& member) { return !member.fence->was_paused() && !member.was_let_go; }
+
 // A level that is met at the first attempt needs no task. Whatever else comes of the round does.
 void tell(WriteRound& round) {
   if (round.client == nullptr) return round.told.notify_all();
   const Quorum::Verdict verdict = round.quorum.verdict();
-  if (verdict == Quorum::Verdict::done && !round.manner.resend.is_due()) {
+  if (verdict == Quorum::Verdict::done && !round.manner.resend.is_due() && may_acknowledge(round.replicas.member())) {
     leave_behind(round);
     std::exchange(round.client, nullptr)->written({});
   } else if (verdict != Quorum::Verdict::wait || round.open.none() || round.range_moves) {
@@ -201,7 +204,11 @@ Task<void> wait_for_answers(Replicas& replicas, WriteRound& round) {
 Task<Result<Mutation>> outcome_of(WriteRound& round) {
   co_await wait_for_answers(round.replicas, round);
   leave_behind(round);
-  if (round.quorum.verdict() == Quorum::Verdict::done) co_return moved_above(round);
+  if (round.quorum.verdict() == Quorum::Verdict::done) {
+    if (!may_acknowledge(round.replicas.member()))
+      CO_TRY_STATUS(begun_before(co_await round.replicas.view().confirm_member(round.level, round.deadline)));
+    co_return moved_above(round);
+  }
   MUST(round.quorum.received() < round.quorum.required());
   // Clients go by the number of copies that an error names: the own one is soon there.
   while (round.own && co_await round.told.wait_until(round.deadline)) {
@@ -211,7 +218,7 @@ Task<Result<Mutation>> outcome_of(WriteRound& round) {
       round.placement->ring(),
       "the write was acknowledged by " + std::to_string(received) + " of " + std::to_string(required) + " replicas",
       round.problem);
-  if (round.outdated) late.error().code = Errc::stale_ring;
+  if (round.outdated || !round.replicas.view().is_current(*round.placement)) late.error().code = Errc::stale_ring;
   co_return late;
 }
 

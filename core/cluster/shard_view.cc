@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/cluster/peer_fence.h"
 #include "core/data/change_log.h"
 
 namespace ringlet {
@@ -40,12 +41,20 @@ bool ShardView::is_declared_dead() const {
 
 Status ShardView::check_member(Consistency level) const {
   const RingMember& member = context_.member;
-  if (!ring()->has_left(member.info.host_id) && !is_declared_dead() &&
+  if (!member.info.is_witness && !ring()->has_left(member.info.host_id) && !is_declared_dead() &&
       !member.was_let_go.load(std::memory_order_relaxed))
     return {};
   auto left = unavailable(level, 1, 0);
-  left.error().detail = "this node has left its ring: connect to another node";
+  left.error().detail = member.info.is_witness ? "this node is a witness and stores no rows: connect to a data node"
+                                               : "this node has left its ring: connect to another node";
   return left;
+}
+
+Task<Status> ShardView::confirm_member(Consistency level, Instant deadline) const {
+  PeerFence& fence = *context_.member.fence;
+  if (fence.was_paused()) co_await fence.await_check(deadline);
+  if (!fence.was_paused()) co_return check_member(level);
+  co_return timed_out(0, 1, "this node was paused and has not reached its peers yet: try again");
 }
 
 Status ShardView::check_versions(const KnownVersions& sender) const {

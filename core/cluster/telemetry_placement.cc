@@ -15,6 +15,8 @@ PlacementRef telemetry_placement(const Table& table, const Placement& usual, con
     if (!alive[i]) nodes[i].tokens.clear();
   auto live_ring = Ring::make(ring.version(), std::move(nodes));
   MUST(live_ring.has_value());
+  if ((*live_ring)->positions().size() == ring.positions().size())
+    return nullptr;  // only a witness or a joiner is down
   return std::make_shared<const Placement>(*std::move(live_ring), usual.replication());
 }
 

@@ -204,6 +204,17 @@ Found clocks_differ(Facts facts) {
                  "Run an NTP client on every node.");
 }
 
+Found clock_overruled(Facts facts) {
+  if (facts.overruled_clocks.empty()) return {};
+  const auto& [address, ahead_s] = *facts.overruled_clocks.begin();
+  return finding(HealthLevel::warn,
+                 "The clock of node " + address + " is " + rough_span(static_cast<double>(std::abs(ahead_s))) +
+                     (ahead_s > 0 ? " ahead of" : " behind") + " the ring's time.",
+                 "That node ignores its clock and uses the time of the ring's trusted majority, so its reads and "
+                 "writes are correct.",
+                 "Correct the clock of that machine, preferably with NTP.");
+}
+
 Found clock_untrusted(Facts facts) {
   if (facts.clock_trusted || facts.clock_behind) return {};
   return finding(HealthLevel::note, "The clock is not known to be synchronized.",
@@ -307,6 +318,10 @@ Found requests_refused(Facts facts) {
 
 Found left_ring(Facts facts) {
   if (!facts.has_left_ring) return {};
+  if (const size_t end = facts.stop_reason.find(". "); end != std::string::npos)
+    return against_writes(finding(HealthLevel::bad, "This node has left its ring.",
+                                  "Requests to it fail, because " + facts.stop_reason.substr(0, end + 1),
+                                  "Stop this node." + facts.stop_reason.substr(end + 1) + "."));
   return finding(HealthLevel::bad, "This node has left its ring.",
                  "It owns no data, and requests to it fail. The other nodes serve the ring's data.",
                  "Stop this node. To rejoin the ring, start it with an empty data directory and a new invitation.");
@@ -389,12 +404,15 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"disk_nearly_full", disk_nearly_full, true},
      {"failed_syncs", failed_syncs, true},
      {"majority_lost", majority_lost, true, "the ring has a majority again"},
+     {"one_current_copy", one_current_copy},
      {"nodes_silent", nodes_silent},
+     {"node_rejected", node_rejected},
      {"requests_timed_out", requests_timed_out},
      {"requests_refused", requests_refused},
      {"single_replica", single_replica, true},
      {"clock_behind", clock_behind},
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},
+     {"clock_overruled", clock_overruled, true, "no clock is overruled by the ring's time any more"},
      {"data_from_future", data_from_future},
      {"backups_gap", backups_gap},
      {"backups_failing", backups_failing},
@@ -407,6 +425,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"partition_damaged", partition_damaged, true},
      {"quarantined_files", quarantined_files},
      {"rebuilt", rebuilt},
+     {"ring_of_two", ring_of_two},
      {"clock_untrusted", clock_untrusted}}};
 
 }  // namespace ringlet

@@ -12,7 +12,9 @@
 #include "core/env/run_on.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
+#include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
+#include "core/membership/peers.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/flash_meter.h"
@@ -273,6 +275,11 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   }
   if (const MissedNode& missed = node_.missed_node(); node_.is_alone() && missed.is_closed())
     facts.looked_for = {missed.what_it_means(), missed.what_to_do()};
+  if (const Peers* peers = node_.membership().peers()) {
+    facts.stop_reason = peers->fence().stop_reason();
+    facts.rejected_nodes = peers->fence().rejections();
+    facts.overruled_clocks = peers->fence().overruled_clocks();
+  }
   if (const RingRef ring = co_await node_.catalog().ring()) {
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {

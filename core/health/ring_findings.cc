@@ -20,6 +20,11 @@ std::string removal_advice(const DataSafety& ring) {
   if (!ring.has_majority || ring.down.empty()) return {};
   if (std::ranges::all_of(ring.down, &DownNode::is_being_removed))
     return "The removal is in progress; `ringlet ring` shows when it is done.";
+  if (ring.pair && ring.pair->has_witness && ring.unavailable.tables.empty() && ring.down.front().can_replace) {
+    const bool is_only_current = ring.pair->is_first_down && ring.pair->second_copy != RingNode::Copy::current;
+    return "If it is permanently down, replace it with `ringlet invite --replace " + ring.down.front().address +
+           (is_only_current ? " --accept-data-loss`, which gives up the writes that only it has." : "`.");
+  }
   const bool loses_rows = !ring.unavailable.tables.empty();
   const auto node =
       std::ranges::find_if(ring.down, [](const DownNode& down) { return down.can_remove || down.can_replace; });
@@ -68,7 +73,8 @@ std::optional<Finding> majority_lost(const HealthFacts& facts) {
                           ". The schema and the roles cannot change, and no node can be added, replaced or removed. "
                           "Rows with enough live replicas can still be read and written.",
                  .todo = start_advice(ring.down_voters.size()) +
-                         " If the majority is permanently lost, keep this node's data directory and see the manual.",
+                         " If the majority is permanently lost, stop one surviving data node and run `ringlet ring "
+                         "recover --data DIR` there.",
                  .is_local = false};
 }
 
@@ -105,6 +111,55 @@ std::optional<Finding> single_replica(const HealthFacts& facts) {
                " is stored on a single node. It is unavailable while that node is down, and lost if that node is lost.",
       .todo = with_all_nodes(facts, "Run " + statements + ", then `ringlet repair` on every node."),
       .is_local = false};
+}
+
+std::optional<Finding> one_current_copy(const HealthFacts& facts) {
+  const std::optional<PairSafety>& pair = facts.ring.pair;
+  if (!pair || pair->second_copy == RingNode::Copy::current) return {};
+  if (pair->is_first_down)
+    return Finding{
+        .level = HealthLevel::bad,
+        .title = "The only current copy is on " + pair->first + ", which is down.",
+        .means =
+            "Node " + pair->second +
+            " has missed writes, so requests at QUORUM and conditional writes fail. Reads at ONE may return old rows.",
+        .todo = joined(start_advice(1), removal_advice(facts.ring)),
+        .is_local = false};
+  return Finding{.level = HealthLevel::warn,
+                 .title = "There is only one current copy, on " + pair->first + ".",
+                 .means = "Node " + pair->second + " has missed writes. If " + pair->first +
+                          " fails now, QUORUM stops, and if it is lost, so are those writes.",
+                 .todo = pair->second_copy == RingNode::Copy::catching_up
+                             ? "Keep both nodes running until " + pair->second + " has caught up."
+                             : "Make sure that " + pair->second +
+                                   " is running, reachable and has free disk space. It then catches up by itself.",
+                 .is_local = false};
+}
+
+std::optional<Finding> ring_of_two(const HealthFacts& facts) {
+  const std::optional<PairSafety>& pair = facts.ring.pair;
+  if (!pair || pair->has_witness || facts.ring.voters != 1 || !facts.ring.down.empty()) return {};
+  return Finding{.level = HealthLevel::note,
+                 .title = "This ring of two has no witness.",
+                 .means = "While " + pair->second + " is down, QUORUM and conditional writes fail. While " +
+                          pair->first +
+                          " is down, the schema and the roles cannot change either, because it has the only vote. If " +
+                          pair->first + " is permanently lost, the other node needs `ringlet ring recover`.",
+                 .todo = "Add a third node, or a witness with `ringlet serve --witness`.",
+                 .is_local = false};
+}
+
+std::optional<Finding> node_rejected(const HealthFacts& facts) {
+  if (facts.rejected_nodes.empty()) return {};
+  std::string means;
+  for (const std::string& sentence : facts.rejected_nodes) means = joined(sentence + ".", means);
+  return Finding{.level = HealthLevel::warn,
+                 .title = "A node was kept out of the ring in the last hour.",
+                 .means = std::move(means),
+                 .todo =
+                     "Stop that node. If it has rows that you need, start it with `ringlet serve --export-only` and "
+                     "export them. Then erase its data directory.",
+                 .is_local = false};
 }
 
 std::string with_all_nodes(const HealthFacts& facts, const std::string& advice) {

@@ -7,6 +7,7 @@
 //   - /healthz and /readyz depend only on local findings: a fault of another node never takes this one out of service
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -63,6 +64,9 @@ struct HealthFacts {
   bool certificate_brought = false;         // by an operator: the node cannot renew it
 
   bool has_left_ring = false;
+  std::string stop_reason;                          // why its peers have rejected this node, and what to do
+  std::vector<std::string> rejected_nodes;          // each a sentence without its full stop
+  std::map<std::string, int64_t> overruled_clocks;  // seconds ahead of the ring's time, by address
   // A ring's nodes look here for one of theirs: what that means, and what to do.
   std::optional<std::pair<std::string, std::string>> looked_for;
   std::string node_of_other_time;         // whose clock is furthest from this node's,

@@ -8,6 +8,7 @@
 #include "core/data/identifier.h"
 #include "core/data/own_telemetry.h"
 #include "core/meta/data_set_note.h"
+#include "core/ring/current_copies.h"
 #include "core/ring/placement.h"
 
 namespace ringlet {
@@ -181,10 +182,21 @@ DownNode remedies_for(const RingState& state, size_t index) {
   const bool is_another_leaving = (others_in(State::leaving) | others_in(State::dead)).any();
   const bool is_removable = (node.state == State::normal && others_in(State::normal).any()) ||
                             node.state == State::leaving || (node.state == State::replacing && is_another_down);
-  down.can_remove = node.state == State::joining || (is_removable && !is_blocked);
+  down.can_remove = node.state == State::joining || node.is_witness() || (is_removable && !is_blocked);
   down.can_replace = (node.state == State::normal || node.state == State::replacing) && !is_blocked &&
                      !is_another_down && !is_another_leaving;
   return down;
+}
+
+std::optional<PairSafety> assess_pair(const RingState& state) {
+  const Ring& ring = *state.ring;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode &first = ring.nodes()[i], *second = partner_of(ring, first.id);
+    if (second == nullptr || first.copy != RingNode::Copy::current) continue;
+    if (second->copy != RingNode::Copy::current || (state.voters.contains(first.id) && !second->is_moving()))
+      return PairSafety{first.address, second->address, ring.witness().has_value(), state.down[i], second->copy};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -201,6 +213,7 @@ DataSafety assess_safety(const RingState& state) {
   safety.has_majority = has_majority(state);
   safety.voters = state.voters.size();
   safety.down_voters = addresses_of(*state.ring, down_voters(state));
+  safety.pair = assess_pair(state);
   return safety;
 }
 
@@ -213,18 +226,22 @@ StrandedRows lost_without(const RingState& state, NodeIndex node) {
 
 Status check_removal_is_lossless(const RingState& state, NodeIndex node, Removal how) {
   const StrandedRows lost = lost_without(state, node);
-  if (lost.tables.empty()) return {};
+  if (lost.tables.empty() && !is_only_current_copy(*state.ring, state.ring->node(node).id)) return {};
   const std::string& address = state.ring->node(node).address;
   const bool replaces = how == Removal::replace;
-  const std::string problem = (replaces ? "replacing node " : "removing node ") + address +
-                              " would lose the last copy of its rows in " + name_list(lost.tables) +
-                              ". Start the node again if you can. ";
+  const std::string problem =
+      (replaces ? "replacing node " : "removing node ") + address +
+      (lost.tables.empty() ? " would lose the only current copy: the other node has missed writes"
+                           : " would lose the last copy of its rows in " + name_list(lost.tables)) +
+      ". Start the node again if you can. ";
   if (!has_majority(state))
-    return fail(Errc::invalid,
-                problem + "No node can be removed or replaced while the ring has no majority of its voters");
+    return fail(Errc::invalid, problem +
+                                   "No node can be removed or replaced while the ring has no majority of its voters. "
+                                   "If the majority is permanently lost, use `ringlet ring recover`");
   return fail(Errc::invalid, problem + "If it is permanently lost, run `ringlet " +
-                                 (replaces ? "invite --replace " : "decommission ") + address +
-                                 " --accept-data-loss` and restore those tables from a backup. An uplink can neither "
+                                 (replaces ? "invite --replace " : "decommission ") + address + " --accept-data-loss`" +
+                                 (lost.tables.empty() ? "" : " and restore those tables from a backup") +
+                                 ". An uplink can neither "
                                  "send nor count the rows that were waiting only on that node");
 }
 

@@ -44,6 +44,14 @@ struct DownNode {
   bool is_being_removed = false;
 };
 
+// In a ring of two data nodes.
+struct PairSafety {
+  std::string first,
+      second;  // addresses. The first is the only voter, or the only current copy, if there is such a node
+  bool has_witness = false, is_first_down = false;
+  RingNode::Copy second_copy = RingNode::Copy::current;
+};
+
 struct DataSafety {
   StrandedRows unavailable;
   std::vector<SingleReplica> single_replicas;    // empty unless the ring has several nodes
@@ -52,6 +60,7 @@ struct DataSafety {
   bool has_majority = true;
   size_t voters = 0;
   std::vector<std::string> down_voters;  // addresses
+  std::optional<PairSafety> pair{};
 };
 DataSafety assess_safety(const RingState& state);
 

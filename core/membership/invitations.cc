@@ -147,7 +147,7 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   if (auto* missed = std::get_if<TellMissed>(&question); missed != nullptr && keeper_.is_alone())
     co_await missed_.hear(std::move(*missed));
   if (std::holds_alternative<AskTime>(question)) {
-    if (env_.clock.trusted() && !(is_second_hand_ && is_second_hand_())) co_return env_.clock.wall();
+    if (env_.clock.system_trusted() && !(is_second_hand_ && is_second_hand_())) co_return env_.clock.wall();
     co_return Error{Errc::unavailable, "this node's clock is not trusted"};
   }
   if (std::holds_alternative<AskFormat>(question)) co_return versions_.required_to_join();

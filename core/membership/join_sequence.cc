@@ -4,6 +4,7 @@
 #include "core/cluster/replicas.h"
 #include "core/membership/membership.h"
 #include "core/membership/peer_port.h"
+#include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/version_gate.h"
 #include "core/meta/admission_client.h"
@@ -90,6 +91,7 @@ Task<Status> Membership::wait_for_schema(Instant deadline) {
       check_removal_at = clock.now() + kRemovalCheckPause;
     }
     if (peers != nullptr && peers->member().is_too_old) co_return fail(Errc::config, too_old_copy(info.address));
+    if (peers_ && !peers_->fence().stop_reason().empty()) co_return fail(Errc::config, peers_->fence().stop_reason());
     if (is_removed)
       co_return fail(Errc::config,
                      "this node was removed from its ring: to join again, start it with an empty --data and a new "

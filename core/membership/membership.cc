@@ -27,6 +27,8 @@ Membership::Membership(Parts parts, RingEntry entry)
 Membership::~Membership() = default;
 
 Task<Status> Membership::start() {
+  if (parts_.info.is_export_only) co_return Status{};
+  CO_TRY_STATUS(co_await check_not_removed(parts_.local));
   CO_TRY_STATUS(co_await missed_node_->load());
   RingRef ring = co_await parts_.catalog.ring();
   if (ring && ring->has_left(parts_.info.host_id))
@@ -105,8 +107,19 @@ Task<void> Membership::wait_until_peers_have_change() {
 
 RingNode Membership::own_node() const {
   const NodeInfo& info = parts_.info;
-  return {info.host_id, info.address, info.peer_port,          info.cql_port, info.data_center,
-          info.rack,    {},           RingNode::State::joining};
+  return {info.host_id,
+          info.address,
+          info.peer_port,
+          info.cql_port,
+          info.data_center,
+          info.rack,
+          {},
+          info.is_witness ? RingNode::State::witness : RingNode::State::joining};
+}
+
+bool Membership::is_cut_off(ShardId shard) const {
+  const Replicas* const replicas = parts_.coordinators[shard.raw]->replicas();
+  return replicas != nullptr && replicas->member().is_cut_off;
 }
 
 Repairs* Membership::repairs() { return peers_ ? peers_->repairs() : nullptr; }

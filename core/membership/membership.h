@@ -84,6 +84,7 @@ class Membership final : public Service {
   const RingEntry& entry() const { return entry_; }
   RingNode own_node() const;  // as it asks to be admitted, without tokens
   bool is_alone() const { return peers_ == nullptr; }
+  bool is_cut_off(ShardId shard) const;    // from all of its peers; on that shard's executor
   Peers* peers() { return peers_.get(); }  // null: the node is alone
   Repairs* repairs();                      // null: the node is alone
   RingKeeper& ring_keeper() { return *ring_keeper_; }

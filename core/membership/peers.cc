@@ -13,6 +13,7 @@ namespace ringlet {
 constexpr Duration kRepairAfterCrash = seconds(300);
 
 void Peers::suspect_missed_writes() {
+  if (member_.info.is_witness) return;
   ask_for_repairs_at_ = std::min(ask_for_repairs_at_, env_.clock.now() + kRepairAfterCrash);
 }
 
@@ -20,7 +21,7 @@ Task<void> Peers::ask_for_repairs() {
   ask_for_repairs_at_ = kNever;
   const RingRef ring = ring_;
   for (const RingNode& node : ring->nodes())
-    if (node.id != member_.info.host_id) co_await member_.hints.suspect_lost(node.id);
+    if (node.id != member_.info.host_id && !node.is_witness()) co_await member_.hints.suspect_lost(node.id);
   if (!co_await repairs_->want_all()) member_.owes_repair = true;
 }
 
@@ -29,6 +30,7 @@ Task<Status> Peers::take_part(RingRef ring) {
   if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
   if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
   if (!sender_) CO_TRY_STATUS(co_await cleanups_.open());
+  if (!sender_) CO_TRY_STATUS(co_await fence_.open());
   // The hints that a node has kept for the others go with that node.
   const auto has_gone = [&](const RingNode& node) { return !node.tokens.empty() && !ring->find(node.id); };
   if (ring_ && std::ranges::any_of(ring_->nodes(), has_gone)) suspect_missed_writes();
@@ -43,12 +45,16 @@ Task<Status> Peers::take_part(RingRef ring) {
   co_await shards_.visit_all(tell);
   member_.places.set_ring(*ring, member_.info.host_id);
   cleanups_.ring_changed(ring);
+  if (copies_) copies_->ring_changed();
   if (sender_) co_return Status{};
   sender_ = std::make_unique<HintSender>(member_.hints, *coordinators_.front()->replicas());
   repairs_ = std::make_unique<Repairs>(env_, local_, shards_, *coordinators_.front()->replicas(), member_);
+  copies_ = std::make_unique<CopyKeeper>(env_, catalog_, *coordinators_.front()->replicas(), *repairs_);
   CO_TRY_STATUS(co_await repairs_->open());
   env_.net.serve(member_.info.host_id, *this);
+  fence_.start(*coordinators_.front()->replicas());
   repairs_->start();
+  copies_->start();
   cleanups_.begin(*repairs_);
   behind_.spawn(sender_->keep());
   watch_.start(PeriodicTask::FirstRun::after_pause);
@@ -58,15 +64,19 @@ Task<Status> Peers::take_part(RingRef ring) {
 Task<void> Peers::stop() {
   cleanups_.stop();
   watch_.stop();
+  fence_.stop();
   if (!sender_) co_return;
   sender_->stop();
   repairs_->stop();
+  copies_->stop();
   co_await env_.net.stop();
 }
 
 Task<void> Peers::join() {
   if (!sender_) co_return;
   co_await repairs_->join();
+  co_await copies_->join();
+  co_await fence_.join();
   co_await watch_.join();
   co_await behind_.join();
   if (ask_for_repairs_at_ != kNever) co_await ask_for_repairs();
@@ -92,12 +102,13 @@ Task<void> Peers::watch() {
 }
 
 Task<Bytes> Peers::answer(PeerRequest request) {
+  uint16_t here = 0;
+  while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
+  if (fence_.intercepts(ShardId{here}, request)) return fence_.answer(std::move(request));
   if (request.traffic == Traffic::control) return catalog_.hear(std::move(request));
   if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
   if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
   if (services_.accepts(request)) return services_.answer(std::move(request));
-  uint16_t here = 0;
-  while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
   return coordinators_[here]->replicas()->service().respond(std::move(request));
 }
 

@@ -14,6 +14,8 @@
 #include "core/cluster/ring_member.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/cleanups.h"
+#include "core/membership/copy_keeper.h"
+#include "core/membership/fence.h"
 #include "core/membership/repairs.h"
 #include "core/meta/catalog.h"
 #include "core/meta/node_services.h"
@@ -34,6 +36,7 @@ class Peers final : public PeerService {
         versions_(versions),
         services_(services),
         member_(env, own, paxos, local.reserve(), catalog),
+        fence_(env, local, catalog, member_),
         cleanups_(env, local, catalog, shards, snapshots, member_),
         watch_(env.clock, seconds(1), [this] { return watch(); }) {}
 
@@ -46,6 +49,7 @@ class Peers final : public PeerService {
   const Hints& hints() const { return member_.hints; }
   Repairs* repairs() { return repairs_.get(); }  // null: not yet taking part
   Cleanups& cleanups() { return cleanups_; }
+  const Fence& fence() const { return fence_; }
 
   Task<Bytes> answer(PeerRequest request) override;
   ByteSemaphore* large_messages() override { return &member_.large_messages; }
@@ -63,8 +67,10 @@ class Peers final : public PeerService {
   PeerService& versions_;  // version_gate.h
   NodeServices& services_;
   RingMember member_;
+  Fence fence_;
   Cleanups cleanups_;
   std::unique_ptr<Repairs> repairs_;
+  std::unique_ptr<CopyKeeper> copies_;
   std::unique_ptr<HintSender> sender_;  // null: not yet taking part
   RingRef ring_;
   Instant ask_for_repairs_at_ = kNever;

@@ -8,6 +8,7 @@
 #include "core/base/ring_limits.h"
 #include "core/env/run_on.h"
 #include "core/meta/admission.h"
+#include "core/ring/current_copies.h"
 #include "core/ring/ring_plan.h"
 
 namespace ringlet {
@@ -73,8 +74,11 @@ RingNode RingKeeper::own_entry() const {
 }
 
 Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported, std::optional<NodeId> replaced) {
+  const bool is_witness = guest.is_witness();
+  if (is_witness) CO_TRY_STATUS(require_format(catalog_.format(), kWitnessFormat, "a witness"));
   while (true) {
-    guest.state = State::joining;
+    guest.state = is_witness ? State::witness : State::joining;
+    guest.copy = RingNode::Copy::current;
     guest.tokens.clear();
     const SchemaVersion base = catalog_.schema()->version;
     RingRef ring = co_await catalog_.ring();
@@ -84,6 +88,7 @@ Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported
       for (const RingNode& node : ring->nodes())
         if (node.address == guest.address && node.peer_port == guest.peer_port && node.id != replaced)
           co_return fail(Errc::invalid, "each node of a ring needs its own address");
+    if (ring) CO_TRY_STATUS(check_place_for(*ring, is_witness, replaced));
     CatalogCommand command{base, {}};
     if (!ring) command.changes.emplace_back(PutNode{own_entry()});
     if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
@@ -103,7 +108,7 @@ Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& gu
   if (!replicas_->health().is_down(lost))
     return fail(Errc::invalid, "node " + node.address + " is up: only a node that is down can be replaced");
   command.changes.emplace_back(DropNode{lost});
-  if (node.state == State::joining) return {};  // it had nothing yet
+  if (node.state == State::joining || node.is_witness()) return {};  // it had no rows
   if (node.state != State::normal && node.state != State::replacing)
     return fail(Errc::invalid,
                 "node " + node.address +
@@ -114,6 +119,7 @@ Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& gu
                                    node.rack);
   guest.state = State::replacing;
   guest.tokens = node.tokens;
+  if (node.copy != RingNode::Copy::current) guest.copy = RingNode::Copy::stale;
   return make_way(*ring, node, command);
 }
 
@@ -132,6 +138,15 @@ Task<Status> RingKeeper::check_replacement_is_lossless(std::string which, Replic
   const auto index = ring->find(lost);
   if (!index) co_return fail(Errc::invalid, "the ring has no node " + which);
   co_return check_removal_is_lossless(state_of(ring, std::move(unrepaired)), *index, Removal::replace);
+}
+
+Task<Status> RingKeeper::accept_loss_of(std::string which) {
+  const SchemaVersion base = catalog_.schema()->version;
+  CO_TRY(const NodeId lost, co_await find_lost(std::move(which)));
+  const RingRef ring = co_await catalog_.ring();
+  if (is_only_current_copy(*ring, lost))
+    CO_TRY_STATUS(co_await catalog_.propose({base, give_up_current_copy(*ring, lost)}));
+  co_return Status{};
 }
 
 std::string RingKeeper::note_refused(const RingNode& guest) {
@@ -245,7 +260,7 @@ Task<void> RingKeeper::join() {
 Task<void> RingKeeper::run() {
   const RingRef ring = ring_;
   replicas_->member().thousandths = has_to_bring(*ring) ? static_cast<uint16_t>(transfer_.done() * 1000) : 0;
-  co_await greet_all(*ring);
+  if (!was_let_go()) co_await greet_all(*ring);
   const Duration pause = was_let_go() ? kLookEvery : co_await lead(ring);
   if (!bringing_ && !task_.is_stopping() && !was_let_go() && has_to_bring(*ring) && !waits_for_votes(*ring))
     running_.spawn(bring(ring));
@@ -280,6 +295,7 @@ void RingKeeper::show_disks() {
 // Where the ring cannot do that now: at the next look.
 Task<void> RingKeeper::replace_self(RingRef ring) {
   const auto at = ring->find(info_.host_id);
+  if (info_.is_witness) replicas_->member().generations.is_fetching();  // Raft brings all that it lacks
   if (!at || ring->node(*at).state != State::normal) co_return;
   placing_ = true;
   RingNode own = ring->node(*at);
@@ -305,7 +321,8 @@ Task<void> RingKeeper::greet(NodeId node) {
   const bool answers = !health.is_down(node);
   if (!answers) returned_.erase(node);
   if (has_replied && returned_.insert(node).second && on_return_) running_.spawn(on_return_(node));
-  if (const std::optional<bool> serves = answers ? health.serves_clients(node) : false;
+  // A node that is cut off must not keep its drivers from peers that they may still reach.
+  if (const std::optional<bool> serves = answers ? health.serves_clients(node) : replicas_->member().is_cut_off.load();
       serves.has_value() && has_place(ring_, node))
     tell_of_service(ring_->node(*ring_->find(node)), *serves);
   if (const auto at = ring_->find(node);
@@ -323,7 +340,7 @@ Task<void> RingKeeper::greet(NodeId node) {
   if (answers) sight.has_lost_data = false;
   if (std::exchange(sight.answers, answers) == answers) co_return;
   sight.since = env_.clock.wall();
-  if (!has_place(ring_, node)) co_return;
+  if (!has_place(ring_, node) && !(at && ring_->node(*at).is_witness())) co_return;
   const RingNode& entry = ring_->node(*ring_->find(node));
   const std::string what = "node " + entry.address + (answers ? " is up again" : " is down");
   env_.log.write(answers ? LogLevel::info : LogLevel::warning, "ring", what);
@@ -373,7 +390,7 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
     if (replicas_->health().is_full(ring->nodes()[i].id)) answering.reset(i);
   const SchemaVersion base = catalog_.schema()->version;
   const bool is_newest = co_await catalog_.ring() == ring;
-  const auto is_settled = [](const RingNode& node) { return node.state == State::normal; };
+  const auto is_settled = [](const RingNode& node) { return node.state == State::normal || node.is_witness(); };
   if (!is_newest || std::ranges::all_of(ring->nodes(), is_settled)) co_return pause;
   const auto choose = [&] { return next_place(*ring, answering, dice_->next()); };
   auto next = co_await run_on(env_.asked, choose);  // tokens take some thought
@@ -487,7 +504,7 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     const auto has_its_place = [](const RingNode& node) { return node.state == State::normal; };
     if (has_its_place(*found) && std::ranges::count_if(ring->nodes(), has_its_place) == 1)
       co_return fail(Errc::invalid, "cannot remove the last node that owns data: no other node could take it over");
-    if (found->id != info_.host_id && !replicas_->health().is_down(found->id))
+    if (found->id != info_.host_id && !found->is_witness() && !replicas_->health().is_down(found->id))
       co_return fail(Errc::invalid, "node " + found->address +
                                         " is up: decommission it through that node, with --host " + found->address);
     const bool is_self = found->id == info_.host_id;
@@ -504,12 +521,20 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
       continue;
     }
     const bool died_moving = cannot_fetch || (!is_self && found->state == State::leaving);
-    const bool is_joining = found->state == State::joining;                         // nothing is read from it yet
+    const bool is_joining = found->state == State::joining || found->is_witness();  // nothing is read from it
     if (!has_its_place(*found) && !died_moving && !is_joining) co_return Status{};  // it is on its way
+    if (const RingNode* lagging = lagging_node(*ring); lagging != nullptr && is_self && !is_joining)
+      co_return fail(Errc::invalid, "node " + lagging->address +
+                                        " has missed writes: wait until `ringlet ring` shows that it has caught up");
     if (is_self && !is_joining)
       CO_TRY_STATUS(check_enough_stay(*ring, *catalog_.schema(), *found, replicas_->health()));
     const NodeIndex index{static_cast<uint16_t>(found - ring->nodes().data())};
     if (!is_self && !accept_data_loss) CO_TRY_STATUS(check_removal_is_lossless(state_of(ring, unrepaired), index));
+    if (is_only_current_copy(*ring, found->id)) {
+      MUST(accept_data_loss);
+      CO_TRY_STATUS(co_await accept_loss_of(to_string(found->id)));
+      continue;
+    }
     RingNode leaving = *found;
     leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
     if (is_joining) leaving.tokens.clear();

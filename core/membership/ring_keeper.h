@@ -45,6 +45,8 @@ class RingKeeper {
   Task<Result<NodeId>> find_lost(std::string which);
   // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.
   Task<Status> check_replacement_is_lossless(std::string which, Replications unrepaired);
+  // If that node is down and has the only current copy, makes its partner current instead (core/ring/current_copies.h).
+  Task<Status> accept_loss_of(std::string which);
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
   std::string note_refused(const RingNode& guest);
 

@@ -6,7 +6,7 @@
 
 namespace ringlet {
 
-constexpr int kCopyShift = 6;
+constexpr int kCopyShift = 4;
 
 Ring::Ring(RingVersion version, std::vector<RingNode> nodes) : version_(version), nodes_(std::move(nodes)) {
   for (NodeIndex i{0}; i.raw < nodes_.size(); ++i.raw) {

@@ -7,6 +7,7 @@
 #include "core/cluster/coordinator.h"
 #include "core/cluster/replicas.h"
 #include "core/membership/ring_keeper.h"
+#include "core/ring/current_copies.h"
 
 namespace ringlet {
 namespace {
@@ -21,8 +22,9 @@ std::vector<RingNode> successors(Node& node, const Replicas& replicas) {
     if (!replicas.is_self(peer) && node.catalog().members().voters.contains(peer.id) &&
         !replicas.health().is_silent(peer.id))
       found.push_back(peer);
-  std::ranges::partition(found,
-                         [&](const RingNode& peer) { return replicas.health().serves_clients(peer.id) == true; });
+  std::ranges::partition(found, [&](const RingNode& peer) {
+    return !peer.is_witness() && replicas.health().serves_clients(peer.id) == true;
+  });
   return found;
 }
 
@@ -45,6 +47,14 @@ Task<void> transfer_leadership(Node& node, std::vector<RingNode> candidates, Ins
       node.env().log.info("ring", "transferred Raft leadership to node " + voter.address);
 }
 
+// Quorums need this node until its partner has noticed the drain and has marked it stale.
+bool waits_for_partner(const Replicas& replicas) {
+  const Ring& ring = *replicas.ring();
+  const RingNode* partner = partner_of(ring, replicas.member().info.host_id);
+  return ring.witness() && !ring.stale_node() && partner != nullptr && partner->copy == RingNode::Copy::current &&
+         !replicas.health().is_silent(partner->id);
+}
+
 }  // namespace
 
 Task<void> drain(Node& node, bool has_clients) {
@@ -53,6 +63,9 @@ Task<void> drain(Node& node, bool has_clients) {
   const Replicas* const replicas = node.coordinator(ShardId{0}).replicas();
   if (replicas == nullptr || replicas->ring()->nodes().size() == 1) co_return;
   co_await transfer_leadership(node, successors(node, *replicas), began + kDrainWithin);
+  const Clock& clock = node.env().clock;
+  while (waits_for_partner(*replicas) && clock.now() < began + kDrainWithin)
+    co_await Executor::current()->sleep_until(clock.now() + millis(50));
   if (has_clients) co_await Executor::current()->sleep_until(began + kPeersHearWithin);
 }
 

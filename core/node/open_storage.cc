@@ -101,6 +101,21 @@ void use_location_from_ring(const RingRef& ring, NodeInfo& info, Log& log) {
   info.rack = own.rack;
 }
 
+// A node is a witness for life, so later starts need no --witness.
+Status use_role_from_ring(RingRef ring, const RingEntry& entry, NodeInfo& info) {
+  if (!ring && entry.is_let_in()) {
+    TRY(ring, Ring::decode(entry.ring));
+  }
+  if (entry.has_to_ask() || (ring && ring->has_left(info.host_id))) return {};
+  const bool is_witness = ring && ring->node(*ring->find(info.host_id)).is_witness();
+  if (info.is_witness && !is_witness)
+    return fail(Errc::config,
+                "--witness: this data directory belongs to a data node. Start a witness with an empty --data, --join "
+                "and --token");
+  info.is_witness = is_witness;
+  return {};
+}
+
 Task<Result<RingEntry>> open_catalog(NodeParts& node) {
   CO_TRY(RingEntry entry, co_await load_ring_entry(*node.local, node.options.join));
   const bool joins = !entry.through.empty();
@@ -111,6 +126,7 @@ Task<Result<RingEntry>> open_catalog(NodeParts& node) {
       std::make_unique<VersionGate>(node.env, *node.local, *node.catalog, node.info, node.options.versions, joins);
   CO_TRY_STATUS(co_await node.version_gate->open());
   use_location_from_ring(co_await node.catalog->ring(), node.info, node.env.log);
+  CO_TRY_STATUS(use_role_from_ring(co_await node.catalog->ring(), entry, node.info));
   co_return entry;
 }
 

@@ -1,40 +1,101 @@
-// Opens no more than the catalog, and changes it by an ordinary command.
+// Both ways change the catalog by the same ordinary command.
 #include "core/node/recover_role.h"
 
 #include "core/access/logins.h"
-#include "core/recovery/host_id.h"
-#include "core/recovery/rebuild.h"
+#include "core/env/periodic_task.h"
+#include "core/membership/fence.h"
+#include "core/meta/catalog_retry.h"
+#include "core/node/stopped_node.h"
 
 namespace ringlet {
+namespace {
 
-static Task<Status> change(Env& env, LocalStore& local, std::string name, std::string password) {
-  CO_TRY(const Uuid self, co_await load_host_id(env, local));
-  CO_TRY(const auto catalog, co_await Catalog::open(env, local, self));
-  catalog->on_change(
-      [](CatalogState, CatalogState) -> Task<void> { co_return; });  // of roles: a node has nothing to carry out
-  Logins logins(env, *catalog, false);
-  const SchemaRef schema = catalog->schema();
-  if (!schema->access) co_return co_await logins.make_administrator(std::move(name), std::move(password));
-  const Role* known = schema->access->find(name);
-  Role role = known != nullptr ? *known : Role{.id = schema->access->next_role, .name = name};
-  CO_TRY(role.password, co_await logins.hash(std::move(password)));
-  role.login = role.superuser = true;
-  role.login_since = SchemaVersion{schema->version.raw + 1};
-  CatalogCommand command{schema->version, {PutRole{std::move(role)}}};
-  CO_TRY_STATUS(co_await catalog->propose(std::move(command)));
+constexpr const char* kWaitingPasswordSetting = "recovered-role";
+
+Task<Status> set_password(Env& env, Catalog& catalog, std::string name, std::string hash) {
+  CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
+    const Access none;
+    const Access& access = schema.access ? *schema.access : none;
+    const Role* known = access.find(name);
+    Role role = known != nullptr ? *known : Role{.id = access.next_role, .name = name};
+    role.password = hash;
+    role.login = role.superuser = true;
+    role.login_since = SchemaVersion{schema.version.raw + 1};
+    return CatalogCommand{schema.version, {PutRole{std::move(role)}}};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(catalog, std::move(plan)));
   env.log.warning("audit", "'" + name + "' was given a new password and made an administrator by ringlet role recover");
   co_return Status{};
 }
 
-Task<Status> recover_role(Env& env, std::string name, std::string password) {
-  CO_TRY(const auto lock, env.disk.lock("LOCK"));
-  CO_TRY(const bool there, env.disk.exists(std::string(LocalStore::kFile)));
-  if (!there) co_return fail(Errc::config, "this is not a node's data directory: it has no metadata.db");
-  RebuildReport report;
-  CO_TRY(const auto local, co_await open_or_rebuild(env, report));
-  const Status changed = co_await change(env, *local, std::move(name), std::move(password));
-  const Status closed = co_await local->close();
-  co_return changed ? closed : changed;
+class RoleRecovery final : public PeriodicService {
+ public:
+  RoleRecovery(Env& env, LocalStore& local, Catalog& catalog)
+      : PeriodicService(env.clock, PeriodicTask::kOnDemand, PeriodicTask::FirstRun::after_pause),
+        env_(env),
+        local_(local),
+        catalog_(catalog) {}
+
+  Task<Status> start() override {
+    CO_TRY(const auto stored, co_await local_.setting(kWaitingPasswordSetting));
+    if (!stored || stored->empty()) co_return Status{};
+    ByteReader in(*stored);
+    name_ = in.sized_bytes();
+    hash_ = in.sized_bytes();
+    if (in.bad() || !in.done())
+      co_return fail(Errc::corrupt, "metadata.db: the recovered password is corrupt. Run `ringlet role recover` again");
+    co_await run();
+    if (!is_applied_)
+      env_.log.warning("audit", "the password that ringlet role recover set for '" + name_ +
+                                    "' takes effect when the ring has a majority");
+    co_return co_await PeriodicService::start();
+  }
+
+ private:
+  Task<void> run() override {
+    if (!is_applied_) is_applied_ = (co_await set_password(env_, catalog_, name_, hash_)).has_value();
+    if (!is_applied_ || !co_await local_.set_setting(kWaitingPasswordSetting, {}))
+      task().run_by(env_.clock.now() + seconds(1));
+  }
+
+  Env& env_;
+  LocalStore& local_;
+  Catalog& catalog_;
+  std::string name_, hash_;
+  bool is_applied_ = false;
+};
+
+}  // namespace
+
+Task<Result<RoleRecovered>> recover_role(Env& env, std::string name, std::string password) {
+  if (name.empty() || name.size() > kRoleNameBytesMax || password.empty())
+    co_return fail(Errc::invalid, "an administrator needs a name and a password");
+  RoleRecovered when = RoleRecovered::now;
+  const auto change = [&](LocalStore& local, NodeId self) -> Task<Status> {
+    CO_TRY_STATUS(co_await check_not_removed(local));
+    CO_TRY(const auto catalog, co_await Catalog::open(env, local, self));
+    catalog->on_change([](CatalogState, CatalogState) -> Task<void> { co_return; });  // roles need no work on shards
+    Logins logins(env, *catalog, false);
+    CO_TRY(std::string hash, co_await logins.hash(std::move(password)));
+    const RingRef ring = co_await catalog->ring();
+    if (!ring) co_return co_await set_password(env, *catalog, name, std::move(hash));
+    if (ring->has_left(self) || ring->find(self) == ring->witness())
+      co_return fail(
+          Errc::invalid,
+          "this node is a witness or has left its ring: recover the password on one of the ring's data nodes");
+    when = RoleRecovered::at_next_start;
+    Bytes waiting;
+    ByteWriter out(waiting);
+    out.sized_bytes(name);
+    out.sized_bytes(hash);
+    co_return co_await local.set_setting(kWaitingPasswordSetting, std::move(waiting));
+  };
+  CO_TRY_STATUS(co_await with_stopped_node(env, change));
+  co_return when;
+}
+
+std::unique_ptr<Service> make_role_recovery(Env& env, LocalStore& local, Catalog& catalog) {
+  return std::make_unique<RoleRecovery>(env, local, catalog);
 }
 
 }  // namespace ringlet

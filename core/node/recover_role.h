@@ -1,14 +1,27 @@
-// A way back in for who has the data directory: gives a role a new password, and makes it an administrator that can log in. The node
-// is stopped meanwhile; who can do this can read all data anyway.
+// Password recovery for someone who has a node's data directory, and can therefore read all of its data anyway. The role gets a new
+// password and becomes an administrator that can log in.
+//
+// A standalone node's catalog is changed at once. A ring's needs a majority, so the password's hash waits in metadata.db until the node
+// runs and has one. The setting: sized name, sized hash; empty once it is applied.
 #pragma once
 
+#include <memory>
 #include <string>
 
 #include "core/env/env.h"
+#include "core/env/service.h"
 
 namespace ringlet {
 
+class Catalog;
+class LocalStore;
+
+enum class RoleRecovered : uint8_t { now, at_next_start };
+
 // On Env::shards[0], in place of a node. Errc::locked while one runs on the directory. Makes the role where there is none.
-Task<Status> recover_role(Env& env, std::string name, std::string password);
+Task<Result<RoleRecovered>> recover_role(Env& env, std::string name, std::string password);
+
+// Applies a waiting password. Its start returns after the first attempt, so that the first client can log in.
+std::unique_ptr<Service> make_role_recovery(Env& env, LocalStore& local, Catalog& catalog);
 
 }  // namespace ringlet

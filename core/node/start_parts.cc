@@ -120,6 +120,7 @@ void make_request_path(NodeParts& node) {
   node.troubles->on_damage = [&node] { node.tasks.spawn(record_damage_soon(node)); };
   for (uint16_t s = 0; s < node.shards->count(); ++s) {
     node.coordinators.push_back(std::make_unique<Coordinator>(node.env.clock, *node.shards, ShardId{s}));
+    if (node.info.is_export_only) node.coordinators.back()->reject_writes();
     node.processors.push_back(make_query_processor(
         {node.env, *node.shards, ShardId{s}, *node.coordinators.back(), *node.catalog, *node.logins, *node.prepared,
          node.memory.plan_bytes, node.info, *node.troubles,
@@ -196,7 +197,7 @@ Task<Status> complete_batches(NodeParts& node) {
 }
 
 Task<Status> start_raft(NodeParts& node) {
-  node.catalog->begin();
+  if (!node.info.is_export_only) node.catalog->begin();
   co_return Status{};
 }
 

@@ -314,6 +314,8 @@ Task<Result<QueryResult>> Processor::administer(const cql::Statement& statement,
     client.keyspace = use->keyspace;
     co_return QueryResult{SetKeyspaceResult{use->keyspace}, {}};
   }
+  if (services_.node.is_export_only && !std::holds_alternative<cql::Describe>(statement))
+    CO_TRY_STATUS(services_.coordinator.can_write(1, Consistency::one));
   if (const auto* truncated = std::get_if<cql::Truncate>(&statement)) co_return co_await truncate(*truncated, keyspace);
   if (const auto* describe = std::get_if<cql::Describe>(&statement)) {
     QueryResult result;
@@ -330,7 +332,8 @@ DataCenters Processor::data_centers() {
   const Replicas* replicas = services_.coordinator.replicas();
   if (replicas == nullptr) return {{services_.node.data_center, 1}};
   DataCenters found;
-  for (const RingNode& node : replicas->ring()->nodes()) ++found[node.data_center];
+  for (const RingNode& node : replicas->ring()->nodes())
+    if (!node.is_witness()) ++found[node.data_center];
   return found;
 }
 

@@ -22,6 +22,10 @@ bool is_local(Consistency level) {
   return level == Consistency::local_one || level == Consistency::local_quorum || level == Consistency::local_serial;
 }
 
+bool is_majority(Consistency level) {
+  return level == Consistency::quorum || (level >= Consistency::local_quorum && level <= Consistency::local_serial);
+}
+
 // Follows Cassandra's text, which stays the beginning of the message.
 std::string down_replicas(const Ring& ring, const NodeSet& down) {
   std::string addresses;
@@ -39,13 +43,21 @@ Quorum::Quorum(Consistency level, const Placement& placement, const ReplicaNodes
   const NodeSet all = set_of(replicas.owners) | set_of(replicas.joining);
   MUST(
       (set_of(replicas.owners) & set_of(replicas.joining)).none());  // a node would raise the count that it has to meet
+  const auto add_part = [&](NodeSet nodes, uint32_t factor, std::string center) {
+    uint32_t needed = replicas_needed(level, factor);
+    if (const auto stale = ring_->stale_node(); stale && factor == 2 && is_majority(level)) {
+      if (!PLANTED(stale_copy_counts) || level == Consistency::serial) nodes.reset(stale->raw);
+      needed = 1;
+    }
+    parts_.push_back({nodes, needed, std::move(center)});
+  };
   if (level == Consistency::each_quorum && factors.by_data_center) {
     for (const auto& [center, factor] : factors.of_center)
-      parts_.push_back({all & placement.ring().in_data_center(center), replicas_needed(level, factor), center});
+      add_part(all & ring_->in_data_center(center), factor, center);
   } else if (is_local(level)) {
-    parts_.push_back({all & placement.ring().in_data_center(own), replicas_needed(level, factors.in(own)), {}});
+    add_part(all & ring_->in_data_center(own), factors.in(own), {});
   } else {
-    parts_.push_back({all, replicas_needed(level, factors.total), {}});
+    add_part(all, factors.total, {});
   }
 }
 
@@ -86,6 +98,9 @@ Status Quorum::check_alive(const NodeSet& alive) const {
     if (there >= part.needed) continue;
     auto error = unavailable(level_, part.needed, there, part.data_center);
     error.error().detail += down_replicas(*ring_, part.replicas & ~alive);
+    if (const auto stale = ring_->stale_node();
+        stale && alive.test(stale->raw) && !counts(*stale) && is_majority(level_))
+      error.error().detail += ", and node " + ring_->node(*stale).address + " has missed writes";
     return error;
   }
   return {};

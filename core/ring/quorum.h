@@ -3,6 +3,7 @@
 // The numbers are Cassandra's. LOCAL_ levels count the coordinator's own data centre alone, EACH_QUORUM a quorum in each.
 // While nodes join or leave, a write needs one answer more for each future owner, so that no quorum is lost when they take over: at QUORUM
 // with two copies, all three. Who replaces a node counts as that one did, and costs nothing.
+// While one of two replicas is stale (current_copies.h), a quorum is the other one alone. ALL and TWO still need both.
 // Each replica counts once, however often it is heard of.
 #pragma once
 

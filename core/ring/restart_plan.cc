@@ -36,6 +36,11 @@ std::optional<Outage::Kind> range_outage(NodeIndex stopped, const Placement& pla
     available_here += placement.ring().node(owner).data_center == data_center ? 1 : 0;
   }
   if (readable == 0) return Outage::Kind::no_replica;
+  if (const auto witness = placement.ring().witness(); witness && factors.total == 2 && factors.in(data_center) == 2) {
+    const NodeCondition& partner = nodes[owners[owners[0] == stopped ? 1 : 0].raw];
+    const bool takes_over = partner.is_available() && partner.is_current && nodes[witness->raw].up;
+    return takes_over ? std::nullopt : std::optional(Outage::Kind::quorum);
+  }
   if (available + 1 == majority_of(factors.total)) return Outage::Kind::quorum;
   if (factors.by_data_center && available_here + 1 == majority_of(factors.in(data_center)))
     return Outage::Kind::local_quorum;
@@ -62,6 +67,7 @@ std::optional<std::string> regression_of(const Ring& ring, RingCondition before,
   for (const auto& [code, title] : is.problems)
     if (!was.problems.contains(code)) return node + " is unhealthy (" + title + ")";
   if (was.takes_writes && !is.takes_writes) return node + " does not accept writes";
+  if (was.is_current && !is.is_current) return node + " has not caught up with the writes that it missed";
   for (const NodeId& id : is.unreachable)
     if (const auto peer = ring.find(id); peer && before[peer->raw].up && now[peer->raw].up)
       return node + " cannot reach node " + ring.node(*peer).address;

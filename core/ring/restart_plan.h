@@ -22,6 +22,7 @@ struct NodeCondition {
   bool moving = false;  // it is joining, leaving or replacing a node
   bool serving = true;  // its CQL port is open, as far as that is known
   bool takes_writes = true;
+  bool is_current = true;                       // its copy, in a ring with a witness
   std::optional<std::string> run;               // identifies one run of the process
   std::optional<int64_t> started_s;             // by the node's own clock
   int64_t up_since_ms = 0;                      // changes when the contact node has seen it go down and come back

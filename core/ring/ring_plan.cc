@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kVotersMax = 7;      // more make no ring safer, and each change slower
 constexpr uint32_t kUsualCopies = 3;  // tokens are placed so that such keyspaces are even
 
-bool stays(const RingNode& node) {
+bool keeps_data(const RingNode& node) {
   return node.state == RingNode::State::normal || node.state == RingNode::State::joined ||
          node.state == RingNode::State::replacing;
 }
@@ -29,6 +29,9 @@ bool can_drop_vote(const Ring& ring, const raft::Members& members, const NodeId&
 std::optional<raft::Members> next_members(const Ring& ring, const raft::Members& members, const NodeId& leader,
                                           const NodeSet& answering) {
   raft::Members next = members;
+  // Beside a single data node, a witness's vote would only add a way to lose the majority.
+  const bool witness_votes = std::ranges::count_if(ring.nodes(), keeps_data) > 1;
+  const auto stays = [&](const RingNode& node) { return node.is_witness() ? witness_votes : keeps_data(node); };
   for (std::set<NodeId>* some : {&next.learners, &next.voters})
     for (const NodeId& id : *some)
       if (!ring.find(id)) {

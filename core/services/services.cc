@@ -5,6 +5,7 @@
 #include "core/health/telemetry.h"
 #include "core/ingest/service/mqtt_ingest.h"
 #include "core/meta/catalog.h"
+#include "core/node/recover_role.h"
 #include "core/remote_backup/remote_backups.h"
 #include "core/rollup/rollups.h"
 #include "core/uplink/uplinks.h"
@@ -34,9 +35,27 @@ Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
   co_return Status{};
 }
 
+// The admin API finds the part and reports it as idle.
+template <class Part, class... Arguments>
+Part& add_idle(Node& node, Arguments&&... arguments) {
+  const auto part = std::make_shared<Part>(node, std::forward<Arguments>(arguments)...);
+  node.services().add_steps(*part, {.stop = [part]() -> Task<void> { co_return; }});  // the step owns it
+  return *part;
+}
+
+// For a witness, and for a node that only exports its rows.
+void add_passive_services(Node& node, ServiceOptions options) {
+  node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  add_idle<Rollups>(node);
+  add_idle<DataSets>(node, options.open_store);
+  add_idle<ingest::MqttIngest>(node, add_idle<ingest::Ingest>(node));
+}
+
 }  // namespace
 
 void add_services(Node& node, ServiceOptions options) {
+  if (node.info().is_witness || node.info().is_export_only) return add_passive_services(node, std::move(options));
+  node.add_service(make_role_recovery(node.env(), node.local(), node.catalog()));
   if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
 
   auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));

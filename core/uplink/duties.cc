@@ -13,7 +13,7 @@ constexpr Duration kTakeOverAfter = seconds(120);
 
 }  // namespace
 
-bool may_have_backlog(const RingNode& node) { return node.state != RingNode::State::dead; }
+bool may_have_backlog(const RingNode& node) { return node.state != RingNode::State::dead && !node.is_witness(); }
 
 void DutyStatus::add(const DutyStatus& more) {
   is_failing = is_failing || more.is_failing;

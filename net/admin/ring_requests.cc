@@ -9,6 +9,7 @@
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/query/system/system_tables.h"
+#include "core/ring/current_copies.h"
 #include "core/ring/token_allocator.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
@@ -47,7 +48,9 @@ void add_place(const RingNode& entry, Json& json) {
   json["rack"] = entry.rack;
   json["data_center"] = entry.data_center;
   json["host_id"] = to_string(entry.id);
-  if (json.value("state", "") == "down") return;
+  json["witness"] = entry.is_witness();
+  if (!entry.is_witness()) json["copy"] = name_of(entry.copy);
+  if (json.value("state", "") == "down" || entry.is_witness()) return;
   if (entry.state == RingNode::State::joining || entry.state == RingNode::State::joined) json["state"] = "joining";
   if (entry.state == RingNode::State::replacing) {
     json["state"] = "replacing";
@@ -139,6 +142,9 @@ Task<Response> invite(const Request& request, Node& node) {
     if (const Status safe = co_await node.ring_keeper().check_replacement_is_lossless(replaced, unrepaired_of(node));
         !safe)
       co_return refuse(safe.error());
+  if (!replaced.empty() && accepts == true)
+    if (const Status given_up = co_await node.ring_keeper().accept_loss_of(replaced); !given_up)
+      co_return refuse(given_up.error());
   const auto token = co_await node.invitations().invite(uses, hours, replaced);
   if (!token) co_return refuse(token.error());
   co_return Response{.body = dump(Json{{"token", *token}, {"port", node.info().peer_port}})};
@@ -168,6 +174,8 @@ void add_ring_requests(Routes& routes, Node& node) {
           .returns("`copies` (the highest replication factor) and `nodes`, each with `name`, `address`, "
                    "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
                    "`leaving`), `since_ms`, `owns` (0 to 1) and, where they apply, `progress` and `trouble`. "
+                   "In a ring, each has `witness` (true or false), and a data node has `copy` (`current`, `stale` or "
+                   "`catching_up`). "
                    "A node whose release is known has `version` and `format_supported`. The responding node adds "
                    "`memory_limit`, `disk_total` and `disk_used`. `format` has the ring's `active` format version, the "
                    "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),

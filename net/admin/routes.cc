@@ -101,6 +101,9 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
         403, "the Host header is not a known name of this node: use its address, or add the name to --host-names");
   const auto who = co_await let_in_(request, spec.need);
   if (!who) co_return who.error();
+  const auto is_prefix = [&route](const std::string& prefix) { return route.path.starts_with(prefix); };
+  if (spec.method != "GET" && !changeable_.empty() && std::ranges::none_of(changeable_, is_prefix))
+    co_return refuse(409, limit_reason_);
   Response response = co_await route.handler(request, *who);
   if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(request, *who, response);
   co_return response;

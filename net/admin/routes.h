@@ -38,6 +38,12 @@ class Routes {
   // Names that this node may be asked for by, besides localhost and addresses.
   void know_hosts(std::vector<std::string> names) { hosts_ = std::move(names); }
 
+  // From now on only GET requests and paths with one of these prefixes are served. The others get 409 with `reason`.
+  void limit_changes(std::vector<std::string> prefixes, std::string reason) {
+    changeable_ = std::move(prefixes);
+    limit_reason_ = std::move(reason);
+  }
+
   // Told of every answered request that may have changed something and needed an administrator, whatever came of it.
   using ChangeListener = std::function<void(const Request&, const Identity&, const Response&)>;
   void on_change(ChangeListener listener) { changed_ = std::move(listener); }
@@ -59,6 +65,8 @@ class Routes {
   const LetIn let_in_;
   std::vector<Route> routes_;
   std::vector<std::string> hosts_;
+  std::vector<std::string> changeable_;  // empty: every path
+  std::string limit_reason_;
   ChangeListener changed_;
   std::string_view section_;
 };

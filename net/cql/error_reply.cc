@@ -117,6 +117,12 @@ ErrorReply error_reply(const Error& error, const ErrorContext& context) {
   return reply;
 }
 
+void send_elsewhere(ErrorReply& reply) {
+  if (reply.code != ErrorCode::unavailable || reply.consistency == Consistency::all) return;
+  reply.code = ErrorCode::is_bootstrapping;
+  reply.message += ". This node reaches none of its peers: try another node";
+}
+
 // --- to the wire -----------------------------------------------------------------------------------------------------
 
 // Drivers decode the message strictly: bytes that are no UTF-8 (a detail may quote a client's) would break them.

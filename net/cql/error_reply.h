@@ -52,6 +52,8 @@ struct ErrorContext {
 
 ErrorCode error_code(Errc code, bool is_write);  // the one table from our codes to the protocol's
 ErrorReply error_reply(const Error& error, const ErrorContext& context);
+// For a node that is cut off from its peers: turns Unavailable into the error that drivers always retry on another node.
+void send_elsewhere(ErrorReply& reply);
 
 // In the form `version` knows: v3 and v4 get the nearest older code where theirs has no such error.
 void write_error(const ErrorReply& reply, Version version, ByteWriter& out);

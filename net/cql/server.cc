@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/membership/membership.h"
 #include "core/node/client_events.h"
 #include "core/node/memory_plan.h"
 #include "net/cql/inet.h"
@@ -48,6 +49,7 @@ CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
     parts_.push_back(std::make_unique<ShardPart>(node_, *loops_[s], ShardId{s}));
     ShardPart* part = parts_.back().get();
     part->host.shard = part->id;
+    part->host.is_cut_off = [&node, s] { return node.membership().is_cut_off(ShardId{s}); };
     if (large_memory_.capacity() != 0) part->host.large_memory = &large_memory_;
     node_.client_events().on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
       for (wire::Session* session : part->sessions) session->announce(change);

@@ -107,6 +107,7 @@ struct SessionHost {
   size_t waiting_for_memory = 0;          // sessions with a large request that is not read yet
   ByteSemaphore* large_memory = nullptr;  // null: `memory` is enough for the largest request
   ShardId shard{0};
+  std::function<bool()> is_cut_off = {};  // from the ring's other nodes
 };
 
 class Session {

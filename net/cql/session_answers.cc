@@ -46,7 +46,9 @@ void Session::answer_error(const EnvelopeHeader& header, const Error& error, con
   ResponseHead reply = ResponseHead{stage_ == Stage::ready ? version_ : header.version(), Opcode::error, header.stream};
   if (trace != nullptr) reply.trace = trace->session();
   ByteWriter& out = writer_.begin(reply);
-  write_error(error_reply(error, errors), stage_ == Stage::ready ? version_ : header.version(), out);
+  ErrorReply body = error_reply(error, errors);
+  if (host_.is_cut_off && host_.is_cut_off()) send_elsewhere(body);
+  write_error(body, stage_ == Stage::ready ? version_ : header.version(), out);
   writer_.end();
 }
 

@@ -1,6 +1,7 @@
 // Sockets by system calls: listening, accepting, connecting, and the stream over a connection. Errors name the address
 // and say why.
 #include "net/transport/tcp.h"
+#include "core/base/error_payload.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -221,8 +222,10 @@ Task<Result<std::unique_ptr<Stream>>> tcp_connect(LoopExecutor& loop, std::strin
     socklen_t size = sizeof error;
     getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
   }
-  if (error != 0) co_return fail(Errc::io, "cannot connect to " + text_of(address) + ": " + words_of(error));
-  co_return make_tcp_stream(loop, std::move(socket));
+  if (error == 0) co_return make_tcp_stream(loop, std::move(socket));
+  auto failed = fail(Errc::io, "cannot connect to " + text_of(address) + ": " + words_of(error));
+  if (error == ECONNREFUSED) failed.error().payload = ConnectionRefused{};
+  co_return failed;
 }
 
 }  // namespace ringlet

@@ -126,7 +126,8 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
         answer ? Errc::stale_ring : answer.error().code;  // stale_ring, cancelled: one of us knows a newer ring
     const bool is_newcomer =
         round->placement->ring().node(from).state == RingNode::State::joining;  // who is let off soon
-    const bool may_agree_later = code == Errc::stale_ring || code == Errc::cancelled || is_newcomer;
+    const bool may_agree_later = code == Errc::stale_ring || code == Errc::cancelled || is_newcomer ||
+                                 !replicas.view().is_current(*round->placement);
     if (may_agree_later) ++round->refused;
     if (answer) round->highest = std::max(round->highest, answer->acceptor.promised);
     if (!answer && round->problem.empty()) round->problem = answer.error().detail;

@@ -1,0 +1,66 @@
+// The checksum is filled in last.
+#include "core/membership/check_in.h"
+
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/meta/node_service.h"
+
+namespace ringlet {
+
+Bytes encode_check_in(const CheckIn& message) {
+  Bytes bytes(kPeerMessageTagOffset, '\0');
+  ByteWriter out(bytes);
+  out.u8(kCheckInTag);
+  out.u8(static_cast<uint8_t>(message.kind));
+  out.u8(static_cast<uint8_t>(message.standing));
+  out.big(message.run);
+  out.sized_bytes(message.address);
+  out.sized_bytes(message.twin);
+  out.unsigned_vint(message.ring.raw);
+  out.unsigned_vint(message.catalog.raw);
+  out.signed_vint(message.wall.raw);
+  out.u8(message.is_clock_trusted ? 1 : 0);
+  encode_epoch(message.epoch, out);
+  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kPeerMessageTagOffset), kCheckInTag));
+  return bytes;
+}
+
+Result<CheckIn> decode_check_in(BytesView bytes) {
+  constexpr size_t kAddressBytesMax = 300;
+  constexpr int64_t kWallMax = INT64_MAX / 4;  // so that differences cannot overflow
+  const auto malformed = [] { return fail(Errc::corrupt, "a peer's check-in is malformed"); };
+  ByteReader in(bytes);
+  const auto checksum = in.little<uint32_t>();
+  if (in.bad() || checksum != checksum32(in.rest(), kCheckInTag) || in.u8() != kCheckInTag) return malformed();
+  CheckIn message;
+  message.kind = CheckIn::Kind{in.u8()};
+  message.standing = Standing{in.u8()};
+  message.run = in.big<uint64_t>();
+  message.address = in.sized_bytes();
+  message.twin = in.sized_bytes();
+  message.ring = RingVersion{in.unsigned_vint()};
+  message.catalog = SchemaVersion{in.unsigned_vint()};
+  message.wall = Timestamp{std::clamp(in.signed_vint(), -kWallMax, kWallMax)};
+  message.is_clock_trusted = in.u8() == 1;
+  TRY(message.epoch, decode_epoch(in));
+  if (message.kind > CheckIn::Kind::reply || message.standing > Standing::clone ||
+      std::max(message.address.size(), message.twin.size()) > kAddressBytesMax)
+    return malformed();
+  return message;
+}
+
+bool is_check_in(BytesView bytes) {
+  return bytes.size() > kPeerMessageTagOffset && static_cast<uint8_t>(bytes[kPeerMessageTagOffset]) == kCheckInTag;
+}
+
+Standing judge_standing(const Ring& ring, const Epoch& epoch, const NodeId& node, const CheckIn& request) {
+  const EpochOrder order = compare_epochs(epoch, request.epoch);
+  if (order == EpochOrder::behind || order == EpochOrder::rival) return Standing::other_epoch;
+  if (epoch.lost.contains(node)) return Standing::lost;
+  const auto index = ring.find(node);
+  if (!index) return ring.version() > request.ring ? Standing::removed : Standing::unknown;
+  return ring.node(*index).state == RingNode::State::dead ? Standing::removed : Standing::member;
+}
+
+}  // namespace ringlet

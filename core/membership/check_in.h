@@ -1,0 +1,53 @@
+// CheckIn: the message with which a node asks a peer whether it may act as a member, and the peer's reply.
+//
+// It is apart from the heartbeat, whose layout is fixed until a ring is finalized. Release 0.1.0 rejects a check-in as a message of an
+// unknown version. A later release may append fields, which the decoder skips.
+//
+// Message: u32 checksum of what follows (little-endian, seeded with the tag), u8 tag 0x7e, u8 kind, u8 standing, 8 bytes run (big-endian),
+// sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 1 if that is trusted, the epoch (epoch.h).
+#pragma once
+
+#include "core/membership/epoch.h"
+#include "core/meta/ring.h"
+
+namespace ringlet {
+
+inline constexpr uint8_t kCheckInTag = 0x7e;
+
+// What a peer says of the node that asked.
+enum class Standing : uint8_t {
+  member,
+  unknown,      // the peer has not learned yet that it joined
+  other_epoch,  // the two belong to different recoveries
+  removed,
+  lost,   // the ring was recovered without it
+  clone,  // the peer reaches another process with its ID
+};
+
+struct CheckIn {
+  enum class Kind : uint8_t {
+    request,
+    probe,  // a request that changes nothing at the peer
+    reply,
+  };
+  Kind kind = Kind::request;
+  Standing standing = Standing::member;  // in a reply
+  uint64_t run = 0;                      // random for each start; 0: the sender has stopped acting as a member
+  std::string address{};                 // the sender's HOST:PORT
+  std::string twin{};                    // in a reply: where another process with the asking node's ID was seen
+  RingVersion ring{};
+  SchemaVersion catalog{};
+  Timestamp wall{0};  // of the sender's machine
+  bool is_clock_trusted = false;
+  Epoch epoch{};
+  bool operator==(const CheckIn&) const = default;
+};
+
+Bytes encode_check_in(const CheckIn& message);
+Result<CheckIn> decode_check_in(BytesView bytes);  // Errc::corrupt
+bool is_check_in(BytesView bytes);                 // by its tag
+
+// The standing of `node`, which sent `request`, apart from clones. Pure.
+Standing judge_standing(const Ring& ring, const Epoch& epoch, const NodeId& node, const CheckIn& request);
+
+}  // namespace ringlet

@@ -1,0 +1,108 @@
+// Fence: keeps a node that may be wrong from doing harm. It checks in with every peer once a second (check_in.h), and so learns whether it
+// was removed, whether it is a clone, whether the ring was recovered, and what time the ring has.
+//
+// Always holds
+//   - a peer gets no Raft message, heartbeat or request before it has accepted this run, so a clone changes nothing there
+//   - after a pause nothing is acknowledged until the peers have replied or a second has passed
+//   - a survivor stores a new epoch before it shows it, and from then on ignores the lost nodes
+//   - a removal is stored, so the node does not serve after a restart without peers. Being a clone lasts for this run only
+// Used on shard 0's executor, except where a function says otherwise. fence_answers.cc has the side that judges the peers.
+#pragma once
+
+#include "core/cluster/peer_fence.h"
+#include "core/cluster/replicas.h"
+#include "core/env/periodic_task.h"
+#include "core/membership/check_in.h"
+#include "core/meta/catalog.h"
+
+namespace ringlet {
+
+// Errc::config, with the reason and the remedy, if the node has learned in an earlier run that it was removed.
+Task<Status> check_not_removed(LocalStore& local);
+
+class Fence final : public PeerFence {
+ public:
+  Fence(Env& env, LocalStore& local, Catalog& catalog, RingMember& member);
+
+  Task<Status> open();
+  void start(Replicas& replicas);
+  void stop();
+  Task<void> join();
+
+  bool is_open(ShardId shard, const NodeId& peer) const override { return gates_[shard.raw].open.contains(peer); }
+  Task<Status> check_in(NodeId peer) override;
+  bool was_paused() const override;
+  Task<void> await_check(Instant deadline) override;
+
+  // On any shard's executor: whether a request must go to answer() instead of its usual receiver.
+  bool intercepts(ShardId shard, const PeerRequest& request) const;
+  Task<Bytes> answer(PeerRequest request);
+
+  const Epoch& epoch() const { return epoch_; }
+  const std::string& stop_reason() const { return stop_reason_; }  // with the remedy; empty while this node is a member
+  std::vector<std::string> rejections() const;                     // of other processes, in the last hour
+  // Seconds by which the machines' clocks are ahead of the ring's time, for those that it overrules. By address.
+  std::map<std::string, int64_t> overruled_clocks() const;
+
+ private:
+  struct Gate {
+    std::set<NodeId> open, excluded;
+    bool is_stopped = false;
+    bool operator==(const Gate&) const = default;
+  };
+  struct Peer {
+    bool is_open = false, is_checking = false;
+    Instant check_at{};
+    int unreached = 0;                      // check-ins in a row that did not reach its machine; counted up to 2
+    std::optional<int64_t> wall_offset_us;  // its machine's clock minus Clock::now(); none while it does not reply
+    bool is_clock_trusted = false;
+    // The process that replied to the request sent at `reached_at`.
+    uint64_t run = 0;
+    std::string address;
+    Instant reached_at{};
+    // Another process that has asked in its name since `claimed_at`.
+    uint64_t claimant = 0;
+    Instant claimed_at{};
+    bool is_claim_probed = false;
+    std::string clone_address;  // not yet reported to `run`
+  };
+
+  Task<void> tick();
+  void renew_lease();
+  Task<void> check_after_pause();
+  Task<void> check_until(NodeId peer, Instant deadline);
+  Task<void> check_periodically(NodeId peer);
+  Task<Status> ask(NodeId peer, CheckIn::Kind kind, Instant deadline);
+  Task<void> take_reply(NodeId peer, const CheckIn& reply);
+  Task<void> follow_epoch(NodeId peer, const CheckIn& message);
+  Task<void> stop_serving(const CheckIn& reply);
+  void review_peers();
+  Task<void> publish();
+  CheckIn own_message(CheckIn::Kind kind) const;
+  std::vector<NodeId> peers_to_ask() const;
+
+  // fence_answers.cc
+  Task<Bytes> answer_here(const PeerRequest& request);
+  Task<bool> is_clone(NodeId node, const CheckIn& request);
+  void report(std::string what);
+
+  Env& env_;
+  LocalStore& local_;
+  Catalog& catalog_;
+  RingMember& member_;
+  Replicas* replicas_ = nullptr;  // null until start()
+  const uint64_t run_;
+  Epoch epoch_;
+  Semaphore epoch_change_{1};
+  std::map<NodeId, Peer> peers_;
+  std::vector<Gate> gates_;  // by shard, each used on its shard's executor
+  Semaphore publishing_{1};
+  std::atomic<int64_t> lease_end_us_{INT64_MAX};  // by the machine's wall clock, which also counts a suspend
+  Event checked_;
+  std::string stop_reason_;
+  std::map<std::string, Instant> reports_;  // when each was last true
+  PeriodicTask task_;
+  TaskGroup checks_;
+};
+
+}  // namespace ringlet

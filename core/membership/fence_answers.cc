@@ -1,0 +1,97 @@
+// The side of the fence that answers check-ins, and rejects the requests of nodes from other epochs.
+#include "core/base/planted.h"
+#include "core/env/run_on.h"
+#include "core/membership/fence.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kProbeTimeout = millis(500), kReportLasts = seconds(3600);
+constexpr size_t kReportsMax = 16;
+// Release 0.1.0 believes that it was removed only from a peer with a newer ring.
+constexpr RingVersion kNewerThanAnyRing{uint64_t{1} << 62};
+
+}  // namespace
+
+bool Fence::intercepts(ShardId shard, const PeerRequest& request) const {
+  const Gate& gate = gates_[shard.raw];
+  return gate.is_stopped || gate.excluded.contains(request.from) ||
+         (request.traffic == Traffic::data && is_check_in(request.bytes));
+}
+
+Task<Bytes> Fence::answer(PeerRequest request) {
+  if (request.traffic == Traffic::control) co_return Bytes();
+  const auto respond = [&] { return answer_here(request); };
+  co_return co_await run_on(*env_.shards.front(), respond);
+}
+
+Task<Bytes> Fence::answer_here(const PeerRequest& request) {
+  const NodeId& node = request.from;
+  const auto asked = decode_check_in(request.bytes);
+  if (!asked && epoch_.lost.contains(node))
+    co_return encode_refusal({kNewerThanAnyRing, {}},
+                             {Errc::unauthorized, "the ring was recovered without the requesting node", {}});
+  if (!asked)
+    co_return encode_refusal({}, {Errc::unavailable, "the two nodes do not accept each other as members", {}});
+
+  const bool is_request = asked->kind == CheckIn::Kind::request && stop_reason_.empty();
+  if (is_request && replicas_->ring()->find(node) && !epoch_.lost.contains(node)) co_await follow_epoch(node, *asked);
+  Standing standing = judge_standing(*replicas_->ring(), epoch_, node, *asked);
+  std::string twin;
+  if (is_request && standing == Standing::member) {
+    if (co_await is_clone(node, *asked)) {
+      standing = Standing::clone;
+      twin = peers_[node].address;
+      peers_[node].clone_address = asked->address;
+      report("A clone of node " + twin + " was started at " + asked->address + " and was rejected");
+    } else {
+      twin = std::exchange(peers_[node].clone_address, {});
+    }
+  } else if (is_request && standing >= Standing::removed && asked->run != 0) {
+    report("Node " + asked->address + " has returned and was rejected, because " +
+           (standing == Standing::lost ? "the ring was recovered without it" : "it was removed from the ring"));
+  }
+  CheckIn reply = own_message(CheckIn::Kind::reply);
+  reply.standing = standing;
+  reply.twin = std::move(twin);
+  co_return encode_check_in(reply);
+}
+
+// A process is a clone if another one replies in its name to a request that was sent after it first asked. A restart cannot look like that.
+// A process at a new address could redirect this node's connections, so the old address is tried before it is accepted.
+Task<bool> Fence::is_clone(NodeId node, const CheckIn& request) {
+  if (peers_[node].run == request.run || request.run == 0 || PLANTED(clone_accepted)) co_return false;
+  if (Peer& peer = peers_[node]; std::exchange(peer.claimant, request.run) != request.run) {
+    peer.claimed_at = env_.clock.now();
+    peer.is_claim_probed = false;
+  }
+  const Instant claimed_at = peers_[node].claimed_at;
+  const RingNode& listed = replicas_->ring()->node(*replicas_->ring()->find(node));
+  const bool is_elsewhere =
+      request.address != peer_address(listed.address, listed.peer_port) || member_.places.word_of(node);
+  if (is_elsewhere && !peers_[node].is_claim_probed) {
+    (void)co_await ask(node, CheckIn::Kind::probe, env_.clock.now() + kProbeTimeout);
+    peers_[node].is_claim_probed = true;
+  }
+  const Peer& peer = peers_[node];
+  co_return peer.run != 0 && peer.run != request.run&& peer.reached_at >= claimed_at;
+}
+
+void Fence::report(std::string what) {
+  const Instant now = env_.clock.now();
+  std::erase_if(reports_, [now](const auto& known) { return now - known.second > kReportLasts; });
+  if (!reports_.contains(what)) {
+    if (reports_.size() == kReportsMax) return;
+    env_.log.warning("ring", what);
+  }
+  reports_[std::move(what)] = now;
+}
+
+std::vector<std::string> Fence::rejections() const {
+  std::vector<std::string> recent;
+  for (const auto& [what, at] : reports_)
+    if (env_.clock.now() - at <= kReportLasts) recent.push_back(what);
+  return recent;
+}
+
+}  // namespace ringlet
