@@ -1,8 +1,9 @@
-// Any bytes as a peer's version message. The checksum is made to hold, or nothing behind it would be reached.
+// Any bytes as a peer's version message or check-in. The checksum is made to hold, or nothing behind it would be reached.
 #include <cstdint>
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/membership/check_in.h"
 #include "core/membership/version_messages.h"
 
 using namespace ringlet;
@@ -13,5 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kVersionMessageTag));
   if (const auto message = decode_version_response(bytes))
     MUST(decode_version_message(encode_version_message(*message)).value() == *message);
+  store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kCheckInTag));
+  if (const auto message = decode_check_in(bytes)) MUST(decode_check_in(encode_check_in(*message)).value() == *message);
   return 0;
 }

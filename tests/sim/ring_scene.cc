@@ -60,7 +60,9 @@ Task<bool> is_settled(SimCluster& cluster, size_t nodes) {
       co_return Status{};
     };
     if (!co_await cluster.ask(machine, look) || is_out) continue;
-    const auto has_place = [](const RingNode& entry) { return entry.state == RingNode::State::normal; };
+    const auto has_place = [](const RingNode& entry) {
+      return entry.is_witness() || (entry.state == RingNode::State::normal && entry.copy == RingNode::Copy::current);
+    };
     if (!ring || ring->nodes().size() != nodes || !std::ranges::all_of(ring->nodes(), has_place)) co_return false;
     ++agree;
   }

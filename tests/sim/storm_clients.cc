@@ -222,6 +222,7 @@ Task<void> StormClients::judge_all() {
       if (there != kBatchPartitions && (there > 0 || batches_[number]))
         storm_.wrong("batch " + to_string(number) + " has " + to_string(there) + " of its partitions");
     }
+  is_calm_ = false;
 }
 
 }  // namespace ringlet::sim

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/sim/figures.h"
+#include "tests/sim/site_scene.h"
 #include "tests/sim/storm.h"
 
 namespace ringlet::sim {
@@ -40,6 +41,12 @@ Task<void> stop_and_start(Strike& strike) {
   co_await strike.wake(strike.machine);
 }
 
+Task<void> pause_process(Strike& strike) {
+  const Duration time = millis(static_cast<int64_t>(roll(strike.storm.dice, 5000)));
+  pause_machine(strike.cluster, strike.machine, time);
+  co_await strike.storm.sleep(time);
+}
+
 Task<void> start_with_other_shards(Strike& strike) {
   strike.cluster.set_shards(strike.machine, 1 + roll(strike.storm.dice, strike.world.shards.size()));
   strike.fired = strike.world.shards.size() > 1;
@@ -49,7 +56,7 @@ Task<void> start_with_other_shards(Strike& strike) {
 Task<void> start_in_1970(Strike& strike) {
   SimClock& clock = strike.world.clock;
   co_await strike.cluster.crash(strike.machine);
-  const int64_t lost_us = clock.wall().raw;
+  const int64_t lost_us = clock.system_wall().raw;
   clock.set_synchronized(false);
   clock.jump_wall(micros(-lost_us));
   co_await strike.wake(strike.machine);
@@ -138,6 +145,7 @@ const Kind kKinds[] = {
     {"messages late", [](Strike& s) { return hinder_messages(s, &Weather::late_percent); }},
     {"messages lost", [](Strike& s) { return hinder_messages(s, &Weather::lost_percent); }},
     {"messages twice", [](Strike& s) { return hinder_messages(s, &Weather::twice_percent); }},
+    {"process paused", pause_process},
 };
 
 }  // namespace

@@ -65,7 +65,7 @@ class Terminal:
         words = command.text.split()
         address = self.type(f"echo {words[words.index('--listen') + 1]}")[1].strip() if "--listen" in words else "127.0.0.1"
         deadline = time.monotonic() + SECONDS_MAX
-        for port in (9042, 8080):
+        for port in (8080,) if "--witness" in words else (9042, 8080):
             while True:
                 try:
                     socket.create_connection((address, port), 1).close()

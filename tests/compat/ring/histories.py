@@ -45,8 +45,8 @@ class History:
         return outcome.stdout.strip()
 
 
-def create(session):
-    session.execute(f"CREATE KEYSPACE {KEYSPACE} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': 3}}")
+def create(session, copies=3):
+    session.execute(f"CREATE KEYSPACE {KEYSPACE} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {copies}}}")
     for table in TABLES:
         session.execute(f"CREATE TABLE {KEYSPACE}.{table} (id int PRIMARY KEY, v int)")
 

@@ -1,0 +1,186 @@
+"""Small sites on real processes: two nodes and a witness, a lost majority, and nodes that may be wrong."""
+
+import itertools
+import random
+import re
+import shutil
+import signal
+import socket
+import threading
+import time
+from pathlib import Path
+
+import histories
+import members
+from cassandra import ConsistencyLevel
+from cassandra.policies import FallthroughRetryPolicy
+from cassandra.protocol import IsBootstrappingErrorMessage
+from members import Ring, all_up, nodes, replicated, rule, states, until
+from safety_test import cql, findings
+from suite import Skip, done, refused, ringlet, test
+from truth_test import SECONDS, SEED
+
+WITNESS_KIB_MAX = 10 * 1024
+
+
+def error_of(session, statement):
+    try:
+        session.execute(statement)
+    except Exception as error:  # noqa: BLE001  the driver's errors have no common base
+        return error
+    return None
+
+
+def lagging(member):
+    return {address for address, node in nodes(member).items() if node.get("copy", "current") != "current"}
+
+
+def with_table(ring, member, copies, **options):
+    session = ring.connect(member, only=True, retry_policy=FallthroughRetryPolicy(), **options)
+    session.execute(replicated("shop", copies))
+    session.execute("CREATE TABLE shop.orders (id int PRIMARY KEY)")
+    return session
+
+
+def fail_data_node(ring, kind, victim, survivor):
+    """Returns when one data node has taken over and the other has caught up again."""
+    witness = ring.members[2]
+    session = ring.connect(survivor, only=True, retry_policy=FallthroughRetryPolicy())
+    began = time.monotonic()
+    if kind == "one-way cut":
+        assert rule("-A", survivor, victim)
+        time.sleep(3)  # the length of the fault: either node may take over, or none
+    else:
+        victim.kill() if kind == "kill -9" else victim.send(signal.SIGSTOP)
+        until("a node is stale", lambda: error_of(session, "INSERT INTO shop.orders (id) VALUES (1) IF NOT EXISTS") is None and lagging(survivor))
+        print(f"  {kind} of node {victim.number}: conditional writes continued after {time.monotonic() - began:.1f} s", flush=True)
+        assert survivor.address in findings(survivor)["one_current_copy"]["title"]
+    session.cluster.shutdown()
+    ring.heal()
+    until("both copies are current", lambda: not any(map(lagging, (victim, survivor, witness))))
+
+
+@test
+def witness():
+    """two nodes and a small, hidden witness stay linearizable while either node is killed, paused or cut off in one direction"""
+    if not members.CAN_CUT:
+        raise Skip("this machine does not allow a network namespace with iptables")
+    rng, end = random.Random(SEED), time.monotonic() + SECONDS / 3
+    with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, two = ring.members
+        assert f"If {one.address} is permanently lost" in findings(two)["ring_of_two"]["means"]
+        third = ring.member()
+        ring.join(third, one)
+        until("the witness votes", lambda: nodes(two).get(third.address, {}).get("votes") and nodes(two)[two.address]["votes"])
+        with_table(ring, one, 2)
+        for number in itertools.count():
+            session = ring.connect(one, two, retry_policy=FallthroughRetryPolicy())
+            assert {host.address for host in session.cluster.metadata.all_hosts()} == {one.address, two.address}
+            histories.create(session, copies=2)
+            history, stopping = histories.History(ring.path / "history"), threading.Event()
+            kinds = [histories.QuorumClient] * 3 + [histories.SerialClient] * 3
+            clients = [kind(i, random.Random(rng.random()), history, session) for i, kind in enumerate(kinds)]
+            threads = [threading.Thread(target=client.run, args=(stopping,)) for client in clients]
+            for thread in threads:
+                thread.start()
+            try:
+                for i, kind in enumerate(("kill -9", "pause", "one-way cut"), number):
+                    fail_data_node(ring, kind, ring.members[i % 2], ring.members[1 - i % 2])
+            finally:
+                stopping.set()
+                for thread in threads:
+                    thread.join()
+            print("  " + history.judged(), flush=True)
+            assert sum(client.answered for client in clients) > 10
+            session.cluster.shutdown()
+            if time.monotonic() >= end:
+                break
+            done(cql(one, f"DROP KEYSPACE {histories.KEYSPACE}"))
+
+        resident = int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{third.process.pid}/status").read_text())[1])
+        print(f"  the witness has {resident} KiB resident", flush=True)
+        assert resident < WITNESS_KIB_MAX
+        assert not list(third.data.glob("sstables/*/*"))
+        secret = (one.data / "certs/ca.key").read_text().split("PRIVATE KEY-----")[1].split()[0].encode()
+        assert not [path for path in third.data.rglob("*") if path.is_file() and secret in path.read_bytes()]
+        with socket.socket() as client:
+            assert client.connect_ex((third.address, 9042)) != 0
+        refused(third.ask("invite"), "witness")
+
+
+@test
+def recovery_keeps_trust():
+    """a survivor whose password and majority are both lost gets them back, and clients keep their CA and their roles"""
+    with Ring(2) as ring:
+        one, two = ring.members
+        with_table(ring, one, 2).execute("INSERT INTO shop.orders (id) VALUES (1)")
+        password, authority = ring.path / "password", shutil.copy(one.data / "certs/ca.pem", ring.path)
+        password.touch(0o600)
+        password.write_text("first password")
+        done(one.ask("role", "claim", "--name", "owner", "--new-password-file", password))
+        login = ("--password-file", password, "--tls-ca", authority)
+        refused(ringlet("ring", "recover", "--data", two.data, "--yes"), "stop it")
+        two.kill()
+        refused(ringlet("ring", "recover", "--data", two.data, "--yes"), "needs no recovery")
+        one.kill()
+        done(ringlet("role", "recover", "--data", two.data, "--new-password-file", password))
+        done(ringlet("ring", "recover", "--data", two.data, "--yes"))
+        two.launch()
+        for user in ("owner", "admin"):
+            until(f"{user} reads", lambda user=user: "(1 row" in cql(two, "SELECT id FROM shop.orders", "--user", user, *login).out)
+        log = done(two.ask("log", "--user", "admin", *login)).out
+        assert "ringlet ring recover started epoch" in log and "by ringlet role recover" in log, log
+
+
+@test
+def wrong_nodes():
+    """a clone does not start, and a node that was removed while it was paused acknowledges no write and does not start again"""
+    with Ring() as ring:
+        one, two, three = ring.members
+        session = with_table(ring, three, 3, level=ConsistencyLevel.ONE)
+        clone = ring.member()
+        two.kill()
+        shutil.copytree(two.data, clone.data)
+        two.start()
+        clone.launch()
+        assert clone.process.wait(60) == 2 and "this node is a clone" in clone.words(), clone.words()
+        until("the original says so", lambda: clone.address in findings(two).get("node_rejected", {}).get("means", ""))
+
+        three.send(signal.SIGSTOP)
+        until("it is down", lambda: states(one)[three.address] == "down")
+        until("its removal begins", lambda: one.ask("decommission", three.address).code == 0)
+        until("it is removed", lambda: all_up(one, two))
+        writes = [session.execute_async(f"INSERT INTO shop.orders (id) VALUES ({i})") for i in range(50)]
+        outcomes = []
+        for write in writes:
+            write.add_callbacks(lambda _: outcomes.append(True), lambda _: outcomes.append(False))
+        three.send(signal.SIGCONT)
+        until("all writes have ended", lambda: len(outcomes) == len(writes))
+        assert not any(outcomes), f"{sum(outcomes)} writes were acknowledged"
+        until("it says why", lambda: "--export-only" in findings(three)["left_ring"]["todo"])
+        three.send(signal.SIGTERM)
+        three.process.wait(60)
+        one.kill()
+        two.kill()
+        three.launch()
+        assert three.process.wait(60) == 2
+
+
+@test
+def cut_off():
+    """a node that is cut from its peers sends drivers elsewhere for QUORUM, and still serves ONE"""
+    if not members.CAN_CUT:
+        raise Skip("this machine does not allow a network namespace with iptables")
+    with Ring() as ring:
+        one, *others = ring.members
+        pinned, default = with_table(ring, one, 3), ring.connect(one)
+        until("the driver reaches all", lambda: len(default.get_pool_state()) == 3)
+        for other in others:
+            assert rule("-A", one, other) and rule("-A", other, one)
+        try:
+            until("it tells drivers", lambda: isinstance(error_of(pinned, "SELECT * FROM shop.orders"), IsBootstrappingErrorMessage))
+            for i in range(30):
+                default.execute(f"INSERT INTO shop.orders (id) VALUES ({i})")
+            done(cql(one, "CONSISTENCY ONE; INSERT INTO shop.orders (id) VALUES (30)"))
+        finally:
+            ring.heal()
