@@ -30,6 +30,21 @@ void print_certificates(const Json& json) {
                 text(authority, "file").c_str(), text(authority, "sha256").c_str());
   if (const std::string trouble = text(json, "trouble"); !trouble.empty())
     std::printf("A NEWER CERTIFICATE WAS NOT LOADED: %s\n", trouble.c_str());
+  if (!json.contains("next_sha256")) return;  // an older node
+  if (const std::string next = text(json, "next_sha256"); !next.empty())
+    std::printf(
+        "the next CA is prepared: give clients certs/ca.pem again, then run `ringlet cert rotate-ca`\n  SHA-256  %s\n",
+        next.c_str());
+  for (const Json& address : json.at("pending_nodes"))
+    std::printf("node %s has not stored the newest CA yet, and will when it reaches the ring\n",
+                printable(address.get<std::string>()).c_str());
+  for (const Json& secret : json.at("exposed_secrets"))
+    std::printf("exposed by a removed node, so change it: %s\n", printable(secret.get<std::string>()).c_str());
+}
+
+void print_rotation(const Json& json) {
+  std::puts("the CA was replaced: clients must now trust the new one, and no longer the old one");
+  print_certificates(json);
 }
 
 void print_authority(const Json& json) {
@@ -38,16 +53,17 @@ void print_authority(const Json& json) {
     std::fputs("ringlet: the node uses your own certificate (--tls-cert), so get the CA certificate from its issuer\n",
                stderr);
   else
-    std::fputs(authority.at("pem").get<std::string>().c_str(), stdout);
+    std::fputs((authority.at("pem").get<std::string>() + authority.value("next_pem", "")).c_str(), stdout);
 }
 
 // Anybody on the path could have sent this response. The fingerprint is therefore computed here, and must cover all that is printed.
-Status warn_of_unverified(const std::string& response) {
+Status warn_of_unverified(const std::string& response, const char* field, bool is_optional) {
   const Json json = Json::parse(response, nullptr, false);
   const Json authority = json.is_object() ? json.value("authority", Json()) : Json();
   if (authority.is_null()) return {};
-  const Json pem = authority.is_object() ? authority.value("pem", Json()) : Json();
+  const Json pem = authority.is_object() ? authority.value(field, Json()) : Json();
   const std::string text = pem.is_string() ? pem.get<std::string>() : "";
+  if (is_optional && text.empty()) return {};
   const auto facts = read_certificate(text);
   const bool is_plain = std::ranges::all_of(text, [](char c) { return c == '\n' || (c >= ' ' && c <= '~'); });
   if (!facts || !is_plain || text.rfind("-----BEGIN") != 0)
@@ -73,7 +89,8 @@ Result<std::string> fetch_authority(const AdminOptions& admin) {
   anonymous.is_unverified = true;
   auto unverified = ask_admin(anonymous, "GET", kPath);
   if (!unverified) return response;
-  TRY_STATUS(warn_of_unverified(*unverified));
+  TRY_STATUS(warn_of_unverified(*unverified, "pem", false));
+  TRY_STATUS(warn_of_unverified(*unverified, "next_pem", true));
   return unverified;
 }
 
@@ -82,21 +99,23 @@ int run(const CertWork& work) {
   const auto answer = work.action.empty() ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
                                           : ask_admin(work.admin.address, "POST", "/api/v1/certificates",
                                                       Json{{"action", work.action}}.dump());
-  return print_answer(answer, work.admin.json, print_certificates);
+  return print_answer(answer, work.admin.json, work.action == "rotate-ca" ? print_rotation : print_certificates);
 }
 
 }  // namespace
 
 void add_cert(CommandLine& line) {
-  Verb* command = line.add_verb("cert", "show, renew or reload the node's TLS certificate");
+  Verb* command = line.add_verb("cert", "show, renew or reload the node's TLS certificate, or change the ring's CA");
   auto work = std::make_shared<CertWork>();
   command
       ->add_option(
           "action", &work->action,
           "renew: issue a new certificate; reload: read the certificate files now instead of within 10 seconds; "
+          "prepare-ca: create the ring's next CA, so that clients can trust both; rotate-ca: replace the CA on every "
+          "node; "
           "authority: print the CA certificate that clients must trust, without a login (default: show the "
           "certificate)")
-      ->one_of({"renew", "reload", "authority"});
+      ->one_of({"renew", "reload", "authority", "prepare-ca", "rotate-ca"});
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });
 }

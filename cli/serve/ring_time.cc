@@ -44,7 +44,7 @@ RingTime::RingTime(Machine& machine, Node& node)
 
 Task<void> RingTime::run() {
   const Clock& clock = machine_.env().clock;
-  const auto read_authority = [this] { return CertificateFiles(machine_.disk(), machine_.env().log).read_authority(); };
+  const auto read_authority = [this] { return read_small_file(machine_.disk(), kAuthorityFile); };
   const size_t turn = turn_++;
   const RingRef ring = co_await node_.catalog().ring();
   std::vector<std::string> peers;
@@ -54,7 +54,7 @@ Task<void> RingTime::run() {
         peers.push_back(peer_address(node.address, node.peer_port));
   if (!peers.empty())
     if (auto authority = co_await run_on(machine_.handshakes(), read_authority))
-      co_await take_time(machine_, peers[turn % peers.size()], std::move(authority->certificate));
+      co_await take_time(machine_, peers[turn % peers.size()], *std::move(authority));
 }
 
 }  // namespace ringlet::cli

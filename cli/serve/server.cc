@@ -10,6 +10,7 @@
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
 #include "core/services/services.h"
 #include "net/admin/relay_message.h"
@@ -92,8 +93,12 @@ Task<Status> Server::start_certificates() {
   tls_ = std::make_unique<TlsServer>(env.clock, env.log, machine_.handshakes(), env.shards);
   if (is_guarded(config_)) tls_->need();
   CertificateOptions options = certificate_options(config_);
-  options.on_renewal = [this] { return peer_port_.renew_certificate(node_->info().host_id); };
+  options.is_signer = node_->membership().keys().is_signer();
+  options.on_renewal = [this, is_signer = options.is_signer] {
+    return peer_port_.renew_certificate(node_->info().host_id, is_signer);
+  };
   certificates_ = std::make_unique<CertificateKeeper>(env, *tls_, std::move(options));
+  peer_port_.on_authorities([this] { return certificates_->reload(); });
   node_->services().add_steps(
       {.start = [this] { return certificates_->start(); }, .stop = [this] { return certificates_->stop(); }});
   return node_->services().start();
@@ -118,8 +123,10 @@ Status Server::bind_ports() {
 
 // A lone node serves its clients even if its peer port cannot be opened.
 Task<void> Server::let_others_join() {
-  if (!node_->is_alone() || config_.peer_port == 0) co_return;
-  const Status opened = co_await node_->membership().open_peer_port(peer_port_);
+  if (!node_->is_alone()) co_return;
+  Membership& membership = node_->membership();
+  const Status opened =
+      co_await (config_.peer_port == 0 ? membership.keys().open(peer_port_) : membership.open_peer_port(peer_port_));
   if (!opened) machine_.env().log.info("ring", "other nodes cannot join this one: " + opened.error().detail);
 }
 

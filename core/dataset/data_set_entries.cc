@@ -52,13 +52,26 @@ std::vector<DataSetFollow> follows_in(const CatalogEntries& entries) {
   return follows;
 }
 
+static std::optional<StoreAddress> decode_source(BytesView bytes) {
+  ByteReader in(bytes);
+  const uint8_t version = in.u8();
+  StoreAddress stored = decode_store_address(in);
+  if (version != kVersion || in.bad()) return std::nullopt;
+  return stored;
+}
+
 StoreAddress source_of(const CatalogEntries& entries, const TableId& set, const std::string& url) {
   const auto found = entries.find(source_name(set));
-  if (found == entries.end()) return {.url = url};
-  ByteReader in(found->second);
-  const uint8_t version = in.u8();
-  const StoreAddress stored = decode_store_address(in);
-  return version == kVersion && !in.bad() && stored.url == url ? stored : StoreAddress{.url = url};
+  const auto stored = found == entries.end() ? std::nullopt : decode_source(found->second);
+  return stored && stored->url == url ? *stored : StoreAddress{.url = url};
+}
+
+std::vector<StoreAddress> sources_in(const CatalogEntries& entries) {
+  std::vector<StoreAddress> sources;
+  for (const auto& [name, bytes] : entries_under(entries, kSourcePrefix))
+    if (const auto stored = decode_source(bytes)) sources.push_back(*stored);
+  for (const DataSetFollow& follow : follows_in(entries)) sources.push_back(follow.source);
+  return sources;
 }
 
 void plan_source(const CatalogEntries& entries, const TableId& set, const StoreAddress& source,

@@ -407,6 +407,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"partition_damaged", partition_damaged, true},
      {"quarantined_files", quarantined_files},
      {"rebuilt", rebuilt},
+     {"secrets_exposed", secrets_exposed, true},
      {"clock_untrusted", clock_untrusted}}};
 
 }  // namespace ringlet

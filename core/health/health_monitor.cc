@@ -12,9 +12,11 @@
 #include "core/env/run_on.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
+#include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "core/node/flash_meter.h"
 #include "core/query/trouble_log.h"
 #include "core/recovery/clock_mark.h"
@@ -317,6 +319,11 @@ void HealthMonitor::ask_losses(HealthFacts& facts) const {
   }
 }
 
+std::vector<std::string> HealthMonitor::exposed_secrets() const {
+  if (!stored_secrets_ || node_.membership().keys().list().removed().empty()) return {};
+  return stored_secrets_();
+}
+
 // What can be had without waiting.
 void HealthMonitor::ask_node(HealthFacts& facts) {
   const Clock& clock = node_.env().clock;
@@ -329,6 +336,12 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   ask_losses(facts);
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
   if (backup_problems_) facts.backup_problems = backup_problems_();
+  for (const KeyList& keys = node_.membership().keys().list(); const auto& [id, key] : keys.nodes) {
+    if (!keys.is_removed(id)) continue;
+    facts.removed_nodes.push_back(key.address);
+    facts.is_ca_exposed |= key.is_signer;
+  }
+  facts.exposed_secrets = exposed_secrets();
   facts.clock_trusted = clock.trusted();
   facts.clock_behind = node_.clock_mark().behind();
   for (const auto& [id, horizon] : node_.shards()[ShardId{0}].horizons.current->by_table())

@@ -31,6 +31,10 @@ class HealthMonitor final : public PeriodicService {
   // The same for backup schedules that fail or are overdue.
   void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
 
+  // The same for the names of the secrets that the catalog stores.
+  void watch_secrets(std::function<std::vector<std::string>()> stored) { stored_secrets_ = std::move(stored); }
+  std::vector<std::string> exposed_secrets() const;  // empty unless a node was removed since the CA was last changed
+
   Task<Status> join() override;  // stores the history
 
   Task<Result<Verdict>> look();                      // as of now
@@ -56,7 +60,7 @@ class HealthMonitor final : public PeriodicService {
   HostProbe& probe_;
   const CertificateTeller certificate_;
   std::function<std::vector<std::string>()> stopped_rollups_;
-  std::function<std::vector<std::string>()> backup_problems_;
+  std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
   History history_;
   StatementCounts counted_;
   std::vector<uint64_t> requests_;  // of each shard by then

@@ -107,6 +107,21 @@ std::optional<Finding> single_replica(const HealthFacts& facts) {
       .is_local = false};
 }
 
+// This is only a note, because the ring cannot know whether the disk was stolen or erased.
+std::optional<Finding> secrets_exposed(const HealthFacts& facts) {
+  if (facts.removed_nodes.empty() || facts.has_left_ring) return {};
+  std::string secrets = facts.is_ca_exposed ? "the key of the ring's CA; " : "";
+  for (const std::string& secret : facts.exposed_secrets) secrets += secret + "; ";
+  return Finding{.level = HealthLevel::note,
+                 .title = "The disk of a removed node holds secrets of this ring.",
+                 .means = "The data directory of " + name_list(facts.removed_nodes) + " exposes " + secrets +
+                          "the password hashes of any roles.",
+                 .todo =
+                     "Unless the disk was erased, change these secrets. `ringlet cert rotate-ca` replaces the CA and "
+                     "ends this note; clients then need the new certs/ca.pem.",
+                 .is_local = false};
+}
+
 std::string with_all_nodes(const HealthFacts& facts, const std::string& advice) {
   return facts.silent_nodes.empty() ? advice : "Wait until every node of the ring is up. " + advice;
 }

@@ -10,6 +10,7 @@ std::optional<Finding> data_unavailable(const HealthFacts& facts);
 std::optional<Finding> majority_lost(const HealthFacts& facts);
 std::optional<Finding> nodes_silent(const HealthFacts& facts);
 std::optional<Finding> single_replica(const HealthFacts& facts);
+std::optional<Finding> secrets_exposed(const HealthFacts& facts);
 
 // Advice that needs every node, such as a restore or a repair, is preceded by that condition while a node is down.
 std::string with_all_nodes(const HealthFacts& facts, const std::string& advice);

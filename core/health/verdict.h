@@ -62,6 +62,10 @@ struct HealthFacts {
   std::optional<Seconds> certificate_ends;  // of the one that clients are shown
   bool certificate_brought = false;         // by an operator: the node cannot renew it
 
+  std::vector<std::string> removed_nodes;    // their addresses, since the CA was last changed
+  bool is_ca_exposed = false;                // one of them had its key
+  std::vector<std::string> exposed_secrets;  // their names
+
   bool has_left_ring = false;
   // A ring's nodes look here for one of theirs: what that means, and what to do.
   std::optional<std::pair<std::string, std::string>> looked_for;

@@ -1,5 +1,5 @@
 // The setting: vint n, n times: sized secret, vint seconds since 1970, vint uses, vint m, m nodes of 16 bytes. For 0 uses stands one, in the
-// place of the node whose 16 bytes follow.
+// place of the node whose 16 bytes follow. Once the CA has begun to change, the secret ends with the vint ListedAuthority::step.
 #include "core/membership/invitations.h"
 
 #include <algorithm>
@@ -9,6 +9,7 @@
 #include "core/env/run_on.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
 #include "core/timestamp/client_clock.h"
 
@@ -30,13 +31,20 @@ Status check_clock(Timestamp guest, Timestamp own, const NodeInfo& info) {
                                       "preferably with NTP, and start again with the same token");
 }
 
+// A secret as it is stored. It matches no token after the next change of the CA.
+Bytes bound_to_authority(Bytes secret, const KeyList& keys) {
+  if (keys.authority && keys.authority->step > 1) ByteWriter(secret).unsigned_vint(keys.authority->step);
+  return secret;
+}
+
 }  // namespace
 
-Invitations::Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed,
+Invitations::Invitations(Env& env, LocalStore& local, RingKeeper& keeper, RingKeys& keys, MissedNode& missed,
                          const VersionGate& versions, const NodeInfo& info)
     : env_(env),
       local_(local),
       keeper_(keeper),
+      keys_(keys),
       missed_(missed),
       versions_(versions),
       info_(info),
@@ -89,6 +97,8 @@ Task<Status> Invitations::store(const std::vector<Invitation>& invitations) {
 }
 
 Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std::string replaced) {
+  if (!keys_.is_signer())
+    co_return fail(Errc::invalid, "this node holds no signing key: run `ringlet invite` on another node");
   if (authority_.fingerprint.empty())
     co_return fail(Errc::unavailable,
                    "other nodes cannot reach this node because its peer port is not open: see its log for the reason");
@@ -102,6 +112,7 @@ Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std
   secret.big(dice->next());
   static_assert(kInvitationSecretBytes == 2 * sizeof(uint64_t));
   std::string token = join_token_text(authority_.fingerprint, invitation.secret);
+  invitation.secret = bound_to_authority(std::move(invitation.secret), keys_.list());
   co_await turn_.acquire();
   auto all = co_await load();
   Status stored = all ? Status{} : fail(all.error());
@@ -118,20 +129,30 @@ Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std
 Task<Result<std::optional<NodeId>>> Invitations::use(const AskEntry& entry) {
   const NodeId& node = entry.node.id;
   CO_TRY(std::vector<Invitation> all, co_await load());
-  const auto found =
-      std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, entry.secret); });
-  if (found == all.end())
+  const Bytes secret = bound_to_authority(entry.secret, keys_.list());
+  const auto found = std::ranges::find_if(all, [&](const Invitation& one) { return same_bytes(one.secret, secret); });
+  const auto is_removed = [this](const NodeId& user) { return keys_.list().is_removed(user); };
+  if (found == all.end() || std::ranges::any_of(found->used_by, is_removed))
     co_return fail(Errc::unauthorized,
                    "unknown or expired token: run `ringlet invite` on the node given to --join, and pass the token "
                    "that it prints with --token");
   const std::optional<NodeId> replaced = found->replaced;
-  if (found->used_by.contains(node)) co_return replaced;
-  if (found->used_by.size() >= found->uses)
+  const bool is_repeated = found->used_by.contains(node);
+  if (!is_repeated && found->used_by.size() >= found->uses)
     co_return fail(Errc::unauthorized, "this token has already been used by another node");
-  CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
+  if (!is_repeated) CO_TRY_STATUS(check_joining_format(entry.format, versions_.required_to_join()));
+  CO_TRY_STATUS(keys_.check_joining(entry));
+  if (is_repeated) co_return replaced;
   CO_TRY_STATUS(check_clock(entry.wall, env_.clock.wall(), info_));
   found->used_by.insert(node);
   CO_TRY_STATUS(co_await store(all));
+  co_return replaced;
+}
+
+Task<Result<std::optional<NodeId>>> Invitations::use_exclusively(const AskEntry& entry) {
+  co_await turn_.acquire();
+  auto replaced = co_await use(entry);
+  turn_.release();
   co_return replaced;
 }
 
@@ -153,20 +174,25 @@ Task<AdmissionAnswer> Invitations::answer_here(AdmissionQuestion question) {
   if (std::holds_alternative<AskFormat>(question)) co_return versions_.required_to_join();
   const auto* entry = std::get_if<AskEntry>(&question);
   if (entry == nullptr) co_return AuthorityCertificate{authority_.certificate};
-  co_await turn_.acquire();
-  const auto replaced = co_await use(*entry);
-  turn_.release();
-  Result<RingRef> ring =
-      replaced ? co_await keeper_.let_in(entry->node, entry->format, *replaced) : fail(replaced.error());
-  if (!ring) {
-    ring.error().detail += keeper_.note_refused(entry->node);
-    co_return ring.error();
+  auto admission = co_await admit(*entry);
+  if (!admission) {
+    admission.error().detail += keeper_.note_refused(entry->node);
+    co_return admission.error();
   }
-  Admission admission{authority_.certificate, authority_.key, info_.cluster_name, {}};
-  ByteWriter out(admission.ring);
-  (*ring)->encode(out);
   env_.log.info("ring",
                 "node " + to_string(entry->node.id) + " at " + entry->node.address + " was admitted to the ring");
+  co_return *std::move(admission);
+}
+
+// The token is checked twice, because this node may learn of a removal or a new CA only while it changes the ring.
+Task<Result<Admission>> Invitations::admit(const AskEntry& entry) {
+  CO_TRY(const std::optional<NodeId> replaced, co_await use_exclusively(entry));
+  CO_TRY(const RingRef ring, co_await keeper_.let_in(entry.node, entry.format, replaced));
+  CO_TRY_STATUS(co_await use_exclusively(entry));
+  Admission admission{authority_.certificate, authority_.key, info_.cluster_name, {}};
+  CO_TRY_STATUS(co_await keys_.admit(entry, admission));
+  ByteWriter out(admission.ring);
+  ring->encode(out);
   co_return admission;
 }
 

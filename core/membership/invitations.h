@@ -5,6 +5,7 @@
 //     got lost costs nothing
 //   - nobody is let in whose clock is over an hour from this node's, unless neither clock was ever set. The secret is not used up then
 //   - an invitation to replace a node ends when that node is back, because it may then get rows that no other node has
+//   - an invitation ends when a node that used it is removed, and when a change of the CA is prepared or completed
 //   - they are kept in metadata.db, and known to this node alone
 // On shard 0's executor, but for answer().
 #pragma once
@@ -24,6 +25,7 @@ namespace ringlet {
 
 class MissedNode;
 class RingKeeper;
+class RingKeys;
 class VersionGate;
 
 struct RingAuthority {
@@ -33,8 +35,8 @@ struct RingAuthority {
 
 class Invitations final : public PeerService {
  public:
-  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, MissedNode& missed, const VersionGate& versions,
-              const NodeInfo& info);
+  Invitations(Env& env, LocalStore& local, RingKeeper& keeper, RingKeys& keys, MissedNode& missed,
+              const VersionGate& versions, const NodeInfo& info);
 
   void speak_for(RingAuthority authority) { authority_ = std::move(authority); }  // before that nobody is invited
   // A time that came from a peer is not told on: two nodes would keep each other's clocks trusted for ever.
@@ -54,12 +56,15 @@ class Invitations final : public PeerService {
   Task<Result<std::vector<Invitation>>> load();  // those that still count
   Task<void> revoke_replacements_of(NodeId node);
   Task<Status> store(const std::vector<Invitation>& invitations);
+  Task<Result<Admission>> admit(const AskEntry& entry);
   Task<AdmissionAnswer> answer_here(AdmissionQuestion question);
   Task<Result<std::optional<NodeId>>> use(const AskEntry& entry);  // whom it replaces
+  Task<Result<std::optional<NodeId>>> use_exclusively(const AskEntry& entry);
 
   Env& env_;
   LocalStore& local_;
   RingKeeper& keeper_;
+  RingKeys& keys_;
   MissedNode& missed_;
   const VersionGate& versions_;
   const NodeInfo& info_;

@@ -5,6 +5,7 @@
 #include "core/membership/membership.h"
 #include "core/membership/peer_port.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
 #include "core/meta/admission_client.h"
 
@@ -39,7 +40,7 @@ Task<Status> Membership::get_admitted(PeerPort& port, std::string token) {
   if (!admission)
     co_return fail(admission.error().code,
                    "cannot join the ring through " + entry_.through + ": " + admission.error().detail);
-  CO_TRY_STATUS(co_await port.store_authority(std::move(admission->certificate), std::move(admission->key)));
+  CO_TRY_STATUS(co_await keys_->store_admission(port, *admission));
   entry_.token.clear();
   entry_.cluster_name = parts_.info.cluster_name = std::move(admission->cluster_name);
   entry_.ring = std::move(admission->ring);
@@ -50,12 +51,13 @@ Task<Status> Membership::get_admitted(PeerPort& port, std::string token) {
 // A rejection is final. Any other error may be temporary: the other node may be starting, or its ring may be electing a leader.
 Task<Result<Admission>> Membership::ask_until_admitted(PeerPort& port, std::string token) {
   CO_TRY(const JoinToken parsed, parse_join_token(token));
+  CO_TRY(const std::string key, co_await port.store_node_key());
   co_await port.set_clock_from(entry_.through, parsed);
   const Clock& clock = parts_.env.clock;
   const Instant deadline = clock.now() + kAdmissionTimeout;
   while (!is_stopped_) {
     auto admission = co_await ask_for_admission(port.guest_net(), clock, entry_.through, parsed, own_node(), deadline,
-                                                parts_.versions.supported());
+                                                parts_.versions.supported(), key);
     const Instant retry_at = clock.now() + kAdmissionRetryPause;
     if (admission || admission.error().code == Errc::unauthorized || retry_at > deadline) co_return admission;
     if (!is_stopped_) (void)co_await progress_.wait_until(retry_at);
@@ -64,11 +66,11 @@ Task<Result<Admission>> Membership::ask_until_admitted(PeerPort& port, std::stri
 }
 
 Task<Status> Membership::open_peer_port(PeerPort& port) {
-  CO_TRY(RingAuthority authority, co_await port.issue_certificate(parts_.info.host_id));
+  CO_TRY_STATUS(co_await keys_->open(port));
   ring_keeper_->reach_strangers([&net = port.guest_net()](std::string address, Bytes question, Instant deadline) {
     return net.ask_as_guest(std::move(address), {}, std::move(question), deadline);
   });
-  invitations_->speak_for(std::move(authority));
+  keys_->on_authority([this](const RingAuthority& authority) { invitations_->speak_for(authority); });
   co_return port.listen(*invitations_);
 }
 

@@ -6,6 +6,7 @@
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
 
 namespace ringlet {
@@ -18,16 +19,19 @@ Membership::Membership(Parts parts, RingEntry entry)
       ring_keeper_(std::make_unique<RingKeeper>(parts_.env, parts_.local, parts_.catalog, parts_.info,
                                                 parts_.seed_address, parts_.on_ring_event)),
       missed_node_(std::make_unique<MissedNode>(parts_.env, parts_.local, parts_.catalog, parts_.is_new_node)),
-      invitations_(std::make_unique<Invitations>(parts_.env, parts_.local, *ring_keeper_, *missed_node_,
+      keys_(std::make_unique<RingKeys>(parts_.env, parts_.local, parts_.catalog, *this)),
+      invitations_(std::make_unique<Invitations>(parts_.env, parts_.local, *ring_keeper_, *keys_, *missed_node_,
                                                  parts_.versions, parts_.info)),
       version_in_force_(parts_.catalog.schema()->version) {
   ring_keeper_->on_fetching([this] { note_progress(); });
+  parts_.services.add_unowned(*keys_);
 }
 
 Membership::~Membership() = default;
 
 Task<Status> Membership::start() {
   CO_TRY_STATUS(co_await missed_node_->load());
+  co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
   if (ring && ring->has_left(parts_.info.host_id))
     co_return fail(Errc::config, "this node has left its ring: to join again, start it with an empty --data");
@@ -39,12 +43,14 @@ Task<Status> Membership::start() {
 Task<void> Membership::stop() {
   is_stopped_ = true;
   ring_keeper_->stop();
+  keys_->close();
   note_progress();
   co_await joining_.join();
 }
 
 Task<Status> Membership::join() {
   co_await ring_keeper_->join();
+  co_await keys_->wait_until_closed();
   co_return Status{};
 }
 
@@ -84,6 +90,8 @@ Task<Status> Membership::follow_ring(RingRef ring) {
 }
 
 Task<void> Membership::catalog_changed(const CatalogState& before, const CatalogState& after) {
+  if (before.ring != after.ring || before.entries != after.entries || before.format != after.format)
+    co_await keys_->follow_catalog();
   if (before.ring != after.ring) {
     const Status followed = co_await follow_ring(after.ring);
     if (!followed)
@@ -101,6 +109,16 @@ void Membership::note_progress() {
 Task<void> Membership::wait_until_peers_have_change() {
   if (replicas() != nullptr)
     co_await replicas()->detector().await_propagation(parts_.env.clock.now() + kPropagationTimeout);
+}
+
+// The replica service rejects every request of a node that its shard's ring lacks. That ring may lag behind the list of keys.
+Task<Bytes> Membership::reject_outsider(PeerRequest request) {
+  uint16_t here = 0;
+  while (!parts_.shards[ShardId{here}].executor.is_current()) MUST(++here < parts_.shards.count());
+  Replicas* const replicas = parts_.coordinators[here]->replicas();
+  if (request.traffic != Traffic::data || replicas == nullptr || replicas->ring()->find(request.from))
+    co_return Bytes();
+  co_return co_await replicas->service().respond(std::move(request));
 }
 
 RingNode Membership::own_node() const {

@@ -33,6 +33,7 @@ class Peers;
 class PurgeClock;
 class Repairs;
 class RingKeeper;
+class RingKeys;
 class RingSnapshots;
 class VersionGate;
 
@@ -80,6 +81,8 @@ class Membership final : public Service {
   // A committed change is in force on every shard.
   Task<void> catalog_changed(const CatalogState& before, const CatalogState& after);
   Task<void> wait_until_peers_have_change();  // for at most two seconds
+  // Responds to a node that is not in the ring, whose ID is unproven, with a rejection or nothing. From any shard's executor.
+  Task<Bytes> reject_outsider(PeerRequest request);
 
   const RingEntry& entry() const { return entry_; }
   RingNode own_node() const;  // as it asks to be admitted, without tokens
@@ -87,6 +90,7 @@ class Membership final : public Service {
   Peers* peers() { return peers_.get(); }  // null: the node is alone
   Repairs* repairs();                      // null: the node is alone
   RingKeeper& ring_keeper() { return *ring_keeper_; }
+  RingKeys& keys() { return *keys_; }
   MissedNode& missed_node() { return *missed_node_; }
   Invitations& invitations() { return *invitations_; }
 
@@ -106,6 +110,7 @@ class Membership final : public Service {
   std::unique_ptr<Peers> peers_;
   std::unique_ptr<RingKeeper> ring_keeper_;
   std::unique_ptr<MissedNode> missed_node_;
+  std::unique_ptr<RingKeys> keys_;
   std::unique_ptr<Invitations> invitations_;
   SchemaVersion version_in_force_;  // on every shard
   uint64_t progress_count_ = 0;     // counts the notifications of progress_, so that a waiter that was busy misses none

@@ -43,6 +43,7 @@ Bytes encode_question(const AdmissionQuestion& question) {
     encode_node(entry->node, out);
     out.signed_vint(entry->wall.raw);
     if (has_format) out.unsigned_vint(entry->format.raw);
+    if (has_format && !entry->key.empty()) out.sized_bytes(entry->key);
   }
   if (const auto* missed = std::get_if<TellMissed>(&question))
     for (const auto* part : {&missed->address, &missed->there}) out.sized_bytes(*part);
@@ -61,6 +62,7 @@ Result<AdmissionQuestion> decode_question(BytesView bytes) {
     TRY(entry.node, decode_node(in));
     entry.wall = Timestamp{in.signed_vint()};
     if (kind == kAskEntryWithFormat) entry.format = read_format(in);
+    if (kind == kAskEntryWithFormat && !in.done()) entry.key = in.sized_bytes();
     if (!in.bad() && in.done() && (kind == 2 || entry.format > kFirstFormat)) return entry;
   }
   if (version == kVersion && kind == 3) {
@@ -78,9 +80,11 @@ Bytes encode_answer(const AdmissionAnswer& answer) {
   out.u8(static_cast<uint8_t>(answer.index()));
   if (const auto* refused = std::get_if<Error>(&answer)) out.sized_bytes(refused->detail);
   if (const auto* authority = std::get_if<AuthorityCertificate>(&answer)) out.sized_bytes(authority->certificate);
-  if (const auto* admission = std::get_if<Admission>(&answer))
+  if (const auto* admission = std::get_if<Admission>(&answer)) {
     for (const auto* part : {&admission->certificate, &admission->key, &admission->cluster_name, &admission->ring})
       out.sized_bytes(*part);
+    if (!admission->keys.empty()) out.sized_bytes(admission->keys);
+  }
   if (const auto* wall = std::get_if<Timestamp>(&answer)) out.signed_vint(wall->raw);
   if (const auto* format = std::get_if<FormatVersion>(&answer)) out.unsigned_vint(format->raw);
   return bytes;
@@ -96,6 +100,7 @@ Result<AdmissionAnswer> decode_answer(BytesView bytes) {
     Admission admission;
     for (auto* part : {&admission.certificate, &admission.key, &admission.cluster_name, &admission.ring})
       *part = in.sized_bytes();
+    if (!in.done()) admission.keys = in.sized_bytes();
     answer = std::move(admission);
   }
   if (kind == 3) answer = Timestamp{in.signed_vint()};

@@ -13,6 +13,7 @@
 // key, name of the cluster and ring, each vint length and bytes; or a signed vint wall clock.
 // From format version 2 on, question 5 asks which format version a new node must support, answer 4 has it as a vint, and question 6 is
 // question 2 followed by that vint. Release 0.1.0 rejects question 5, which means version 1, and is then sent question 2.
+// Question 6 may end with the node's sized key, and answer 2 then ends with the sized entries of node_keys.h if the ring lists keys.
 // Their checksums are the connection's.
 #pragma once
 
@@ -39,6 +40,7 @@ struct AskEntry {
   RingNode node;                        // without tokens
   Timestamp wall{0};                    // its clock
   FormatVersion format = kFirstFormat;  // the ring's, which the node supports
+  std::string key = {};                 // as NodeKey has it; sent from format version 2 on
 };
 struct TellMissed {
   std::string address;  // of the node that is missed
@@ -52,10 +54,10 @@ struct AuthorityCertificate {
   std::string certificate;  // PEM
 };
 struct Admission {
-  std::string certificate,
-      key;  // of the ring's authority: every node of the ring has them, and signs its own certificates
+  std::string certificate, key;  // of the ring's CA; the key is empty unless holds_signing_key()
   std::string cluster_name;
-  Bytes ring;  // as it is now, with the new node in it
+  Bytes ring;       // as it is now, with the new node in it
+  Bytes keys = {};  // the catalog's entries of node_keys.h; empty: the ring lists no keys yet
 };
 using AdmissionAnswer = std::variant<Error, AuthorityCertificate, Admission, Timestamp, FormatVersion>;
 

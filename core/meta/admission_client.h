@@ -10,7 +10,8 @@ namespace ringlet {
 // Through the node at `address`, HOST:PORT. Errc::unauthorized: it refuses, or it is another ring's; anything else may succeed later. On a
 // shard's executor.
 Task<Result<Admission>> ask_for_admission(GuestNet& net, const Clock& clock, std::string address, JoinToken token,
-                                          RingNode self, Instant deadline, FormatVersion supported = kNewestFormat);
+                                          RingNode self, Instant deadline, FormatVersion supported = kNewestFormat,
+                                          std::string key = {});
 
 // The first step of that: the certificate of the authority that the token names.
 Task<Result<std::string>> ask_for_authority(GuestNet& net, std::string address, JoinToken token, Instant deadline);

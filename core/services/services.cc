@@ -7,6 +7,7 @@
 #include "core/meta/catalog.h"
 #include "core/remote_backup/remote_backups.h"
 #include "core/rollup/rollups.h"
+#include "core/services/stored_secrets.h"
 #include "core/uplink/uplinks.h"
 
 namespace ringlet {
@@ -40,6 +41,7 @@ void add_services(Node& node, ServiceOptions options) {
   if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
 
   auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  health.watch_secrets([&node] { return stored_secrets(*node.catalog().entries()); });
   health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
 
   auto rollups = std::make_shared<Rollups>(node);

@@ -69,7 +69,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Sessions and certificates");
   add_session_requests(routes_, gate_);
   add_token_requests(routes_, node);
-  add_certificate_requests(routes_, certificates);
+  add_certificate_requests(routes_, certificates, node, health);
   routes_.begin_section("Gateway firmware");
   add_firmware_requests(routes_, node.env());
   add_web_page(routes_);

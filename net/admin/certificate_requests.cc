@@ -2,6 +2,8 @@
 #include "net/admin/certificate_requests.h"
 
 #include "core/base/json.h"
+#include "core/membership/membership.h"
+#include "core/membership/ring_keys.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {
@@ -21,6 +23,7 @@ Json authority_json(const CertificateState& state) {
   if (state.authority_text.empty()) return nullptr;
   Json json = facts_json(state.authority);
   json["pem"] = state.authority_text;
+  json["next_pem"] = state.next_authority_text;
   return json;
 }
 
@@ -28,48 +31,73 @@ Task<Response> show_authority(const CertificateKeeper& keeper) {
   co_return Response{.body = dump(Json{{"authority", authority_json(keeper.state())}})};
 }
 
-Response show(const CertificateKeeper& keeper) {
+struct CertificateParts {
+  CertificateKeeper& keeper;
+  RingKeys& keys;
+  const HealthMonitor& health;
+};
+
+Response show(const CertificateParts& parts, const std::vector<std::string>& exposed_secrets) {
+  const auto& [keeper, keys, health] = parts;
   const CertificateState& state = keeper.state();
   Json json = {{"node", facts_json(state.node)}, {"authority", authority_json(state)}};
   if (!state.authority_text.empty()) json["authority"]["file"] = state.authority_file;
   json["brought"] = state.brought;
   json["file"] = state.file;
   json["trouble"] = state.trouble;
+  json["next_sha256"] = keys.held().next.fingerprint;
+  std::vector<std::string> pending;
+  for (const RingNode& node : keys.list().members())
+    if (!keys.list().nodes.empty() && !keys.list().is_up_to_date(node.id)) pending.push_back(node.address);
+  json["pending_nodes"] = pending;
+  json["exposed_secrets"] = exposed_secrets;
   return {.body = dump(json)};
 }
 
-Task<Response> answer_show(const CertificateKeeper& keeper) { co_return show(keeper); }
+Task<Response> answer_show(CertificateParts parts) { co_return show(parts, parts.health.exposed_secrets()); }
 
-Task<Response> act(const Request& request, CertificateKeeper& keeper) {
+Task<Response> act(const Request& request, CertificateParts parts) {
   const Json json = parse_json(request.body);
   const Json action = json.is_object() ? json.value("action", Json()) : Json();
-  if (action != "renew" && action != "reload")
-    co_return refuse(400, R"(the body must be {"action": "renew"} or {"action": "reload"})");
-  const Status done = action == "renew" ? co_await keeper.renew() : co_await keeper.reload();
+  if (action != "renew" && action != "reload" && action != "prepare-ca" && action != "rotate-ca")
+    co_return refuse(400, R"(the body must be {"action": ACTION} with "renew", "reload", "prepare-ca" or "rotate-ca")");
+  const std::vector<std::string> exposed = parts.health.exposed_secrets();  // a rotation clears the list
+  Task<Status> work = action == "renew"        ? parts.keeper.renew()
+                      : action == "reload"     ? parts.keeper.reload()
+                      : action == "prepare-ca" ? parts.keys.prepare_authority()
+                                               : parts.keys.rotate_authority();
+  const Status done = co_await std::move(work);
   if (!done) co_return refuse(done.error());
-  co_return show(keeper);
+  co_return show(parts, exposed);
 }
 
 }  // namespace
 
-void add_certificate_requests(Routes& routes, CertificateKeeper& keeper) {
-  routes.add(RouteSpec("GET", "/api/v1/certificates", Need::login, "Describes the node's TLS certificate and its CA.")
-                 .returns("`node` and `authority` (null without a CA of the node's own), each with `subject`, `hosts`, "
-                          "`valid_until`, `valid_until_ms` and `sha256`. `authority.pem` is the certificate that "
-                          "clients must trust. `brought` is true for a certificate from `--tls-cert`, `file` is its "
-                          "path, and `trouble` says why a newer one was not loaded."),
-             [&keeper](const Request&) { return answer_show(keeper); });
+void add_certificate_requests(Routes& routes, CertificateKeeper& keeper, Node& node, const HealthMonitor& health) {
+  const CertificateParts parts{keeper, node.membership().keys(), health};
+  routes.add(
+      RouteSpec("GET", "/api/v1/certificates", Need::login, "Describes the node's TLS certificate and its CA.")
+          .returns("`node` and `authority` (null without a CA of the node's own), each with `subject`, `hosts`, "
+                   "`valid_until`, `valid_until_ms` and `sha256`. `authority.pem` is the certificate that "
+                   "clients must trust. `brought` is true for a certificate from `--tls-cert`, `file` is its "
+                   "path, and `trouble` says why a newer one was not loaded. `authority.next_pem` and `next_sha256` "
+                   "describe a prepared CA, or are empty. `pending_nodes` have not stored the newest CA yet. "
+                   "`exposed_secrets` names the stored secrets if a node was removed since the CA was changed."),
+      [parts](const Request&) { return answer_show(parts); });
   routes.add(RouteSpec("GET", "/api/v1/certificates/authority", Need::nothing,
                        "Returns the CA certificate that clients must trust.")
                  .exposed_for(Exposure::monitoring)
                  .returns("`authority`, as `GET /api/v1/certificates` has it, without `file`."),
              [&keeper](const Request&) { return show_authority(keeper); });
-  routes.add(RouteSpec("POST", "/api/v1/certificates", Need::administrator, "Renews or reloads the node's certificate.")
-                 .field("action", "string",
-                        "`renew` issues a new certificate; `reload` reads the certificate files again. Required.")
-                 .example(R"({"action": "reload"})")
-                 .returns("The same as GET."),
-             [&keeper](const Request& request) { return act(request, keeper); });
+  routes.add(
+      RouteSpec("POST", "/api/v1/certificates", Need::administrator,
+                "Renews or reloads the node's certificate, or changes the CA.")
+          .field("action", "string",
+                 "`renew` issues a new certificate; `reload` reads the certificate files again; `prepare-ca` creates "
+                 "the ring's next CA; `rotate-ca` switches to it, and creates it first if necessary. Required.")
+          .example(R"({"action": "reload"})")
+          .returns("The same as GET."),
+      [parts](const Request& request) { return act(request, parts); });
 }
 
 }  // namespace ringlet::http

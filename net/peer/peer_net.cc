@@ -14,6 +14,8 @@ namespace {
 
 constexpr Duration kBetweenDials = millis(100), kHandshake = seconds(5), kGuestStays = seconds(20);
 constexpr size_t kGuestsMax = 8, kGuestMessageBytesMax = 4096;  // of a loop at a time
+constexpr size_t kUnprovenMax = 16,
+                 kUnprovenMessageBytesMax = 60u << 10;  // the same, for nodes that this one cannot verify
 constexpr size_t kAddressesTriedMax = 4;
 constexpr size_t kShakingMax = 32;  // hands: the same; each takes some 40 KB, and who is let go tries again
 
@@ -35,33 +37,37 @@ HostAndPort split(const std::string& address) {
 
 constexpr std::string_view kNodeIdentity = "spiffe://ringlet/node/";
 
-std::optional<NodeId> node_of(const std::string& identity) {
-  return identity.starts_with(kNodeIdentity) ? parse_uuid(identity.substr(kNodeIdentity.size())) : std::nullopt;
+// nullopt unless the other side presented the certificate of a node.
+std::optional<PeerCredentials> credentials_of(const Stream& stream) {
+  const TlsFacts& tls = *stream.tls();
+  if (!tls.claimed_identity.starts_with(kNodeIdentity)) return std::nullopt;
+  const auto node = parse_uuid(tls.claimed_identity.substr(kNodeIdentity.size()));
+  if (!node) return std::nullopt;
+  return PeerCredentials{*node, tls.key_fingerprint, !tls.identity.empty()};
 }
 
-// What nodes hear that have the ring's certificate and are not in the ring.
-class DataOnly final : public PeerService {
- public:
-  explicit DataOnly(PeerService& service) : service_(service) {}
-  Task<Bytes> answer(PeerRequest request) override {
-    if (request.traffic != Traffic::data) co_return Bytes();
-    co_return co_await service_.answer(std::move(request));
-  }
-  ByteSemaphore* large_messages() override { return service_.large_messages(); }
-
- private:
-  PeerService& service_;
-};
+Task<Bytes> empty_response() { co_return Bytes(); }
 
 }  // namespace
 
 std::string peer_identity(const NodeId& node) { return std::string(kNodeIdentity) + to_string(node); }
 
-// What the ring's nodes hear. It decides for each request, because their connections may be older than the call of divert().
+// The other side of a connection. Its standing is cached, so that a request takes no lock.
+struct PeerNet::Remote {
+  PeerCredentials credentials;
+  PeerStanding standing = PeerStanding::outsider;
+  uint64_t keys_version = 0;
+};
+
+// Routes the requests of one connection. It decides for each, because the connection may be older than a call of trust() or divert().
 class PeerNet::ForPeers final : public PeerService {
  public:
-  ForPeers(const PeerNet& net, PeerService& service) : net_(net), service_(service) {}
+  ForPeers(const PeerNet& net, PeerService& service, Remote& remote) : net_(net), service_(service), remote_(remote) {}
   Task<Bytes> answer(PeerRequest request) override {
+    if (const PeerStanding standing = net_.standing_of(remote_); standing != PeerStanding::member) {
+      PeerService* const outsiders = standing == PeerStanding::outsider ? net_.outsiders_.load() : nullptr;
+      return outsiders != nullptr ? outsiders->answer(std::move(request)) : empty_response();
+    }
     PeerService* const other = request.traffic == Traffic::bulk ? net_.diverted_.load() : nullptr;
     PeerService& service = other != nullptr && net_.is_diverted_(request.bytes) ? *other : service_;
     return service.answer(std::move(request));
@@ -71,10 +77,12 @@ class PeerNet::ForPeers final : public PeerService {
  private:
   const PeerNet& net_;
   PeerService& service_;
+  Remote& remote_;
 };
 
 struct PeerNet::Link {
   std::shared_ptr<PeerConnection> connection;  // null: there is none
+  Remote remote;
   bool dialling = false;
   Event changed;
   uint64_t certificate = 0;  // under which it was made
@@ -87,7 +95,7 @@ struct PeerNet::Part {
   TlsScratch scratch;
   std::map<std::pair<NodeId, Traffic>, Link> links;
   std::list<PeerConnection*> heard;
-  size_t shaking = 0, guests = 0;
+  size_t shaking = 0, guests = 0, unproven = 0;
   TaskGroup tasks;
   bool stopping = false;
   Event stopped;
@@ -105,12 +113,29 @@ PeerNet::~PeerNet() = default;
 
 Status PeerNet::use(const KeyAndCertificate& own, const std::string& authority) {
   TRY(auto server, TlsContext::make(TlsContext::Server{own, authority, TlsContext::PeerCertificate::welcome}));
-  TRY(auto client, TlsContext::make(TlsContext::Client{authority, own}));
+  TRY(auto client,
+      TlsContext::make(TlsContext::Client{.authority = authority, .own = own, .is_checked_by_caller = true}));
   const std::lock_guard lock(mutex_);
   as_server_ = std::move(server);
   as_client_ = std::move(client);
   ++certificate_;
   return {};
+}
+
+void PeerNet::trust(const KeyList& keys, PeerService& outsiders) {
+  const std::lock_guard lock(mutex_);
+  keys_ = keys;
+  outsiders_ = &outsiders;
+  ++keys_version_;
+}
+
+PeerStanding PeerNet::standing_of(Remote& remote) const {
+  if (remote.keys_version != keys_version_.load()) {
+    const std::lock_guard lock(mutex_);
+    remote.keys_version = keys_version_.load();
+    remote.standing = keys_.standing_of(remote.credentials);
+  }
+  return remote.standing;
 }
 
 void PeerNet::set_peers(std::vector<PeerAddress> peers) {
@@ -162,7 +187,7 @@ Task<Result<Bytes>> PeerNet::call_with_body(NodeId to, Traffic traffic, Bytes he
   if (!is_peer(to)) co_return fail(Errc::unavailable, "this ring has no such node");
   Part& part = here();
   Link& link = part.links[{to, traffic}];
-  if (link.connection && link.certificate != certificate_.load())
+  if (link.connection && (link.certificate != certificate_.load() || standing_of(link.remote) != PeerStanding::member))
     part.tasks.spawn(retire(part, std::exchange(link.connection, nullptr)));
   while (!link.connection) {
     if (part.stopping) co_return fail(Errc::unavailable, "this node is shutting down");
@@ -192,6 +217,7 @@ Task<void> PeerNet::connect(Part& part, Link& link, NodeId peer) {
   link.dialling = false;
   if (stream && !part.stopping) {
     link.certificate = certificate;
+    link.remote = {credentials_of(**stream).value_or(PeerCredentials{})};
     link.connection = std::make_shared<PeerConnection>(clock_, *std::move(stream), peer, nullptr);
     link.changed.notify_all();
     const std::shared_ptr<PeerConnection> connection = link.connection;
@@ -237,8 +263,16 @@ Task<Result<std::unique_ptr<Stream>>> PeerNet::dial(Part& part, NodeId peer, std
   CO_TRY(auto connected, co_await open_tcp(part, address));
   CO_TRY(auto stream, co_await begin_tls(std::move(connected), std::move(context), kPeerName, handshakes_, part.scratch,
                                          clock_, clock_.now() + kHandshake));
-  if (stream->tls()->identity != peer_identity(peer))  // of the same ring
-    co_return fail(Errc::unavailable, address + " is a different node: " + stream->tls()->identity);
+  Remote remote{credentials_of(*stream).value_or(PeerCredentials{})};
+  const PeerStanding standing = standing_of(remote);
+  const bool is_expected = remote.credentials.node == peer;
+  if (standing == PeerStanding::impostor ||
+      (standing == PeerStanding::outsider && !is_expected && !remote.credentials.is_signed))
+    co_return fail(Errc::unauthorized, "the TLS key of the node at " + address + " does not belong to this ring");
+  if (!is_expected)
+    co_return fail(Errc::unavailable, address + " is a different node: " + peer_identity(remote.credentials.node));
+  if (standing != PeerStanding::member)
+    co_return fail(Errc::unavailable, "the ring does not list the key of the node at " + address);
   co_return stream;
 }
 
@@ -283,13 +317,27 @@ Task<void> PeerNet::hear(Part& part, Socket socket) {
       log_.warning("node", "rejected a connection to the peer port: " + stream.error().detail);
     co_return;
   }
-  const auto peer = node_of((*stream)->tls()->identity);
-  if (!peer) co_return co_await hear_guest(part, *std::move(stream));
-  if (service_ == nullptr || part.stopping) co_return;
-  DataOnly to_others(*service_);
-  ForPeers to_peers(*this, *service_);
-  PeerService& service = is_peer(*peer) ? static_cast<PeerService&>(to_peers) : to_others;
-  PeerConnection connection(clock_, *std::move(stream), *peer, &service);
+  if (part.stopping) co_return;
+  const auto credentials = credentials_of(**stream);
+  if (!credentials && guests_ != nullptr && part.guests < kGuestsMax)
+    co_return co_await hear_briefly(part, *std::move(stream), {}, *guests_, kGuestMessageBytesMax, part.guests);
+  if (!credentials || service_ == nullptr) co_return;
+  Remote remote{*credentials};
+  const PeerStanding standing = standing_of(remote);
+  if (standing == PeerStanding::impostor) {
+    if (tells_of_refused_.may(clock_.now()))
+      log_.warning("node", "rejected a connection from " + (*stream)->peer() + ", which claims to be node " +
+                               to_string(credentials->node) + " but does not have that node's key");
+    co_return;
+  }
+  ForPeers service(*this, *service_, remote);
+  if (standing != PeerStanding::member && !credentials->is_signed) {
+    if (part.unproven < kUnprovenMax)
+      co_await hear_briefly(part, *std::move(stream), credentials->node, service, kUnprovenMessageBytesMax,
+                            part.unproven);
+    co_return;
+  }
+  PeerConnection connection(clock_, *std::move(stream), credentials->node, &service);
   const auto at = part.heard.insert(part.heard.end(), &connection);
   co_await connection.run();
   part.heard.erase(at);
@@ -297,17 +345,17 @@ Task<void> PeerNet::hear(Part& part, Socket socket) {
 
 // --- guests ----------------------------------------------------------------------------------------------------------
 
-Task<void> PeerNet::hear_guest(Part& part, std::unique_ptr<Stream> stream) {
-  if (guests_ == nullptr || part.stopping || part.guests >= kGuestsMax) co_return;
-  ++part.guests;
+Task<void> PeerNet::hear_briefly(Part& part, std::unique_ptr<Stream> stream, NodeId peer, PeerService& service,
+                                 size_t message_bytes_max, size_t& count) {
+  ++count;
   PeerDeadline leaves(clock_, *stream, PeerDeadline::Ends::all);
   leaves.set(clock_.now() + kGuestStays);
-  PeerConnection connection(clock_, std::move(stream), {}, guests_, kGuestMessageBytesMax);
+  PeerConnection connection(clock_, std::move(stream), peer, &service, message_bytes_max);
   const auto at = part.heard.insert(part.heard.end(), &connection);
   co_await connection.run();
   part.heard.erase(at);
   co_await leaves.join();
-  --part.guests;
+  --count;
 }
 
 Task<Result<Bytes>> PeerNet::ask_as_guest(std::string address, std::string authority, Bytes question,
@@ -340,7 +388,7 @@ Task<void> PeerNet::stop() {
     co_await end(*part);
   }
   co_await home.hop();
-  service_ = guests_ = diverted_ = nullptr;
+  service_ = guests_ = outsiders_ = diverted_ = nullptr;
 }
 
 Task<void> PeerNet::end(Part& part) {

@@ -1,8 +1,8 @@
 // PeerNet: core/env/net.h over TCP, each connection under mutual TLS.
 //
 // Always holds
-//   - a peer is who its certificate says, signed by the ring's authority, and one of the peers that were set
-//   - anybody else is a guest, who may ask for admission (core/meta/admission.h) and nothing else: for some seconds, a few at a time
+//   - a request is sent to a node, or reaches the service, only while the list of keys makes that node a member (core/meta/node_keys.h)
+//   - a connection without a node's certificate is a guest, who may ask for admission (core/meta/admission.h) and nothing else: for some seconds, a few at a time
 //   - each shard has connections of its own, one for each class of traffic: none waits for another's. They are made when first needed,
 //     and made again after a failure, not more often than ten times a second
 //   - a peer that is gone without a word is noticed within kPeerSilenceSeconds
@@ -18,6 +18,7 @@
 
 #include "core/env/log.h"
 #include "core/meta/guest_net.h"
+#include "core/meta/node_keys.h"
 #include "net/peer/peer_connection.h"
 #include "net/transport/certificate.h"
 #include "net/transport/seldom.h"
@@ -42,6 +43,8 @@ class PeerNet final : public Net, public GuestNet {
   // Who this node is, and who signs its peers' certificates. Any thread, at any time: calls go over new connections from then on, and those
   // under way are brought to their end.
   Status use(const KeyAndCertificate& own, const std::string& authority);
+  // From any thread. Applies to open connections too. Requests of PeerStanding::outsider go to `outsiders`, which outlives stop().
+  void trust(const KeyList& keys, PeerService& outsiders);
   Status listen(const std::string& host, uint16_t port);  // on the first loop; port 0 takes any free one
   uint16_t port() const { return listener_->port(); }
   void welcome(PeerService& guests) { guests_ = &guests; }  // outlives stop()
@@ -64,6 +67,8 @@ class PeerNet final : public Net, public GuestNet {
   struct Link;  // to one peer, for one class of traffic
   struct Part;  // of one loop
   class ForPeers;
+  struct Remote;
+  PeerStanding standing_of(Remote& remote) const;
   Part& here();
   std::string address_of(const NodeId& peer) const;  // empty: it is none
   bool is_peer(const NodeId& node) const;
@@ -73,7 +78,8 @@ class PeerNet final : public Net, public GuestNet {
   Task<Result<std::unique_ptr<Stream>>> dial(Part& part, NodeId peer, std::string address);
   Task<void> accept_loop();
   Task<void> hear(Part& part, Socket socket);
-  Task<void> hear_guest(Part& part, std::unique_ptr<Stream> stream);
+  Task<void> hear_briefly(Part& part, std::unique_ptr<Stream> stream, NodeId peer, PeerService& service,
+                          size_t message_bytes_max, size_t& count);
   Task<void> end(Part& part);
 
   const Clock& clock_;
@@ -85,12 +91,14 @@ class PeerNet final : public Net, public GuestNet {
   std::unique_ptr<TcpListener> listener_;
   TaskGroup accepting_;
   size_t next_part_ = 0;
-  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, diverted_{nullptr};
+  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, outsiders_{nullptr}, diverted_{nullptr};
   bool (*is_diverted_)(BytesView) = nullptr;  // set before diverted_
   std::atomic<uint64_t> certificate_{0};      // counts use()
+  std::atomic<uint64_t> keys_version_{1};     // rises with each trust()
   Seldom tells_of_refused_{seconds(60)};      // connections
   mutable std::mutex mutex_;                  // guards the rest
   std::vector<PeerAddress> peers_;
+  KeyList keys_;
   std::shared_ptr<const TlsContext> as_server_, as_client_;
 };
 

@@ -224,14 +224,16 @@ Result<KeyAndCertificate> make_certificate(const KeyAndCertificate& authority, c
   if (request.hosts.empty() && request.identity.empty()) return fail(Errc::config, "a certificate needs a name");
   Certificate issuer;
   Key issuer_key, key;
-  TRY_STATUS(read_into(issuer, authority.certificate));
-  TRY_STATUS(read_into(issuer_key, authority.key));
-  TRY_STATUS(make_key(key));
+  const bool is_self_signed = authority.key.empty();
+  if (!is_self_signed) TRY_STATUS(read_into(issuer, authority.certificate));
+  if (!is_self_signed) TRY_STATUS(read_into(issuer_key, authority.key));
+  TRY_STATUS(request.key.empty() ? make_key(key) : read_into(key, request.key));
   const std::string subject =
       "CN=" + plain_name(request.hosts.empty() ? request.identity : request.hosts.front()) + kOrganization;
   KeyAndCertificate made;
   TRY(made.certificate,
-      write_certificate({subject, name_text(issuer.subject), request.valid_until, &request}, key, issuer_key));
+      write_certificate({subject, is_self_signed ? subject : name_text(issuer.subject), request.valid_until, &request},
+                        key, is_self_signed ? key : issuer_key));
   TRY(made.key, key_text(key));
   return made;
 }
@@ -247,6 +249,8 @@ Result<CertificateFacts> read_certificate(const std::string& text) {
   unsigned char digest[32];
   mbedtls_sha256(certificate.raw.p, certificate.raw.len, digest, 0);
   facts.fingerprint = to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
+  mbedtls_sha256(certificate.pk_raw.p, certificate.pk_raw.len, digest, 0);
+  facts.key_fingerprint = to_hex({reinterpret_cast<const char*>(digest), sizeof digest});
   if (mbedtls_x509_crt_has_ext_type(&certificate, MBEDTLS_X509_EXT_SUBJECT_ALT_NAME) != 0)
     for (const mbedtls_x509_sequence* at = &certificate.subject_alt_names; at != nullptr; at = at->next)
       read_alternative_name(at->buf, facts);

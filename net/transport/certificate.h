@@ -27,6 +27,7 @@ struct CertificateFacts {
   Seconds valid_from{}, valid_until{};  // since 1970
   std::string fingerprint;              // SHA-256 of the certificate, 64 hexadecimal digits
   bool is_authority = false;
+  std::string key_fingerprint = {};  // SHA-256 of its public key, likewise
 };
 
 inline constexpr Seconds kNoEnd{253402300799};  // 9999-12-31 23:59:59: "has no end" for every reader of certificates
@@ -38,7 +39,9 @@ struct CertificateRequest {
   std::vector<std::string> hosts;  // names, IPv4 and IPv6 addresses: for a server
   std::string identity;            // "spiffe://...": for a client, or a server that is a client of others
   Seconds valid_until{};
+  std::string key = {};  // PEM of the private key to certify; empty: a new one
 };
+// Without the key of a CA, the certificate is self-signed.
 Result<KeyAndCertificate> make_certificate(const KeyAndCertificate& authority, const CertificateRequest& request);
 
 Result<CertificateFacts> read_certificate(const std::string& text);  // the first one of a PEM text, or a bare (DER) one

@@ -111,7 +111,10 @@ Status CertificateKeeper::read_own(bool renew, Found& found) const {
   found.state.authority_file = kAuthorityFile;
   const CertificateNeeds wanted = needs();
   bool is_new = false;
-  TRY(const KeyAndCertificate authority, files.authority_or_new(is_new));
+  TRY(const Authorities authorities, files.read_authorities(options_.is_signer, is_new));
+  const KeyAndCertificate& authority = authorities.current;
+  found.texts.authorities = authority.certificate + authorities.next.certificate;
+  found.state.next_authority_text = authorities.next.certificate;
   found.state.authority_text = authority.certificate;
   TRY(found.state.authority, read_certificate(authority.certificate));
   if (is_new)
@@ -121,7 +124,7 @@ Status CertificateKeeper::read_own(bool renew, Found& found) const {
   std::string why = renew ? "renewal was requested" : "";
   if (!node)
     why = node.error().code == Errc::not_found ? kNone : node.error().detail;
-  else if (!signed_by(node->certificate, authority.certificate))
+  else if (options_.is_signer && !signed_by(node->certificate, authority.certificate))
     why = "a different CA signed the old one";
   else if (why.empty())
     why = why_renew(read_certificate(node->certificate).value_or(CertificateFacts{}), wanted);

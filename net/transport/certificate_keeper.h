@@ -27,14 +27,16 @@ struct CertificateOptions {
   bool every_address = false;         // clients may connect to any address of the machine
   Seconds built{};
   std::function<Status()> on_renewal = {};  // on the worker, with each new certificate but the first
+  bool is_signer = true;                    // false: the node has no CA key, and its own certificate is self-signed
 };
 
 struct CertificateState {
   bool brought = false;              // by an operator
   std::string file, authority_file;  // authority_file: what clients have to trust; empty where the node does not know
   CertificateFacts node, authority;
-  std::string authority_text;  // PEM
-  std::string trouble;         // why a newer one is not in use; empty: all is well
+  std::string authority_text;       // PEM
+  std::string next_authority_text;  // PEM; empty unless a change of the CA is prepared
+  std::string trouble;              // why a newer one is not in use; empty: all is well
 };
 
 class CertificateKeeper {
@@ -51,6 +53,7 @@ class CertificateKeeper {
   struct Texts {  // of everything that is in use: what differs from it is news
     KeyAndCertificate own;
     std::string client_authority;
+    std::string authorities;
     bool operator==(const Texts&) const = default;
   };
   struct Found {  // by the worker

@@ -222,9 +222,11 @@ void TlsChannel::learn_facts() {
   const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(ssl_.get());
   if (peer == nullptr) return;
   facts_.distrust = distrust_words(mbedtls_ssl_get_verify_result(ssl_.get()));
-  if (!facts_.distrust.empty()) return;
   const auto known = read_certificate(std::string(reinterpret_cast<const char*>(peer->raw.p), peer->raw.len));
-  if (known) facts_.identity = known->identity;
+  if (!known) return;
+  facts_.claimed_identity = known->identity;
+  facts_.key_fingerprint = known->key_fingerprint;
+  if (facts_.distrust.empty()) facts_.identity = known->identity;
 }
 
 // --- buffers -------------------------------------------------------------------------------------------------------

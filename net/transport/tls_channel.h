@@ -42,6 +42,8 @@ struct TlsFacts {
   std::string version, cipher;  // "TLSv1.3", "TLS1-3-AES-128-GCM-SHA256"
   std::string identity;         // the spiffe:// URI of the peer's certificate, where it showed a good one
   std::string distrust;         // why the certificate that it showed is not good; empty: it is, or there was none
+  // Of any certificate that it showed, good or not. The handshake proves only that the peer has this key.
+  std::string claimed_identity = {}, key_fingerprint = {};
 };
 
 class TlsChannel {

@@ -110,7 +110,8 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Client& client)
   const bool verifies = !client.authority.empty();
   if (verifies) TRY_STATUS(parts->take_authority(client.authority));
   if (!client.own.certificate.empty()) TRY_STATUS(parts->take_own(client.own));
-  mbedtls_ssl_conf_authmode(&parts->config, verifies ? MBEDTLS_SSL_VERIFY_REQUIRED : MBEDTLS_SSL_VERIFY_OPTIONAL);
+  mbedtls_ssl_conf_authmode(&parts->config, verifies && !client.is_checked_by_caller ? MBEDTLS_SSL_VERIFY_REQUIRED
+                                                                                     : MBEDTLS_SSL_VERIFY_OPTIONAL);
   return std::shared_ptr<const TlsContext>(new TlsContext(std::move(parts)));
 }
 

@@ -29,7 +29,8 @@ class TlsContext {
   struct Client {
     std::string
         authority;  // PEM of the authorities that may have signed the server's certificate; empty: whoever it is
-    KeyAndCertificate own;  // empty: none is shown
+    KeyAndCertificate own;              // empty: none is shown
+    bool is_checked_by_caller = false;  // a certificate that does not verify is only reported in TlsFacts
   };
   static Result<std::shared_ptr<const TlsContext>> make(const Server& server);
   static Result<std::shared_ptr<const TlsContext>> make(const Client& client);

@@ -2,7 +2,9 @@
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/membership/key_message.h"
 #include "core/meta/admission.h"
+#include "core/meta/node_keys.h"
 
 using namespace ringlet;
 
@@ -10,5 +12,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView bytes(reinterpret_cast<const char*>(data), size);
   if (const auto question = decode_question(bytes)) MUST(decode_question(encode_question(*question)).has_value());
   if (const auto answer = decode_answer(bytes)) MUST(encode_answer(*answer).size() <= size);
+  if (const auto key = decode_node_key(bytes)) MUST(decode_node_key(*key_entry({}, *key).value) == *key);
+  if (const auto ca = decode_listed_authority(bytes)) MUST(decode_listed_authority(*authority_entry(*ca).value) == *ca);
+  if (const auto text = decode_key_message(bytes)) MUST(encode_key_message(*text).size() <= size);
   return 0;
 }

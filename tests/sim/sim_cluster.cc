@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 
 #include "core/membership/peer_port.h"
+#include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
+#include "core/membership/ring_keys.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/replay_note.h"
 
@@ -22,7 +24,8 @@ Token token_of_turn(size_t turn, size_t turns) {
 }  // namespace
 
 // A machine's peer port, without TLS. A guest reaches only the node that it was told to join through, which is the first machine.
-class SimCluster::Port final : public PeerPort, public GuestNet {
+// Keys are texts that survive a power cut. A node in the rack "keyless" holds no signing key.
+class SimCluster::Port final : public PeerPort, public GuestNet, public PeerService {
  public:
   Port(SimCluster& cluster, Machine& machine) : cluster_(cluster), machine_(machine) {}
   bool is_listening() const { return guests_ != nullptr; }
@@ -30,9 +33,39 @@ class SimCluster::Port final : public PeerPort, public GuestNet {
 
   GuestNet& guest_net() override { return *this; }
   Task<void> set_clock_from(std::string, JoinToken) override { co_return; }
-  Task<Status> store_authority(std::string, std::string) override { co_return Status{}; }
-  Task<Result<RingAuthority>> issue_certificate(NodeId) override {
-    co_return RingAuthority{"certificate", "key", fingerprint()};
+  bool may_sign(const RingNode& node) const override { return holds_signing_key(node) && node.rack != "keyless"; }
+  Task<Result<std::string>> store_node_key() override { co_return key_of(machine_.node.node().info().host_id); }
+  Task<Result<RingAuthority>> create_authority(uint64_t) override {
+    const std::string name = "CA " + std::to_string(++created_) + " of " + machine_.world.net.name();
+    co_return RingAuthority{name, "key of " + name, fingerprint()};
+  }
+  Task<Status> store_authorities(RingAuthority current, RingAuthority next) override {
+    if (machine_.world.disk.crashed()) co_return fail(Errc::io, "the machine has lost power");
+    current.fingerprint = fingerprint();
+    current_ = std::move(current);
+    next_ = std::move(next);
+    co_return Status{};
+  }
+  Task<Result<HeldKeys>> issue_certificate(NodeId self, bool) override {
+    self_ = self;
+    co_return HeldKeys{key_of(self), current_, next_};
+  }
+  // Puts this port between the network and the node, where it routes requests as net/peer does.
+  void trust(const KeyList& keys, PeerService& outsiders) override {
+    keys_ = keys;
+    outsiders_ = &outsiders;
+    members_ = machine_.node.node().membership().peers();
+    if (members_ != nullptr && keys.ring) machine_.world.net.serve(machine_.node.node().info().host_id, *this);
+  }
+  Task<Bytes> answer(PeerRequest request) override {
+    const auto signs_with_same_ca = [&](const auto& other) {
+      return other->port->self_ == request.from && !current_.key.empty() && other->port->current_.key == current_.key;
+    };
+    const bool is_signed = std::ranges::any_of(cluster_.machines_, signs_with_same_ca);
+    const PeerStanding standing = keys_.standing_of({request.from, key_of(request.from), is_signed});
+    if (standing == PeerStanding::member) co_return co_await members_->answer(std::move(request));
+    if (standing == PeerStanding::outsider) co_return co_await outsiders_->answer(std::move(request));
+    co_return Bytes();
   }
   Status listen(PeerService& guests) override {
     guests_ = &guests;
@@ -57,10 +90,15 @@ class SimCluster::Port final : public PeerPort, public GuestNet {
 
  private:
   static std::string fingerprint() { return std::string(64, 'a'); }
+  static std::string key_of(const NodeId& node) { return "key of " + to_string(node); }
 
   SimCluster& cluster_;
   Machine& machine_;
-  PeerService* guests_ = nullptr;
+  PeerService *guests_ = nullptr, *members_ = nullptr, *outsiders_ = nullptr;
+  NodeId self_;
+  KeyList keys_;
+  RingAuthority current_{"certificate", "key", fingerprint()}, next_;
+  uint64_t created_ = 0;
 };
 
 SimCluster::Machine::Machine(uint64_t seed, WorldOptions options, SimScheduler& scheduler, SimNetwork& network,
@@ -102,6 +140,8 @@ Task<void> SimCluster::run_node(Machine& machine) {
   const Status started = co_await machine.node.start(machine.shards);
   if (!machine.may_have_left || started || started.error().code != Errc::config) require_ok(started);
   if (ring_) require_ok(co_await machine.node.node().membership().take_part(ring_));
+  if (started && !ring_ && !machine.node.node().is_alone())
+    (void)co_await machine.node.node().membership().keys().open(*machine.port);  // fails where the power does
   if (started) machine.node.node().ring_keeper().set_serves_clients(true);
   co_await caller.hop();
   machine.up = started.has_value();

@@ -5,6 +5,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 import growth_test  # noqa: F401  their tests run with these
+import keys_test  # noqa: F401
 import memory_test  # noqa: F401
 import operator_test  # noqa: F401
 import safety_test  # noqa: F401

@@ -25,10 +25,23 @@ KeyAndCertificate certificate_of(const NodeId& node, const TlsAuthority& authori
   return make_certificate(authority.own, {{kPeerName}, peer_identity(node), kNoEnd}).value();
 }
 
+KeyList ring_of(std::initializer_list<uint8_t> numbers) {
+  std::vector<RingNode> nodes;
+  for (const uint8_t number : numbers) nodes.push_back({.id = id_of(number)});
+  return {.ring = Ring::make(RingVersion{1}, std::move(nodes)).value()};
+}
+
+struct Rejections final : PeerService {
+  Task<Bytes> answer(PeerRequest) override { co_return "not in the ring"; }
+};
+
 class Node final : public PeerService {
  public:
   Node(uint8_t number, const TlsAuthority& authority) : id(id_of(number)) {
-    CHECK(net.use(certificate_of(id, authority), authority.own.certificate));
+    const KeyAndCertificate own = certificate_of(id, authority);
+    key = read_certificate(own.certificate)->key_fingerprint;
+    CHECK(net.use(own, authority.own.certificate));
+    trust(ring_of({1, 2}));
     run([this]() -> Task<void> {
       CHECK(net.listen("127.0.0.1", 0));
       net.serve(id, *this);
@@ -56,6 +69,7 @@ class Node final : public PeerService {
     });
     return answer;
   }
+  void trust(const KeyList& keys) { net.trust(keys, rejections); }
   PeerAddress address() const { return {id, "127.0.0.1:" + std::to_string(net.port())}; }
 
   // What it is asked, or, to "wait", nothing before the question after it.
@@ -69,6 +83,8 @@ class Node final : public PeerService {
   ByteSemaphore* large_messages() override { return &memory; }
 
   const NodeId id;
+  std::string key;
+  Rejections rejections;
   OsClock clock;
   OsLog log;
   WorkerExecutor worker{clock, "handshakes"};
@@ -130,9 +146,32 @@ TEST_SUITE("peer_net") {
     CHECK(one.ask(stranger, "hello").contains("TLS"));
     CHECK_FALSE(stranger.ask(one, "hello").contains("heard"));
     alone.net.set_peers({one.address()});
-    one.net.set_peers({});
-    CHECK_EQ(alone.ask(one, "hello", seconds(10), Traffic::control), "");
-    CHECK_EQ(alone.ask(one, "hello"), "heard 5 bytes");  // the service says that it is no peer any more
+    one.trust(ring_of({1}));
+    CHECK_EQ(alone.ask(one, "hello", seconds(10), Traffic::control), "not in the ring");
+    CHECK_EQ(alone.ask(one, "hello"), "not in the ring");
+  }
+
+  TEST_CASE("only listed keys are accepted, under any CA, and a change of the list applies to open connections") {
+    const TlsAuthority authority, other;
+    Node one(1, authority), two(2, other), impostor(2, authority);
+    introduce(one, impostor);
+    CHECK_EQ(impostor.ask(one, "hello"), "heard 5 bytes");
+    CHECK_EQ(one.ask(impostor, "hello"), "heard 5 bytes");
+    KeyList keys = ring_of({1, 2});
+    for (const Node* node : {&one, &two}) keys.nodes[node->id].key = node->key;
+    for (Node* node : {&one, &two}) node->trust(keys);
+    CHECK_EQ(impostor.ask(one, "hello"), "");
+    CHECK(impostor.ask(one, "hello", seconds(10), Traffic::bulk).contains("closed"));
+    CHECK(one.ask(impostor, "hello").contains("does not belong to this ring"));
+
+    introduce(one, two);
+    CHECK_EQ(two.ask(one, "hello"), "heard 5 bytes");
+    CHECK_EQ(one.ask(two, "hello", seconds(10), Traffic::bulk), "heard 5 bytes");
+    keys.ring = ring_of({1}).ring;
+    one.trust(keys);
+    CHECK_EQ(two.ask(one, "hello"), "not in the ring");
+    CHECK_EQ(two.ask(one, "hello", seconds(10), Traffic::control), "not in the ring");
+    CHECK(one.ask(two, "hello", seconds(10), Traffic::bulk).contains("does not list"));
   }
 
   TEST_CASE("a new certificate is shown without a restart, and no call is lost over it") {
