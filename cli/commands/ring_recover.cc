@@ -18,13 +18,20 @@
 namespace ringlet::cli {
 namespace {
 
+class NoOutsiders final : public PeerService {
+  Task<Bytes> answer(PeerRequest) override { co_return Bytes(); }
+};
+
 Task<Result<RecoveryPlan>> recover_on(Machine& machine, const RecoverFlags& flags) {
   MachinePeerPort port(machine, "", 0);
+  NoOutsiders nobody;
   RecoveryRequest request{.is_confirmed = flags.yes, .accepts_data_loss = flags.accept_data_loss};
   for (const auto name : std::views::split(flags.survivors, ','))
     request.survivors.emplace_back(name.begin(), name.end());
-  request.connect = [&port](NodeId self, const CatalogState&) -> Task<Status> {
-    CO_TRY_STATUS(co_await port.issue_certificate(self));
+  request.connect = [&](NodeId self, const CatalogState& catalog) -> Task<Status> {
+    const auto own = catalog.ring->find(self);
+    CO_TRY_STATUS(co_await port.issue_certificate(self, own && holds_signing_key(catalog.ring->node(*own))));
+    port.trust(KeyList::of(catalog.ring, *catalog.entries), nobody);
     co_return Status{};
   };
   auto plan = co_await recover_ring(machine.env(), std::move(request));

@@ -426,6 +426,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"quarantined_files", quarantined_files},
      {"rebuilt", rebuilt},
      {"ring_of_two", ring_of_two},
+     {"secrets_exposed", secrets_exposed, true},
      {"clock_untrusted", clock_untrusted}}};
 
 }  // namespace ringlet

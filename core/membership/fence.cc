@@ -193,7 +193,8 @@ Task<void> Fence::take_reply(NodeId peer, const CheckIn& reply) {
   const EpochOrder order = compare_epochs(epoch_, reply.epoch);
   const bool may_judge = order == EpochOrder::same || order == EpochOrder::behind;
   if (reply.standing >= Standing::removed && may_judge && !has_left) co_return co_await stop_serving(reply);
-  if (reply.standing == Standing::member || reply.standing == Standing::other_epoch) co_await follow_epoch(peer, reply);
+  if (reply.standing == Standing::member || order == EpochOrder::ahead || order == EpochOrder::rival)
+    co_await follow_epoch(peer, reply);
   if (!reply.twin.empty()) report("A clone of this node was started at " + reply.twin + " and was rejected");
   const bool has_refused = reply.epoch.pending.contains(member_.info.host_id) && epoch_.ids != reply.epoch.ids;
   peers_[peer].is_open = reply.run != 0 && reply.standing != Standing::other_epoch && !has_refused;

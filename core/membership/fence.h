@@ -38,6 +38,9 @@ class Fence final : public PeerFence {
   bool intercepts(ShardId shard, const PeerRequest& request) const;
   Task<Bytes> answer(PeerRequest request);
 
+  // The reply to a node that is no member and may not be who it claims. It is reported only if it was lost, or `is_known`.
+  Bytes reject(const NodeId& node, const CheckIn& request, bool is_known);
+
   const Epoch& epoch() const { return epoch_; }
   const std::string& stop_reason() const { return stop_reason_; }  // with the remedy; empty while this node is a member
   std::vector<std::string> rejections() const;                     // of other processes, in the last hour

@@ -34,8 +34,10 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
   if (!asked)
     co_return encode_refusal({}, {Errc::unavailable, "the two nodes do not accept each other as members", {}});
 
-  const bool is_request = asked->kind == CheckIn::Kind::request && stop_reason_.empty();
-  if (is_request && replicas_->ring()->find(node) && !epoch_.lost.contains(node)) co_await follow_epoch(node, *asked);
+  if (!replicas_->ring()->find(node) || judge_standing(*replicas_->ring(), epoch_, node, *asked) >= Standing::removed)
+    co_return reject(node, *asked, true);
+  const bool is_request = asked->kind == CheckIn::Kind::request && stop_reason_.empty() && !epoch_.lost.contains(node);
+  if (is_request) co_await follow_epoch(node, *asked);
   Standing standing = judge_standing(*replicas_->ring(), epoch_, node, *asked);
   std::string twin;
   if (is_request && standing == Standing::member) {
@@ -47,14 +49,23 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
     } else {
       twin = std::exchange(peers_[node].clone_address, {});
     }
-  } else if (is_request && standing >= Standing::removed && asked->run != 0) {
-    report("Node " + asked->address + " has returned and was rejected, because " +
-           (standing == Standing::lost ? "the ring was recovered without it" : "it was removed from the ring"));
   }
   CheckIn reply = own_message(CheckIn::Kind::reply);
   reply.standing = standing;
   reply.twin = std::move(twin);
   co_return encode_check_in(reply);
+}
+
+Bytes Fence::reject(const NodeId& node, const CheckIn& request, bool is_known) {
+  if (replicas_ == nullptr) return {};
+  const Standing standing = std::max(Standing::unknown, judge_standing(*replicas_->ring(), epoch_, node, request));
+  if (request.run != 0 && (standing == Standing::lost || (standing == Standing::removed && is_known)))
+    report("Node " + request.address + " has returned and was rejected, because " +
+           (standing == Standing::lost ? "the ring was recovered without it" : "it was removed from the ring"));
+  CheckIn reply = own_message(CheckIn::Kind::reply);
+  reply.standing = standing;
+  reply.epoch = {.ids = epoch_.ids};
+  return encode_check_in(reply);
 }
 
 // A process is a clone if another one replies in its name to a request that was sent after it first asked. A restart cannot look like that.

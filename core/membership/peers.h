@@ -49,7 +49,7 @@ class Peers final : public PeerService {
   const Hints& hints() const { return member_.hints; }
   Repairs* repairs() { return repairs_.get(); }  // null: not yet taking part
   Cleanups& cleanups() { return cleanups_; }
-  const Fence& fence() const { return fence_; }
+  Fence& fence() { return fence_; }
 
   Task<Bytes> answer(PeerRequest request) override;
   ByteSemaphore* large_messages() override { return &member_.large_messages; }

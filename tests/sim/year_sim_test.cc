@@ -44,7 +44,7 @@ bool is_expected(std::string_view code) {
   constexpr std::string_view kCodes[] = {
       "uplinks_stuck",      "uplink_losses",    "rollups_stopped", "rollups_incomplete", "nodes_silent",
       "majority_lost",      "data_unavailable", "clock_behind",    "clocks_differ",      "data_from_future",
-      "requests_timed_out", "requests_refused", "clock_untrusted"};
+      "requests_timed_out", "requests_refused", "clock_untrusted", "clock_overruled"};
   return std::ranges::count(kCodes, code) > 0;
 }
 
