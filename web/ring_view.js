@@ -13,6 +13,7 @@ function stateOf(n) {
   if (n.state === "down") return `down since ${when(n.since_ms)}`;
   if (n.trouble) return n.trouble;
   if (n.state === "replacing") return "replacing a node: streaming its data";
+  if (n.state === "up" && n.moves_tokens) return "moving its tokens";
   if (n.state === "joining") return n.progress ? `joining: ${Math.round(n.progress * 100)} % of the tables streamed` : "joining";
   return n.since_ms ? `up for ${span(Date.now() - n.since_ms)}` : "up";
 }
@@ -23,7 +24,8 @@ function facts(n, copies) {
     ["Rack", `${n.rack} in ${n.data_center}`],
     ["Address", n.address],
     n.version && ["Version", n.version],
-    ["Owns", n.owns === 1 ? "all keys" : `${(n.owns * 100).toFixed(1)} % of the keys; holds ${Math.round(Math.min(1, n.owns * copies) * 100)} % including replicas`],
+    ["Owns", n.owns === 1 ? "all keys" : `${(n.owns * 100).toFixed(1)} % of the keys; holds ${Math.round((n.rows ?? Math.min(1, n.owns * copies)) * 100)} % including replicas`],
+    "votes" in n && ["Votes", n.votes ? "yes" : "no"],
     n.disk_total && ["Disk", `${bytes(n.disk_used)} of ${bytes(n.disk_total)} used`],
     n.memory_limit && ["Memory", `limit ${bytes(n.memory_limit)}`],
     ["Host ID", n.host_id],

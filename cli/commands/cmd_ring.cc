@@ -7,6 +7,7 @@
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/ring_finalize.h"
+#include "cli/commands/ring_rebalance.h"
 #include "cli/rolling/rolling_command.h"
 #include "core/base/json.h"
 
@@ -23,16 +24,26 @@ void print_ring(const Json& ring) {
   std::vector<std::vector<std::string>> rows;
   for (const Json& node : ring.at("nodes")) {
     std::string state = node.at("state");
+    if (state == "up" && node.contains("moves_tokens")) state = "moving";
+    const char* votes = !node.contains("votes") ? "?" : node.at("votes") == true ? "yes" : "no";
     if (node.contains("progress")) state += " " + percent(node.at("progress"));
     rows.push_back({node.at("address"), std::move(state), percent(node.at("owns")),
+                    node.contains("rows") ? percent(node.at("rows")) : "?", votes,
                     node.at("data_center").get<std::string>() + "/" + node.at("rack").get<std::string>(),
                     node.at("host_id"), node.value("version", "?")});
   }
-  std::fputs(text_table({"address", "state", "owns", "dc/rack", "host id", "version"}, rows).c_str(), stdout);
+  std::fputs(text_table({"address", "state", "owns", "rows", "votes", "dc/rack", "host id", "version"}, rows).c_str(),
+             stdout);
   for (const Json& node : ring.at("nodes"))
     if (node.contains("trouble"))
       std::printf("%s: %s\n", printable(node.at("address").get<std::string>()).c_str(),
                   printable(node.at("trouble").get<std::string>()).c_str());
+  for (const Json& address : ring.value("waits_for", Json::array()))
+    std::printf(
+        "The topology change waits for %s, which is down. Start it, or remove it with `ringlet decommission "
+        "ADDRESS`.\n",
+        printable(address.get<std::string>()).c_str());
+  if (ring.value("rebalancing", false)) std::puts("A rebalance is running. It pauses while a node is down or full.");
   print_format(ring);
 }
 
@@ -40,14 +51,17 @@ struct RingWork {
   AdminOptions admin;
   std::string action, file;
   RollingFlags rolling;
+  bool cancel = false;
 };
 
 int run(const RingWork& work) {
+  if (work.cancel && work.action != "rebalance") return wrong_usage("--cancel needs the action rebalance");
   if (work.action == "update") return run_rolling_update(work.admin, work.rolling, work.file);
   if (!work.file.empty()) return wrong_usage("only `ringlet ring update` takes a file");
   if (work.action == "restart") return run_rolling_restart(work.admin, work.rolling);
   for (const Argument* flag : work.rolling.all)
     if (flag->is_given()) return wrong_usage(flag->name() + " needs the action restart or update");
+  if (work.action == "rebalance") return work.cancel ? cancel_ring_rebalance(work.admin) : rebalance_ring(work.admin);
   if (work.action == "finalize") return finalize_ring(work.admin);
   return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/ring"), work.admin.json, print_ring);
 }
@@ -90,15 +104,17 @@ int decommission(const Leaving& leaving) {
 }  // namespace
 
 void add_ring(CommandLine& line) {
-  Verb* command = line.add_verb("ring", "list the ring's nodes, or restart, update or finalize the ring");
+  Verb* command = line.add_verb("ring", "list the ring's nodes, or rebalance, restart, update or finalize the ring");
   auto work = std::make_shared<RingWork>();
   command
       ->add_option(
           "action", &work->action,
+          "rebalance: even out the nodes' shares of the rows; "
           "restart: restart the nodes one at a time, into the binary now at their path; update: install a firmware "
           "update on one gateway at a time; finalize: raise the ring's format version once every node is upgraded")
-      ->one_of({"restart", "update", "finalize"});
+      ->one_of({"restart", "update", "finalize", "rebalance"});
   command->add_option("file", &work->file, "update: the firmware update");
+  command->add_flag("--cancel", work->cancel, "rebalance: stop it; completed moves are not undone");
   add_rolling_flags(*command, work->rolling);
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet ring", "show each node's state, share of the data and version"},

@@ -125,6 +125,24 @@ size_t print_damage(const Json& tables) {
   return count;
 }
 
+// Returns the number of tables that were repaired without some replica.
+size_t report_incomplete(const Json& tables, bool prints) {
+  size_t count = 0;
+  for (const Json& table : tables) {
+    std::string nodes;
+    for (const Json& node : table.value("unreachable", Json::array()))
+      if (node.is_string()) nodes += (nodes.empty() ? "" : ", ") + node.get<std::string>();
+    if (nodes.empty()) continue;
+    ++count;
+    if (prints)
+      std::printf("%s: %s of %s ranges were not compared with %s\n",
+                  printable(table.value("keyspace", "") + "." + table.value("table", "")).c_str(),
+                  table.value("incomplete_parts", Json()).dump().c_str(), table.value("parts", Json()).dump().c_str(),
+                  printable(nodes).c_str());
+  }
+  return count;
+}
+
 int run(const TableWork& work) {
   if (work.cancel) return cancel(work);
   if (!work.rate.empty() || !work.budget.empty()) return set_bounds(work);
@@ -138,6 +156,7 @@ int run(const TableWork& work) {
   for (size_t i = 0; i < names->size(); ++i) {
     Json body = {{"keyspace", (*names)[i].keyspace}, {"table", (*names)[i].table}};
     const std::string full = printable((*names)[i].keyspace + "." + (*names)[i].table);
+    if (std::string_view(work.verb.path) == "repair") body["allow_incomplete"] = true;
     if (work.all) body["all"] = true;
     if (i == 0 && !is_named) body["goes_on_with"] = Json{{"keyspace", split_name(work.target).first}};
     const auto answer = [&] {
@@ -154,10 +173,18 @@ int run(const TableWork& work) {
     for (const Json& table : told["done"]) done.push_back(table);
   }
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  const size_t incomplete = report_incomplete(done, !work.admin.json);
   if (work.admin.json)
     std::printf("%s\n", Json{{"done", done}, {"seconds", seconds}}.dump().c_str());
-  else
+  else if (incomplete == 0)
     std::printf("%s %s in %s\n", work.verb.done, counted(done.size(), "table").c_str(), time_span(seconds).c_str());
+  std::fflush(stdout);
+  if (incomplete > 0)
+    return fail_with({Errc::unavailable,
+                      "the repair of " + std::to_string(incomplete) + " of " + counted(done.size(), "table") +
+                          " is incomplete, because replicas are unreachable. The other replicas were synchronized. Run "
+                          "it again when all are up",
+                      {}});
   if (damaged == 0 || !work.verb.fails_on_damage) return kDone;
   return fail_with({Errc::corrupt,
                     counted(damaged, "file") + (damaged == 1 ? " is" : " are") +

@@ -8,6 +8,7 @@
 #include "core/cluster/counted.h"
 #include "core/cluster/paxos/paxos_turns.h"
 #include "core/cluster/remote_read.h"
+#include "core/cluster/replica_trace.h"
 #include "core/cluster/replicated_batch.h"
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/replicated_read.h"
@@ -234,8 +235,8 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
                                                                  uint32_t rows_hint, const RequestContext& context) {
   MUST(home().executor.is_current());
   CO_TRY_STATUS(check_read(level, replication_factor, alive()));
-  if (is_shared(table.id) && is_serial(level) && !range.one_partition)
-    co_return fail(Errc::invalid, "SERIAL/LOCAL_SERIAL consistency may only be requested for one partition at a time");
+  if (replicas_ && is_trace_table(table.id))
+    co_return read_from_replicas(*replicas_, nullptr, table.id, range, Consistency::one, rows_hint);
   PlacementRef placement = placement_of(table.id);
   if (range.one_partition) count_hop(placement.get(), token_of_prefix(range.first_prefix));
   if (placement) {
@@ -259,6 +260,8 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
       count_hop(placement.get(), token);
       return {.here = nullptr, .is_fetched = true, .asks_replicas = true};
     }
+  } else if (replicas_ && is_trace_table(table)) {
+    return {};
   }
   if (const ShardId owner = shards_.owner_of(token); owner != home_) {
     ++home().requests.statements.shard_hops;

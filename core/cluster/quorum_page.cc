@@ -86,7 +86,8 @@ bool needs_one_more(const Replicas& replicas, const Placement& placement, const 
     return false;
   const RingNode& moving = *std::ranges::find_if(placement.ring().nodes(), &RingNode::is_moving);
   const bool comes = moving.state == RingNode::State::joining && !replicas.health().is_down(moving.id);
-  if (!comes && moving.state != RingNode::State::leaving) return false;
+  if (!comes && moving.state != RingNode::State::leaving && moving.move.phase != TokenMove::Phase::streaming)
+    return false;
   const bool by_center = level == Consistency::each_quorum && placement.factors().by_data_center;
   const Quorum usual = by_center ? Quorum::of_read(Consistency::local_quorum, placement, nodes, moving.data_center)
                                  : Quorum::of_read(level, placement, nodes, replicas.data_center());

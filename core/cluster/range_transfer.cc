@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/cluster/page_digest.h"
 #include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
 #include "core/cluster/repair/copy_writes.h"
@@ -17,6 +18,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint32_t kRowsAtOnce = 4096;
+constexpr uint32_t kRowsCompared = 256;       // one missed write makes a page of so many rows travel again
 constexpr Duration kPatience = seconds(5);    // for one page, and for its writes: a stop waits behind it
 constexpr Duration kStoreEvery = seconds(5);  // a kill or a power cut repeats so much of a transfer
 constexpr const char* kMarksSetting = "transfer-marks";
@@ -43,7 +45,42 @@ Task<void> teach(Replicas& replicas, const RingNode& node, const ReplicatedReque
   if (!learned && first_problem) first_problem = fail(learned.error());
 }
 
+bool is_any_down(const Replicas& replicas, const Ring& ring, std::span<const NodeIndex> nodes) {
+  return std::ranges::any_of(nodes, [&](NodeIndex node) {
+    return ring.node(node).state != RingNode::State::dead && replicas.health().is_down(ring.node(node).id);
+  });
+}
+
+// The receiver's own page, if a majority of the owners have the same. A cleanup that is running may still drop its rows.
+Task<std::optional<ReplicaPage>> page_if_current(Replicas& replicas, const Ring& ring, ReplicaNodes nodes,
+                                                 PageCommand command) {
+  const TableRef table = replicas.table(command.table);
+  if (!table || replicas.member().cleanups_running > 0) co_return std::nullopt;
+  const Instant deadline = replicas.now() + kPatience;
+  auto own = co_await replicas.read(ring.node(nodes.joining.front()), command, deadline);
+  if (!own) co_return std::nullopt;
+  auto& page = std::get<ReplicaPage>(*own);
+  const uint64_t hash = digest_of(page, *table, replicas.context().wall_seconds(), false);
+  command.digest = true;
+  std::vector<NodeIndex> owners = replicas.in_order(ring, nodes.owners);
+  owners.resize(owners.size() / 2 + 1);
+  for (const NodeIndex owner : owners) {
+    const auto theirs = co_await replicas.read(ring.node(owner), command, deadline);
+    if (!theirs || std::get<PageDigest>(*theirs).hash != hash) co_return std::nullopt;
+  }
+  co_return std::move(page);
+}
+
 }  // namespace
+
+void RangeTransfer::restart_marks(RingVersion ring) {
+  for (const auto& [key, mark] : marks_.of_tables) {
+    TransferMark& furthest = earlier_[key];
+    furthest = {std::max(furthest.next, mark.next), furthest.done || mark.done};
+  }
+  marks_ = {ring};
+  has_lost_ = false;
+}
 
 Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, RingRef ring, SchemaRef schema) {
   if (local_ == nullptr) {
@@ -51,10 +88,7 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
     marks_ = decode_transfer_marks(stored.value_or(Bytes()));
     local_ = &local;
   }
-  if (marks_.ring != ring->version()) {
-    marks_ = {ring->version()};
-    has_lost_ = false;
-  }
+  if (marks_.ring != ring->version()) restart_marks(ring->version());
   store_at_ = replicas.now() + kStoreEvery;
   forget_progress();
   for (const auto& [name, keyspace] : schema->keyspaces) wanted_ += keyspace->tables.size();
@@ -63,10 +97,11 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
     for (const auto& [table_name, table] : keyspace->tables) {
       // Rows that pass no log may have gone with a restart: their mark counts for this run alone.
       const auto run = static_cast<uint64_t>(table->durable_writes ? 0 : replicas.member().info.started.raw);
-      TransferMark& mark = marks_.of_tables[transfer_key(keyspace->replication, table->id) ^ run];
+      const uint64_t key = transfer_key(keyspace->replication, table->id) ^ run;
+      TransferMark& mark = marks_.of_tables[key];
       if (!mark.done && !is_waiting(*table) && !is_change_log(table->id)) {
         const bool had_lost = has_lost_;
-        const Status brought = co_await bring_table(replicas, placement, table->id, mark);
+        const Status brought = co_await bring_table(replicas, placement, table->id, mark, earlier_[key]);
         if (is_telemetry_table(*table)) has_lost_ = had_lost;
         if (!brought) co_return brought;
         mark.done = true;
@@ -74,6 +109,8 @@ Task<Status> RangeTransfer::bring_all(Replicas& replicas, LocalStore& local, Rin
       ++brought_;
       of_next_ = 0;
     }
+    if (std::ranges::all_of(keyspace->tables, [](const auto& table) { return is_telemetry_table(*table.second); }))
+      continue;
     TransferMark& agreements = marks_.of_tables[transfer_key(keyspace->replication, paxos_table()->id)];
     if (PLANTED(agreements_not_brought) || agreements.done) continue;
     CO_TRY_STATUS(co_await bring_agreements(replicas, placement, schema));
@@ -90,15 +127,22 @@ Task<void> RangeTransfer::store_marks(Replicas& replicas) {
   (void)co_await local_->set_setting(kMarksSetting, encode_transfer_marks(marks_));
 }
 
-Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placement, TableId table, TransferMark& mark) {
+Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placement, TableId table, TransferMark& mark,
+                                        TransferMark earlier) {
+  const Ring& ring = placement->ring();
+  const TableRef definition = replicas.table(table);
+  const bool is_telemetry = definition && is_telemetry_table(*definition);
   Token first = mark.next;
   for (const Placement::Range& tokens : placement->ranges()) {
     if (tokens.last < first) continue;
     PageCommand command = pages_of(table, first, tokens.last);
+    const bool was_fetched = earlier.done || first < earlier.next;
     of_next_ = (static_cast<double>(first.raw) + 0x1p63) / 0x1p64;
     if (tokens.last.raw != INT64_MAX) first = Token{tokens.last.raw + 1};
     const ReplicaNodes nodes = placement->replicas_of(tokens);
     if (nodes.joining.empty()) continue;
+    if (is_telemetry && (is_any_down(replicas, ring, nodes.owners) || is_any_down(replicas, ring, nodes.joining)))
+      continue;
     const auto lives = [&](NodeIndex node) { return !is_dead(*placement, node); };
     const auto owners = static_cast<size_t>(std::ranges::count_if(nodes.owners, lives));
     if (owners == 0) {
@@ -106,7 +150,9 @@ Task<Status> RangeTransfer::bring_table(Replicas& replicas, PlacementRef placeme
           !nodes.owners.empty() || placement->ring().node(nodes.joining.front()).state == RingNode::State::replacing;
       continue;
     }
-    const Range range{placement, nodes, majority_of(owners)};
+    const bool arrives = ring.node(nodes.joining.front()).state != RingNode::State::normal;
+    const bool is_for_self = nodes.joining.size() == 1 && replicas.is_self(ring.node(nodes.joining.front()));
+    const Range range{placement, nodes, majority_of(owners), was_fetched && is_for_self && arrives};
     CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command), &mark));
     mark.next = first;
   }
@@ -221,10 +267,16 @@ Task<void> RangeTransfer::keep_rate(Replicas& replicas, const Placement& placeme
 Task<Status> RangeTransfer::bring_range(Replicas& replicas, const Range& range, PageCommand command,
                                         TransferMark* mark) {
   PagePermit permit(replicas.load(), kOrdinaryPageBytesMax);
+  if (range.compares_first) command.rows_max = kRowsCompared;
   while (true) {
     if (mark != nullptr && (stopping_ || replicas.now() >= store_at_)) co_await store_marks(replicas);
     if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
     CO_TRY_STATUS(co_await permit.acquire(command, replicas.now() + kPatience));
+    if (range.compares_first)
+      if (const auto kept = co_await page_if_current(replicas, range.placement->ring(), range.nodes, command)) {
+        if (!kept->end || !resume_after(command.range, *kept->end)) co_return Status{};
+        continue;
+      }
     const Instant began = replicas.now();
     const RequestContext context = replicas.context().request_until(began + kPatience);
     auto read = co_await read_quorum_page(replicas, range.placement, range.nodes, range.level, command, context);

@@ -3,7 +3,8 @@
 // what a majority knows of conditional writes, or the next one could miss them.
 //
 // A transfer that was interrupted goes on where it was, after a restart from some seconds before: written twice a row does no harm. Under
-// another version of the ring it begins anew, as does a node that joins and was away for so long that the ring went on without it.
+// another version of the ring the receiver may have missed writes, as a joining node does that was paused. It then compares digests of
+// what it had fetched, and fetches only the pages that differ.
 // On shard 0's executor.
 #pragma once
 
@@ -43,8 +44,11 @@ class RangeTransfer {
     PlacementRef placement;
     ReplicaNodes nodes;
     Consistency level;
+    bool compares_first = false;  // this node is the only receiver, and has fetched some of the range before
   };
-  Task<Status> bring_table(Replicas& replicas, PlacementRef placement, TableId table, TransferMark& mark);
+  Task<Status> bring_table(Replicas& replicas, PlacementRef placement, TableId table, TransferMark& mark,
+                           TransferMark earlier);
+  void restart_marks(RingVersion ring);
   Task<Status> bring_agreements(Replicas& replicas, PlacementRef placement, SchemaRef schema);
   Task<Status> teach_from(Replicas& replicas, const Placement& placement, NodeIndex from,
                           std::span<const NodeIndex> pupils, const Schema& schema, PageCommand command);
@@ -54,6 +58,7 @@ class RangeTransfer {
 
   LocalStore* local_ = nullptr;  // null: the marks have not been read yet
   TransferMarks marks_;
+  std::map<uint64_t, TransferMark> earlier_;  // the furthest marks under earlier versions of the ring
   Instant store_at_{};
   size_t brought_ = 0, wanted_ = 0;  // tables
   double of_next_ = 0;               // the share of a further table

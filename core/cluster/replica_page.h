@@ -20,6 +20,7 @@ struct PageCommand {
   bool digest = false;              // of the page, instead of it
   Traffic traffic = Traffic::data;  // how the command travels, and what mends replicas for it
   size_t bytes_max = SIZE_MAX;      // that the coordinator has memory for (replication_load.h); it is not sent
+  std::optional<Uuid> trace{};      // the session of a traced read (replica_trace.h)
 };
 
 struct ReplicaPage {

@@ -61,8 +61,8 @@ Task<Result<ReplicaAnswer>> Replicas::read(const RingNode& from, const PageComma
     const RequestContext request = context_.request_until(deadline);
     answer = co_await service_.read(command, request);
   } else {
-    answer = co_await peers_.call<ReplicaPage, PageDigest>(from, encode_read(view_.known(), command), deadline,
-                                                           command.traffic);
+    answer = co_await peers_.call<ReplicaPage, PageDigest>(
+        from, with_trace(encode_read(view_.known(), command), command.trace), deadline, command.traffic);
     if (answer && command.traffic == Traffic::data) peers_.record_read_latency(now() - sent);
   }
   if (!answer) co_return answer;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
+#include "core/cluster/replica_trace.h"
 
 namespace ringlet {
 
@@ -16,7 +17,8 @@ static Task<Status> count_once(Replicas& replicas, PlacementRef placement, const
   for (const NodeIndex index : replicas.in_order(placement->ring(), nodes.owners)) {
     const RingNode& node = placement->ring().node(index);
     if (replicas.is_self(node)) co_return co_await count_here(replicas, placement, command, context);
-    counted = co_await replicas.peers().call<Done>(node, encode_count(replicas.view().known(), command), deadline);
+    counted = co_await replicas.peers().call<Done>(
+        node, with_trace(encode_count(replicas.view().known(), command), traced_session(replicas, &context)), deadline);
     if (!counted && counted.error().code == Errc::timeout) blame(counted.error(), node.address);
     if (counted || counted.error().code != Errc::unavailable) break;
   }

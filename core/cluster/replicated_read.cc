@@ -5,7 +5,9 @@
 
 #include "core/base/ring_limits.h"
 #include "core/cluster/paxos/paxos_turns.h"
+#include "core/cluster/paxos/serial_scan.h"
 #include "core/cluster/quorum_page.h"
+#include "core/cluster/replica_trace.h"
 #include "core/data/keys.h"
 
 namespace ringlet {
@@ -46,9 +48,10 @@ class ReplicatedStream final : public FragmentStream {
         rows_wanted_(std::clamp(rows_hint, 1u, kRowsAtOnceMax)),
         permit_(replicas.load(), kSmallReadBytesMax) {
     range_.counts = nullptr;
-    if (is_serial(level)) range_.values.clear();
+    if (is_serial(level) && range_.one_partition) range_.values.clear();
     // Each replica may hold the newest value of another column: a row that meets all conditions on none of them alone has to be found.
-    if (range_.values.size() > 1 && replicas_needed(level, placement_->factors().total) > 1) range_.values.resize(1);
+    if (placement_ && range_.values.size() > 1 && replicas_needed(level, placement_->factors().total) > 1)
+      range_.values.resize(1);
   }
 
   Result<Step> next(Fragment& out) override {
@@ -75,13 +78,12 @@ class ReplicatedStream final : public FragmentStream {
     }
     drop_page();
     while (true) {
-      const Part part = first_part(*placement_, range_);
+      Part part = placement_ ? first_part(*placement_, range_) : Part{};
       PageCommand command{table_, range_, rows_wanted_};
+      if (placement_) command.trace = traced_session(replicas_, &context);
       if (!part.next_prefix.empty()) command.range.last_prefix = part.next_prefix;
       CO_TRY_STATUS(co_await permit_.acquire(command, context.deadline, &context));
-      auto page =
-          co_await (is_serial(level_) ? read_serial_page(replicas_, placement_, part.nodes, level_, command, context)
-                                      : read_quorum_page(replicas_, placement_, part.nodes, level_, command, context));
+      auto page = co_await read_page(part, command, context);
       if (page) {
         page_ = *std::move(page);
         permit_.record(command, page_.fragments.bytes());
@@ -90,7 +92,7 @@ class ReplicatedStream final : public FragmentStream {
       }
       if (permit_.is_too_small(page.error())) continue;
       PlacementRef newer;
-      if (page.error().code == Errc::stale_ring) {
+      if (placement_ && page.error().code == Errc::stale_ring) {
         page.error().code = Errc::timeout;
         newer = co_await replicas_.view().placement_after(placement_, table_, context.deadline);
       }
@@ -109,6 +111,13 @@ class ReplicatedStream final : public FragmentStream {
   }
 
  private:
+  Task<Result<ReplicaPage>> read_page(Part& part, PageCommand& command, const RequestContext& context) {
+    if (!placement_) return read_trace_page(replicas_, command, context);
+    if (!is_serial(level_)) return read_quorum_page(replicas_, placement_, part.nodes, level_, command, context);
+    if (range_.one_partition) return read_serial_page(replicas_, placement_, part.nodes, level_, command, context);
+    return scan_serial_page(replicas_, placement_, part.nodes, level_, command, context, part.next_prefix);
+  }
+
   // Moves the range past the page. False: that was all of it.
   bool go_on(const Part& part) {
     if (page_.end) {

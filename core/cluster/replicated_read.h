@@ -10,7 +10,7 @@
 
 namespace ringlet {
 
-// Nothing is fetched before the first load().
+// Nothing is fetched before the first load(). A null placement reads a table of traces from all nodes (replica_trace.h).
 std::unique_ptr<CoordinatedRead> read_from_replicas(Replicas& replicas, PlacementRef placement, TableId table,
                                                     const ReadRange& range, Consistency level, uint32_t rows_hint);
 

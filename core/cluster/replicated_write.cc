@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "core/base/ring_limits.h"
+#include "core/cluster/replica_trace.h"
 
 namespace ringlet {
 namespace {
@@ -92,6 +93,8 @@ Task<void> keep_hint(RoundRef round, NodeIndex to, Errc why) {
 
 void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   const RingNode& node = placement->ring().node(replica);
+  if (client != nullptr && context != nullptr && context->trace != nullptr) [[unlikely]]
+    context->trace->event("Replica " + node.address + (outcome ? " acknowledged the write" : " missed the write"));
   if (own == replica) own.reset();
   if (open[replica.raw] && lag_bytes > 0) replicas.load().remove_lag(node.id, lag_bytes);
   open.reset(replica.raw);
@@ -102,6 +105,7 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
     const Errc why = outcome.error().code;
     if (problem.empty()) problem = outcome.error().detail;
     if (why == Errc::stale_ring || node.state == RingNode::State::joining) outdated = true;
+    if (range_moves && placement->ring().token_mover() != nullptr) outdated = true;  // the move may be cancelled
     if (!hints_count()) quorum.failed(replica, why);
     replicas.behind().spawn(keep_hint(shared_from_this(), replica, why));
   }
@@ -147,7 +151,8 @@ void write_to_peer(const RoundRef& round, NodeIndex peer, bool lags) {
   MUST(!round->open[peer.raw]);
   round->open.set(peer.raw);
   if (round->commit) return replicas.behind().spawn(send_commit(round, peer));
-  replicas.peer_writes().send(peer, round->mutation(), round->deadline, Traffic::data, round, &round->message);
+  replicas.peer_writes().send(peer, round->mutation(), round->deadline, Traffic::data, round, &round->message,
+                              round->manner.trace);
 }
 
 // REQUIRES: the placement is current.
@@ -161,6 +166,7 @@ RoundRef begin_round(Replicas& replicas, const PlacementRef& placement, const Re
         {paxos::Request::Kind::commit, {*manner.decided, std::move(mutation)}, {}}, placement->ring()));
   else
     round->plain = std::move(mutation);
+  if (round->commit) round->commit->trace = manner.trace;
   const NodeSet slow = lagging(replicas, *round);
   for (const std::span<const NodeIndex> group : {nodes.owners, nodes.joining}) {
     for (const NodeIndex node : group) {
@@ -309,7 +315,9 @@ Status can_be_written(const Replicas& replicas, const Placement& placement, Toke
 
 bool waits_for_newcomer(const Replicas& replicas, const Placement& placement, const ReplicaNodes& nodes,
                         Consistency level) {
-  return !nodes.joining.empty() && placement.ring().node(nodes.joining.front()).state == RingNode::State::joining &&
+  const Ring& ring = placement.ring();
+  return !nodes.joining.empty() &&
+         (ring.node(nodes.joining.front()).state == RingNode::State::joining || ring.token_mover() != nullptr) &&
          check_alive(replicas, placement, {nodes.owners, {}}, level).has_value();
 }
 
@@ -329,6 +337,7 @@ Task<Status> write_to_replicas(Replicas& replicas, PlacementRef placement, Mutat
 void start_replicated_write(Replicas& replicas, PlacementRef placement, Mutation& mutation, Consistency level,
                             const RequestContext* context, WriteManner manner, WriteWaiter& client) {
   if (context != nullptr) context->note("Sending the write to its replicas");
+  manner.trace = traced_session(replicas, context);
   const Instant deadline = context != nullptr ? context->deadline : kNever;
   const RoundRef round =
       is_small(mutation) ? try_first_round(replicas, placement, mutation, level, deadline, manner) : nullptr;

@@ -11,7 +11,8 @@ struct WriteManner {
   Resend resend{};
   bool own_copy_has_it = false;                // already
   std::optional<paxos::ProposalId> decided{};  // by Paxos: replicas note that, too
-  bool is_admitted = false;  // the caller holds a permit of replication_load.h, and must not wait for another
+  bool is_admitted = false;     // the caller holds a permit of replication_load.h, and must not wait for another
+  std::optional<Uuid> trace{};  // set from the request's context
 };
 // Errc::unavailable where too few replicas of that partition are alive: nothing was done, and nothing will be.
 Status can_be_written(const Replicas& replicas, const Placement& placement, Token token, Consistency level);

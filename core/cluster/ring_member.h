@@ -4,6 +4,7 @@
 #include <array>
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <vector>
 
 #include "core/base/ring_limits.h"
@@ -23,6 +24,7 @@ namespace ringlet {
 using CopyObserver = std::function<Task<void>(NodeId to, const std::vector<Mutation>& mutations)>;
 
 class Catalog;
+class TraceSession;
 class PeerFence;
 
 struct RingMember {
@@ -46,6 +48,7 @@ struct RingMember {
   Generations generations;
   PeerFence* fence = nullptr;  // set before the node takes part
   CopyObserver before_copy;    // set before the node takes part; may be empty
+  std::function<std::unique_ptr<TraceSession>(const Uuid& session)> join_trace;  // set before the node takes part
   // The newest ring that any shard has heard of. Who takes over a range reads it under that one: what a shard has done under an older one
   // counts only where it was done before this rose.
   std::atomic<uint64_t> newest_ring{0};
@@ -60,6 +63,7 @@ struct RingMember {
   bool holds_old_writes(RingVersion ring) const { return has_left_batches || cleaned_up_ring < ring.raw; }
   std::atomic<bool> has_left_batches{true};
   std::atomic<uint64_t> cleaned_up_ring{0};  // the newest under which no cleanup was owed
+  std::atomic<uint32_t> cleanups_running{0};
   std::atomic<DiskLevel> own_disk{};
   std::array<std::atomic<DiskLevel>, kRingNodesMax>
       disks{};                   // by NodeIndex of the newest ring, as of the last greetings

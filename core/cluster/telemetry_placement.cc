@@ -11,8 +11,11 @@ PlacementRef telemetry_placement(const Table& table, const Placement& usual, con
   const Ring& ring = usual.ring();
   if (usual.factors().total != 1 || !is_telemetry_table(table) || alive.all()) return nullptr;
   std::vector<RingNode> nodes(ring.nodes().begin(), ring.nodes().end());
-  for (size_t i = 0; i < nodes.size(); ++i)
-    if (!alive[i]) nodes[i].tokens.clear();
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (alive[i]) continue;
+    nodes[i].tokens.clear();
+    nodes[i].move = {};
+  }
   auto live_ring = Ring::make(ring.version(), std::move(nodes));
   MUST(live_ring.has_value());
   return std::make_shared<const Placement>(*std::move(live_ring), usual.replication());

@@ -135,7 +135,10 @@ Task<Result<FileWorkReport>> clean_up(CleanupParts parts, TableRef table) {
     const KeyspaceRef keyspace = parts.catalog.schema()->keyspace(table->keyspace);
     CO_TRY_STATUS(check_may_drop(parts, *table));
     if (ring && keyspace && !is_change_log(table->id)) kept = spans_held(ring, *keyspace, parts.self);
-    CO_TRY_STATUS(co_await parts.shards.run_on(shard, rewrite));
+    if (parts.repairs != nullptr) ++parts.repairs->member().cleanups_running;
+    const Status rewritten = co_await parts.shards.run_on(shard, rewrite);
+    if (parts.repairs != nullptr) --parts.repairs->member().cleanups_running;
+    CO_TRY_STATUS(rewritten);
   }
   co_return report;
 }

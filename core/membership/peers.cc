@@ -6,6 +6,7 @@
 #include "core/backup/ring_snapshots.h"
 #include "core/base/ring_limits.h"
 #include "core/membership/version_messages.h"
+#include "core/query/trace.h"
 
 namespace ringlet {
 
@@ -26,6 +27,8 @@ Task<void> Peers::ask_for_repairs() {
 
 Task<Status> Peers::take_part(RingRef ring) {
   MUST(ring->find(member_.info.host_id));
+  if (!member_.join_trace)
+    member_.join_trace = [this](const Uuid& session) { return std::make_unique<Trace>(env_, session, ""); };
   if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
   if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
   if (!sender_) CO_TRY_STATUS(co_await cleanups_.open());

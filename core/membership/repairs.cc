@@ -91,7 +91,8 @@ Task<std::string> Repairs::find_old_writes() {
   if (member_.holds_old_writes(ring->version())) co_return member_.info.address;
   for (const RingNode& node : ring->nodes()) {
     if (node.is_moving()) co_return node.address;
-    if (replicas_.is_self(node) || node.tokens.empty()) continue;
+    // A join that was interrupted has no tokens, but keeps the rows that it has fetched.
+    if (replicas_.is_self(node) || (node.tokens.empty() && node.state != RingNode::State::joining)) continue;
     if (schedule_.is_stopping() || replicas_.health().is_silent(node.id)) co_return node.address;
     const auto known = co_await replicas_.detector().heartbeat(node.id);
     if (!known || known->ring != ring->version() || replicas_.health().may_hold_old_writes(node.id))
@@ -209,30 +210,11 @@ Task<void> Repairs::spread_among_live() {
   if (down.empty()) co_return;
   for (const TableId& id : due_tables()) {
     const TableRef table = replicas_.table(id);
-    if (!table || !unrepaired_.contains(table->keyspace) || std::exchange(spread_without_[id], down) == down) continue;
-    if (!co_await spread_table(id, down)) spread_without_.erase(id);
+    if (!table || std::exchange(spread_without_[id], down) == down) continue;
+    RepairReport report;
+    if (!co_await repair_in_turn(table, IfAway::go_on, report)) spread_without_.erase(id);
+    if (!may_go_on()) break;
   }
-}
-
-Task<Status> Repairs::spread_table(TableId table, std::set<NodeId> down) {
-  const PlacementRef placement = replicas_.placement_of(table);
-  if (!placement) co_return Status{};
-  const std::function<Status()> may_go_on = [this] {
-    return schedule_.is_stopping() ? fail(Errc::cancelled, "the node is shutting down") : Status{};
-  };
-  Token first{INT64_MIN};
-  for (const Placement::Range& range : placement->ranges()) {
-    CO_TRY_STATUS(may_go_on());
-    std::vector<NodeIndex> live;
-    for (const NodeIndex owner : placement->replicas_of(range).owners)
-      if (!down.contains(placement->ring().node(owner).id)) live.push_back(owner);
-    const ReplicaNodes nodes{.owners = live};
-    if (live.size() > 1 && replicas_.view().is_owner(*placement, range.last))
-      CO_TRY_STATUS(
-          co_await repair_range(replicas_, placement, nodes, table, range_of_tokens(first, range.last), may_go_on));
-    if (range.last.raw != INT64_MAX) first = Token{range.last.raw + 1};
-  }
-  co_return Status{};
 }
 
 bool Repairs::is_shared(const Table& table) const {
@@ -273,17 +255,23 @@ Task<void> Repairs::tell_engines() {
   if (has_news) (void)co_await store();  // or the next start notices the same
 }
 
-Task<Result<RepairReport>> Repairs::repair(TableRef table) {
+Task<Result<RepairReport>> Repairs::repair(TableRef table, IfAway if_away) {
   RepairReport report;
   co_await turn_.acquire();
   Status done = co_await hand_over(table->keyspace);
-  if (done && is_shared(*table)) done = co_await repair_in_turn(std::move(table), report);
+  if (!done && done.error().code == Errc::unavailable && if_away == IfAway::go_on) {
+    for (const RingNode& node : replicas_.ring()->nodes())
+      if (!node.tokens.empty() && replicas_.health().is_silent(node.id)) report.away.insert(node.address);
+    if (!report.away.empty()) done = {};
+  }
+  if (done && is_shared(*table)) done = co_await repair_in_turn(std::move(table), if_away, report);
   turn_.release();
   if (!done) co_return fail(done.error());
   co_return report;
 }
 
-Task<Status> Repairs::repair_in_turn(TableRef table, RepairReport& report) {
+Task<Status> Repairs::repair_in_turn(TableRef table, IfAway if_away, RepairReport& report) {
+  if_away_ = if_away;
   task_ = StorageTask{.id = time_uuid(ticks_of(env_.clock.wall()), replicas_.new_id()),
                       .table = table->id,
                       .kind = "repair",
@@ -322,30 +310,52 @@ Task<Status> Repairs::run(TableRef table, RepairReport& report) {
     }
     if (range.last.raw != INT64_MAX) mark.next = Token{range.last.raw + 1};
   }
-  if (wanted_again_) co_return Status{};
+  if (wanted_again_ || !report.away.empty()) co_return Status{};
   RepairMark& kept = marks_[table->id];
   if (kept.again) look_soon();
   kept = {.through = mark.began, .began = kept.again ? now() : Seconds{0}};
   co_return Status{};
 }
 
-Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
-  const std::function<Status()> may_go_on = [this]() -> Status {
-    if (!schedule_.is_stopping() && !cancelled_) return {};
-    return fail(Errc::cancelled, "the repair was stopped: the next repair resumes where it left off");
+Status Repairs::may_go_on() const {
+  if (!schedule_.is_stopping() && !cancelled_) return {};
+  return fail(Errc::cancelled, "the repair was stopped: the next repair resumes where it left off");
+}
+
+Task<Status> Repairs::repair_part(const PlacementRef& placement, Token first, Token last, RepairReport& report) {
+  const std::function<Status()> check = [this] { return may_go_on(); };
+  const std::span<const NodeIndex> owners = placement->replicas_of(last).owners;
+  std::vector<NodeIndex> live(owners.begin(), owners.end());
+  const auto is_left_out = [&](NodeIndex index) {
+    const RingNode& node = placement->ring().node(index);
+    if (if_away_ == IfAway::stop || !replicas_.health().is_silent(node.id)) return false;
+    report.away.insert(node.address);
+    return true;
   };
+  if (!report.away.empty()) std::erase_if(live, is_left_out);
+  while (live.size() > 1) {
+    const auto part = co_await repair_range(replicas_, placement, {.owners = live}, task_->table,
+                                            range_of_tokens(first, last), check);
+    if (part) {
+      report.differed += part->differed ? 1 : 0;
+      report.writes += part->writes;
+      break;
+    }
+    if (std::erase_if(live, is_left_out) == 0) co_return fail(part.error());
+  }
+  report.incomplete += live.size() < owners.size() ? 1 : 0;
+  co_return Status{};
+}
+
+Task<Status> Repairs::repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report) {
   for (bool done = false; !done;) {
     CO_TRY_STATUS(may_go_on());
     const Token end = end_of_part(mark.next, last, width_);
     const Instant began = env_.clock.now();
-    const ReplicaNodes nodes = placement->replicas_of(end);
-    CO_TRY(const RangeRepaired part, co_await repair_range(replicas_, placement, nodes, task_->table,
-                                                           range_of_tokens(mark.next, end), may_go_on));
-    report.differed += part.differed ? 1 : 0;
-    report.writes += part.writes;
+    CO_TRY_STATUS(co_await repair_part(placement, mark.next, end, report));
     done = end == last;
     if (end.raw != INT64_MAX) mark.next = Token{end.raw + 1};
-    if (!wanted_again_) marks_[task_->table].next = mark.next;
+    if (!wanted_again_ && report.away.empty()) marks_[task_->table].next = mark.next;
     show(mark.next);
     ++report.parts;
     const Instant ended = env_.clock.now();

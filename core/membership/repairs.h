@@ -5,7 +5,7 @@
 //   asked       `ringlet repair`, answered when done
 // Always holds
 //   - rows that this node owned under a former replication, and owns no more, go to their owners first
-//   - after a change of replication, the live replicas get each other's rows even while another is down. That does not count as a repair
+//   - while a replica is down, the live ones get each other's rows: when asked, and once for a table that is due. That does not count as a repair
 //   - a table that cannot be repaired keeps no other one waiting
 //   - one part of a range at a time, and a pause after each as long as it took
 //   - a repair goes on where it was: by itself after a stop or a power cut, and when a replica was away
@@ -30,6 +30,8 @@ inline constexpr int64_t kRepairSecondsMax = 3 * 86400;
 
 struct RepairReport {
   uint64_t parts = 0, differed = 0, writes = 0;  // of ranges; that replicas lacked
+  uint64_t incomplete = 0;                       // parts that were compared without some replica, or not at all
+  std::set<std::string> away{};                  // the addresses of those replicas
 };
 
 class Repairs {
@@ -41,8 +43,11 @@ class Repairs {
   void stop();
   Task<void> join() { return schedule_.join(); }
 
-  // Waits for its turn. Errc::unavailable, timeout: a replica is away, and the next repair goes on from there.
-  Task<Result<RepairReport>> repair(TableRef table);
+  // Waits for its turn. Where a replica is away, it ends with Errc::unavailable or timeout, or continues with the others and reports
+  // that. In both cases the next repair goes on from there.
+  enum class IfAway : uint8_t { stop, go_on };
+  Task<Result<RepairReport>> repair(TableRef table, IfAway if_away = IfAway::stop);
+  RingMember& member() const { return member_; }
   void cancel();                    // the running one, at its next part
   void want(const TableId& table);  // soon, all of it
   Task<Status>
@@ -67,9 +72,10 @@ class Repairs {
   bool drop_repaired_replications(const Schema& schema);
   Task<Status> hand_over(std::string keyspace);
   Task<void> spread_among_live();
-  Task<Status> spread_table(TableId table, std::set<NodeId> down);
+  Task<Status> repair_part(const PlacementRef& placement, Token first, Token last, RepairReport& report);
+  Status may_go_on() const;
   Task<Status> store();
-  Task<Status> repair_in_turn(TableRef table, RepairReport& report);
+  Task<Status> repair_in_turn(TableRef table, IfAway if_away, RepairReport& report);
   Task<Status> run(TableRef table, RepairReport& report);
   Task<Status> repair_up_to(Token last, const PlacementRef& placement, RepairMark& mark, RepairReport& report);
   Task<uint64_t> bytes_of(TableId table);
@@ -84,7 +90,7 @@ class Repairs {
   RepairMarks marks_;  // of tables that other nodes hold, too
   Replications replications_, unrepaired_;
   std::map<TableId, Instant> failed_;                   // when their last repair did
-  std::map<TableId, std::set<NodeId>> spread_without_;  // the nodes that were down when spread_table() last succeeded
+  std::map<TableId, std::set<NodeId>> spread_without_;  // the nodes that were down when the others were last compared
   RangeTransfer transfer_;
   Seconds no_old_writes_at_{0};  // on any node of the ring
   Instant warn_of_old_writes_at_ = kNever;
@@ -92,6 +98,7 @@ class Repairs {
   Instant store_at_;                 // how far task_ is
   std::optional<StorageTask> task_;  // what runs
   uint64_t width_ = 0;               // of its parts, in tokens
+  IfAway if_away_ = IfAway::stop;    // of task_
   bool cancelled_ = false;
   bool wanted_again_ = false;  // the table of task_, whose marks count for nothing then
   Event interrupted_;          // ends the pause between two parts of a repair

@@ -8,7 +8,7 @@
 namespace ringlet {
 
 struct RingEvent {
-  enum class What : uint8_t { came, left, up, down };
+  enum class What : uint8_t { came, left, up, down, moved };  // moved: its tokens; this node reports its own move too
   What what;
   std::string address;
   uint16_t cql_port;

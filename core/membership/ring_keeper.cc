@@ -7,6 +7,8 @@
 
 #include "core/base/ring_limits.h"
 #include "core/env/run_on.h"
+#include "core/membership/change_blockers.h"
+#include "core/membership/rebalance.h"
 #include "core/meta/admission.h"
 #include "core/ring/ring_plan.h"
 
@@ -61,8 +63,8 @@ std::string news_of(const CatalogChange& change, const Ring& ring, const PeerHea
          (node.state == State::normal ? " has joined the ring"
           : !node.tokens.empty()      ? " was assigned its tokens and is joining the ring"
           : health.is_full(node.id)
-              ? " has a full disk, so writes no longer wait for it: it restarts its join when it has free space"
-              : " is unreachable: it restarts its join when it is back");
+              ? " has a full disk, so writes no longer wait for it: it resumes its join when it has free space"
+              : " is unreachable: it resumes its join when it is back");
 }
 
 }  // namespace
@@ -76,6 +78,7 @@ Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported
   while (true) {
     guest.state = State::joining;
     guest.tokens.clear();
+    guest.move = {};
     const SchemaVersion base = catalog_.schema()->version;
     RingRef ring = co_await catalog_.ring();
     CO_TRY_STATUS(check_joining_format(supported, catalog_.format()));
@@ -87,6 +90,8 @@ Task<Result<RingRef>> RingKeeper::let_in(RingNode guest, FormatVersion supported
     CatalogCommand command{base, {}};
     if (!ring) command.changes.emplace_back(PutNode{own_entry()});
     if (replaced) CO_TRY_STATUS(replace(ring, *replaced, guest, command));
+    if (ring && guest.state == State::joining)
+      CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), guest, State::joining));
     command.changes.emplace_back(PutNode{guest});
     const auto done = co_await catalog_.propose(std::move(command));
     if (!done && done.error().code != Errc::schema_conflict) co_return fail(done.error());
@@ -114,7 +119,8 @@ Status RingKeeper::replace(const RingRef& ring, const NodeId& lost, RingNode& gu
                                    node.rack);
   guest.state = State::replacing;
   guest.tokens = node.tokens;
-  return make_way(*ring, node, command);
+  TRY_STATUS(make_way(*ring, node, command));
+  return check_change_can_finish(state_of(ring, {}), node, State::replacing);
 }
 
 Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
@@ -123,6 +129,7 @@ Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
   if (lost == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
   if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
     co_return fail(Errc::invalid, "node " + lost->address + " is up: only a node that is down can be replaced");
+  CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), *lost, State::replacing));
   co_return lost->id;
 }
 
@@ -184,6 +191,9 @@ void RingKeeper::tell_of_changes(const RingRef& before) {
   for (const RingNode& node : before->nodes())
     if (has_place(before, node.id) && is_new(node, ring_)) tell(RingEvent::What::left, node);
   for (const RingNode& node : ring_->nodes()) {
+    if (has_place(ring_, node.id) && !is_new(node, before) &&
+        before->node(*before->find(node.id)).tokens != node.tokens)
+      listener_({RingEvent::What::moved, node.address, node.cql_port});
     if (!has_place(ring_, node.id) || !is_new(node, before)) continue;
     if (has_place(before, node.id))
       env_.log.info("ring", "node " + to_string(node.id) + " has moved to " + node.address);
@@ -214,7 +224,7 @@ void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {
         ring_->node(*is).tokens.empty())
       env_.log.warning("ring",
                        "the ring continues without this node because it was unreachable or has a full disk: it "
-                       "restarts its join as soon as it can");
+                       "resumes its join as soon as it can");
     const auto is_arriving = [](State state) { return state == State::joining || state == State::joined; };
     if (was && is && is_arriving(before->node(*was).state) && ring_->node(*is).state == State::normal)
       env_.log.info("ring", "this node has joined the ring");
@@ -284,6 +294,7 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
   placing_ = true;
   RingNode own = ring->node(*at);
   own.state = State::replacing;
+  own.move = {};
   CatalogCommand command{catalog_.schema()->version, {PutNode{std::move(own)}}};
   const bool is_newest = co_await catalog_.ring() == ring;
   if (is_newest && make_way(*ring, ring->node(*at), command) && co_await catalog_.propose(std::move(command))) {
@@ -373,9 +384,12 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
     if (replicas_->health().is_full(ring->nodes()[i].id)) answering.reset(i);
   const SchemaVersion base = catalog_.schema()->version;
   const bool is_newest = co_await catalog_.ring() == ring;
+  NodeSet usable = usable_for_rebalance(*ring, replicas_->health());
+  if (const auto own = ring->find(info_.host_id); own && replicas_->member().space.full()) usable.reset(own->raw);
+  if (is_newest && co_await step_rebalance(env_, catalog_, ring, base, usable)) co_return Duration{};
   const auto is_settled = [](const RingNode& node) { return node.state == State::normal; };
   if (!is_newest || std::ranges::all_of(ring->nodes(), is_settled)) co_return pause;
-  const auto choose = [&] { return next_place(*ring, answering, dice_->next()); };
+  const auto choose = [&] { return next_place(*ring, answering); };
   auto next = co_await run_on(env_.asked, choose);  // tokens take some thought
   if (!next) co_return pause;
   const auto* placed = std::get_if<PutNode>(&*next);
@@ -398,6 +412,7 @@ Task<bool> RingKeeper::has_heard(NodeId node, const Ring& ring) {
 bool RingKeeper::has_to_bring(const Ring& ring) const {
   const auto moving = std::ranges::find_if(ring.nodes(), &RingNode::is_moving);
   if (moving == ring.nodes().end()) return false;
+  if (moving->moves_tokens()) return moving->id == info_.host_id && moving->move.phase == TokenMove::Phase::streaming;
   if (moving->id == info_.host_id)
     return moving->state == State::joining || moving->state == State::leaving || moving->state == State::replacing;
   return moving->state == State::dead && catalog_.leads();
@@ -409,7 +424,12 @@ Task<void> RingKeeper::bring(RingRef ring) {
   const SchemaRef schema = catalog_.schema();
   Status brought = fail(Errc::stale_ring, "the ring has changed");
   if (co_await catalog_.ring() == ring) brought = co_await transfer_.bring_all(*replicas_, local_, ring, schema);
-  if (brought) {
+  if (brought && moving.moves_tokens()) {
+    moving.tokens.swap(moving.move.other);
+    moving.move.phase = TokenMove::Phase::switched;
+    const auto done = co_await catalog_.propose({schema->version, {PutNode{moving}}});
+    if (!done) brought = fail(done.error());
+  } else if (brought) {
     moving.state = moving.state == State::joining     ? State::joined
                    : moving.state == State::replacing ? State::normal
                                                       : State::left;
@@ -427,7 +447,7 @@ Task<void> RingKeeper::bring(RingRef ring) {
         "ring", "rows whose only replica was on " +
                     (moving.state == State::normal ? "the node that this one replaces" : "node " + moving.address) +
                     " are lost");
-  if (brought && moving.state == State::normal)
+  if (brought && moving.state == State::normal && !moving.moves_tokens())
     env_.log.info("ring", "this node has finished streaming the data of the node that it replaces");
   if (!brought && !is_conflict(brought.error().code) && !task_.is_stopping()) {
     const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
@@ -448,8 +468,12 @@ Task<void> RingKeeper::bring(RingRef ring) {
 Status RingKeeper::make_way(const Ring& ring, const RingNode& changing, CatalogCommand& command) const {
   const bool is_dead = changing.state == State::dead;
   for (RingNode other : ring.nodes()) {
+    if (other.move.phase == TokenMove::Phase::switched)
+      return fail(Errc::busy, "node " + other.address + " is switching to its new tokens: try again in a moment");
     if (other.id == changing.id || !other.is_moving() || (is_dead && other.state == State::dead)) continue;
-    if (other.state == State::joining)
+    if (other.moves_tokens())
+      other.move = {};
+    else if (other.state == State::joining)
       other.tokens.clear();
     else if (is_dead && other.state == State::leaving)
       other.state = State::normal;
@@ -511,10 +535,13 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     const NodeIndex index{static_cast<uint16_t>(found - ring->nodes().data())};
     if (!is_self && !accept_data_loss) CO_TRY_STATUS(check_removal_is_lossless(state_of(ring, unrepaired), index));
     RingNode leaving = *found;
+    leaving.move = {};
     leaving.state = is_joining ? State::left : is_self ? State::leaving : State::dead;
     if (is_joining) leaving.tokens.clear();
     CatalogCommand command{base, {PutNode{leaving}}};
     if (!is_joining) CO_TRY_STATUS(make_way(*ring, leaving, command));
+    if (leaving.state == State::leaving)
+      CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), *found, State::leaving));
     const auto done = co_await catalog_.propose(std::move(command));
     if (done) co_return Status{};
     if (done.error().code != Errc::schema_conflict) co_return fail(done.error());

@@ -12,6 +12,15 @@ Ring::Ring(RingVersion version, std::vector<RingNode> nodes) : version_(version)
   std::ranges::sort(positions_, {}, &Position::token);
 }
 
+static bool is_valid_move(const Ring& ring, const RingNode& node) {
+  const std::set<Token> other(node.move.other.begin(), node.move.other.end());
+  const auto collides = [&](const Ring::Position& position) {
+    return ring.node(position.node).id != node.id && other.contains(position.token);
+  };
+  return node.state == RingNode::State::normal && !other.empty() && other.size() == node.move.other.size() &&
+         other.size() == node.tokens.size() && std::ranges::none_of(ring.positions(), collides);
+}
+
 Result<RingRef> Ring::make(RingVersion version, std::vector<RingNode> nodes) {
   if (nodes.size() > kRingNodesMax)
     return fail(Errc::invalid, "a ring can have at most " + std::to_string(kRingNodesMax) + " nodes");
@@ -25,7 +34,15 @@ Result<RingRef> Ring::make(RingVersion version, std::vector<RingNode> nodes) {
   const auto twice = std::ranges::adjacent_find(positions, {}, &Position::token);
   if (twice != positions.end())
     return fail(Errc::invalid, "the ring has a duplicate token: " + std::to_string(twice->token.raw));
+  for (const RingNode& node : ring->nodes())
+    if (node.moves_tokens() && !is_valid_move(*ring, node))
+      return fail(Errc::invalid, "node " + node.address + " has an invalid token move");
   return ring;
+}
+
+const RingNode* Ring::token_mover() const {
+  const auto found = std::ranges::find_if(nodes_, &RingNode::moves_tokens);
+  return found == nodes_.end() ? nullptr : &*found;
 }
 
 std::optional<NodeIndex> Ring::find(const NodeId& id) const {
@@ -42,9 +59,12 @@ NodeSet Ring::in_data_center(std::string_view name) const {
 
 // --- bytes ---------------------------------------------------------------------------------------------------------------
 
+static constexpr unsigned kPhaseShift = 6, kStateMask = (1u << kPhaseShift) - 1;
+
 void encode_node(const RingNode& node, ByteWriter& out) {
   out.bytes(node.id.bytes());
-  out.u8(static_cast<uint8_t>(node.state));
+  out.u8(
+      static_cast<uint8_t>(static_cast<unsigned>(node.state) | static_cast<unsigned>(node.move.phase) << kPhaseShift));
   out.sized_bytes(node.address);
   out.unsigned_vint(node.peer_port);
   out.unsigned_vint(node.cql_port);
@@ -52,12 +72,17 @@ void encode_node(const RingNode& node, ByteWriter& out) {
   out.sized_bytes(node.rack);
   out.unsigned_vint(node.tokens.size());
   for (const Token token : node.tokens) out.big(token.raw);
+  if (!node.moves_tokens()) return;
+  out.unsigned_vint(node.move.other.size());
+  for (const Token token : node.move.other) out.big(token.raw);
 }
 
 Result<RingNode> decode_node(ByteReader& in) {
   RingNode node;
   if (const BytesView id = in.bytes(16); !in.bad()) node.id = uuid_from_bytes(id);
-  const uint8_t state = in.u8();
+  const uint8_t state_and_phase = in.u8(), state = state_and_phase & kStateMask;
+  node.move.phase = static_cast<TokenMove::Phase>(state_and_phase >> kPhaseShift);
+  if (node.move.phase > TokenMove::Phase::switched) return fail(Errc::corrupt, "a ring node's token move is malformed");
   node.state = RingNode::State{state};
   node.address = in.sized_bytes();
   node.peer_port = static_cast<uint16_t>(in.unsigned_vint());
@@ -65,6 +90,8 @@ Result<RingNode> decode_node(ByteReader& in) {
   node.data_center = in.sized_bytes();
   node.rack = in.sized_bytes();
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) node.tokens.push_back(Token{in.big<int64_t>()});
+  for (uint64_t n = node.moves_tokens() ? in.unsigned_vint() : 0; n > 0 && !in.bad(); --n)
+    node.move.other.push_back(Token{in.big<int64_t>()});
   if (in.bad() || state > static_cast<uint8_t>(RingNode::State::replacing))
     return fail(Errc::corrupt, "a ring node's entry is malformed");
   return node;

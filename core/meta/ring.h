@@ -7,6 +7,7 @@
 //
 // Bytes, in catalog commands and snapshots. Ring: vint version, vint n, n nodes. Node: 16 bytes id, u8 state in the order below, address, vint peer port,
 // vint CQL port, data centre, rack, vint n, n times 8 bytes token (big-endian). Texts are vint length and bytes.
+// From format version 2 on, the state's two high bits are a TokenMove::Phase. Unless they are 0, a second list of tokens follows.
 #pragma once
 
 #include <bitset>
@@ -27,6 +28,17 @@ using RingVersion = Strong<uint64_t, struct RingVersionTag>;  // the schema vers
 using NodeIndex = Strong<uint16_t, struct NodeIndexTag>;      // place in the list of one version of the ring only
 using NodeSet = std::bitset<kRingNodesMax>;                   // by NodeIndex
 
+// A normal node changes its tokens in the same steps as a join. Reads go by RingNode::tokens, and writes by both lists.
+struct TokenMove {
+  enum class Phase : uint8_t {
+    none,
+    streaming,  // `other` are the future tokens. The move can still be cancelled
+    switched,   // `other` are the former tokens
+  };
+  Phase phase = Phase::none;
+  std::vector<Token> other{};
+};
+
 struct RingNode {
   // A range moves in steps, and neighbours of these may be in force at a time: written to both and read where it was, written to both and
   // read where it will be, then only there.
@@ -45,7 +57,9 @@ struct RingNode {
   std::string data_center, rack;
   std::vector<Token> tokens;
   State state = State::normal;
-  bool is_moving() const { return state != State::normal && !tokens.empty(); }
+  TokenMove move{};
+  bool moves_tokens() const { return move.phase != TokenMove::Phase::none; }
+  bool is_moving() const { return (state != State::normal || moves_tokens()) && !tokens.empty(); }
   bool is_at(const std::string& host, uint16_t port) const { return address == host && peer_port == port; }
 };
 void encode_node(const RingNode& node, ByteWriter& out);
@@ -75,6 +89,7 @@ class Ring {
   std::optional<NodeIndex> find(const NodeId& id) const;
   NodeSet in_data_center(std::string_view name) const;
   std::span<const Position> positions() const { return positions_; }  // of all nodes, by token
+  const RingNode* token_mover() const;                                // the node that has a TokenMove, or null
 
   void encode(ByteWriter& out) const;
   static Result<RingRef> decode(BytesView bytes);  // Errc::corrupt

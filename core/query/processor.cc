@@ -317,8 +317,12 @@ Task<Result<QueryResult>> Processor::administer(const cql::Statement& statement,
   if (const auto* truncated = std::get_if<cql::Truncate>(&statement)) co_return co_await truncate(*truncated, keyspace);
   if (const auto* describe = std::get_if<cql::Describe>(&statement)) {
     QueryResult result;
-    CO_TRY(result.body,
-           run_describe(*describe, *schema(), services_.node, keyspace, options.page_size, options.paging_state));
+    const Replicas* replicas = services_.coordinator.replicas();
+    std::optional<Placement> placement;
+    if (const KeyspaceRef used = schema()->keyspace(keyspace); used && replicas != nullptr)
+      placement.emplace(replicas->ring(), used->replication);
+    CO_TRY(result.body, run_describe(*describe, *schema(), services_.node, keyspace, options.page_size,
+                                     options.paging_state, placement ? &*placement : nullptr));
     co_return result;
   }
   if (is_role_statement(statement))

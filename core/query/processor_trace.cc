@@ -16,7 +16,7 @@ std::unique_ptr<Trace> Processor::begin_trace(const ClientState& client) {
 void Processor::end_trace(std::unique_ptr<Trace> trace) {
   if (traces_writing_ >= kTracesWritingMax) return;
   ++traces_writing_;
-  auto writes = trace->finish(*schema(), services_.node, home().stamps.next());
+  auto writes = trace->finish(services_.node, home().stamps.next());
   services_.spawn(store_trace(std::move(writes)));
 }
 

@@ -124,11 +124,15 @@ class SelectRun {
   }
 
   void tell_trace() {
-    context_.trace->event(
-        "Read " + counted(rows_live_, "live row") + " and " + counted(tombstones_, "tombstone") + " of " +
-        counted(partitions_, "partition") + " from " + counted(counts_.memtables, "memtable") + " and " +
-        counted(counts_.sstables - counts_.filtered, "sstable") + "; " + counted(counts_.filtered, "sstable") +
-        " skipped by Bloom filters, " + std::to_string(counts_.out_of_range) + " out of range");
+    const std::string read = "Read " + counted(rows_live_, "live row") + " and " + counted(tombstones_, "tombstone") +
+                             " of " + counted(partitions_, "partition");
+    const bool has_sources =
+        counts_.memtables + counts_.sstables + counts_.out_of_range > 0;  // replicas report their own
+    context_.trace->event(!has_sources ? read
+                                       : read + " from " + counted(counts_.memtables, "memtable") + " and " +
+                                             counted(counts_.sstables - counts_.filtered, "sstable") + "; " +
+                                             counted(counts_.filtered, "sstable") + " skipped by Bloom filters, " +
+                                             std::to_string(counts_.out_of_range) + " out of range");
     if (rows_folded_ != 0) context_.trace->event("Aggregated " + counted(rows_folded_, "row") + " from column blocks");
   }
 

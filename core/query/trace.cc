@@ -7,6 +7,7 @@
 #include "core/base/murmur3.h"
 #include "core/data/keys.h"
 #include "core/query/system/system_rows.h"
+#include "core/query/system/system_tables.h"
 
 namespace ringlet {
 namespace {
@@ -32,6 +33,12 @@ Mutation to_partition(const Table& table, const Bytes& key) {
   mutation.token = token_of(key);
   mutation.partition_key = key;
   return mutation;
+}
+
+TableRef trace_table(const char* name) { return replicated_system_keyspace("system_traces")->tables.at(name); }
+
+Liveness for_a_day(const Clock& clock, Timestamp stamp) {
+  return {.at = stamp, .ttl = kTraceTtlSeconds, .expires = Seconds{to_seconds(clock.wall()).raw + kTraceTtlSeconds}};
 }
 
 }  // namespace
@@ -76,15 +83,14 @@ std::vector<Trace::Told> Trace::told() const {
   return told;
 }
 
-std::vector<Mutation> Trace::finish(const Schema& schema, const NodeInfo& node, Timestamp stamp) {
-  const TableRef sessions = schema.table("system_traces", "sessions"), events = schema.table("system_traces", "events");
-  const Seconds expires{to_seconds(env_.clock.wall()).raw + kTraceTtlSeconds};
-  const Liveness lives{.at = stamp, .ttl = kTraceTtlSeconds, .expires = expires};
+Mutation Trace::events_write(const NodeInfo& node, Timestamp stamp, uint64_t unique) const {
+  const TableRef events = trace_table("events");
+  const Liveness lives = for_a_day(env_.clock, stamp);
   const Bytes id = uuid_bytes(session_);
   const std::optional<Bytes> address = inet_bytes(node.address);
-  std::vector<Mutation> writes = {to_partition(*events, id), to_partition(*sessions, id)};
+  Mutation write = to_partition(*events, id);
   for (const Event& e : events_) {
-    const Uuid event = time_uuid(e.ticks, load_big<uint64_t>(session_.bytes().data() + 8));
+    const Uuid event = time_uuid(e.ticks, unique);
     SystemRows::Row row = make_row(*events,
                                    {{"session_id", id},
                                     {"event_id", uuid_bytes(event)},
@@ -94,8 +100,18 @@ std::vector<Mutation> Trace::finish(const Schema& schema, const NodeInfo& node, 
                                     {"source_port", int_bytes(node.peer_port)},
                                     {"thread", e.thread}},
                                    lives);
-    writes.front().rows.push_back({std::move(row.position), std::move(row.row)});
+    write.rows.push_back({std::move(row.position), std::move(row.row)});
   }
+  return write;
+}
+
+std::vector<Mutation> Trace::finish(const NodeInfo& node, Timestamp stamp) {
+  const TableRef sessions = trace_table("sessions");
+  const Liveness lives = for_a_day(env_.clock, stamp);
+  const Bytes id = uuid_bytes(session_);
+  const std::optional<Bytes> address = inet_bytes(node.address);
+  std::vector<Mutation> writes = {events_write(node, stamp, load_big<uint64_t>(session_.bytes().data() + 8)),
+                                  to_partition(*sessions, id)};
   SystemRows::Row row = make_row(*sessions,
                                  {{"session_id", id},
                                   {"client", inet_bytes(client_)},

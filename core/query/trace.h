@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/trace_session.h"
 #include "core/data/mutation.h"
 #include "core/data/schema.h"
 #include "core/env/env.h"
@@ -20,12 +21,12 @@
 
 namespace ringlet {
 
-class Trace final : public TraceSink {
+class Trace final : public TraceSession {
  public:
   // `session` is a time uuid of its own; `client` the peer's address as text.
   Trace(Env& env, const Uuid& session, std::string client);
 
-  const Uuid& session() const { return session_; }
+  const Uuid& session() const override { return session_; }
   void request(const char* what) { request_ = what; }  // "Execute CQL3 query"
   void event(std::string activity) override;
   void parameter(const char* name, std::string value) override;
@@ -36,8 +37,9 @@ class Trace final : public TraceSink {
   };
   std::vector<Told> told() const;  // its events so far, in order
 
+  Mutation events_write(const NodeInfo& node, Timestamp stamp, uint64_t unique) const override;
   // Returns the writes that store the trace, in order, once the request is over. `stamp`: their timestamp.
-  std::vector<Mutation> finish(const Schema& schema, const NodeInfo& node, Timestamp stamp);
+  std::vector<Mutation> finish(const NodeInfo& node, Timestamp stamp);
 
  private:
   struct Event {

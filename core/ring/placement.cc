@@ -1,5 +1,5 @@
 // Walks around the ring once for each range of tokens. Where a node joins or leaves there are two rings to walk: with it and without.
-// Reads go by one of them, writes by both.
+// Where a node moves its tokens, the second ring has its other ones. Reads go by one of them, writes by both.
 #include "core/ring/placement.h"
 
 #include <algorithm>
@@ -42,7 +42,7 @@ Walk::Walk(const Ring& ring, const ReplicationFactors& factors, bool with_moving
   std::map<std::pair<std::string, std::string>, size_t> racks;
   for (const RingNode& node : ring.nodes()) {
     const std::string center = factors.by_data_center ? node.data_center : std::string();
-    const bool counts = (with_moving || !node.is_moving()) && !node.tokens.empty() &&
+    const bool counts = (with_moving || !node.is_moving() || node.moves_tokens()) && !node.tokens.empty() &&
                         (!factors.by_data_center || factors.of_center.contains(center));
     if (!counts) {
       places_.push_back({kNowhere, 0});
@@ -66,6 +66,12 @@ Walk::Walk(const Ring& ring, const ReplicationFactors& factors, bool with_moving
   }
   for (const Ring::Position& position : ring.positions())
     if (places_[position.node.raw].center != kNowhere) positions_.push_back(position);
+  const RingNode* mover = with_moving ? nullptr : ring.token_mover();
+  if (mover == nullptr) return;
+  auto other = mover->move.other.begin();
+  for (Ring::Position& position : positions_)
+    if (&ring.node(position.node) == mover) position.token = *other++;
+  std::ranges::sort(positions_, {}, &Ring::Position::token);
 }
 
 void Walk::replicas_from(Token token, std::vector<NodeIndex>& found) const {
@@ -127,8 +133,10 @@ Placement::Placement(RingRef ring, std::map<std::string, std::string> replicatio
   const Walk now(*ring_, factors_, answers), then(*ring_, factors_, !answers);
   const bool keeps_place = changes && moving->state == RingNode::State::replacing;
   const NodeIndex mover{static_cast<uint16_t>(moving - ring_->nodes().begin())};
+  std::vector<NodeIndex> owners, later;
   const auto add = [&](Token last) {
-    std::vector<NodeIndex> owners, later;
+    owners.clear();
+    later.clear();
     now.replicas_from(last, owners);
     if (keeps_place && std::erase(owners, mover) > 0) later.push_back(mover);
     if (changes && !keeps_place) then.replicas_from(last, later);
@@ -140,7 +148,11 @@ Placement::Placement(RingRef ring, std::map<std::string, std::string> replicatio
     members_.insert(members_.end(), owners.begin(), owners.end());
     members_.insert(members_.end(), later.begin(), later.end());
   };
-  for (const Ring::Position& position : ring_->positions()) add(position.token);
+  std::vector<Token> ends;
+  for (const Ring::Position& position : ring_->positions()) ends.push_back(position.token);
+  for (const Token token : changes ? std::span(moving->move.other) : std::span<const Token>())
+    if (const auto at = std::ranges::lower_bound(ends, token); at == ends.end() || *at != token) ends.insert(at, token);
+  for (const Token end : ends) add(end);
   constexpr Token kHighest{INT64_MAX};
   if (ranges_.empty() || ranges_.back().last != kHighest) add(kHighest);
 }

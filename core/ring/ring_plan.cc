@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/ring/token_allocator.h"
 
@@ -71,7 +72,7 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
   return std::nullopt;
 }
 
-std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering, uint64_t seed) {
+std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering) {
   const auto nodes = ring.nodes();
   const auto answers = [&](const RingNode& node) { return answering.test(static_cast<size_t>(&node - nodes.data())); };
   if (const auto left = std::ranges::find(nodes, RingNode::State::left, &RingNode::state); left != nodes.end())
@@ -91,9 +92,29 @@ std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answeri
   if (waiting == nodes.end()) return std::nullopt;
   RingNode next = *waiting;
   MUST(next.tokens.empty());  // one node moves at a time, and none is moving
-  next.tokens = allocate_tokens(ring, next, kUsualCopies, kTokensPerNode, seed);
+  next.tokens = allocate_tokens(ring, next, kUsualCopies, kTokensPerNode, hash64(next.id.bytes()));
   MUST(next.is_moving());
   return PutNode{next};
+}
+
+RebalanceStep next_rebalance_step(const Placement& placement, bool is_wanted, const NodeSet& usable) {
+  const Ring& ring = placement.ring();
+  bool may_move = is_wanted, is_busy = false;
+  for (size_t i = 0; i < ring.nodes().size(); ++i) {
+    const RingNode& node = ring.nodes()[i];
+    may_move &= node.tokens.empty() || usable[i];
+    is_busy |= node.is_moving() || (node.state == RingNode::State::joining && usable[i]);
+  }
+  if (const RingNode* mover = ring.token_mover()) {
+    if (may_move && mover->move.phase == TokenMove::Phase::streaming) return {};
+    RingNode at_rest = *mover;
+    at_rest.move = {};
+    return {.changed = std::move(at_rest)};
+  }
+  if (!may_move || is_busy) return {};
+  RebalanceStep step{.changed = next_token_move(placement)};
+  step.is_finished = !step.changed;
+  return step;
 }
 
 }  // namespace ringlet

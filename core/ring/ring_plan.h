@@ -8,7 +8,8 @@
 //               for several dead ones at once
 //   left        they have everything, and are read; then it is gone from the ring. So is who was let go before it had its place
 //   replacing   its place is that of a node whose data is lost: it fetches that, however often it stops, and is read then
-// Who stops to answer while it joins, or cannot write, loses its tokens: no write waits for it for long, and it begins again when it can.
+// Who stops to answer while it joins, or cannot write, loses its tokens: no write waits for it for long, and it resumes when it can.
+// It gets the same tokens then, unless the other nodes' have changed.
 #pragma once
 
 #include <optional>
@@ -25,6 +26,14 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
                                           const NodeSet& answering);
 
 // The next change of a node's entry; nullopt: there is none. `answering`: without those who say that they cannot write.
-std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering, uint64_t seed);
+std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering);
+
+// The next step of a rebalance, as a change of one node's entry. A move starts only while the rebalance `is_wanted`, every node with tokens
+// is `usable` and no other change is due. It is cancelled when one of the first two ends before the switch, because writes wait for future owners.
+struct RebalanceStep {
+  std::optional<RingNode> changed{};
+  bool is_finished = false;
+};
+RebalanceStep next_rebalance_step(const Placement& placement, bool is_wanted, const NodeSet& usable);
 
 }  // namespace ringlet

@@ -4,14 +4,22 @@
 #include <algorithm>
 #include <cmath>
 #include <set>
+#include <utility>
 
 #include "core/env/seeded_rng.h"
 
 namespace ringlet {
 namespace {
 
-constexpr int kMovesMax = 800;        // tried for one node; each places the whole ring once
-constexpr double kEvenEnough = 0.01;  // standard deviation of what nodes hold, as a part of the mean: no further moves
+using Replication = std::map<std::string, std::string>;
+
+constexpr int kTrialsMax = 1000;       // for one node; each places the whole ring once
+constexpr double kEvenEnough = 0.018;  // a search ends at this Trial::unevenness()
+constexpr int kSearchesMax = 4;        // for a joining node, because one may end in a poor local minimum
+constexpr double kFewerCopiesWeight = 0.1;
+constexpr double kTokenGainMin = 0.002;  // of unevenness: less is not worth streaming the rows of one token
+constexpr double kNodeGainMin = 0.004;   // the same for all tokens of a node. It makes every rebalance end
+constexpr size_t kCandidatesMax = 8;     // nodes whose tokens are tried for one move
 constexpr double kWholeRing = 18446744073709551616.0;
 
 // Nodes that the newcomer shares its load with. Where there are as many racks as copies, each rack holds one copy of
@@ -73,37 +81,96 @@ void make_free(const Ring& ring, std::vector<Token>& tokens) {
     while (!taken.insert(token).second) token.raw = token.raw == INT64_MAX ? INT64_MIN : token.raw + 1;
 }
 
-// Measures what the ring looks like with certain tokens of the newcomer.
+// The nodes that should hold as much as `node`.
+NodeSet equals_of(const Placement& placement, const RingNode& node) {
+  NodeSet equals;
+  for (size_t i = 0; i < placement.ring().nodes().size(); ++i) {
+    const RingNode& other = placement.ring().nodes()[i];
+    equals[i] = !other.tokens.empty() && (!placement.factors().by_data_center || other.data_center == node.data_center);
+  }
+  return equals;
+}
+
+// What each of these nodes holds, counting only the first `copies` of them in each range.
+std::vector<double> shares_among(const Placement& placement, const NodeSet& nodes, size_t copies) {
+  std::vector<double> held(placement.ring().nodes().size());
+  uint64_t after = static_cast<uint64_t>(INT64_MIN);
+  for (const Placement::Range& range : placement.ranges()) {
+    const uint64_t length = static_cast<uint64_t>(range.last.raw) - after;
+    size_t counted = 0;
+    for (const NodeIndex node : placement.replicas_of(range).owners)
+      if (nodes[node.raw] && counted++ < copies) held[node.raw] += static_cast<double>(length) / kWholeRing;
+    after = static_cast<uint64_t>(range.last.raw);
+  }
+  return held;
+}
+
+// The variance of their shares, relative to the mean.
+double variance_among(const Placement& placement, const NodeSet& nodes, size_t copies) {
+  double sum = 0, squares = 0;
+  for (const double share : shares_among(placement, nodes, copies)) {
+    sum += share;
+    squares += share * share;
+  }
+  return sum == 0 ? 0 : std::max(0.0, static_cast<double>(nodes.count()) * squares / (sum * sum) - 1);
+}
+
+// Each node's distance from an even share, relative to that share.
+std::vector<double> deviations(const Placement& placement) {
+  const std::vector<double> held = effective_ownership(placement);
+  std::vector<double> found(held.size());
+  for (size_t i = 0; i < held.size(); ++i) {
+    const NodeSet equals = equals_of(placement, placement.ring().nodes()[i]);
+    double sum = 0;
+    for (size_t other = 0; other < held.size(); ++other) sum += equals[other] ? held[other] : 0;
+    if (equals[i] && sum > 0) found[i] = std::abs(held[i] * static_cast<double>(equals.count()) / sum - 1);
+  }
+  return found;
+}
+
+// Measures what the ring looks like with certain tokens of one node.
 class Trial {
  public:
-  Trial(const Ring& ring, const RingNode& joining, uint32_t factor)
-      : version_(ring.version()), nodes_(ring.nodes().begin(), ring.nodes().end()) {
+  Trial(const Ring& ring, const RingNode& subject, Replication replication) : replication_(std::move(replication)) {
+    for (const RingNode& node : ring.nodes())
+      if (node.id != subject.id) nodes_.push_back(node);
+    nodes_.push_back(subject);
     for (RingNode& node : nodes_) node.state = RingNode::State::normal;
-    nodes_.push_back(joining);
-    nodes_.back().state = RingNode::State::normal;
-    replication_ = {{"class", "NetworkTopologyStrategy"}, {joining.data_center, std::to_string(factor)}};
   }
 
-  // The standard deviation of what nodes hold, as a part of the mean; infinite where a token is somebody's already.
+  // About the relative standard deviation of the shares. Keyspaces with one or two copies count a little, so that they stay roughly even.
+  // Infinite if a token is taken.
   double unevenness(const std::vector<Token>& tokens) {
     nodes_.back().tokens = tokens;
-    auto ring = Ring::make(version_, nodes_);
+    auto ring = Ring::make(RingVersion{}, nodes_);
     if (!ring) return HUGE_VAL;
-    double sum = 0, squares = 0, nodes = 0;
-    const std::vector<double> held = effective_ownership(Placement(*std::move(ring), replication_));
-    for (size_t i = 0; i < held.size(); ++i) {
-      if (nodes_[i].data_center != nodes_.back().data_center) continue;
-      sum += held[i];
-      squares += held[i] * held[i];
-      ++nodes;
+    const Placement placement(*std::move(ring), replication_);
+    const NodeSet equals = equals_of(placement, nodes_.back());
+    return std::sqrt(variance_among(placement, equals, SIZE_MAX) +
+                     kFewerCopiesWeight *
+                         (variance_among(placement, equals, 1) + variance_among(placement, equals, 2)));
+  }
+
+  // Moves one token at a time, and keeps each move that gains more than `gain_min`. Returns the total gain.
+  double improve(std::vector<Token>& best, double gain_min, Rng& rng) {
+    const double at_first = unevenness(best);
+    double least = at_first;
+    for (int i = 0; i < kTrialsMax && least > kEvenEnough; ++i) {
+      std::vector<Token> moved = best;
+      Token& token = moved[rng.below(moved.size())];
+      const uint64_t shift = rng.below(10), distance = rng.next() >> shift;  // anywhere, or near
+      token.raw = static_cast<int64_t>(static_cast<uint64_t>(token.raw) + (rng.below(2) == 0 ? distance : -distance));
+      const double now = unevenness(moved);
+      if (now >= least - gain_min) continue;
+      least = now;
+      best = std::move(moved);
     }
-    return std::sqrt(std::max(0.0, nodes * squares / (sum * sum) - 1));
+    return at_first - least;
   }
 
  private:
-  const RingVersion version_;
-  std::vector<RingNode> nodes_;
-  std::map<std::string, std::string> replication_;
+  std::vector<RingNode> nodes_;  // the subject is last
+  const Replication replication_;
 };
 
 }  // namespace
@@ -114,19 +181,43 @@ std::vector<Token> allocate_tokens(const Ring& ring, const RingNode& joining, ui
   const std::vector<Ring::Position> peers = positions_of_peers(ring, joining, factor);
   std::vector<Token> best = peers.empty() ? evenly_spaced(count, dice.next()) : cut_from_peers(peers, count);
   make_free(ring, best);
-  Trial trial(ring, joining, factor);
-  double least = trial.unevenness(best);
-  for (int i = 0; i < kMovesMax && least > kEvenEnough; ++i) {
-    std::vector<Token> moved = best;
-    Token& token = moved[dice.below(count)];
-    const uint64_t distance = dice.next() >> dice.below(16);  // anywhere, or near
-    token.raw = static_cast<int64_t>(static_cast<uint64_t>(token.raw) + (dice.below(2) == 0 ? distance : -distance));
-    const double now = trial.unevenness(moved);
-    if (now >= least) continue;
-    least = now;
-    best = std::move(moved);
+  Trial trial(ring, joining, {{"class", "NetworkTopologyStrategy"}, {joining.data_center, std::to_string(factor)}});
+  const auto is_peer = [&](const RingNode& node) {
+    return node.data_center == joining.data_center && !node.tokens.empty();
+  };
+  if (!peers.empty() && std::cmp_less(std::ranges::count_if(ring.nodes(), is_peer), factor))
+    return best;  // each node holds everything
+  const std::vector<Token> first_guess = best;
+  for (int search = 0; search < kSearchesMax; ++search) {
+    std::vector<Token> tokens = first_guess;
+    trial.improve(tokens, 0, dice);
+    if (trial.unevenness(tokens) < trial.unevenness(best)) best = std::move(tokens);
+    if (trial.unevenness(best) < 2 * kEvenEnough) break;
   }
   return best;
+}
+
+double imbalance(const Placement& placement) {
+  double worst = 0;
+  for (const double deviation : deviations(placement)) worst = std::max(worst, deviation);
+  return worst;
+}
+
+std::optional<RingNode> next_token_move(const Placement& placement) {
+  if (imbalance(placement) <= kImbalanceTolerated) return std::nullopt;
+  std::vector<double> untried = deviations(placement);
+  for (size_t tried = 0; tried < kCandidatesMax; ++tried) {
+    const auto worst = std::ranges::max_element(untried);
+    if (std::exchange(*worst, 0) == 0) break;
+    RingNode node = placement.ring().nodes()[static_cast<size_t>(worst - untried.begin())];
+    std::vector<Token> tokens = node.tokens;
+    SeededRng rng(static_cast<uint64_t>(tokens.front().raw));
+    if (Trial(placement.ring(), node, placement.replication()).improve(tokens, kTokenGainMin, rng) < kNodeGainMin)
+      continue;
+    node.move = {TokenMove::Phase::streaming, std::move(tokens)};
+    return node;
+  }
+  return std::nullopt;
 }
 
 std::vector<std::pair<Token, Token>> held_by(const Placement& placement, const NodeId& node) {
@@ -147,15 +238,7 @@ std::vector<std::pair<Token, Token>> held_by(const Placement& placement, const N
 }
 
 std::vector<double> effective_ownership(const Placement& placement) {
-  std::vector<double> held(placement.ring().nodes().size());
-  uint64_t after = static_cast<uint64_t>(INT64_MIN);
-  for (const Placement::Range& range : placement.ranges()) {
-    const uint64_t length = static_cast<uint64_t>(range.last.raw) - after;
-    for (const NodeIndex node : placement.replicas_of(range).owners)
-      held[node.raw] += static_cast<double>(length) / kWholeRing;
-    after = static_cast<uint64_t>(range.last.raw);
-  }
-  return held;
+  return shares_among(placement, NodeSet().set(), SIZE_MAX);
 }
 
 }  // namespace ringlet

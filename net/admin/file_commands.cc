@@ -87,8 +87,11 @@ void FileCommands::add_to(Routes& routes) {
                .field("goes_on_with", "object",
                       "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "
                       "object for all. The node finishes those tables if it restarts.")
+               .field("allow_incomplete", "boolean", "Respond with 200 instead of 503 if replicas were unreachable.")
                .returns("`done`: for each table, `keyspace`, `table`, `parts` (ranges compared), `differed` and "
-                        "`writes`; and `seconds`."),
+                        "`writes`; and `seconds`. If replicas were unreachable, the others are still synchronized: the "
+                        "table then has "
+                        "`unreachable` (their addresses) and `incomplete_parts`, and the response has an `error`."),
            Work::repair);
   routes.add(
       RouteSpec("GET", "/api/v1/compaction", Need::login,
@@ -182,6 +185,8 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
     co_await node_.repairs()->expect(further.value_or(mine->tables));
   }
   Response response = co_await work_on(*mine);
+  if (work == Work::repair && mine->done == mine->tables.size() && asks_for(request.body, "allow_incomplete"))
+    response.status = 200;
   working_.erase(mine);
   co_return response;
 }
@@ -203,7 +208,12 @@ Task<Response> FileCommands::work_on(Progress& progress) {
     done.push_back(std::move(line));
   }
   const double took = static_cast<double>((node_.env().clock.now() - began).nanos) / 1e9;
-  co_return Response{.body = dump(Json{{"done", std::move(done)}, {"seconds", took}})};
+  const bool is_complete =
+      std::none_of(done.begin(), done.end(), [](const Json& line) { return line.contains("unreachable"); });
+  Json body = {{"done", std::move(done)}, {"seconds", took}};
+  if (!is_complete)
+    body["error"] = "the repair is incomplete, because replicas are unreachable: run it again when they are back";
+  co_return Response{.status = is_complete ? 200 : 503, .body = dump(body)};
 }
 
 Task<Response> FileCommands::cancel() {
@@ -269,9 +279,11 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
 Task<Status> FileCommands::repair(TableRef table, Json& told) {
   RepairReport report;
   if (Repairs* repairs = node_.repairs()) {
-    CO_TRY(report, co_await repairs->repair(std::move(table)));
+    CO_TRY(report, co_await repairs->repair(std::move(table), Repairs::IfAway::go_on));
   }
   told.update(Json{{"parts", report.parts}, {"differed", report.differed}, {"writes", report.writes}});
+  for (const std::string& address : report.away) told["unreachable"].push_back(address);
+  if (!report.away.empty()) told["incomplete_parts"] = report.incomplete;
   co_return Status{};
 }
 

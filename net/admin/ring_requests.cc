@@ -5,10 +5,11 @@
 
 #include "core/base/json.h"
 #include "core/env/run_on.h"
+#include "core/membership/change_blockers.h"
 #include "core/membership/invitations.h"
+#include "core/membership/rebalance.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
-#include "core/query/system/system_tables.h"
 #include "core/ring/token_allocator.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
@@ -34,6 +35,8 @@ Task<Json> own_facts(Node& node) {
                {"state", node.local().reserve().full() ? "full" : "up"},
                {"since_ms", info.started.raw / 1000},
                {"owns", 1},
+               {"rows", 1},
+               {"votes", true},
                {"memory_limit", info.memory_bytes}};
   if (disk) {
     json["disk_total"] = disk->total_bytes;
@@ -56,21 +59,6 @@ void add_place(const RingNode& entry, Json& json) {
   if (entry.state > RingNode::State::normal && entry.state != RingNode::State::joined) json["state"] = "leaving";
 }
 
-// Of the keyspace with the most copies; where there is none, what tokens are placed for.
-std::map<std::string, std::string> usual_replication(const Schema& schema, const Ring& ring, uint32_t& copies) {
-  std::map<std::string, std::string> usual{{"class", "NetworkTopologyStrategy"}};
-  for (const RingNode& node : ring.nodes()) usual[node.data_center] = "3";
-  copies = 0;
-  for (const auto& [name, keyspace] : schema.keyspaces) {
-    const uint32_t total = ReplicationFactors::of(keyspace->replication).total;
-    if (total <= copies || is_own_telemetry(*keyspace)) continue;
-    copies = total;
-    usual = keyspace->replication;
-  }
-  copies = std::max(copies, 1u);
-  return usual;
-}
-
 Task<Response> show_ring(Node& node) {
   const RingRef ring = co_await node.catalog().ring();
   Json own = co_await own_facts(node);
@@ -79,9 +67,10 @@ Task<Response> show_ring(Node& node) {
   add_node_version(versions, node.info().host_id, own);
   if (!ring)
     co_return Response{.body = dump(Json{{"nodes", Json::array({std::move(own)})}, {"copies", 1}, {"format", format}})};
-  uint32_t copies = 0;
-  const std::vector<double> owned =
-      effective_ownership(Placement(ring, usual_replication(*node.catalog().schema(), *ring, copies)));
+  const UsualReplication usual = usual_replication(*node.catalog().schema(), *ring);
+  const Placement placement(ring, usual.options);
+  const std::vector<double> owned = effective_ownership(placement);
+  const RingState state = node.ring_keeper().state_of(ring, {});
   double all = 0;
   for (const double part : owned) all += part;
   Json nodes = Json::array();
@@ -102,10 +91,31 @@ Task<Response> show_ring(Node& node) {
     add_place(entry, json);
     add_node_version(versions, entry.id, json);
     json["owns"] = all > 0 ? owned[i] / all : 0;
+    json["rows"] = std::min(1.0, owned[i]);
+    json["votes"] = state.voters.contains(entry.id);
+    if (entry.moves_tokens()) json["moves_tokens"] = true;
     if (is_self && entry.is_moving()) json["progress"] = node.ring_keeper().transfer().done();
     nodes.push_back(std::move(json));
   }
-  co_return Response{.body = dump(Json{{"nodes", std::move(nodes)}, {"copies", copies}, {"format", format}})};
+  Json body = {{"nodes", std::move(nodes)}, {"copies", usual.copies}, {"format", format}};
+  body["imbalance"] = imbalance(placement);
+  body["rebalancing"] = is_rebalance_wanted(node.catalog()) || ring->token_mover() != nullptr;
+  body["waits_for"] = change_blockers(state);
+  co_return Response{.body = dump(body)};
+}
+
+Task<Response> rebalance(const Request& request, Node& node) {
+  const Json json = request.body.empty() ? Json::object() : parse_json(request.body);
+  const Json cancels = json.is_object() ? json.value("cancel", Json(false)) : Json();
+  if (!cancels.is_boolean() || json.size() > json.count("cancel"))
+    co_return refuse(400, R"(the body must be {} or {"cancel": true})");
+  if (const RingRef ring = co_await node.catalog().ring()) {
+    const Status done =
+        co_await (cancels == true ? cancel_rebalance(node.catalog())
+                                  : start_rebalance(node.catalog(), node.ring_keeper().state_of(ring, {})));
+    if (!done) co_return refuse(done.error());
+  }
+  co_return co_await show_ring(node);
 }
 
 Task<Response> finalize(Node& node) {
@@ -165,12 +175,17 @@ void add_ring_requests(Routes& routes, Node& node) {
   routes.add(
       RouteSpec("GET", "/api/v1/ring", Need::login, "Lists the ring's nodes as this node sees them.")
           .exposed_for(Exposure::monitoring)
-          .returns("`copies` (the highest replication factor) and `nodes`, each with `name`, `address`, "
-                   "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
-                   "`leaving`), `since_ms`, `owns` (0 to 1) and, where they apply, `progress` and `trouble`. "
-                   "A node whose release is known has `version` and `format_supported`. The responding node adds "
-                   "`memory_limit`, `disk_total` and `disk_used`. `format` has the ring's `active` format version, the "
-                   "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),
+          .returns(
+              "`copies` (the highest replication factor) and `nodes`, each with `name`, `address`, "
+              "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
+              "`leaving`), `since_ms`, `owns` (its share of all copies, 0 to 1), `rows` (the share of the rows that it "
+              "has a copy of), "
+              "`votes` and, where they apply, `progress`, `moves_tokens` and `trouble`. A ring of several nodes has "
+              "`imbalance` (the largest relative distance from an even share), `rebalancing` and `waits_for` (the down "
+              "nodes that hold up a topology change). "
+              "A node whose release is known has `version` and `format_supported`. The responding node adds "
+              "`memory_limit`, `disk_total` and `disk_used`. `format` has the ring's `active` format version, the "
+              "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),
       [&node](const Request&) { return show_ring(node); });
   routes.add(RouteSpec("POST", "/api/v1/ring", Need::administrator, "Starts removing a node from the ring.")
                  .field("leaves", "string",
@@ -181,6 +196,12 @@ void add_ring_requests(Routes& routes, Node& node) {
                  .example(R"({"leaves": "10.0.0.8"})")
                  .returns("The same as GET."),
              [&node](const Request& request) { return let_go(request, node); });
+  routes.add(RouteSpec("POST", "/api/v1/ring/rebalance", Need::administrator,
+                       "Starts to [even out](cluster.md#rebalance-a-ring) the nodes' shares of the rows.")
+                 .field("cancel", "boolean", "Stop the rebalance instead. Completed moves are not undone.")
+                 .example(R"({"cancel": true})")
+                 .returns("The same as `GET /api/v1/ring`."),
+             [&node](const Request& request) { return rebalance(request, node); });
   routes.add(RouteSpec("POST", "/api/v1/ring/finalize", Need::administrator,
                        "Finalizes an [upgrade](upgrade.md) once every node supports the new format version. After "
                        "that, no node can return to the previous release.")

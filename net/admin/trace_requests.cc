@@ -1,6 +1,8 @@
 // Reads the two tables of a trace, and writes what they say as a span.
 #include "net/admin/trace_requests.h"
 
+#include <algorithm>
+
 #include "core/base/json.h"
 #include "core/data/text_value.h"
 #include "core/query/processor.h"
@@ -43,12 +45,14 @@ class TraceReader {
 
   Task<Result<std::string>> read() {
     CO_TRY(const auto sessions,
-           co_await select("SELECT started_at, duration, request, client, parameters['query'], "
-                           "parameters['consistency_level'] FROM system_traces.sessions WHERE session_id = "));
+           co_await select(
+               "SELECT started_at, duration, request, client, parameters['query'], "
+               "parameters['consistency_level'], coordinator FROM system_traces.sessions WHERE session_id = "));
     if (sessions.empty())
       co_return fail(Errc::not_found, "there is no trace " + to_string(id_) + "; it may not have been written yet");
-    CO_TRY(const auto events, co_await select("SELECT source_elapsed, thread, activity FROM system_traces.events "
-                                              "WHERE session_id = "));
+    CO_TRY(const auto events,
+           co_await select("SELECT source_elapsed, thread, activity, source, event_id FROM system_traces.events "
+                           "WHERE session_id = "));
     co_return dump(traces(span(sessions.front(), events)));
   }
 
@@ -80,10 +84,19 @@ class TraceReader {
     add("db.query.text", session[4]);
     add("cassandra.consistency.level", session[5]);
     if (session[3]) add("client.address", show_text(TypeKind::inet, *session[3]));
+    // Each replica counts elapsed time from its own start, so only the ids place all events on one time line.
+    const auto micros_of = [](const Cells& event) {
+      return event[4] && event[4]->size() == 16 ? time_uuid_unix_micros(uuid_from_bytes(*event[4])) : 0;
+    };
+    const auto first = std::ranges::find_if(events, [&](const Cells& event) { return event[3] == session[6]; });
+    const int64_t origin = first == events.end() ? begun_micros : micros_of(*first) - number_in<int32_t>((*first)[0]);
     for (const Cells& event : events)
-      span["events"].push_back({{"timeUnixNano", nanos(number_in<int32_t>(event[0]))},
-                                {"name", event[2].value_or("")},
-                                {"attributes", Json::array({attribute("thread.name", event[1].value_or(""))})}});
+      span["events"].push_back(
+          {{"timeUnixNano", nanos(micros_of(event) - origin)},
+           {"name", event[2].value_or("")},
+           {"attributes",
+            Json::array({attribute("thread.name", event[1].value_or("")),
+                         attribute("server.address", event[3] ? show_text(TypeKind::inet, *event[3]) : "")})}});
     return span;
   }
 

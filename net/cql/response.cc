@@ -71,7 +71,10 @@ void write_schema_change_event(const SchemaChange& change, Version version, Byte
 
 void write_topology_event(TopologyVerb verb, BytesView address, int32_t port, ByteWriter& out) {
   write_string("TOPOLOGY_CHANGE", out);
-  write_string(verb == TopologyVerb::new_node ? "NEW_NODE" : "REMOVED_NODE", out);
+  write_string(verb == TopologyVerb::new_node     ? "NEW_NODE"
+               : verb == TopologyVerb::moved_node ? "MOVED_NODE"
+                                                  : "REMOVED_NODE",
+               out);
   write_inet(address, port, out);
 }
 

@@ -25,7 +25,7 @@ void write_set_keyspace(BytesView keyspace, ByteWriter& out);
 void write_schema_change_result(const SchemaChange& change, Version version, ByteWriter& out);
 void write_schema_change_event(const SchemaChange& change, Version version, ByteWriter& out);
 
-enum class TopologyVerb : uint8_t { new_node, removed_node };
+enum class TopologyVerb : uint8_t { new_node, removed_node, moved_node };
 enum class StatusVerb : uint8_t { up, down };
 void write_topology_event(TopologyVerb verb, BytesView address, int32_t port, ByteWriter& out);
 void write_status_event(StatusVerb verb, BytesView address, int32_t port, ByteWriter& out);

@@ -80,6 +80,8 @@ void Session::announce(const RingEvent& event) {
   const Bytes address = address_bytes(event.address);
   if (is_status)
     write_status_event(event.what == What::up ? StatusVerb::up : StatusVerb::down, address, event.cql_port, *out);
+  else if (event.what == What::moved)
+    write_topology_event(TopologyVerb::moved_node, address, event.cql_port, *out);
   else
     write_topology_event(event.what == What::came ? TopologyVerb::new_node : TopologyVerb::removed_node, address,
                          event.cql_port, *out);

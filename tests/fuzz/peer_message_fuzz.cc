@@ -56,6 +56,7 @@ Bytes encoded(const PeerMessage& message, bool reversed) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  (void)decode_message(BytesView(reinterpret_cast<const char*>(data), size));  // an envelope has its own checksum
   Bytes bytes(4, '\0');
   bytes.append(reinterpret_cast<const char*>(data), size);
   store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kMessageVersion));

@@ -325,8 +325,9 @@ TEST_CASE("sim: a conditional batch changes static and other columns of a partit
     CHECK_EQ(to_hex(std::get<RowsResult>(seen->body).cells),
              "00000004000000030000000400000001"
              "00000004000000030000000400000003");
-    const auto several = co_await cluster.query(0, "SELECT s FROM k.b", Consistency::serial);
-    CHECK_EQ(several.error().code, Errc::invalid);
+    const auto several = co_await cluster.query(0, "SELECT s, c FROM k.b", Consistency::serial);
+    require_ok(several ? Status{} : fail(several.error()));
+    CHECK_EQ(std::get<RowsResult>(several->body).cells, std::get<RowsResult>(seen->body).cells);
   });
 }
 

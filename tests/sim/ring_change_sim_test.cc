@@ -197,6 +197,17 @@ TEST_SUITE("ring_change_sim") {
     });
   }
 
+  TEST_CASE("sim: a scan at SERIAL shows a conditional write that only a dead node has written") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster, 3);
+      co_await decide_on_two(cluster, 1, 7);
+      co_await cluster.crash(2);
+      co_await sleep(cluster, kUntilDeadIsKnown);
+      CHECK((co_await must(cluster, 0, "SELECT v FROM k.t", Consistency::quorum)).empty());
+      CHECK(co_await must(cluster, 0, "SELECT v FROM k.t", Consistency::serial) == std::vector<int64_t>{7});
+    });
+  }
+
   TEST_CASE("sim: who was away while a table was made knows the table before it serves anybody") {
     for (const uint64_t seed : seeds(6)) {
       run_cluster(seed, {.machines = 3}, [&](SimCluster& cluster) -> Task<void> {

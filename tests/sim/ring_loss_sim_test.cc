@@ -230,8 +230,7 @@ TEST_CASE("sim: a node stays that cannot leave for a dead one, which is let go f
     SimCluster& cluster = scene.cluster;
     co_await fill(scene);
     const std::string dead = id_of(cluster, 4);
-    co_await cluster.crash(4);
-    co_await scene.pass(seconds(10));
+    co_await cluster.crash(4);  // unnoticed so far, or the next command would be rejected
     require_ok(co_await cluster.let_go(3, ""));
     co_await scene.pass(seconds(10));
     require_ok(co_await cluster.let_go(0, dead));
@@ -255,8 +254,9 @@ TEST_CASE("sim: a replacement that cannot fetch for a second dead node is let go
     SimCluster& cluster = scene.cluster;
     co_await fill(scene);
     const std::string dead = id_of(cluster, 4);
-    for (const size_t machine : {3, 4}) co_await cluster.crash(machine);
+    co_await cluster.crash(3);
     co_await scene.pass(seconds(10));
+    co_await cluster.crash(4);  // unnoticed so far, or the replacement would be rejected
     co_await cluster.replace(3);
     co_await scene.pass(seconds(20));
     const std::string replacement = id_of(cluster, 3);

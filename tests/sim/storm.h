@@ -36,5 +36,9 @@ Task<void> change_schema(Storm& storm);
 Task<void> keep_house(Storm& storm);  // flushes, compactions and repairs
 
 Task<Status> repair_everything(Node& node);
+Task<Status> request_rebalance(Node& node);
+Task<Status> check_rebalanced(Node& node);  // Errc::busy while one runs
+// Starts a rebalance whose first step crowds half of the node's tokens together, so that the later steps have much to do.
+Task<Status> upset_and_rebalance(Node& node);
 
 }  // namespace ringlet::sim

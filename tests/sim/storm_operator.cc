@@ -1,5 +1,7 @@
 // What an operator does to a ring in a storm. A command that fails is given again, as a person would.
+#include "core/membership/rebalance.h"
 #include "core/membership/repairs.h"
+#include "core/membership/ring_keeper.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/storm.h"
@@ -51,6 +53,11 @@ Task<void> replace(Storm& storm, size_t machine) {
   co_await until_settled(storm, storm.members.size());
 }
 
+// It does not wait for the end, so the next change of the members may interrupt a move.
+Task<void> rebalance(Storm& storm, size_t machine) {
+  while (!storm.ending && !co_await storm.cluster.ask(machine, upset_and_rebalance)) co_await storm.sleep(millis(500));
+}
+
 Task<Status> flush_and_compact(Node& node, bool compacts) {
   const SchemaRef schema = node.catalog().schema();
   if (!schema->keyspace("k")) co_return Status{};
@@ -73,6 +80,31 @@ Task<Status> repair_everything(Node& node) {
   co_return Status{};
 }
 
+Task<Status> request_rebalance(Node& node) {
+  const RingRef ring = co_await node.catalog().ring();
+  co_return co_await start_rebalance(node.catalog(), node.ring_keeper().state_of(ring, {}));
+}
+
+Task<Status> check_rebalanced(Node& node) {
+  const RingRef ring = co_await node.catalog().ring();
+  if (is_rebalance_wanted(node.catalog()) || ring->token_mover() != nullptr)
+    co_return fail(Errc::busy, "a rebalance is running");
+  co_return Status{};
+}
+
+Task<Status> upset_and_rebalance(Node& node) {
+  const SchemaVersion base = node.catalog().schema()->version;
+  const RingRef ring = co_await node.catalog().ring();
+  const auto index = ring ? ring->find(node.info().host_id) : std::nullopt;
+  if (!index || ring->node(*index).is_moving()) co_return fail(Errc::busy, "the node is moving");
+  RingNode own = ring->node(*index);
+  own.move = {TokenMove::Phase::streaming, own.tokens};
+  for (size_t i = 1; i < own.tokens.size() / 2; ++i)
+    own.move.other[i].raw = own.tokens.front().raw ^ static_cast<int64_t>(i);
+  CO_TRY_STATUS(co_await node.catalog().propose({base, {SetEntry{kRebalanceEntry, Bytes()}, PutNode{own}}}));
+  co_return Status{};
+}
+
 Task<void> change_members(Storm& storm) {
   struct Change {
     std::string name;
@@ -85,7 +117,8 @@ Task<void> change_members(Storm& storm) {
     if (storm.members.size() < kMembersMax && spare < storm.cluster.size())
       possible.insert(possible.end(), 2, {"joined", join, spare});
     if (storm.members.size() > kMembersMin)
-      possible.insert(possible.end(), {{"left", leave, member}, {"removed", remove_dead, member}});
+      possible.insert(possible.end(),
+                      {{"left", leave, member}, {"removed", remove_dead, member}, {"rebalanced", rebalance, member}});
     const Change change = possible[roll(storm.dice, possible.size())];
     spare += change.machine == spare;
     storm.tell("OPERATOR: to be " + change.name + ": node " + std::to_string(change.machine));

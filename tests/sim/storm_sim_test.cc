@@ -49,6 +49,7 @@ Task<void> live_through_storm(SimCluster& cluster, uint64_t seed) {
   co_await all.join();
 
   co_await storm.sleep(kUntilLeftBatchesAreWhole);
+  require_ok(co_await cluster.ask(0, check_rebalanced));
   if (seed % 2 == 0)
     co_await clients.judge_all();  // neither what reads repair nor what a repair does may be needed by the other
   co_await compare_replicas(storm, clients.tables());

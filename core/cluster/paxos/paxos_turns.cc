@@ -9,6 +9,7 @@
 #include "core/base/ring_limits.h"
 #include "core/cluster/page_merge.h"
 #include "core/cluster/quorum_page.h"
+#include "core/cluster/replica_trace.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
 
@@ -126,7 +127,8 @@ Task<void> PaxosTurns::ask_one(Replicas& replicas, RoundRef round, NodeIndex fro
         answer ? Errc::stale_ring : answer.error().code;  // stale_ring, cancelled: one of us knows a newer ring
     const bool is_newcomer =
         round->placement->ring().node(from).state == RingNode::State::joining;  // who is let off soon
-    const bool may_agree_later = code == Errc::stale_ring || code == Errc::cancelled || is_newcomer;
+    const bool may_agree_later = code == Errc::stale_ring || code == Errc::cancelled || is_newcomer ||
+                                 round->placement->ring().token_mover() != nullptr;
     if (may_agree_later) ++round->refused;
     if (answer) round->highest = std::max(round->highest, answer->acceptor.promised);
     if (!answer && round->problem.empty()) round->problem = answer.error().detail;
@@ -143,6 +145,7 @@ Task<Result<PaxosTurns::RoundRef>> PaxosTurns::ask(paxos::Request request) {
   const bool asks_later = !alive && waits_for_newcomer(replicas_, *placement_, nodes, serial_);
   if (!alive && !asks_later) co_return fail(alive.error());
   ReplicatedRequest what = replicas_.prepare(std::move(request), placement_->ring());
+  what.trace = traced_session(replicas_, &context_);
   const auto round = std::make_shared<Round>(placement_, std::move(quorum), std::move(what), deadline_);
   if (asks_later) co_return round;
   std::vector<NodeIndex> order = replicas_.in_order(placement_->ring(), nodes.owners);

@@ -44,8 +44,10 @@ Bytes StepBatcher::Batch::encode() const {
 
 PeerCall<PaxosAnswers> StepBatcher::Batch::call() {
   const Pending& first = *steps.front();
-  if (!first.step.step.empty()) return peers.call<PaxosAnswers>(first.peer, encode(), latest);
-  return peers.call<PaxosAnswers>(first.peer, first.step.large_message.get([this] { return encode(); }), latest);
+  if (!first.step.step.empty())
+    return peers.call<PaxosAnswers>(first.peer, with_trace(encode(), first.step.trace), latest);
+  return peers.call<PaxosAnswers>(
+      first.peer, first.step.large_message.get([&] { return with_trace(encode(), first.step.trace); }), latest);
 }
 
 Task<void> StepBatcher::Batch::run() {
@@ -76,7 +78,7 @@ Task<Result<paxos::Answer>> StepBatcher::send(const RingNode& peer, const Replic
   Lane& lane = lanes_.try_emplace({peer.id, paxos::Request::is_of_acceptors(kind)}, Lane{lanes_.size()}).first->second;
   if (lane.steps >= kPeerRequestsMax)
     co_return fail(Errc::overloaded, "too many requests in flight to " + peer.address);
-  for (Pending pending{peer, step, deadline, is_large};; pending.alone = true) {
+  for (Pending pending{peer, step, deadline, is_large || step.trace.has_value()};; pending.alone = true) {
     ++lane.steps;
     add(lane.destination, pending);
     Result<paxos::Answer> outcome = co_await pending;

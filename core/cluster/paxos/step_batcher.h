@@ -25,6 +25,7 @@ struct ReplicatedRequest {
   KnownVersions known;
   mutable Bytes step{};  // a small request is encoded once, when the first peer is asked
   mutable SharedMessage large_message{};
+  std::optional<Uuid> trace{};  // a traced step travels alone
 };
 
 class StepBatcher {

@@ -538,9 +538,33 @@ static Result<PeerMessage> decode_bare_message(BytesView bytes) {
   return message;
 }
 
+Bytes with_trace(Bytes message, const std::optional<Uuid>& session) {
+  if (!session) return message;
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.little(checksum32(session->bytes(), kTraceEnvelopeTag));
+  out.u8(kTraceEnvelopeTag);
+  out.bytes(session->bytes());
+  out.bytes(message);
+  return bytes;
+}
+
+static Result<PeerMessage> decode_traced_message(BytesView bytes) {
+  ByteReader in(bytes);
+  const auto checksum = in.little<uint32_t>();
+  if (in.u8() != kTraceEnvelopeTag) return decode_bare_message(bytes);
+  const BytesView session = in.bytes(16);
+  if (in.bad() || checksum != checksum32(session, kTraceEnvelopeTag)) return malformed("checksum mismatch");
+  Result<PeerMessage> message = decode_bare_message(in.rest());
+  if (!message) return message;
+  message->trace = uuid_from_bytes(session);
+  if (auto* read = std::get_if<PageCommand>(&message->body)) read->trace = message->trace;
+  return message;
+}
+
 Result<PeerMessage> decode_message(BytesView bytes) {
   if (bytes.size() <= kChecksumBytes || static_cast<uint8_t>(bytes[kChecksumBytes]) != kHorizonEnvelopeTag)
-    return decode_bare_message(bytes);
+    return decode_traced_message(bytes);
   ByteReader in(bytes);
   const auto checksum = in.little<uint32_t>();
   in.u8();
@@ -548,7 +572,7 @@ Result<PeerMessage> decode_message(BytesView bytes) {
   TRY(note.horizons, decode_horizons(in));
   const BytesView envelope = bytes.substr(kChecksumBytes, bytes.size() - kChecksumBytes - in.left());
   if (checksum != checksum32(envelope, kHorizonEnvelopeTag)) return malformed("checksum mismatch");
-  TRY(PeerMessage message, decode_bare_message(in.rest()));
+  TRY(PeerMessage message, decode_traced_message(in.rest()));
   message.retention = std::move(note);
   return message;
 }

@@ -35,6 +35,8 @@
 // A sender that has retention horizons, which exist from format version 2 on, puts an envelope before the message: u32 checksum of the rest
 // of the envelope (seeded with its tag), u8 tag 0x30, 8 bytes digest of its horizons, little-endian, then the horizons (core/data/horizons.h),
 // or an empty list if the receiver has them.
+// From format version 2 on, a traced request has another envelope between that one and the message: u32 checksum of the session id (seeded
+// with the tag), u8 tag 0x31, 16 bytes session id.
 #pragma once
 
 #include <variant>
@@ -52,6 +54,7 @@ namespace ringlet {
 
 inline constexpr uint8_t kMessageVersion = 4;
 inline constexpr uint8_t kHorizonEnvelopeTag = 0x30;
+inline constexpr uint8_t kTraceEnvelopeTag = 0x31;
 
 inline constexpr size_t kPaxosStepsMax = 64;
 
@@ -118,6 +121,7 @@ struct PeerMessage {
                PaxosSteps, PaxosAnswers>
       body;
   HorizonNote retention{};
+  std::optional<Uuid> trace{};
 };
 
 Bytes encode_write(const KnownVersions& known, const Mutation& mutation);
@@ -145,6 +149,7 @@ Bytes encode_page(const KnownVersions& known, const ReplicaPage& page, bool reve
 Bytes encode_refusal(const KnownVersions& known, const Error& error);  // without its payload
 
 Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them);
+Bytes with_trace(Bytes message, const std::optional<Uuid>& session);  // unchanged without a session
 
 Result<paxos::Request> decode_paxos_step(BytesView bytes);
 Result<PeerMessage> decode_message(BytesView bytes);  // Errc::corrupt

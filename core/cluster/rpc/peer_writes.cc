@@ -39,7 +39,7 @@ class PeerWrites::Batch {
   // the peer would call the write late because of those that were sent after it.
   static void send_alone(Replicas& replicas, WriteRoute route, const Mutation& mutation,
                          std::optional<Timestamp> first_reply, std::shared_ptr<CopyWaiter> waiter,
-                         SharedMessage* shared = nullptr) {
+                         SharedMessage* shared = nullptr, const std::optional<Uuid>& trace = {}) {
     auto batch = std::make_unique<Batch>(replicas);
     batch->begin(std::move(route));
     batch->waiters_.push_back(std::move(waiter));
@@ -47,7 +47,7 @@ class PeerWrites::Batch {
     const KnownVersions known = replicas.view().known();
     batch->is_version4_ = speaks_version4(replicas.context());
     const auto encode = [&] {
-      return batch->is_version4_ ? encode_write(known, mutation) : encode_one_write(known, mutation);
+      return batch->is_version4_ ? encode_write(known, mutation) : with_trace(encode_one_write(known, mutation), trace);
     };
     batch->lone_message_ = shared != nullptr ? shared->get(encode) : std::make_shared<const Bytes>(encode());
     const auto run = [](std::unique_ptr<Batch> own) -> Task<void> { co_await own->run(); };
@@ -133,13 +133,13 @@ PeerWrites::PeerWrites(Replicas& replicas)
 PeerWrites::~PeerWrites() = default;
 
 void PeerWrites::send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
-                      std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared) {
+                      std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared, const std::optional<Uuid>& trace) {
   MUST(traffic != Traffic::control);
   const size_t destination = 2 * size_t{peer.raw} + (traffic == Traffic::bulk ? 1 : 0);
-  if (!is_small(mutation)) {
+  if (!is_small(mutation) || trace) {
     batcher_->flush(destination);
     return Batch::send_alone(replicas_, {replicas_.ring(), peer, traffic, deadline}, mutation, std::nullopt,
-                             std::move(waiter), shared);
+                             std::move(waiter), shared, trace);
   }
   Batch* batch = batcher_->find(destination);
   if (batch == nullptr || !batch->accepts(deadline)) {

@@ -1,4 +1,4 @@
-// PeerWrites: sends writes to peers. Small ones share a message and its reply (batcher.h), and a large one is a batch of its own.
+// PeerWrites: sends writes to peers. Small ones share a message and its reply (batcher.h), and a large or traced one is a batch of its own.
 // Only a write that is alone in its batch may wait on the peer. Any other that would block there, or that fails, is sent again alone.
 //
 // Always holds
@@ -34,7 +34,7 @@ class PeerWrites {
 
   // `peer` is an index of this shard's current ring. Calls for the same write in one iteration may share the message of a large one.
   void send(NodeIndex peer, const Mutation& mutation, Instant deadline, Traffic traffic,
-            std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared = nullptr);
+            std::shared_ptr<CopyWaiter> waiter, SharedMessage* shared = nullptr, const std::optional<Uuid>& trace = {});
 
  private:
   class Batch;

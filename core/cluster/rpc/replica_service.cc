@@ -7,6 +7,7 @@
 #include "core/base/ring_limits.h"
 #include "core/cluster/page_digest.h"
 #include "core/cluster/remote_read.h"
+#include "core/cluster/replica_trace.h"
 #include "core/cluster/replicated_count.h"
 #include "core/cluster/rpc/heartbeat.h"
 #include "core/cluster/rpc/row_questions.h"
@@ -107,7 +108,13 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
   const std::optional<Errc> on_ring_change = error_on_ring_change(*message);
   RequestContext until_deadline = context_.request_until(request.deadline);
   until_deadline.large_rows = request.reply_memory;
+  const auto trace = message->trace ? begin_replica_trace(replicas_, *message, request.from) : nullptr;
+  until_deadline.trace = trace.get();
   auto reply = co_await dispatch(*message, until_deadline);
+  if (trace) [[unlikely]] {
+    trace->event(reply ? "Sending the response" : "Failed: " + reply.error().detail);
+    co_await store_replica_trace(replicas_, *trace);
+  }
   if (!reply) co_return refuse(reply.error());
   if (const Status same = on_ring_change ? view_.check_ring_unchanged(sender.ring, *on_ring_change) : Status{}; !same)
     co_return encode_refusal({RingVersion{context_.member.newest_ring.load()}, view_.known().schema}, same.error());
@@ -178,6 +185,8 @@ Task<Result<Bytes>> ReplicaService::handle(PageCommand& command, const RequestCo
 }
 
 Task<Result<ReplicaAnswer>> ReplicaService::read(const PageCommand& command, const RequestContext& request) {
+  if (command.trace) [[unlikely]]
+    co_return co_await read_traced(replicas_, command, request);
   if (command.digest && command.rows_max == 0) co_return co_await digest_range(command, request.deadline);
   CO_TRY(ReplicaPage page, co_await replica_.read_page(context_.home, command, request));
   if (!command.digest) co_return std::move(page);
@@ -230,7 +239,8 @@ Task<Result<paxos::Answer>> ReplicaService::run_paxos(const paxos::Request& step
 Task<Result<Bytes>> ReplicaService::handle(CountCommand& command, const RequestContext& request) {
   PlacementRef placement = view_.placement_of(command.increments.table);
   if (!placement) co_return table_is_gone();
-  const RequestContext own = context_.request_until(request.deadline);  // without a gate: it waits for peers
+  RequestContext own = context_.request_until(request.deadline);  // without a gate: it waits for peers
+  own.trace = request.trace;
   CO_TRY_STATUS(co_await count_here(replicas_, std::move(placement), std::move(command), own));
   co_return encode_done(view_.known());
 }

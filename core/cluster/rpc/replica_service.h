@@ -21,7 +21,7 @@ using ReplicaAnswer = std::variant<ReplicaPage, PageDigest>;
 
 class ReplicaService {
  public:
-  // The service needs `replicas` for counter updates only: the replica that applies one also replicates the result.
+  // The service needs `replicas` for traces and for counter updates: the replica that applies one also replicates the result.
   ReplicaService(ShardContext& context, ShardView& view, HorizonExchange& horizons, Replicas& replicas)
       : context_(context), view_(view), horizons_(horizons), replicas_(replicas), replica_(context.replica) {}
 

@@ -9,6 +9,7 @@
 #include "core/data/identifier.h"
 #include "core/data/value.h"
 #include "core/query/system/system_tables.h"
+#include "core/ring/placement.h"
 
 namespace ringlet {
 namespace {
@@ -257,13 +258,24 @@ void append_cell(BytesView value, Bytes& cells) {
   out.bytes(value);
 }
 
-// Which tokens end at which node: all at this one.
-Bytes ranges_of(const NodeInfo& node) {
+// Which tokens end at which nodes: without a placement, all at this one.
+Bytes ranges_of(const NodeInfo& node, const Placement* placement) {
   const TypeRef text = native_type(TypeKind::text), list = list_type(text, true), map = map_type(text, list, true);
   const std::string endpoint = "/" + node.address + ":" + std::to_string(node.peer_port);
   const Bytes endpoints = join_elements(*list, {endpoint});
   std::map<std::string, Bytes> ranges;
-  for (const Token token : node.tokens) ranges[std::to_string(token.raw)] = endpoints;
+  if (placement == nullptr)
+    for (const Token token : node.tokens) ranges[std::to_string(token.raw)] = endpoints;
+  else
+    for (const Ring::Position& position : placement->ring().positions()) {
+      std::vector<std::string> owners;
+      for (const NodeIndex index : placement->replicas_of(position.token).owners) {
+        const RingNode& owner = placement->ring().node(index);
+        owners.push_back("/" + owner.address + ":" + std::to_string(owner.peer_port));
+      }
+      ranges[std::to_string(position.token.raw)] =
+          join_elements(*list, std::vector<std::optional<BytesView>>(owners.begin(), owners.end()));
+    }
   std::vector<std::optional<BytesView>> elements;
   for (const auto& [token, owners] : ranges) {
     elements.push_back(token);
@@ -272,14 +284,14 @@ Bytes ranges_of(const NodeInfo& node) {
   return join_elements(*map, elements);
 }
 
-RowsResult describe_cluster(const NodeInfo& node, const std::string& keyspace) {
+RowsResult describe_cluster(const NodeInfo& node, const std::string& keyspace, const Placement* placement) {
   const bool with_ranges = !keyspace.empty() && !is_system_keyspace(keyspace);
   RowsResult result;
   result.metadata = metadata_of({"cluster", "partitioner", "snitch"}, with_ranges);
   result.row_count = 1;
   for (const std::string& value : {node.cluster_name, std::string("Murmur3Partitioner"), std::string("SimpleSnitch")})
     append_cell(value, result.cells);
-  if (with_ranges) append_cell(ranges_of(node), result.cells);
+  if (with_ranges) append_cell(ranges_of(node, placement), result.cells);
   return result;
 }
 
@@ -299,8 +311,9 @@ Result<size_t> first_row(std::optional<BytesView> paging_state) {
 }  // namespace
 
 Result<RowsResult> run_describe(const cql::Describe& describe, const Schema& schema, const NodeInfo& node,
-                                const std::string& keyspace, int32_t page_size, std::optional<BytesView> paging_state) {
-  if (describe.what == What::cluster) return describe_cluster(node, keyspace);
+                                const std::string& keyspace, int32_t page_size, std::optional<BytesView> paging_state,
+                                const Placement* placement) {
+  if (describe.what == What::cluster) return describe_cluster(node, keyspace, placement);
   Describer describer(describe, schema, keyspace);
   TRY(const std::vector<Row> rows, describer.rows());
   TRY(const size_t first, first_row(paging_state));

@@ -8,8 +8,12 @@
 
 namespace ringlet {
 
+class Placement;
+
+// `placement` is that of `keyspace` in a ring, and otherwise null.
 Result<RowsResult> run_describe(const cql::Describe& describe, const Schema& schema, const NodeInfo& node,
-                                const std::string& keyspace, int32_t page_size, std::optional<BytesView> paging_state);
+                                const std::string& keyspace, int32_t page_size, std::optional<BytesView> paging_state,
+                                const Placement* placement = nullptr);
 
 std::string create_keyspace_text(const Keyspace& keyspace);
 std::string create_table_text(const Table& table, bool with_internals);

@@ -513,7 +513,7 @@ def tracing(session):
     result = session.execute("SELECT * FROM paged WHERE p = 1 LIMIT 1", trace=True)
     assert result.response_future._query_traces, "the response has no trace id"
     trace = result.get_query_trace(max_wait_sec=10)
-    assert trace.request_type and trace.duration is not None
+    assert trace.request_type and trace.duration is not None and trace.events
 
 
 @test("after a restart the data is there, and prepared statements are prepared again")

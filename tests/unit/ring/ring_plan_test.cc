@@ -36,7 +36,7 @@ RingNode newcomer(int number) { return ring_node(number, "dc1", "r1", {}, State:
 
 // What the next change makes of that node.
 RingNode placed(const RingRef& ring, const NodeSet& answering = kAll) {
-  const auto change = next_place(*ring, answering, 7);
+  const auto change = next_place(*ring, answering);
   REQUIRE(change);
   return std::get<PutNode>(*change).node;
 }
@@ -49,7 +49,7 @@ TEST_SUITE("ring_plan") {
     CHECK_EQ(second.id, id_of(2));
     CHECK_EQ(second.tokens.size(), kTokensPerNode);
     CHECK_EQ(second.state, State::joining);
-    CHECK_FALSE(next_place(*ring_of({node(1), second, newcomer(3)}), kAll, 7));  // it fetches its data
+    CHECK_FALSE(next_place(*ring_of({node(1), second, newcomer(3)}), kAll));  // it fetches its data
     const RingNode done = placed(ring_of({node(1), node(2, State::joined), newcomer(3)}));
     CHECK_EQ(done.state, State::normal);
     CHECK_EQ(placed(ring_of({node(1), done, newcomer(3)})).id, id_of(3));
@@ -76,22 +76,22 @@ TEST_SUITE("ring_plan") {
   TEST_CASE("no write waits for a newcomer that does not answer any more") {
     NodeSet without_second = kAll;
     without_second.reset(1);
-    CHECK_FALSE(next_place(*ring_of({node(1), newcomer(2)}), without_second, 7));
+    CHECK_FALSE(next_place(*ring_of({node(1), newcomer(2)}), without_second));
     const RingNode away = placed(ring_of({node(1), node(2, State::joining)}), without_second);
     CHECK(away.tokens.empty());
     CHECK_EQ(away.state, State::joining);
   }
 
   TEST_CASE("a node that leaves is gone once others have its data, and not before") {
-    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::leaving)}), kAll, 7));
-    const auto gone = next_place(*ring_of({node(1), node(2, State::left)}), kAll, 7);
+    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::leaving)}), kAll));
+    const auto gone = next_place(*ring_of({node(1), node(2, State::left)}), kAll);
     REQUIRE(gone);
     CHECK_EQ(std::get<DropNode>(*gone).node, id_of(2));
   }
 
   TEST_CASE("who was let go before it had its place is dropped, whoever else is moving") {
     const auto gone =
-        next_place(*ring_of({node(1), ring_node(2, "dc1", "r1", {}, State::left), node(3, State::joining)}), kAll, 7);
+        next_place(*ring_of({node(1), ring_node(2, "dc1", "r1", {}, State::left), node(3, State::joining)}), kAll);
     REQUIRE(gone);
     CHECK_EQ(std::get<DropNode>(*gone).node, id_of(2));
   }
@@ -99,7 +99,7 @@ TEST_SUITE("ring_plan") {
   TEST_CASE("who replaces a node keeps its place and its vote, however often it stops") {
     NodeSet without_second = kAll;
     without_second.reset(1);
-    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::replacing)}), without_second, 7));
+    CHECK_FALSE(next_place(*ring_of({node(1), node(2, State::replacing)}), without_second));
     CHECK_EQ(settled(*ring_of({node(1), node(2, State::replacing), node(3)}), members({1, 3}, {})),
              members({1, 2, 3}, {}));
   }

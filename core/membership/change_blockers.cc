@@ -1,0 +1,66 @@
+// A planned change is judged on the ring that it would produce.
+#include "core/membership/change_blockers.h"
+
+#include <algorithm>
+
+#include "core/data/own_telemetry.h"
+#include "core/ring/placement.h"
+
+namespace ringlet {
+namespace {
+
+using State = RingNode::State;
+
+NodeSet blockers_of_range(const Ring& ring, const ReplicaNodes& nodes, const NodeSet& down) {
+  NodeSet sources, needed;
+  for (const NodeIndex node : nodes.owners) sources[node.raw] = ring.node(node).state != State::dead;
+  if (2 * (sources & down).count() >= sources.count()) needed = sources;
+  for (const NodeIndex node : nodes.joining) needed[node.raw] = sources.any();
+  return needed & down;
+}
+
+std::vector<std::string> blockers_of_ring(const RingState& state, const RingNode* newcomer) {
+  NodeSet blockers;
+  const auto is_telemetry = [](const auto& table) { return is_telemetry_table(*table.second); };
+  for (const auto& [name, keyspace] : state.schema->keyspaces) {
+    if (state.down.none() || std::ranges::all_of(keyspace->tables, is_telemetry)) continue;
+    const Placement placement(state.ring, keyspace->replication);
+    const bool needs_any_range = newcomer != nullptr && placement.factors().in(newcomer->data_center) > 0;
+    for (const Placement::Range& range : placement.ranges())
+      if (needs_any_range || range.joining > 0)
+        blockers |= blockers_of_range(*state.ring, placement.replicas_of(range), state.down);
+  }
+  std::vector<std::string> addresses;
+  for (size_t i = 0; i < state.ring->nodes().size(); ++i)
+    if (blockers[i]) addresses.push_back(state.ring->nodes()[i].address);
+  return addresses;
+}
+
+}  // namespace
+
+std::vector<std::string> change_blockers(const RingState& state) { return blockers_of_ring(state, nullptr); }
+
+Status check_change_can_finish(const RingState& state, const RingNode& node, State change) {
+  RingState planned = state;
+  std::vector<RingNode> nodes(state.ring->nodes().begin(), state.ring->nodes().end());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    nodes[i].move = {};  // token moves and joins give way
+    if (nodes[i].state == State::joining) nodes[i].tokens.clear();
+    if (nodes[i].id != node.id) continue;
+    nodes[i].state = change;
+    planned.down.reset(i);
+  }
+  TRY(planned.ring, Ring::make(state.ring->version(), std::move(nodes)));
+  const std::vector<std::string> blockers = blockers_of_ring(planned, change == State::joining ? &node : nullptr);
+  if (blockers.empty()) return {};
+  std::string message = "node " + node.address + " cannot ";
+  message += change == State::joining ? "join" : change == State::leaving ? "leave" : "be replaced";
+  message += ", because streaming its rows needs nodes that are down: " + name_list(blockers);
+  message += ". Start them first. If they are permanently lost, ";
+  message += change == State::replacing
+                 ? "remove them and this node with `ringlet decommission ADDRESS`, and then add new nodes"
+                 : "remove them with `ringlet decommission ADDRESS`";
+  return fail(Errc::invalid, std::move(message));
+}
+
+}  // namespace ringlet

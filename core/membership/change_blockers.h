@@ -1,0 +1,20 @@
+// Decides which down nodes keep a change of the topology from finishing. Pure.
+//
+// Always holds
+//   - the conditions are those of core/cluster/range_transfer.h: a range needs all of its future owners, and a majority of the owners
+//     that were not declared dead
+//   - telemetry blocks nothing
+#pragma once
+
+#include "core/membership/data_safety.h"
+
+namespace ringlet {
+
+// The addresses of the down nodes that the running change waits for.
+std::vector<std::string> change_blockers(const RingState& state);
+
+// Errc::invalid, naming the down nodes, if `node` could not get through the state `change`: joining, replacing or leaving.
+// A joining node has no tokens yet, so it may need any range.
+Status check_change_can_finish(const RingState& state, const RingNode& node, RingNode::State change);
+
+}  // namespace ringlet
