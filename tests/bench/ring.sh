@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # ring.sh [--seconds S] [--without-cassandra] [--without-etcd] [--only OP,...]: the table of ring.py. It starts nodes with RINGLET_BINARY (build/release/ringlet).
 # ring.sh large_values [NAME...]: the table of large_values_table.py.
+# ring.sh first_try [--rounds N] [--rate N]: the share of requests that need no retry through a rolling restart (first_try.py).
 set -euo pipefail
 RINGLET_CACHE=$(cd "$(dirname "$0")/../.." && pwd)/build/bench
 source "$(dirname "$0")/../compat/lib.sh"
@@ -8,6 +9,7 @@ source "$(dirname "$0")/../compat/lib.sh"
 python_with "$root/tests/compat/python/requirements.txt" python
 export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != large_values ] || exec "$python" -B -W ignore "$here/large_values_table.py" "${@:2}"
+[ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
 need go golang-go ca-certificates
 [[ " $* " == *" --without-etcd "* ]] || need etcd etcd-server
 export GOMODCACHE=$RINGLET_CACHE/modules GOCACHE=$RINGLET_CACHE/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"

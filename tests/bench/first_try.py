@@ -1,0 +1,112 @@
+"""The share of requests that succeed at the first try while three nodes restart in turn, repair and compact.
+
+The load is an open loop of QUORUM reads and writes through the Python driver, with its default routing and no retries. A request fails if it
+returns an error or no row, takes over two seconds, or is sent to a second node. The exit code is 1 if the share is below the goal."""
+
+import argparse
+import collections
+import itertools
+import os
+import random
+import sys
+import threading
+import time
+
+from cassandra.concurrent import execute_concurrent_with_args
+from cassandra.policies import FallthroughRetryPolicy
+from members import Ring, replicated
+from suite import done, ringlet
+
+GOAL_PERCENT = 99.993
+KEYS = 20_000
+VALUE_BYTES = 200
+TIMEOUT_SECONDS = 2
+IN_FLIGHT_MAX = 4096
+SUCCEEDED = "succeeded"
+
+
+class Load:
+    def __init__(self, session):
+        self.session = session
+        self.outcomes = collections.Counter()
+        self.lock = threading.Lock()
+        self.slots = threading.Semaphore(IN_FLIGHT_MAX)
+        session.execute(replicated("bench"))
+        session.execute("CREATE TABLE bench.kv (k int PRIMARY KEY, v blob)")
+        self.insert = session.prepare("INSERT INTO bench.kv (k, v) VALUES (?, ?)")
+        self.select = session.prepare("SELECT v FROM bench.kv WHERE k = ?")
+        execute_concurrent_with_args(session, self.insert, ((key, os.urandom(VALUE_BYTES)) for key in range(KEYS)))
+
+    def record(self, outcome):
+        with self.lock:
+            self.outcomes[outcome] += 1
+        self.slots.release()
+
+    def send(self, key, reads):
+        statement = self.select.bind((key,)) if reads else self.insert.bind((key, os.urandom(VALUE_BYTES)))
+        self.slots.acquire()
+        future = self.session.execute_async(statement, timeout=TIMEOUT_SECONDS)
+
+        def answered(rows):
+            if len(set(future.attempted_hosts)) > 1:
+                self.record("was sent to a second node")
+            else:
+                self.record("found no row" if reads and not rows else SUCCEEDED)
+
+        future.add_callbacks(answered, lambda error: self.record(repr(error)[:200]))
+
+    def run(self, rate, ending):
+        keys, began = random.Random(1), time.monotonic()
+        for number in itertools.count():
+            if ending.wait(max(0, began + number / rate - time.monotonic())):
+                break
+            self.send(keys.randrange(KEYS), reads=number % 2 == 0)
+        for _ in range(IN_FLIGHT_MAX):
+            self.slots.acquire()
+
+
+def maintain(member, completed, ending):
+    """A command fails while its node restarts, and a repair also while another does."""
+    for command in itertools.cycle(("flush", "compact", "repair")):
+        if ending.wait(0.2):
+            return
+        if member.ask(command, "bench").code == 0:
+            completed.append(command)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rounds", type=int, default=3, help="rolling restarts of the whole ring")
+    parser.add_argument("--rate", type=int, default=2000, help="requests per second")
+    options = parser.parse_args()
+    if min(options.rounds, options.rate) < 1:
+        parser.error("--rounds and --rate must be at least 1")
+    ending, completed = threading.Event(), []
+    with Ring() as ring:
+        load = Load(ring.connect(retry_policy=FallthroughRetryPolicy()))
+        threads = [threading.Thread(target=maintain, args=(member, completed, ending)) for member in ring.members]
+        threads.append(threading.Thread(target=load.run, args=(options.rate, ending)))
+        began = time.monotonic()
+        for thread in threads:
+            thread.start()
+        try:
+            for _ in range(options.rounds):
+                time.sleep(5)  # the driver reconnects to the last node of the previous round
+                done(ringlet("ring", "restart", "--host", ring.members[0].address, timeout=900))
+        finally:
+            ending.set()
+            for thread in threads:
+                thread.join()
+        seconds = time.monotonic() - began
+    total = load.outcomes.total()
+    percent = 100 * load.outcomes[SUCCEEDED] / total
+    print(f"{total} requests in {seconds:.0f} s, through {3 * options.rounds} restarts, "
+          f"{completed.count('repair')} repairs and {completed.count('compact')} compactions")
+    for outcome, count in load.outcomes.most_common(10):
+        print(f"{count:9} {outcome}")
+    print(f"{percent:.4f} % succeeded at the first try; the goal is {GOAL_PERCENT} %")
+    return 0 if percent >= GOAL_PERCENT else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
