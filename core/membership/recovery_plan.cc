@@ -77,6 +77,7 @@ Status check_recovery_is_needed(const RecoveryFacts& facts, const std::set<NodeI
 
 CatalogChange entry_after_recovery(RingNode node, bool survives, bool pair_survives) {
   if (!survives && !owns_ranges(node)) return DropNode{node.id};
+  node.move = {};
   if (!pair_survives) node.copy = RingNode::Copy::current;
   if (owns_ranges(node))
     node.state = survives ? RingNode::State::normal : RingNode::State::dead;
