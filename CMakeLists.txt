@@ -64,7 +64,8 @@ ringlet_folder(core/lake LINKS core/base core/env core/data core/compression cor
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
 ringlet_folder(net/loop      LINKS core/base core/env)
 ringlet_folder(net/transport LINKS core/base core/env net/loop thirdparty::mbedtls thirdparty::sodium)
-target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt)
+target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt
+                                                    LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/transport)
 ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/data core/access core/uplink net/cql net/loop net/transport

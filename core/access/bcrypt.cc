@@ -1,21 +1,18 @@
-// Calls libxcrypt's bcrypt by its own name: through crypt_r(), which knows every form of password there ever was, the binary would be
-// 180 KB larger. The name is no promise of that library; the sysroot's lock holds the version still, and another one would not link.
+// libxcrypt computes the hash. toolchains/cmake/unused_code.cmake keeps its other hash methods out of the binary.
 #include "core/access/bcrypt.h"
 
-#include <array>
+#include <crypt.h>
+
 #include <cstddef>
-#include <cstdint>
+#include <memory>
 #include <string>
 
 #include "core/access/password_hash.h"
 
-extern "C" void _crypt_crypt_bcrypt_rn(const char* phrase, size_t phrase_size, const char* setting, size_t setting_size,
-                                       uint8_t* output, size_t output_size, void* scratch, size_t scratch_size);
-
 namespace ringlet {
 namespace {
 
-constexpr size_t kHashChars = 60, kScratchBytes = 8192, kOutputBytes = 384;
+constexpr size_t kHashChars = 60, kPhraseBytesMax = 72;
 constexpr std::string_view kAlphabet = "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 }  // namespace
@@ -30,14 +27,11 @@ bool is_bcrypt_hash(std::string_view stored, int cost_most) {
 
 // All three forms are the same for phrases without a NUL, which no login has; $2b$ is the one that this function reads.
 bool is_bcrypt_password(std::string_view password, std::string_view stored) {
-  const std::string phrase(password);
-  std::string setting(stored);
-  setting[2] = 'b';
-  alignas(16) std::array<char, kScratchBytes> scratch;
-  std::array<uint8_t, kOutputBytes> output{};
-  _crypt_crypt_bcrypt_rn(phrase.c_str(), phrase.size(), setting.c_str(), setting.size(), output.data(), output.size(),
-                         scratch.data(), scratch.size());
-  return same_bytes({reinterpret_cast<const char*>(output.data()), kHashChars}, setting);
+  const std::string phrase(password.substr(0, kPhraseBytesMax));  // crypt_rn() rejects very long ones
+  const std::string setting = "$2b" + std::string(stored.substr(3));
+  const auto scratch = std::make_unique<crypt_data>();
+  const char* const hash = crypt_rn(phrase.c_str(), setting.c_str(), scratch.get(), sizeof(crypt_data));
+  return hash != nullptr && same_bytes(hash, setting);
 }
 
 }  // namespace ringlet

@@ -1,14 +1,16 @@
-// mbedTLS keeps a key expanded; of 256 bits it is what the first two round keys say. Records that do not pass are refused by either library
-// alike.
+// Uses only the public functions of both libraries. A key is noted when mbedtls_gcm_setkey() receives it, and wiped by mbedtls_gcm_free().
+// A context without a noted key is left to mbedTLS.
 #include "net/transport/aes_gcm.h"
 
-#define MBEDTLS_ALLOW_PRIVATE_ACCESS  // to the key, in mbedtls_aes_context
-#include <mbedtls/aes.h>
 #include <mbedtls/gcm.h>
 #include <mbedtls/platform_util.h>
 #include <sodium/crypto_aead_aes256gcm.h>
 
-#include <cstdlib>
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <map>
+#include <mutex>
 
 #if defined(__aarch64__)
 #include <sys/auxv.h>
@@ -17,33 +19,63 @@
 namespace ringlet {
 namespace {
 
-// The key made ready for libsodium, and wiped after use.
-class SodiumKey {
- public:
-  explicit SodiumKey(const mbedtls_gcm_context& context) {
-    const auto* aes = static_cast<const mbedtls_aes_context*>(context.cipher_ctx.cipher_ctx);
-    const auto* key = reinterpret_cast<const unsigned char*>(aes->buf + aes->rk_offset);
-    (void)crypto_aead_aes256gcm_beforenm(&state_, key);
-  }
-  ~SodiumKey() { mbedtls_platform_zeroize(&state_, sizeof(state_)); }
-  SodiumKey(const SodiumKey&) = delete;
-  const crypto_aead_aes256gcm_state* get() const { return &state_; }
-
- private:
-  crypto_aead_aes256gcm_state state_;
-};
-
-bool is_for_sodium(const mbedtls_gcm_context& context, size_t nonce_bytes, size_t tag_bytes) {
+bool sodium_has_aes_gcm() {
 #if defined(__x86_64__)
-  constexpr size_t kNonceBytes = 12, kTagBytes = 16;
-  static const bool kCan = has_aes_instructions() && __builtin_cpu_supports("pclmul") != 0;
-  return kCan && nonce_bytes == kNonceBytes && tag_bytes == kTagBytes &&
-         mbedtls_cipher_get_type(&context.cipher_ctx) == MBEDTLS_CIPHER_AES_256_ECB;
+  static const bool kHas = has_aes_instructions() && __builtin_cpu_supports("pclmul") != 0;
+  return kHas;
 #else
-  (void)context, (void)nonce_bytes, (void)tag_bytes;
   return false;
 #endif
 }
+
+// A handshake and its records may run on different threads. With many stripes, shards rarely meet at one lock.
+struct alignas(64) KeyStripe {
+  std::mutex mutex;
+  std::map<const mbedtls_gcm_context*, std::array<unsigned char, crypto_aead_aes256gcm_KEYBYTES>> keys;
+};
+
+KeyStripe& stripe_of(const mbedtls_gcm_context* context) {
+  [[clang::no_destroy]] static std::array<KeyStripe, 61> stripes;  // contexts may be freed during exit
+  return stripes[reinterpret_cast<uintptr_t>(context) % stripes.size()];
+}
+
+void note_key(const mbedtls_gcm_context* context, const unsigned char* key) {
+  if (!sodium_has_aes_gcm()) return;
+  KeyStripe& stripe = stripe_of(context);
+  const std::lock_guard lock(stripe.mutex);
+  std::memcpy(stripe.keys[context].data(), key, crypto_aead_aes256gcm_KEYBYTES);
+}
+
+void wipe_key(const mbedtls_gcm_context* context) {
+  if (!sodium_has_aes_gcm()) return;
+  KeyStripe& stripe = stripe_of(context);
+  const std::lock_guard lock(stripe.mutex);
+  if (const auto noted = stripe.keys.extract(context))
+    mbedtls_platform_zeroize(noted.mapped().data(), noted.mapped().size());
+}
+
+// The key made ready for libsodium, and wiped after use.
+class SodiumKey {
+ public:
+  SodiumKey(const mbedtls_gcm_context* context, size_t nonce_bytes, size_t tag_bytes) {
+    if (!sodium_has_aes_gcm() || nonce_bytes != crypto_aead_aes256gcm_NPUBBYTES ||
+        tag_bytes != crypto_aead_aes256gcm_ABYTES)
+      return;
+    KeyStripe& stripe = stripe_of(context);
+    const std::lock_guard lock(stripe.mutex);
+    const auto noted = stripe.keys.find(context);
+    is_ready_ = noted != stripe.keys.end() && crypto_aead_aes256gcm_beforenm(&state_, noted->second.data()) == 0;
+  }
+  ~SodiumKey() {
+    if (is_ready_) mbedtls_platform_zeroize(&state_, sizeof(state_));
+  }
+  SodiumKey(const SodiumKey&) = delete;
+  const crypto_aead_aes256gcm_state* get() const { return is_ready_ ? &state_ : nullptr; }  // null: use mbedTLS
+
+ private:
+  crypto_aead_aes256gcm_state state_;
+  bool is_ready_ = false;
+};
 
 }  // namespace
 
@@ -61,31 +93,33 @@ bool has_aes_instructions() {
 
 extern "C" {
 
-// What libsodium calls for arguments that cannot be. Its own lives beside the list of all its algorithms: with this one the linker
-// leaves them in their archive, 180 KB that Ringlet never uses.
-[[noreturn]] void sodium_misuse() { std::abort(); }
+// With these types, a changed signature fails to compile.
+decltype(mbedtls_gcm_setkey) __real_mbedtls_gcm_setkey, __wrap_mbedtls_gcm_setkey;
+decltype(mbedtls_gcm_free) __real_mbedtls_gcm_free, __wrap_mbedtls_gcm_free;
+decltype(mbedtls_gcm_crypt_and_tag) __real_mbedtls_gcm_crypt_and_tag, __wrap_mbedtls_gcm_crypt_and_tag;
+decltype(mbedtls_gcm_auth_decrypt) __real_mbedtls_gcm_auth_decrypt, __wrap_mbedtls_gcm_auth_decrypt;
 
-int __real_mbedtls_gcm_crypt_and_tag(mbedtls_gcm_context*, int mode, size_t length, const unsigned char* nonce,
-                                     size_t nonce_bytes, const unsigned char* header, size_t header_bytes,
-                                     const unsigned char* in, unsigned char* out, size_t tag_bytes, unsigned char* tag);
-int __wrap_mbedtls_gcm_crypt_and_tag(mbedtls_gcm_context*, int mode, size_t length, const unsigned char* nonce,
-                                     size_t nonce_bytes, const unsigned char* header, size_t header_bytes,
-                                     const unsigned char* in, unsigned char* out, size_t tag_bytes, unsigned char* tag);
-int __real_mbedtls_gcm_auth_decrypt(mbedtls_gcm_context*, size_t length, const unsigned char* nonce, size_t nonce_bytes,
-                                    const unsigned char* header, size_t header_bytes, const unsigned char* tag,
-                                    size_t tag_bytes, const unsigned char* in, unsigned char* out);
-int __wrap_mbedtls_gcm_auth_decrypt(mbedtls_gcm_context*, size_t length, const unsigned char* nonce, size_t nonce_bytes,
-                                    const unsigned char* header, size_t header_bytes, const unsigned char* tag,
-                                    size_t tag_bytes, const unsigned char* in, unsigned char* out);
+int __wrap_mbedtls_gcm_setkey(mbedtls_gcm_context* context, mbedtls_cipher_id_t cipher, const unsigned char* key,
+                              unsigned key_bits) {
+  ringlet::wipe_key(context);
+  const int error = __real_mbedtls_gcm_setkey(context, cipher, key, key_bits);
+  if (error == 0 && cipher == MBEDTLS_CIPHER_ID_AES && key_bits == 256) ringlet::note_key(context, key);
+  return error;
+}
+
+void __wrap_mbedtls_gcm_free(mbedtls_gcm_context* context) {
+  ringlet::wipe_key(context);
+  __real_mbedtls_gcm_free(context);
+}
 
 int __wrap_mbedtls_gcm_crypt_and_tag(mbedtls_gcm_context* context, int mode, size_t length, const unsigned char* nonce,
                                      size_t nonce_bytes, const unsigned char* header, size_t header_bytes,
                                      const unsigned char* in, unsigned char* out, size_t tag_bytes,
                                      unsigned char* tag) {
-  if (mode != MBEDTLS_GCM_ENCRYPT || !ringlet::is_for_sodium(*context, nonce_bytes, tag_bytes))
+  const ringlet::SodiumKey key(context, nonce_bytes, tag_bytes);
+  if (mode != MBEDTLS_GCM_ENCRYPT || key.get() == nullptr)
     return __real_mbedtls_gcm_crypt_and_tag(context, mode, length, nonce, nonce_bytes, header, header_bytes, in, out,
                                             tag_bytes, tag);
-  const ringlet::SodiumKey key(*context);
   unsigned long long written = 0;
   return crypto_aead_aes256gcm_encrypt_detached_afternm(out, tag, &written, in, length, header, header_bytes, nullptr,
                                                         nonce, key.get());
@@ -95,10 +129,10 @@ int __wrap_mbedtls_gcm_auth_decrypt(mbedtls_gcm_context* context, size_t length,
                                     size_t nonce_bytes, const unsigned char* header, size_t header_bytes,
                                     const unsigned char* tag, size_t tag_bytes, const unsigned char* in,
                                     unsigned char* out) {
-  if (!ringlet::is_for_sodium(*context, nonce_bytes, tag_bytes))
+  const ringlet::SodiumKey key(context, nonce_bytes, tag_bytes);
+  if (key.get() == nullptr)
     return __real_mbedtls_gcm_auth_decrypt(context, length, nonce, nonce_bytes, header, header_bytes, tag, tag_bytes,
                                            in, out);
-  const ringlet::SodiumKey key(*context);
   const int opened = crypto_aead_aes256gcm_decrypt_detached_afternm(out, nullptr, in, length, tag, header, header_bytes,
                                                                     nonce, key.get());
   return opened == 0 ? 0 : MBEDTLS_ERR_GCM_AUTH_FAILED;

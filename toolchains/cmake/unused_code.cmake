@@ -45,6 +45,14 @@ foreach(function des3_crypt_cbc des3_crypt_ecb des3_free des3_init des3_set2key_
   list(APPEND RINGLET_UNREACHABLE mbedtls_${function})
 endforeach()
 
+# libxcrypt: the methods other than bcrypt, which core/access/bcrypt.cc never names. If the library renames them, the binary only grows.
+foreach(method bigcrypt bsdicrypt descrypt gost_yescrypt md5crypt nt scrypt sha1crypt sha256crypt sha512crypt sunmd5 yescrypt)
+  list(APPEND RINGLET_UNREACHABLE _crypt_crypt_${method}_rn _crypt_gensalt_${method}_rn)
+endforeach()
+
+# libsodium: its abort on impossible arguments, which shares an object file with references to all of its algorithms.
+list(APPEND RINGLET_UNREACHABLE sodium_misuse)
+
 # These are called, do nothing, and return 0 or null.
 set(RINGLET_WITHOUT_EFFECT
     # SQLite registers no SQL functions for JSON or dates.

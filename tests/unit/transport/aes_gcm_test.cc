@@ -20,11 +20,11 @@ unsigned char* bytes(std::string& text) { return reinterpret_cast<unsigned char*
 
 TEST_CASE("a record has the same bytes whichever library encrypts it, and one that was changed is not opened") {
   std::string nonce = "twelve bytes", header = "\x17\x03\x03\x01\x02";
-  for (const unsigned bits : {128u, 256u}) {
+  mbedtls_gcm_context context;  // each key replaces the one before
+  mbedtls_gcm_init(&context);
+  for (const unsigned bits : {256u, 128u, 256u}) {
     std::string key;
     for (unsigned i = 0; i < bits / 8; ++i) key += static_cast<char>(i * 37 + 5);
-    mbedtls_gcm_context context;
-    mbedtls_gcm_init(&context);
     REQUIRE_EQ(mbedtls_gcm_setkey(&context, MBEDTLS_CIPHER_ID_AES, bytes(key), bits), 0);
     for (const size_t length : {0u, 1u, 15u, 16u, 17u, 127u, 128u, 129u, 300u, 16384u}) {
       CAPTURE(length);
@@ -47,8 +47,8 @@ TEST_CASE("a record has the same bytes whichever library encrypts it, and one th
       CHECK_EQ(open(ours), 0);
       CHECK(ours.text == plain);
     }
-    mbedtls_gcm_free(&context);
   }
+  mbedtls_gcm_free(&context);
 }
 
 }  // namespace
