@@ -4,21 +4,28 @@
 
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
+# debian_mirror [LABEL]
 debian_mirror() {
   apt-get indextargets --format '$(LABEL) $(COMPONENT) $(REPO_URI)' 'Created-By: Packages' |
-    awk '$1 == "Debian" && $2 == "main" && !seen {print $3; seen = 1}'
+    awk -v label="${1:-Debian}" '$1 == label && $2 == "main" && !seen {print $3; seen = 1}'
 }
 
-# private_apt_setup ARCH SUITE...: configuration and package lists under build/apt/ARCH.
+# private_apt_setup ARCH[-PURPOSE] "SUITE [COMPONENT]"...: configuration and package lists under build/apt/ARCH[-PURPOSE].
 private_apt_setup() {
-  local arch=$1 home=$root/build/apt/$1 mirror suite
+  local name=$1 arch=${1%%-*} home=$root/build/apt/$1 mirror security suite
   shift
   mirror=$(debian_mirror)
   if [ -z "$mirror" ]; then as_root apt-get update -qq && mirror=$(debian_mirror); fi
   [ -n "$mirror" ] || die "sysroot: the host's apt names no Debian mirror (apt-get indextargets)"
   mkdir -p "$home"/{lists/partial,cache/archives/partial,etc/none}
   : >"$home/status"
-  for suite in "$@"; do say "deb [signed-by=$keyring] $mirror $suite main"; done >"$home/etc/sources.list"
+  security=$(debian_mirror Debian-Security)
+  for suite in "$@"; do
+    case $suite in
+      *-security*) say "deb [signed-by=$keyring] ${security:-${mirror%/}-security} $suite main" ;;
+      *) say "deb [signed-by=$keyring] $mirror $suite main" ;;
+    esac
+  done >"$home/etc/sources.list"
   cat >"$home/apt.conf" <<CONF
 APT::Architecture "$arch";
 APT::Architectures { "$arch"; };
@@ -32,7 +39,7 @@ Dir::Etc::sourceparts "$home/etc/none";
 Dir::Etc::preferences "$home/etc/none/-";
 Dir::Etc::preferencesparts "$home/etc/none";
 CONF
-  private_apt "$arch" update -qq || die "sysroot: apt-get update for $arch failed"
+  private_apt "$name" update -qq || die "sysroot: apt-get update for $arch failed"
 }
 
 private_apt() {
@@ -41,10 +48,31 @@ private_apt() {
   APT_CONFIG=$root/build/apt/$arch/apt.conf apt-get "$@"
 }
 
-# private_apt_resolve ARCH PACKAGE/SUITE...: prints "package file sha256" of each, without downloading.
-private_apt_resolve() {
+private_apt_cache() { APT_CONFIG=$root/build/apt/$1/apt.conf apt-cache "${@:2}"; }
+
+# private_apt_newest ARCH PACKAGE/SUITE...: prints "package version suite" of the newest version in SUITE or SUITE-security. Either may be
+# ahead: a point release supersedes earlier security updates. madison lists the newest version first.
+private_apt_newest() {
   local arch=$1
   shift
-  private_apt "$arch" download --print-uris "$@" |
-    sed -nE "s|^'[^']*' (([^_ ]+)_[^ ]+) [0-9]+ SHA256:([0-9a-f]{64}).*|\2 \1 \3|p"
+  private_apt_cache "$arch" madison "${@%/*}" | awk -v wanted=" $* " '
+    { sub("/.*", "", $6); release = $6; sub("-security$", "", release) }
+    index(wanted, " " $1 "/" release " ") && !seen[$1]++ { print $1, $3, $6 }'
+}
+
+# private_apt_resolve ARCH PACKAGE/SUITE...: prints "package file sha256 suite" of those versions, without downloading.
+private_apt_resolve() {
+  local newest
+  newest=$(private_apt_newest "$@" | LC_ALL=C sort)
+  [ "$(grep -c . <<<"$newest")" -eq $(($# - 1)) ] || die "the mirror lacks one of these packages for $1: ${*:2}"
+  private_apt "$1" download --print-uris $(awk '{print $1 "=" $2}' <<<"$newest") |
+    sed -nE "s|^'[^']*' (([^_ ]+)_[^ ]+) [0-9]+ SHA256:([0-9a-f]{64}).*|\2 \1 \3|p" | LC_ALL=C sort |
+    LC_ALL=C join -o 1.1,1.2,1.3,2.3 - <(say "$newest")
+}
+
+# private_apt_download ARCH FOLDER: downloads the files that private_apt_resolve has printed to standard input.
+private_apt_download() {
+  local versions
+  versions=$(awk '{split($2, part, "_"); sub("%3a", ":", part[2]); print $1 "=" part[2]}')
+  (cd "$2" && private_apt "$1" download -qq $versions)
 }

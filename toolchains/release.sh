@@ -29,7 +29,7 @@ third_party_licenses() {
   while IFS='|' read -r package name licence _; do
     read -r package <<<"$package"
     printf '==== %s: %s\n' "$(echo $name)" "$(echo $licence)"
-    file=$(awk -v a="$1" -v p="$package" '$1 == a && $2 == p {print $3}' toolchains/sysroot.lock)
+    file=$(awk -v p="$package" '$1 == p {print $2}' "build/sysroot/$1/.packages")
     dpkg --fsys-tarfile "$debs/$file" | tar -xO "./usr/share/doc/$package/copyright" 2>/dev/null || true
   done < <(lines_of toolchains/packages/components.txt && say 'ca-certificates | Mozilla CA certificates, in the package and the images | MPL-2.0')
 }

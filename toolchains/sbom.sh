@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # sbom.sh PRESET: writes build/PRESET/ringlet.cdx.json, the CycloneDX list of everything that is in build/PRESET/ringlet but is not ours:
 # archives that the linker took something of, libraries of headers that a file of it includes, embedded data, fonts of the console. Versions and hashes
-# are those of the packages in sysroot.lock, licences those of packages/components.txt. No times, no chance: the same binary, the
+# are those of the packages in the sysroot, licences those of packages/components.txt. No times, no chance: the same binary, the
 # same bytes. Fails where the linker used an archive that components.txt does not know.
 set -euo pipefail
 source "$(dirname "$0")/lib.sh"
@@ -21,11 +21,12 @@ included_headers() {
   ninja -C "$out" -t inputs ringlet | grep '\.o$' | xargs ninja -C "$out" -t deps | sed -n "s|.*/sysroot/$arch/usr/include/||p" | sort -u
 }
 
-# component NAME VERSION LICENCE SHA256 [PURL [ARCHIVES]]
+# component NAME VERSION LICENCE SHA256 [PURL SUITE [ARCHIVES]]
 component() {
-  local more=
+  local more= linked=
   [ -z "${5:-}" ] || more+=", \"purl\": \"$5\""
-  [ -z "${6:-}" ] || more+=", \"properties\": [{\"name\": \"ringlet:archives\", \"value\": \"$6\"}]"
+  [ -z "${7:-}" ] || linked="{\"name\": \"ringlet:archives\", \"value\": \"$7\"}, "
+  [ -z "${6:-}" ] || more+=", \"properties\": [$linked{\"name\": \"ringlet:suite\", \"value\": \"$6\"}]"
   printf '    {"type": "%s", "name": "%s", "version": "%s", "licenses": [{"expression": "%s"}], "hashes": [{"alg": "SHA-256", "content": "%s"}]%s}' \
     "$([ -n "${5:-}" ] && echo library || echo file)" "$1" "$2" "$3" "$4" "$more"
 }
@@ -41,9 +42,9 @@ while IFS='|' read -r package name licence of_archives of_headers of_generated; 
   known+=" $of_archives"
   [ -n "$used" ] || { [ -n "${of_headers// /}" ] && grep -qF "${of_headers// /}" <<<"$headers"; } ||
     { [ -n "${of_generated// /}" ] && grep -qF "${of_generated// /}" <<<"$inputs"; } || continue
-  read -r file sha256 < <(awk -v a="$arch" -v p="$package" '$1 == a && $2 == p {print $3, $4}' "$root/toolchains/sysroot.lock")
+  read -r _ file sha256 suite < <(awk -v p="$package" '$1 == p' "$root/build/sysroot/$arch/.packages")
   version=${file#"${package}"_} version=${version%_*}
-  components+=("$(component "$name" "${version//%3a/:}" "$licence" "$sha256" "pkg:deb/debian/$package@${version//+/%2B}?arch=$arch" "$used")")
+  components+=("$(component "$name" "${version//%3a/:}" "$licence" "$sha256" "pkg:deb/debian/$package@${version//+/%2B}?arch=$arch" "$suite" "$used")")
 done < <(lines_of "$root/toolchains/packages/components.txt")
 for archive in $archives; do
   [[ " $known " == *" $archive "* ]] || die "sbom: the linker used $archive, and toolchains/packages/components.txt does not know it"

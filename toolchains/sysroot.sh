@@ -17,14 +17,14 @@ debs=${RINGLET_DEBS:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlet/debs}
 sha256_of() { sha256sum "$1" | cut -d' ' -f1; }
 
 wanted() { lines_of "$list" | awk '{print $2 "/" $1}'; }
-suites() { lines_of "$list" | awk '!seen[$1]++ {print $1}'; }
-locked() { awk -v a="$1" '$1 == a {print $2, $3, $4}' "$lock"; }     # arch -> "package file sha256" lines
+suites() { lines_of "$list" | awk '!seen[$1]++ {print $1, $1 "-security"}'; }
+locked() { awk -v a="$1" '$1 == a {print $2, $3, $4, $5}' "$lock"; }     # arch -> "package file sha256 suite" lines
 
 # Whether every locked file of ARCH, for exactly the listed packages, is in the cache and intact.
 cache_holds() {
   local package file sha256
   [ "$(locked "$1" | cut -d" " -f1 | sort)" = "$(wanted | cut -d/ -f1 | sort)" ] || return 1
-  while read -r package file sha256; do
+  while read -r package file sha256 _; do
     [ -f "$debs/$file" ] && [ "$(sha256_of "$debs/$file")" = "$sha256" ] || return 1
   done < <(locked "$1")
 }
@@ -32,7 +32,7 @@ cache_holds() {
 # Says what moved on since the lock; refuses a file that has the locked name and other bytes.
 compare_with_lock() {
   local arch=$1 package file sha256 known
-  while read -r package file sha256; do
+  while read -r package file sha256 _; do
     known=$(awk -v a="$arch" -v f="$file" '$1 == a && $3 == f {print $4}' "$lock")
     if [ -z "$known" ]; then
       say "sysroot: not in toolchains/sysroot.lock, taken from the mirror: $file" >&2
@@ -42,20 +42,20 @@ compare_with_lock() {
   done
 }
 
-# Prints "package file sha256" of the files to unpack, all of them in the cache afterwards.
+# Prints "package file sha256 suite" of the files to unpack, all of them in the cache afterwards.
 fetch() {
   local arch=$1 resolved
   if cache_holds "$arch"; then locked "$arch"; return; fi
   private_apt_setup "$arch" $(suites) >&2
-  resolved=$(private_apt_resolve "$arch" $(wanted))
+  resolved=$(private_apt_resolve "$arch" $(wanted)) || exit
   compare_with_lock "$arch" <<<"$resolved"
-  (cd "$debs" && private_apt "$arch" download -qq $(wanted)) >&2
+  private_apt_download "$arch" "$debs" <<<"$resolved" >&2
   printf '%s\n' "$resolved"
 }
 
 unpack() {
   local into=$1 package file sha256
-  while read -r package file sha256; do
+  while read -r package file sha256 _; do
     [ "$(sha256_of "$debs/$file")" = "$sha256" ] || die "sysroot: $debs/$file is damaged: delete it and run again"
     dpkg -x "$debs/$file" "$into"
   done
@@ -87,6 +87,7 @@ make_sysroot() {
   llvm-objcopy-19 --remove-section=.llvm_addrsig "$target.new"/usr/lib/*-linux-*/libllhttp.a
   (cd "$target.new" && rm -rf usr/bin usr/sbin sbin etc)
   find "$target.new/usr/share" -mindepth 1 -maxdepth 1 ! -name zoneinfo ! -name ca-certificates -exec rm -rf {} +
+  printf '%s\n' "$files" >"$target.new/.packages"  # for sbom.sh
   printf '%s\n' "$stamp" >"$target.new/.stamp"
   rm -rf "$target"
   mv "$target.new" "$target"
@@ -95,7 +96,7 @@ make_sysroot() {
 write_lock() {
   local arch
   {
-    say "# Written by toolchains/sysroot.sh --lock: arch, package, file, SHA-256."
+    say "# Written by toolchains/sysroot.sh --lock: arch, package, file, SHA-256, suite."
     for arch in amd64 arm64 armhf; do
       private_apt_setup "$arch" $(suites) >&2
       private_apt_resolve "$arch" $(wanted) | sed "s/^/$arch /"
