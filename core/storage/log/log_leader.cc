@@ -234,7 +234,8 @@ std::string LogLeader::trouble() const {
 Task<Status> LogLeader::wait_for_flushes() {
   press();
   const Instant deadline = env_.clock.now() + kFlushPatience;
-  while (past_hard_bound()) {
+  // No flush frees the newest segment. It exceeds the limit by itself if the node has restarted with a much smaller log.
+  while (past_hard_bound() && files_.count() > 1) {
     if (env_.clock.now() >= deadline)
       co_return fail(Errc::overloaded, "the commit log holds " + std::to_string(files_.live_bytes()) +
                                            " bytes that have not been flushed yet and is full: try again later");
