@@ -41,22 +41,6 @@ struct CqlServer::ShardPart {
     (*stranger)->abandon();
     return true;
   }
-
-  // Most drivers use a connection until it closes, and whatever they send after the last read fails. So each session serves on until it
-  // has nothing in flight, when it can close at once. Starts and ends on the caller's executor.
-  Task<void> stop_sessions(Instant busy_ones_at) {
-    constexpr Duration kLookEvery = micros(200);
-    Executor& home = *Executor::current();
-    co_await loop.hop();
-    stopping = true;
-    while (!sessions.empty() && host.env.clock.now() < busy_ones_at) {
-      for (wire::Session* session : sessions)
-        if (session->is_idle()) session->stop();
-      (void)co_await left.wait_until(host.env.clock.now() + kLookEvery);
-    }
-    for (wire::Session* session : sessions) session->stop();
-    co_await home.hop();
-  }
 };
 
 CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
@@ -183,11 +167,12 @@ Task<void> CqlServer::stop(Instant patience) {
   listener_->stop();
   co_await accepting_.join();
   Executor& home = *Executor::current();
-  const Instant now = node_.env().clock.now();
-  const Duration for_idle = node_.is_alone() ? Duration{} : std::min(seconds(1), Duration{(patience - now).nanos / 2});
-  TaskGroup stopped;
-  for (const auto& part : parts_) stopped.spawn(part->stop_sessions(now + for_idle));
-  co_await stopped.join();
+  for (const auto& part : parts_) {
+    co_await part->loop.hop();
+    part->stopping = true;
+    for (wire::Session* session : part->sessions) session->stop();
+    co_await home.hop();
+  }
   for (const auto& part : parts_) {
     co_await part->loop.hop();
     while (!part->sessions.empty() && co_await part->left.wait_until(patience)) continue;

@@ -116,7 +116,6 @@ class Session {
   Task<void> run();  // until the client or stop() ends it
   void stop();       // no more requests; run() returns once those in flight are answered
   void abandon();    // no more requests, and answers in flight are dropped
-  bool is_idle() const { return !closing_ && in_flight_.running() == 0 && out_.empty() && !reader_.holds_part(); }
   bool is_stranger() const { return stage_ != Stage::ready && !closing_; }
   void
   check_login();  // roles have changed: ends the session, once what is in flight is answered, where its login no longer holds
