@@ -34,6 +34,12 @@ constexpr GatewayAdvice kGatewayAdvice[] = {
     {"clock_behind", kSetTime},
     {"clock_untrusted", kSetTime},
     {"clocks_differ", "Give every node a time server. On a gateway, name it in the network settings."},
+    {"clock_overruled", "Give that node a time server. On a gateway, name it in the network settings."},
+    {"ring_of_two",
+     "Add a third node, or a witness. A gateway joins as one with `witness = true` in its `ringlet.toml`."},
+    {"node_rejected",
+     "If that node is a gateway and has rows that you need, set `export-only = true` in its `ringlet.toml` and export "
+     "them. Then erase it with `reset.txt`."},
     {"requests_refused", kMoreMemory},
     {"memory_near_cap", "Connect fewer clients, or raise `memory` with a `ringlet.toml` on the boot partition."},
     {"flash_over_budget", "Write less, or raise `flash-write-budget` with a `ringlet.toml` on the boot partition."},

@@ -107,6 +107,8 @@ def old_client_certificate():
         password, certs, pem, key = folder / "password", folder / "data/certs", folder / "app.pem", folder / "app.key"
         password.write_text("secret")
         password.chmod(0o600)
+        with Node(folder / "data") as first:  # creates the CA
+            first.stop()
         with Node(folder / "data", "--tls-client-ca", certs / "ca.pem", "--admin-password-file", password) as node:
             def logs_in():
                 context = ssl.create_default_context(cafile=certs / "ca.pem")

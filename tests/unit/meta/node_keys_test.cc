@@ -28,7 +28,7 @@ TEST_SUITE("node_keys") {
     const Bytes message = encode_key_message("c");
     CHECK_EQ(to_hex(of_key), "01016b01610103");
     CHECK_EQ(to_hex(of_ca), "01020163016e0100000000000000000000000000000002");
-    CHECK_EQ(to_hex(message), "XXXXXXXX8a010163");
+    CHECK_EQ(to_hex(message), "a2856d9b8a010163");
     CHECK(decode_node_key(of_key).value() == key);
     CHECK(decode_listed_authority(of_ca).value() == authority);
     CHECK_EQ(decode_key_message(message).value(), "c");
@@ -75,7 +75,12 @@ TEST_SUITE("node_keys") {
   }
 
   TEST_CASE("the secrets of uplinks, backups and data sets are named without their values") {
-    const UplinkSettings uplink{.name = "cloud", .to = {{"host"}}, .password = "secret", .id = 1, .key = "secret"};
+    const UplinkSettings uplink{.name = "cloud",
+                                .to = {{"host"}},
+                                .password = "secret",
+                                .tables = {{"k", "t", {"k", "t"}}},
+                                .id = 1,
+                                .key = "secret"};
     const BackupSchedule schedule{
         .id = "a", .target = {{.url = "s3://b", .password = "secret"}, Bytes(32, 's')}, .every_seconds = 60, .keep = 1};
     const DataSetFollow follow{
