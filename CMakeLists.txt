@@ -82,7 +82,8 @@ embed_web(ringlet_net_admin)
 # What unit tests try of cli/ is a library, compiled once for them and for the binary.
 file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli/transfer/*.cc cli/words/*.cc)
 list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
-                      ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc ${CMAKE_SOURCE_DIR}/cli/serve/process_limits.cc)
+                      ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc ${CMAKE_SOURCE_DIR}/cli/serve/process_limits.cc
+                      ${CMAKE_SOURCE_DIR}/cli/gateway/recovery_order.cc)
 ringlet_targets_of(cli_links core/node core/services core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/mqtt
                              net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})

@@ -3,8 +3,9 @@
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
 # ca_bundle ARCH: prints Mozilla's root certificates from that architecture's sysroot as one PEM file, for images that have no system.
-ca_bundle() {
-  find "$root/build/sysroot/$1/usr/share/ca-certificates/mozilla" -name '*.crt' -print0 | LC_ALL=C sort -z | xargs -0 -r awk 1 | grep .
+ca_bundle() { ca_bundle_in "$root/build/sysroot/$1"; }
+ca_bundle_in() {
+  find "$1/usr/share/ca-certificates/mozilla" -name '*.crt' -print0 | LC_ALL=C sort -z | xargs -0 -r awk 1 | grep .
 }
 
 say() { printf '%s\n' "$*"; }

@@ -41,16 +41,24 @@ const settings = [
   ["router", "Router", "192.168.1.1"],
   ["dns", "DNS servers", "192.168.1.1"],
   ["time", "Time servers", "192.168.1.1"],
+  ["port", "Local interface", "ethernet1"],
+  ["uplink", "Uplink interface", "ethernet2, wifi or modem"],
+  ["uplink_address", "Uplink address", "10.1.0.20/24"],
+  ["uplink_router", "Uplink router", "10.1.0.1"],
+  ["wifi_name", "Wi-Fi network", ""],
+  ["wifi_password", "Wi-Fi password", "unchanged"],
+  ["wifi_country", "Wi-Fi country", "DE"],
 ];
 
 // The page may lose the gateway by this, which then goes back to what it had.
 function changeNetwork(known) {
-  const fields = settings.map(([name, label, like]) => {
+  const fields = settings.filter(([name]) => name in known).map(([name, label, like]) => {
     const input = h("input", { id: name, value: known[name], placeholder: like, autocomplete: "off", autocapitalize: "off", spellcheck: "false" });
+    if (name === "wifi_password") Object.assign(input, { type: "password", autocomplete: "new-password" });
     return { name, input, shown: [h("label", { for: name }, label), input] };
   });
   const words =
-    "Empty fields are set by DHCP. Within three minutes, open the console at the new address or name and confirm the settings. Otherwise the gateway restores the old ones.";
+    "Empty addresses are set by DHCP. Within three minutes, open the console at the new address or name and confirm the settings. Otherwise the gateway restores the old ones.";
   const change = async () => {
     const network = Object.fromEntries(fields.map(({ name, input }) => [name, input.value.trim()]));
     await ask("/api/v1/firmware", { action: "network", network });
@@ -66,22 +74,30 @@ async function keepNetwork() {
   document.dispatchEvent(new Event("refresh"));
 }
 
+async function showRecoveryKey() {
+  const { recovery_key: key } = await ask("/api/v1/firmware/recovery-key", {});
+  dialog("Recovery key", [h("p", {}, h("code", {}, key)), h("p", {}, "Store it away from the gateway. It unlocks the data if the TPM or the key stick is lost.")], []);
+}
+
 export async function firmware() {
   const known = await ask("/api/v1/firmware");
   if (!known) return null;
-  const { version, board, slot, spare, doing, trouble, network, network_on_trial: onTrial } = known;
+  const { version, board, slot, spare, doing, trouble, encryption, usb, network, network_on_trial: onTrial } = known;
   const buttons = onTrial
     ? [button("Confirm the new network settings", keepNetwork, "main")]
     : !doing && [
         button("Install an update…", install),
         spare !== "none" && button("Boot the other slot…", rollBack, "plain"),
         button("Change network settings…", () => changeNetwork(network), "plain"),
+        encryption && button("Show the recovery key…", showRecoveryKey, "plain"),
       ];
   return h(
     "section",
     { "aria-label": "Firmware" },
     h("h2", {}, "Firmware"),
     h("p", {}, "Version ", say(version), " for ", say(board), " runs in slot ", say(slot), ". ", spares[spare]),
+    encryption && h("p", {}, "The data is encrypted with ", say(encryption), "."),
+    usb && h("p", {}, "A USB stick for backups is at ", say(usb), "."),
     doing && h("p", { role: "status" }, say(doing)),
     trouble && h("p", { class: "warned" }, prose(trouble)),
     mayManage() && buttons && h("div", { class: "tools below" }, buttons),

@@ -7,15 +7,14 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/gateway/boot_file.h"
 #include "cli/gateway/firmware_client.h"
 #include "core/base/json.h"
 #include "net/admin/network_settings.h"
-#include "net/client/whole_file.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kNetworkFileBytesMax = 512 << 10;
 constexpr uint32_t kDoneWithinSeconds =
     900;  // a system that does not work has three starts, each with its time to show that it does
 constexpr uint32_t kNetworkWithinSeconds = 240;  // longer than the gateway waits for somebody to keep its settings
@@ -39,9 +38,14 @@ void print_firmware(const Json& json) {
   for (const auto& [name, value] : json.value("network", Json::object()).items())
     if (value != "") network += (network.empty() ? "" : ", ") + name + " " + printable(value.get<std::string>());
   std::printf("network: %s\n", network.empty() ? "configured by DHCP" : network.c_str());
+  if (!json.value("encryption", "").empty())
+    std::printf("the data is encrypted with %s\n", text(json, "encryption").c_str());
+  if (!json.value("usb", "").empty()) std::printf("a USB stick for backups is at %s\n", text(json, "usb").c_str());
   if (!doing.empty()) std::printf("%s\n", doing.c_str());
   if (!trouble.empty()) std::printf("ERROR: %s\n", trouble.c_str());
 }
+
+void print_recovery_key(const Json& json) { std::printf("%s\n", text(json, "recovery_key").c_str()); }
 
 FirmwareClient gateway_at(const AdminAddress& address) {
   return FirmwareClient([address](const char* method, const std::string& path, const std::string& body) {
@@ -75,14 +79,18 @@ Result<Reached> reach(const std::vector<AdminAddress>& addresses) {
 
 // The gateway takes other settings for good only from who still reaches it.
 Result<std::string> change_network(const FirmwareWork& work) {
-  TRY(const std::string file, read_whole_file(work.file, kNetworkFileBytesMax));
+  TRY(const std::string file, read_settings_text(work.file));
   const http::NetworkSettings settings = http::read_network_text(file);
   std::vector<AdminAddress> addresses = {work.admin.address};
   if (!settings.address.empty()) {
     addresses.insert(addresses.begin(), work.admin.address);
     addresses.front().host = settings.address.substr(0, settings.address.find('/'));
   }
-  const nlohmann::ordered_json order = {{"action", "network"}, {"network", http::network_json(settings)}};
+  if (!settings.uplink_address.empty()) {
+    addresses.push_back(work.admin.address);
+    addresses.back().host = settings.uplink_address.substr(0, settings.uplink_address.find('/'));
+  }
+  const nlohmann::ordered_json order = {{"action", "network"}, {"network", http::network_request_json(settings)}};
   TRY_STATUS(ask_admin(work.admin.address, "POST", "/api/v1/firmware", order.dump()));
   std::fputs("the gateway is testing the new settings and will revert them unless it is still reachable\n", stderr);
   bool kept = false;
@@ -110,8 +118,12 @@ int run(const FirmwareWork& work) {
     return wrong_usage("a reset erases all data, roles and keys on the gateway; add --erase-all-data to confirm");
   if (work.action == "status") return print_answer(ask_firmware(work.admin.address), work.admin.json, print_firmware);
   if (work.action == "network") return print_answer(change_network(work), work.admin.json, print_firmware);
-  if (work.action != "reset") return print_answer(change_slot(work), work.admin.json, print_firmware);
-  return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware", R"({"action": "reset"})"),
+  if (work.action == "recovery-key")
+    return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware/recovery-key", "{}"), work.admin.json,
+                        print_recovery_key);
+  if (work.action == "install" || work.action == "rollback")
+    return print_answer(change_slot(work), work.admin.json, print_firmware);
+  return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()),
                       work.admin.json, print_firmware);
 }
 
@@ -125,8 +137,9 @@ void add_firmware(CommandLine& line) {
       ->add_option("action", &work->action,
                    "status: show the version and slots; install: write an update to the other slot and boot it; "
                    "rollback: boot the other slot; network: apply new settings and keep them if the gateway stays "
-                   "reachable; reset: erase all data and return to factory state")
-      ->one_of({"status", "install", "rollback", "network", "reset"});
+                   "reachable; reset: erase all data and return to factory state; recovery-key: print the recovery key "
+                   "of an encrypted gateway; clear-quarantine: delete quarantined files")
+      ->one_of({"status", "install", "rollback", "network", "reset", "recovery-key", "clear-quarantine"});
   command->add_option(
       "file", &work->file,
       "for install, the update file; for network, a settings file in the format of network.txt on the boot partition");
@@ -136,7 +149,7 @@ void add_firmware(CommandLine& line) {
       {{"ringlet firmware install ringlet-qemu-arm64.update --host gateway.local --tls-ca ca.pem --user admin",
         "install a new version; the gateway rolls back automatically if it fails"},
        {"ringlet firmware network network.txt --host gateway.local --tls-ca ca.pem --user admin",
-        "change the address, name, router, DNS server or time server"}});
+        "change the addresses, name, Wi-Fi, DNS server or time server"}});
   command->runs([work] { return run(*work); });
 }
 

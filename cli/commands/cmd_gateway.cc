@@ -18,17 +18,18 @@ constexpr unsigned kAttemptPeriodUs = 500'000;
 struct GatewayWork {
   std::string action, what, name;
   uint32_t within_s = 120;
+  bool is_witness = false;
 };
 
 // Whoever runs this starts a system that is on trial again where it fails: the program itself may be what does not work.
-Status keep_if_well(uint32_t within_s) {
+Status keep_if_well(const SelfTest& test, uint32_t within_s) {
   TRY(const Firmware firmware, read_firmware());
   (void)tell(firmware,
              "running the self-test");  // a data partition that takes no word fails the test itself
-  Status well = run_self_test({});
+  Status well = run_self_test(test);
   for (uint64_t us = 0; !well && us < uint64_t{within_s} * 1'000'000; us += kAttemptPeriodUs) {
     usleep(kAttemptPeriodUs);
-    well = run_self_test({});
+    well = run_self_test(test);
   }
   if (well) well = keep(firmware);
   if (const auto after = read_firmware()) (void)tell(*after, "", well ? "" : well.error().detail);
@@ -40,7 +41,7 @@ Status run(const GatewayWork& work) {
   if (work.action == "erase") return erase_data();
   if (work.action == "take") return take_boot_file(work.what, work.name);
   if (work.action == "mend") return mend_settings();
-  if (work.action == "keep") return keep_if_well(work.within_s);
+  if (work.action == "keep") return keep_if_well(work.is_witness ? SelfTest{.cql_port = 0} : SelfTest{}, work.within_s);
   if (work.action == "obey") return obey_orders();
   if (work.action == "watch") return watch_progress();
   if (work.action == "name") return answer_for_name();
@@ -65,6 +66,7 @@ void add_gateway(CommandLine& line) {
   command->add_option("--as", &work->name, "for take: the file's name as listed in README.txt on the boot partition")
       ->type_name("NAME");
   command->add_option("--within", &work->within_s, "for keep: time limit for the self-test")->type_name("SECONDS");
+  command->add_flag("--witness", work->is_witness, "for keep: the node is a witness, so do not test CQL");
   command->runs([work] {
     const Status done = run(*work);
     return done ? kDone : fail_with(done.error());

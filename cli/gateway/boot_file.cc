@@ -4,6 +4,8 @@
 #include "cli/client/text_input.h"
 #include "cli/commands/password_file.h"
 #include "cli/gateway/device.h"
+#include "cli/gateway/network_trial.h"
+#include "cli/gateway/recovery_order.h"
 #include "cli/gateway/stored_settings.h"
 #include "cli/serve/serve_settings.h"
 #include "core/os/os_host_probe.h"
@@ -15,16 +17,6 @@ namespace {
 
 constexpr size_t kTextBytesMax = 64 << 10;
 
-Result<std::string> read_text(const std::string& path) {
-  TRY(const auto input, TextInput::open(path, Encoding::utf8));
-  for (std::string text; text.size() <= kTextBytesMax;) {
-    TRY(const Bytes piece, input->read());
-    std::erase(text += piece, '\r');
-    if (piece.empty()) return text;
-  }
-  return fail(Errc::invalid, "the file is too large");
-}
-
 Status check_network_text(std::string_view text) {
   for (std::string_view rest = text; !rest.empty();) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
@@ -32,8 +24,8 @@ Status check_network_text(std::string_view text) {
     const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
     if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
     if (http::read_network_text(line) == http::NetworkSettings{})
-      return fail(Errc::invalid,
-                  "the line '" + std::string(line) + "' does not set name, address, router, dns or time");
+      return fail(Errc::invalid, "the line '" + std::string(line.substr(0, line.find_first_of(" \t=:", first))) +
+                                     " ...' is not NAME = VALUE with a setting that README.txt lists");
   }
   return http::check_network(http::read_network_text(text));
 }
@@ -49,7 +41,7 @@ Status check_settings(const std::string& text, const std::string& name) {
   for (const std::string& file : {config.tls_cert, config.tls_key, config.tls_client_ca}) {
     if (file.starts_with("/boot/"))
       return fail(Errc::invalid, "the database cannot read files on the boot partition: " + file);
-    if (!file.empty()) TRY_STATUS(read_text(file));
+    if (!file.empty()) TRY_STATUS(read_settings_text(file));
   }
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
@@ -58,11 +50,26 @@ Status check_settings(const std::string& text, const std::string& name) {
 
 }  // namespace
 
+Result<std::string> read_settings_text(const std::string& path) {
+  TRY(const auto input, TextInput::open(path, Encoding::utf8));
+  for (std::string text; text.size() <= kTextBytesMax;) {
+    TRY(const Bytes piece, input->read());
+    std::erase(text += piece, '\r');
+    if (piece.empty()) return text;
+  }
+  return fail(Errc::invalid, "the file is too large");
+}
+
 Status take_boot_file(const std::string& path, const std::string& name) {
-  TRY(std::string text, read_text(path));
+  TRY(std::string text, read_settings_text(path));
+  if (name == "recover-ring.txt") {
+    TRY(const std::string flags, recovery_flags(text));
+    return replace_file("/run/recover-ring", flags);  // in memory, so that no later boot repeats it
+  }
   if (name == "network.txt") {
     TRY_STATUS(check_network_text(text));
-    text = http::network_text(http::read_network_text(text));
+    TRY(const auto settings, http::with_wifi_password(http::read_network_text(text), network_in_use()));
+    text = http::network_text(settings);
   } else if (name == "ringlet.toml") {
     TRY_STATUS(check_settings(text, name));
   } else if (name == "admin-password.txt") {

@@ -6,12 +6,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <string>
 
 #include "core/os/local_name.h"
+#include "net/client/whole_file.h"
 #include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
@@ -30,10 +30,10 @@ sockaddr_in local_network() {
   return group;
 }
 
+// The address that the node advertises, not the uplink's.
 std::string own_address() {
-  const auto all = own_addresses();
-  const auto found = std::ranges::find_if(all, [](const std::string& address) { return !address.contains(':'); });
-  return found == all.end() ? "" : *found;
+  const std::string line = read_whole_file("/run/address").value_or("");
+  return line.substr(0, line.find('\n'));
 }
 
 Result<int> join_at(in_addr address) {

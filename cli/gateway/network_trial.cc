@@ -13,13 +13,15 @@
 namespace ringlet::cli {
 namespace {
 
-constexpr const char *kSettings = "/data/network.txt", *kTried = "/run/network.txt", *kProcess = "/run/network.pid";
+constexpr const char *kSettings = "/data/network.txt", *kTried = "/run/network.txt";
 
 void apply() {
-  const std::string text = read_whole_file(kProcess).value_or("");
-  pid_t process = 0;
-  std::from_chars(text.data(), text.data() + text.size(), process);
-  if (process > 1) kill(process, SIGTERM);
+  for (const char* file : {"/run/network/port.pid", "/run/network/uplink.pid"}) {
+    const std::string text = read_whole_file(file).value_or("");
+    pid_t process = 0;
+    std::from_chars(text.data(), text.data() + text.size(), process);
+    if (process > 1) kill(process, SIGTERM);
+  }
 }
 
 }  // namespace
@@ -31,7 +33,7 @@ http::NetworkSettings network_in_use() {
 }
 
 Status try_network(const std::string& text) {
-  const http::NetworkSettings settings = http::read_network_text(text);
+  TRY(const auto settings, http::with_wifi_password(http::read_network_text(text), network_in_use()));
   TRY_STATUS(http::check_network(settings));
   TRY_STATUS(replace_file(kTried, http::network_text(settings)));
   apply();

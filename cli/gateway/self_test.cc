@@ -35,7 +35,7 @@ Status check_cql(uint16_t port) {
 
 Status run_self_test(const SelfTest& test) {
   TRY_STATUS(check_data(test.data));
-  TRY_STATUS(check_cql(test.cql_port));
+  if (test.cql_port != 0) TRY_STATUS(check_cql(test.cql_port));
   const auto page = ask_admin({.port = test.http_port}, "GET", "/");
   return page ? Status() : fail(page.error());
 }

@@ -1,11 +1,15 @@
 # Raspberry Pi 3, 4, 400 and Zero 2 W, Compute Modules 3 and 4. Their maker's firmware starts U-Boot, with the device tree of the very board.
+source firmware/loaders/u-boot.sh
 kernel_arguments="console=tty0 console=ttyS1,115200 quiet"
-early_modules="sdhci_iproc bcm2835 squashfs ext4 vfat nls_cp437 nls_ascii bcm2835_wdt bcm2835_rng iproc_rng200
-  raspberrypi_cpufreq phy_generic dwc2 smsc smsc95xx microchip lan78xx cdc_ether bcm7xxx broadcom genet"
-packages+=(u-boot-rpi raspi-firmware)
-components=non-free-firmware
+# tests/compat/gateway/device_tree_test.py checks these lists against the device trees.
+early_modules+=" fixed gpio_regulator sdhci_iproc bcm2835 bcm2835_wdt bcm2835_rng iproc_rng200 raspberrypi_cpufreq cpufreq_dt
+  reset_raspberrypi phy_generic dwc2 smsc microchip bcm7xxx broadcom mdio_bcm_unimac"
+disk_modules="xhci_pci usb_storage uas sd_mod"
+modules+=" genet smsc95xx lan78xx brcmfmac bcm2835_thermal bcm2711_thermal i2c_bcm2835 pwm_bcm2835 leds_gpio"
+packages+=(u-boot-rpi raspi-firmware firmware-brcm80211)
+device_firmware=(brcm/brcmfmac434{30,55,56}-sdio.{bin,clm_blob,txt} 'brcm/brcmfmac434*-sdio.raspberrypi,*')
 boot_files() {
-  cp "$work"/debian/usr/lib/raspi-firmware/{bootcode.bin,start.elf,fixup.dat,start4.elf,fixup4.dat} "$1"
-  cp "$work/debian/usr/lib/u-boot/rpi_arm64/u-boot.bin" "$work/debian/usr/lib/linux-image-$release"/broadcom/bcm*-rpi-*.dtb "$1"
+  cp "$debian"/usr/lib/raspi-firmware/{bootcode.bin,start.elf,fixup.dat,start4.elf,fixup4.dat} "$1"
+  cp "$debian/usr/lib/u-boot/rpi_arm64/u-boot.bin" "$debian/usr/lib/linux-image-$release"/broadcom/bcm*-rpi-*.dtb "$1"
   printf '%s\n' arm_64bit=1 enable_uart=1 upstream_kernel=1 kernel=u-boot.bin >"$1/config.txt"
 }

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""disk.py OUT.img BOOT.fat SLOT: an image of a whole disk. Its bytes depend on nothing but the files.
+"""disk.py OUT.img BOOT.fat SLOT bounded|unbounded: an image of a whole disk. Its bytes depend on nothing but the files.
 
 The partition table is DOS's, since there the last partition may reach beyond the disk's end: Linux takes it as large as the disk is, so that one
-image fits every card and nothing has to write the table on a gateway.
+image fits every card and nothing has to write the table on a gateway. UEFI rejects such a table, so a "bounded" data partition ends with the
+image, and the initrd extends it.
 """
 
 import struct
@@ -12,8 +13,9 @@ import zlib
 SECTOR = 512
 MIB = 1 << 20
 FIRST = 16 * MIB       # boards put their own loaders before it
-BOOT_SIZE = 32 * MIB
+BOOT_SIZE = 80 * MIB
 SLOT_SIZE = 96 * MIB
+DATA_SIZE = 64 * MIB
 MARK_AT, MARK = 440, b"RING"  # the disk's signature, by which the initrd knows it
 BLANK = b"RINGLET-BLANK"      # a data partition that begins so is made by the next start (root/etc/start)
 STATE_AT, STATE = (0x7000 * SECTOR, 0x7008 * SECTOR), b"slot=a\0tries=9\0spare=no".ljust(4092, b"\0")  # cli/gateway/slot_state.h
@@ -25,12 +27,12 @@ def entry(start, size, kind, bootable=False):
     return struct.pack("<B3sB3sII", 0x80 if bootable else 0, b"\xfe\xff\xff", kind, b"\xfe\xff\xff", start // SECTOR, min(size // SECTOR, 0xFFFFFFFF))
 
 
-def main(out, boot, slot):
+def main(out, boot, slot, data_partition):
     slot_a = FIRST + BOOT_SIZE
     slot_b = slot_a + SLOT_SIZE
     data = slot_b + SLOT_SIZE
     table = entry(FIRST, BOOT_SIZE, FAT, bootable=True) + entry(slot_a, SLOT_SIZE, LINUX) + entry(slot_b, SLOT_SIZE, LINUX)
-    table += entry(data, (0xFFFFFFFF * SECTOR) - data, LINUX)
+    table += entry(data, DATA_SIZE if data_partition == "bounded" else (0xFFFFFFFF * SECTOR) - data, LINUX)
     with open(out, "wb") as disk:
         disk.write(b"\0" * MARK_AT + MARK + b"\0\0" + table + b"\x55\xaa")
         for at in STATE_AT:
@@ -46,7 +48,7 @@ def main(out, boot, slot):
                         disk.write(block)
         disk.seek(data)
         disk.write(BLANK)
-        disk.truncate(data + 64 * MIB)
+        disk.truncate(data + DATA_SIZE)
 
 
 if __name__ == "__main__":

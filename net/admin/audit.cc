@@ -43,6 +43,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/clock", "set clock trust"},
                             {"POST", "/api/v1/certificates", "change certificates"},
                             {"POST", "/api/v1/firmware", "change the firmware"},
+                            {"POST", "/api/v1/firmware/recovery-key", "read the recovery key"},
                             {"POST", "/api/v1/invitations", "create a join token"},
                             {"POST", "/api/v1/ring", "remove a node from the ring"},
                             {"POST", "/api/v1/restart", "restart the node"},
@@ -161,6 +162,9 @@ std::string details_of(const std::string& body) {
   std::string text;
   if (const std::string name = text_of(json.value("name", Json(""))); !name.empty()) text += " \"" + name + "\"";
   if (const std::string table = table_in(json); !table.empty()) text += " of " + table;
+  if (const auto network = json.find("network"); network != json.end() && network->is_object())
+    for (const auto& [name, value] : network->items())
+      if (name.contains("pass")) value = "***";
   for (const char* told : {"name", "keyspace", "table"}) json.erase(told);
   for (const auto& [name, value] : json.items()) text += words_of(name, value);
   return text.size() > kDetailBytesMax ? text.substr(0, kDetailBytesMax) + "..." : text;

@@ -14,7 +14,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr uint64_t kUpdateBytesMax = 128u << 20;
-constexpr uint64_t kFreeBytesMin = 16u << 20;  // what an update leaves to the database
+constexpr const char* kRecoveryKeyFile = "firmware/recovery-key";
 constexpr size_t kStatusBytesMax = 4096;
 
 Status expect_gateway(Disk& disk) {
@@ -27,26 +27,63 @@ Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
   TRY_STATUS(expect_gateway(disk));
   if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
     return fail(Errc::invalid, "the update exceeds the limit of 128 MiB");
-  TRY(const DiskSpace space, disk.space());
-  if (space.free_bytes < piece.size() + kFreeBytesMin)
-    return fail(Errc::no_space, "not enough free disk space for the update; delete snapshots or data first");
   TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
   TRY(const uint64_t size, file->size_now());
   if (at > size)
     return fail(Errc::busy, "an earlier part of the update is missing: the gateway has received " +
                                 std::to_string(size) + " bytes");
   if (at < size) TRY_STATUS(file->truncate_now(at));
-  TRY_STATUS(file->write_now(at, piece));
+  if (const Status written = file->write_now(at, piece); !written) {
+    (void)disk.remove(kFirmwareUpdate);  // orders and the status need the same space
+    if (written.error().code != Errc::no_space) return fail(written.error());
+    return fail(Errc::no_space,
+                "the file does not fit into the gateway's memory; check that it is this board's update");
+  }
   return dump(Json{{"bytes", at + piece.size()}});
+}
+
+Result<std::string> read_small_file(Disk& disk, const char* path) {
+  TRY(const auto file, disk.open(path, OpenMode::read));
+  std::string text(kStatusBytesMax, '\0');
+  TRY(const size_t bytes, file->read_now(0, text));
+  text.resize(bytes);
+  return text;
+}
+
+Result<std::string> read_recovery_key(Disk& disk) {
+  TRY_STATUS(expect_gateway(disk));
+  TRY(const bool has_key, disk.exists(kRecoveryKeyFile));
+  if (!has_key) return fail(Errc::not_found, "this gateway has no recovery key, because its data is not encrypted");
+  TRY(const std::string key, read_small_file(disk, kRecoveryKeyFile));
+  return dump(Json{{"recovery_key", key}});
+}
+
+Status empty_directory(Disk& disk, const std::string& path) {
+  TRY(const auto names, disk.list(path));
+  for (const std::string& name : names) {
+    const std::string entry = path + "/" + name.substr(0, name.find('/'));
+    if (name.ends_with('/')) TRY_STATUS(empty_directory(disk, entry));
+    TRY_STATUS(disk.remove(entry));
+  }
+  return disk.sync_directory(path);
+}
+
+Result<std::string> clear_quarantine(Disk& disk) {
+  TRY(const bool exists, disk.exists("quarantine"));
+  if (exists) TRY_STATUS(empty_directory(disk, "quarantine"));
+  return read_firmware_status(disk);
 }
 
 Result<std::string> leave_order(Disk& disk, const std::string& body) {
   TRY_STATUS(expect_gateway(disk));
   const Json json = parse_json(body);
   const Json action = json.is_object() ? json.value("action", Json()) : Json();
+  if (action == "clear-quarantine") return clear_quarantine(disk);
   const auto known = std::ranges::find_if(kFirmwareActions, [&action](const char* word) { return action == word; });
   if (known == std::end(kFirmwareActions))
-    return fail(Errc::invalid, R"(the body must be {"action": "install"}, "rollback", "reset", "network" or "keep")");
+    return fail(
+        Errc::invalid,
+        R"(the body must be {"action": "install"}, "rollback", "reset", "network", "keep" or "clear-quarantine")");
   std::string order = *known;
   if (action == "network") {
     TRY(const NetworkSettings settings, read_network_json(json.value("network", Json())));
@@ -75,14 +112,13 @@ Task<Response> take_piece(const Request& request, Env& env) {
 Result<std::string> read_firmware_status(Disk& disk) {
   TRY(const bool is_gateway, disk.exists(kFirmwareStatus));
   if (!is_gateway) return dump(nullptr);
-  TRY(const auto file, disk.open(kFirmwareStatus, OpenMode::read));
-  std::string text(kStatusBytesMax, '\0');
-  TRY(const size_t bytes, file->read_now(0, text));
-  text.resize(bytes);
+  TRY(const std::string text, read_small_file(disk, kFirmwareStatus));
   Json status = Json::parse(text, nullptr, false);
   if (!status.is_object()) return fail(Errc::busy, "the gateway is still starting; retry shortly");
   TRY(const bool is_ordered, disk.exists(kFirmwareOrder));
   if (is_ordered) status["doing"] = "about to start";
+  status["encryption"] = read_small_file(disk, "firmware/encryption").value_or("");
+  status["usb"] = read_small_file(disk, "firmware/usb").value_or("");
   return dump(status);
 }
 
@@ -99,7 +135,9 @@ void add_firmware_requests(Routes& routes, Env& env) {
                  .returns("null if the node is not a gateway. Otherwise `version`, `board`, `built_s`, `slot`, `next`, "
                           "`kept` (the running slot passed its self-test), "
                           "`spare` (the other slot: `none`, `whole` or `failed`), `doing` (the running task, or "
-                          "empty), `trouble` (why the last task failed, or empty), `network` and `network_on_trial`."),
+                          "empty), `trouble` (why the last task failed, or empty), `network` (with an empty "
+                          "`wifi_password`), `network_on_trial`, `encryption` (the cipher, or empty) and `usb` (the "
+                          "directory of a backup stick, or empty)."),
              [&env](const Request&) { return on_disk(env, read_firmware_status); });
   routes.add(RouteSpec("POST", "/api/v1/firmware/update", Need::administrator,
                        "Uploads part of an update file. The body is the raw bytes, at most 1 MiB. Send the parts in "
@@ -107,13 +145,20 @@ void add_firmware_requests(Routes& routes, Env& env) {
                  .parameter("at", "integer", "Offset of this part in the file. Default: 0.")
                  .returns("`bytes` received so far."),
              [&env](const Request& request) { return take_piece(request, env); });
+  routes.add(RouteSpec("POST", "/api/v1/firmware/recovery-key", Need::administrator,
+                       "Returns the recovery key of an encrypted gateway, and records that in the audit log.")
+                 .returns("`recovery_key`."),
+             [&env](const Request&) { return on_disk(env, read_recovery_key); });
   routes.add(
       RouteSpec("POST", "/api/v1/firmware", Need::administrator,
                 "Starts a firmware task in the background. Poll GET for the outcome.")
           .field("action", "string",
                  "`install` the uploaded update, `rollback` to the other slot, `reset` (erases all data), test new "
-                 "`network` settings, or `keep` the settings being tested. Required.")
-          .field("network", "object", "For `network`: the strings `name`, `address`, `router`, `dns` and `time`.")
+                 "`network` settings, `keep` the settings being tested, or `clear-quarantine` (deletes quarantined "
+                 "files). Required.")
+          .field("network", "object",
+                 "For `network`: the strings `name`, `address`, `router`, `dns`, `time`, `port`, `uplink`, "
+                 "`uplink_address`, `uplink_router`, `wifi_name`, `wifi_password` and `wifi_country`.")
           .example(R"({"action": "install"})")
           .returns("The same as GET."),
       [&env](const Request& request) {

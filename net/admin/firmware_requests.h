@@ -9,7 +9,8 @@
 //                                       "network": try the settings in its member "network", "keep" them: whoever can still ask for it}
 //
 // The node may write no slot and start no machine. It leaves files in its data directory, and cli/gateway/orders.h, which runs as root there,
-// does what they say. An update is believed there for its signature alone.
+// does what they say. An update is believed there for its signature alone. The image mounts a tmpfs on firmware/, so a full card hinders
+// none of this.
 #pragma once
 
 #include "core/env/env.h"

@@ -23,7 +23,14 @@ constexpr Field kFields[] = {{"name", &NetworkSettings::name},
                              {"address", &NetworkSettings::address},
                              {"router", &NetworkSettings::router},
                              {"dns", &NetworkSettings::dns},
-                             {"time", &NetworkSettings::time}};
+                             {"time", &NetworkSettings::time},
+                             {"port", &NetworkSettings::port},
+                             {"uplink", &NetworkSettings::uplink},
+                             {"uplink_address", &NetworkSettings::uplink_address},
+                             {"uplink_router", &NetworkSettings::uplink_router},
+                             {"wifi_name", &NetworkSettings::wifi_name},
+                             {"wifi_password", &NetworkSettings::wifi_password},
+                             {"wifi_country", &NetworkSettings::wifi_country}};
 constexpr size_t kLabelBytesMax = 63, kValueBytesMax = 255;
 
 std::string_view trimmed(std::string_view text) {
@@ -71,28 +78,79 @@ bool are_addresses(std::string_view text) {
   return true;
 }
 
-std::unexpected<Error> refuse(const char* what, const std::string& value, const char* like) {
-  return fail(Errc::invalid, std::string(what) + " '" + value + "' is invalid: expected a value such as " + like);
+std::unexpected<Error> refuse(const std::string& what, const std::string& value, const char* like) {
+  return fail(Errc::invalid, what + " '" + value + "' is invalid: expected a value such as " + like);
+}
+
+Status check_route(const std::string& whose, const std::string& address, const std::string& router_text) {
+  const auto subnet = read_subnet(address);
+  if (!address.empty() && !subnet) return refuse(whose + " address", address, "192.168.1.20/24");
+  if (router_text.empty()) return {};
+  const auto router = host_address(router_text);
+  const Subnet within = subnet.value_or(Subnet{});  // without an address of its own any will do
+  if (!router || ((*router ^ within.address) & within.mask) != 0)
+    return refuse(whose + " router", router_text, "192.168.1.1, in the same subnet as the address");
+  return {};
+}
+
+Status check_interfaces(const NetworkSettings& s) {
+  for (const std::string& name : {s.port, s.uplink}) {
+    const bool is_wired = name.size() == 9 && name.starts_with("ethernet") && name[8] >= '1' && name[8] <= '9';
+    if (!name.empty() && !is_wired && name != "wifi" && name != "modem")
+      return refuse("the interface", name, "ethernet1, ethernet2, wifi or modem");
+    if (name == "wifi" && s.wifi_name.empty()) return fail(Errc::invalid, "the interface wifi needs a wifi_name");
+  }
+  const bool wifi_is_free = !s.wifi_name.empty() && s.uplink != "wifi";
+  const std::string port = !s.port.empty() ? s.port : wifi_is_free ? "wifi" : "ethernet1";
+  if (port == s.uplink)
+    return fail(Errc::invalid, "port and uplink are both " + port + ": set one to another interface");
+  if (wifi_is_free && port != "wifi") return fail(Errc::invalid, "wifi_name is set, so port or uplink must be wifi");
+  if (s.uplink.empty() && !(s.uplink_address + s.uplink_router).empty())
+    return fail(Errc::invalid, "uplink_address and uplink_router need an interface, such as uplink = ethernet2");
+  const auto local = read_subnet(s.address), remote = read_subnet(s.uplink_address);
+  if (local && remote && ((local->address ^ remote->address) & local->mask & remote->mask) == 0)
+    return fail(Errc::invalid, "address and uplink_address must be in different subnets");
+  return {};
+}
+
+// No message repeats the password.
+Status check_wifi(const NetworkSettings& s) {
+  const auto is_text = [](const std::string& text, size_t least, size_t most) {
+    return text.empty() || (text.size() >= least && text.size() <= most && std::ranges::none_of(text, [](char c) {
+                              return static_cast<uint8_t>(c) < ' ' || c == 127;
+                            }));
+  };
+  if (!is_text(s.wifi_name, 1, 32)) return fail(Errc::invalid, "wifi_name must be one line of at most 32 bytes");
+  if (!is_text(s.wifi_password, 8, 63)) return fail(Errc::invalid, "wifi_password must be one line of 8 to 63 bytes");
+  if (s.wifi_name.empty() && !s.wifi_password.empty()) return fail(Errc::invalid, "wifi_password needs a wifi_name");
+  if (!is_text(s.wifi_country, 2, 2) ||
+      !std::ranges::all_of(s.wifi_country, [](char c) { return c >= 'A' && c <= 'Z'; }))
+    return refuse("the Wi-Fi country", s.wifi_country, "DE or US");
+  return {};
 }
 
 }  // namespace
 
 Status check_network(const NetworkSettings& s) {
   if (!is_label(s.name)) return refuse("the name", s.name, "press-7");
-  const auto subnet = read_subnet(s.address);
-  if (!s.address.empty() && !subnet) return refuse("the address", s.address, "192.168.1.20/24");
-  if (!s.router.empty()) {
-    const auto router = host_address(s.router);
-    const Subnet within = subnet.value_or(Subnet{});  // without an address of its own any will do
-    if (!router || ((*router ^ within.address) & within.mask) != 0)
-      return refuse("the router", s.router, "192.168.1.1, in the same subnet as the address");
-  }
+  TRY_STATUS(check_route("the", s.address, s.router));
+  TRY_STATUS(check_route("the uplink's", s.uplink_address, s.uplink_router));
+  TRY_STATUS(check_interfaces(s));
+  TRY_STATUS(check_wifi(s));
   if (s.dns.size() > kValueBytesMax || !are_addresses(s.dns))
     return refuse("the DNS server", s.dns, "192.168.1.1, or several separated by spaces");
   const auto of_host = [](char c) { return is_letter_or_digit(c) || std::string_view(".:-[],").contains(c); };
   if (s.time.size() > kValueBytesMax || !std::ranges::all_of(s.time, of_host))
     return refuse("the time server", s.time, "time.example.com, or several separated by commas");
   return {};
+}
+
+Result<NetworkSettings> with_wifi_password(NetworkSettings settings, const NetworkSettings& stored) {
+  if (settings.wifi_name.empty() || !settings.wifi_password.empty()) return settings;
+  if (settings.wifi_name != stored.wifi_name)
+    return fail(Errc::invalid, "wifi_password is missing: a gateway joins only networks with WPA2 or WPA3");
+  settings.wifi_password = stored.wifi_password;
+  return settings;
 }
 
 std::string network_text(const NetworkSettings& settings) {
@@ -110,7 +168,9 @@ NetworkSettings read_network_text(std::string_view text) {
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     const size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
-    const auto field = std::ranges::find(kFields, trimmed(line.substr(0, equals)), &Field::name);
+    std::string name(trimmed(line.substr(0, equals)));
+    for (char& c : name) c = c == '-' ? '_' : to_lower(c);
+    const auto field = std::ranges::find(kFields, std::string_view(name), &Field::name);
     if (field != std::end(kFields)) settings.*field->value = trimmed(line.substr(equals + 1));
   }
   return settings;
@@ -119,6 +179,14 @@ NetworkSettings read_network_text(std::string_view text) {
 Json network_json(const NetworkSettings& settings) {
   Json json = Json::object();
   for (const Field& field : kFields) json[std::string(field.name)] = settings.*field.value;
+  json["wifi_password"] = "";
+  return json;
+}
+
+Json network_request_json(const NetworkSettings& settings) {
+  Json json = Json::object();
+  for (const Field& field : kFields)
+    if (const std::string& value = settings.*field.value; !value.empty()) json[std::string(field.name)] = value;
   return json;
 }
 

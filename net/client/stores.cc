@@ -2,6 +2,7 @@
 #include "net/client/stores.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
@@ -17,6 +18,7 @@ namespace ringlet::client {
 namespace {
 
 constexpr size_t kErrorBodyBytesMax = size_t{64} << 10, kErrorTextBytesMax = 200, kListingBytesMax = size_t{2} << 20;
+constexpr const char* kGatewayStick = "/media/usb";  // firmware/image/root/etc/devices
 constexpr int kListingPagesMax = 10'000;
 constexpr int64_t kClockSkewSecondsMax = 240;  // S3 allows 900, and some compatible servers 300
 
@@ -196,6 +198,9 @@ class S3Store final : public HttpStore {
 Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& path, const StoreUse& use) {
   if (!path.starts_with('/') || path.contains('\0'))
     return fail(Errc::config, "the directory must be an absolute path, not '" + path + "'");
+  if (path.starts_with(kGatewayStick) && access(kGatewayStick, F_OK) != 0 && access("/dev/ringlet-disk", F_OK) == 0)
+    return fail(Errc::io,
+                "cannot open " + path + ": plug a FAT or exFAT stick with a folder ringlet-backup into the gateway");
   struct stat about{};
   if (::stat(path.c_str(), &about) != 0 && !use.creates_directory)
     return fail(Errc::io, "cannot open the directory " + path + ": " + std::strerror(errno));

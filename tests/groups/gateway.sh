@@ -3,12 +3,13 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-export RINGLET_IMAGE=$root/build/firmware/ringlet-qemu-arm64.img RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
+export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
 build release ringlet
 run_counted tests/compat/gateway/user_space.sh
 run_counted tests/compat/gateway/rolling.sh
-firmware/build.sh qemu-arm64 "$RINGLET_IMAGE"
+firmware/build.sh qemu-arm64
 RINGLET_PREVIOUS_IMAGE=${RINGLET_PREVIOUS_IMAGE:-$(tests/compat/gateway/previous_image.sh)}
 export RINGLET_PREVIOUS_IMAGE
-RINGLET_KILLS=${RINGLET_KILLS:-200} RINGLET_CUTS=${RINGLET_CUTS:-100} run_counted tests/compat/gateway/on_image.sh
+RINGLET_KILLS=${RINGLET_KILLS:-200} RINGLET_CUTS=${RINGLET_CUTS:-100} run_counted tests/compat/gateway/on_image.sh qemu-arm64 image
+run_counted tests/compat/gateway/on_image.sh qemu-arm64 site
 report

@@ -1,14 +1,20 @@
 #!/usr/bin/env bash
 # image: the firmware's image under QEMU: claimed in a browser, used by a driver, updated, rolled back, and its power cut five times under load.
+# The x86-64 image is claimed with a stick, encrypted and cut off once; the Raspberry Pi image is checked against its device trees.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-export RINGLET_IMAGE=$root/build/firmware/ringlet-qemu-arm64.img RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
-firmware/build.sh qemu-arm64 "$RINGLET_IMAGE"
-tests/compat/gateway/on_image.sh --prepare
+on_image=tests/compat/gateway/on_image.sh
+for board in qemu-arm64 x86-64; do
+  firmware/build.sh $board
+  $on_image $board
+done
 mkdir -p build/tests
-tests/compat/gateway/on_image.sh power_cuts >build/tests/power_cuts.log 2>&1 & # an emulator uses one core
-run_counted tests/compat/gateway/on_image.sh claimed updates
+$on_image qemu-arm64 image power_cuts >build/tests/power_cuts.log 2>&1 & # an emulator uses one core
+[ "${JOBS:-$(nproc)}" -gt 1 ] || wait $! || true
+run_counted $on_image qemu-arm64 image claimed updates
+run_counted tests/compat/gateway/device_trees.sh
+run_counted $on_image x86-64 site encrypted_pc
 wait $! && ended=true || ended=false
 run_counted bash -c "cat build/tests/power_cuts.log; $ended"
 report

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# twice.sh [ARCH...]: what is released, made here and once more in another folder without the compiler cache, has the same bytes. With arm64 the
+# twice.sh [ARCH...]: what is released, made here and once more in another folder without the compiler cache, has the same bytes. With arm64 or amd64 the
 # images, too. Only signatures differ, and so updates, which hold one. The checkout has to be clean.
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
@@ -13,6 +13,7 @@ git -C "$second" checkout --quiet --detach FETCH_HEAD
 
 boards=()
 [[ " $* " != *" arm64 "* ]] || boards=(qemu-arm64 raspberry-pi)
+[[ " $* " != *" amd64 "* ]] || boards+=(x86-64)
 make_all() {
   toolchains/release.sh "$@"
   for board in "${boards[@]}"; do firmware/build.sh "$board"; done

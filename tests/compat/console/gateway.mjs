@@ -15,7 +15,7 @@ test("A gateway is claimed on its page, which answers a query and tells which sy
   await page.keyboard.press("Control+Enter");
   await page.locator(".result:not([aria-busy])").getByText("datacenter1").waitFor();
   await page.goto(node + "/#/access");
-  must((await page.getByLabel("Firmware").innerText()).includes("qemu-arm64"), "the page does not name the board");
+  must((await page.getByLabel("Firmware").innerText()).includes(process.env.RINGLET_BOARD), "the page does not name the board");
 });
 
 await runAll();

@@ -6,7 +6,6 @@ import os
 import pathlib
 import random
 import re
-import socket
 import struct
 import subprocess
 import sys
@@ -17,7 +16,8 @@ import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
-from machine import IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
+from machine import BOARD, IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
+from peripherals import TimeCable  # noqa: E402
 from suite import ROOT, Folder, Node, done, free_port, refused, ringlet, run_all, test  # noqa: E402
 
 KILLS = int(os.environ.get("RINGLET_KILLS", "5"))
@@ -154,7 +154,7 @@ def updates():
                 assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "before"
 
 
-@test
+@(test if BOARD == "qemu-arm64" else lambda function: function)  # that release had no image for x86-64
 def from_previous_release():
     """A gateway with the previous release's real image takes this update, can roll back with all of its data, and cannot once it is finalized"""
     with Gateway(image=os.environ["RINGLET_PREVIOUS_IMAGE"]) as gateway:
@@ -199,7 +199,7 @@ def cut_updates():
         def whole_update():
             """The seconds until the machine starts anew, and until the new system is kept."""
             before, began, heard = begin_update(), time.monotonic(), len(gateway.told)
-            gateway.hear("U-Boot", after=heard)
+            gateway.hear("tries left", after=heard)
             written = time.monotonic()
             gateway.hear("self-test passed", after=heard)
             kept = time.monotonic()
@@ -216,7 +216,7 @@ def cut_updates():
             # Nothing is waited for: this draws the moment of the cut, and the assertions hold for any moment.
             time.sleep(rng.uniform(0, rng.choice([writing_s, writing_s, all_s])))
             gateway.cut_power()
-            in_new_start += "U-Boot" in gateway.told[heard:]
+            in_new_start += "tries left" in gateway.told[heard:]
             assert "falling back to the other slot" not in gateway.told, gateway.told
         whole_update()
         print(f"{CUTS} updates cut, {in_new_start} of them in the new system's start; the slots that started: {slots}", flush=True)
@@ -229,7 +229,7 @@ def broken_updates():
         gateway.start().ready()
         gateway.hear("self-test passed")
         with open(gateway.card, "rb") as card:
-            card.seek(48 << 20)
+            card.seek(SLOT_AT)
             slot = bytearray(card.read(SLOT_BYTES))
         slot[:4096] = bytes(4096)
         sizes = slot[BOOT_AT + 4:BOOT_AT + 4096].replace(b"root_crc", b"none_crc")  # so that U-Boot lets the kernel find out
@@ -312,28 +312,15 @@ def hanging_node():
             assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "before"
 
 
-class TimeServer:
-    """One that says how many seconds after 1970 it is."""
-
-    def __init__(self, seconds):
-        self.seconds, self.socket = seconds, socket.socket(type=socket.SOCK_DGRAM)
-        self.socket.bind(("127.0.0.1", 0))
-        self.port = self.socket.getsockname()[1]
-        threading.Thread(target=self._answer, daemon=True).start()
-
-    def _answer(self):
-        while True:
-            question, asker = self.socket.recvfrom(48)
-            now = struct.pack(">II", self.seconds + 2208988800, 0)
-            self.socket.sendto(struct.pack(">BB22x", 4 << 3 | 4, 2) + question[40:48] + now + now, asker)
-
-
 @test
 def time_servers():
-    """A board without a clock takes the time from the server that network.txt names, and says that it is right"""
-    server = TimeServer(1940000000)
-    with Gateway({"network.txt": f"time = 10.0.2.2:{server.port}\n", "admin-password.txt": PASSWORD}) as gateway:
-        gateway.start("-rtc", "base=1970-01-01T00:00:00").ready()
+    """A board without a clock takes the time from the server that network.txt names, over the uplink on its second port, and serves on the first"""
+    server = TimeCable(1940000000)
+    settings = "router = 10.0.2.2\nuplink = ethernet2\nuplink_address = 10.0.3.2/24\nuplink_router = 10.0.3.1\ntime = 192.0.2.1\n"
+    if BOARD == "qemu-arm64":  # whose PCI bus comes before the built-in port
+        settings = settings.replace("ethernet2", "ethernet1") + "port = ethernet2\n"
+    with Gateway({"network.txt": settings, "admin-password.txt": PASSWORD}) as gateway:
+        gateway.start("-rtc", "base=1970-01-01T00:00:00", "-netdev", server.netdev, "-device", "virtio-net-pci,netdev=cable,romfile=").ready()
         end = time.monotonic() + WAIT_SECONDS
         while not (clock := gateway.ask("/api/v1/clock"))["trusted"]:
             assert time.monotonic() < end, f"nobody set the clock: {clock}"
@@ -348,13 +335,13 @@ def time_of_peer():
         secret = folder / "secret"
         secret.write_text(PASSWORD)
         secret.chmod(0o600)
-        server = running.enter_context(Node(folder / "data", "--advertise", "10.0.2.2", "--peer-port", peer_port, "--clock-trusted", "--admin-password-file", secret))
+        server = running.enter_context(Node(folder / "data", "--advertise", "10.0.2.4", "--peer-port", peer_port, "--clock-trusted", "--admin-password-file", secret))
         token = json.loads(done(ringlet("invite", "--json", "--http-port", server.http_port, "--user", "admin", "--password-file", secret)).out)["token"]
         own = f"127.25.0.{os.getpid() % 250 + 2}"
-        with Gateway({"ringlet.toml": f'advertise = "{own}"\njoin = "10.0.2.2:{peer_port}"\ntoken = "{token}"\n'}) as gateway:
-            gateway.peer_address = own
+        with Gateway({"ringlet.toml": f'advertise = "{own}"\njoin = "10.0.2.4:{peer_port}"\ntoken = "{token}"\n'}) as gateway:
+            gateway.peer_address, gateway.ring_port = own, peer_port
             for clock in ("2040-01-01T00:00:00", "1970-01-01T00:00:00"):
-                gateway.start("-rtc", f"base={clock}").hear("set the clock from the node at 10.0.2.2")
+                gateway.start("-rtc", f"base={clock}").hear("set the clock from the node at 10.0.2.4")
                 gateway.ready()
                 told = gateway.ask("/api/v1/clock")
                 assert told["trusted"] and abs(told["now_ms"] / 1000 - time.time()) < 60, told

@@ -1,4 +1,4 @@
-"""A gateway without a board: an image on a card of its own in QEMU's machine `virt`, where U-Boot starts it. What it prints, its ports, and
+"""A gateway without a board: an image on a card of its own in QEMU (boards.py), which lets it reach no network. What it prints, its ports, and
 the way to switch it off as a power cut does."""
 
 import base64
@@ -18,16 +18,18 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
+from boards import BOARDS  # noqa: E402
 from cassandra import ConsistencyLevel  # noqa: E402
 from cassandra.auth import PlainTextAuthProvider  # noqa: E402
 from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile  # noqa: E402
-from suite import ROOT, Outcome, free_port  # noqa: E402
+from suite import BINARY, ROOT, Outcome, free_port  # noqa: E402
 
-IMAGE = pathlib.Path(os.environ.get("RINGLET_IMAGE", "none"))
+BOARD = os.environ.get("RINGLET_BOARD", "qemu-arm64")
+IMAGE = pathlib.Path(os.environ.get("RINGLET_IMAGE", ROOT / f"build/firmware/ringlet-{BOARD}.img"))
 PASSWORD = "a password for tests"
 CARD_BYTES = 1 << 30
 BOOT_AT = "16M"  # where the boot partition begins on the card
-SLOT_AT, DATA_AT = 48 << 20, 240 << 20
+SLOT_AT, DATA_AT = 96 << 20, 288 << 20
 WAIT_SECONDS = int(os.environ.get("RINGLET_WAIT", "600"))  # a busy machine emulates slowly
 
 
@@ -36,6 +38,8 @@ class Gateway:
 
     host = "127.0.0.1"
     peer_address = None  # of this machine, at which other nodes reach it
+    ring_port = None  # of a node on this machine, which the gateway reaches at 10.0.2.4
+    disk, has_usb, serial = "sata", False, "stdio"
 
     def __init__(self, files=None, image=IMAGE):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="ringlet-gateway-"))
@@ -44,6 +48,10 @@ class Gateway:
         os.truncate(self.card, CARD_BYTES)
         self.put(files if files is not None else {"admin-password.txt": PASSWORD})
         self.process, self.told, self.news = None, "", threading.Condition()
+        self.helpers = []  # processes that lose their power with it
+
+    def boot_file(self, name):
+        return subprocess.run(["mtype", "-i", f"{self.card}@@{BOOT_AT}", f"::{name}"], capture_output=True, text=True, check=True).stdout
 
     def put(self, files):
         for name, content in files.items():
@@ -60,12 +68,14 @@ class Gateway:
         os.truncate(self.card, DATA_AT)
         subprocess.run(["dd", f"if={partition}", f"of={self.card}", "bs=1M", f"seek={DATA_AT >> 20}", "conv=sparse", "status=none"], check=True)
 
-    def open_shell(self):
+    def open_shell(self, add_files=None):
         """Gives the system in the first slot what no gateway has: a way in for its test."""
         root, packed = self.folder / "root", self.folder / "root.squashfs"
         subprocess.run(["unsquashfs", "-quiet", "-no-progress", "-offset", str(SLOT_AT), "-dest", root, self.card], check=True, stdout=subprocess.DEVNULL)
         with open(root / "etc/inittab", "a") as table:
             table.write("::respawn:/bin/nc -ll -p 2323 -e /bin/sh\n")
+        if add_files:
+            add_files(root)
         subprocess.run(["mksquashfs", root, packed, "-quiet", "-no-progress", "-noappend", "-all-root", "-comp", "lz4"], check=True, stdout=subprocess.DEVNULL)
         with open(self.card, "r+b") as card:
             card.seek(SLOT_AT)
@@ -85,19 +95,25 @@ class Gateway:
         ports = ",".join(f"hostfwd=tcp:127.0.0.1:{ours}-:{its}" for ours, its in forwards.items())
         if self.peer_address:
             ports += f",hostfwd=tcp:{self.peer_address}:7000-:7000"
+        if self.ring_port:
+            ports += f",guestfwd=tcp:10.0.2.4:{self.ring_port}-cmd:busybox nc 127.0.0.1 {self.ring_port}"
         self.began = time.monotonic()
         self.process = subprocess.Popen(
-            ["qemu-system-aarch64", "-M", "virt", "-cpu", "cortex-a53", "-m", "256", "-display", "none", "-monitor", "none", "-serial", "stdio",
-             "-bios", "/usr/lib/u-boot/qemu_arm64/u-boot.bin", "-drive", f"file={self.card},format=raw,if=none,id=card",
-             "-device", "virtio-blk-device,drive=card", "-netdev", f"user,id=net,{ports}", "-device", "virtio-net-device,netdev=net",
-             "-device", "virtio-rng-device", *options],
+            [*BOARDS[BOARD](self), "-display", "none", "-monitor", f"unix:{self.folder}/monitor,server=on,wait=off", "-serial", self.serial,
+             "-drive", f"file={self.card},format=raw,if={'sd' if BOARD == 'raspberry-pi' else 'none'},id=card",
+             "-netdev", f"user,id=net,restrict=on,{ports}", *options],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.told = ""
         threading.Thread(target=self._listen, args=(self.process.stdout,), daemon=True).start()
+        if BOARD == "raspberry-pi":  # on QEMU's USB controller, Linux misses a device that U-Boot has already seen
+            self.hear("no network interface")
+            self.monitor("device_add usb-net,netdev=net,port=1")
         return self
 
     def _listen(self, console):
         while text := console.read1(4096):
+            if os.environ.get("RINGLET_SHOW_CONSOLE"):
+                os.write(2, text)
             with self.news:
                 self.told += text.decode(errors="replace")
                 self.news.notify_all()
@@ -119,9 +135,25 @@ class Gateway:
         self.hear("is ready: ", after=after)
         return time.monotonic() - self.began
 
+    def settle(self):
+        """Waits for the node that knows its address: if that comes late, the node starts a second time."""
+        self.ready(after=self.hear("this gateway is ").end())
+
+    def monitor(self, command):
+        """Runs a command of QEMU's monitor."""
+        with socket.socket(socket.AF_UNIX) as qemu:
+            qemu.settimeout(WAIT_SECONDS)
+            qemu.connect(str(self.folder / "monitor"))
+            qemu.sendall(f"{command}\n".encode())
+            response = b""
+            while response.count(b"(qemu)") < 2 and (more := qemu.recv(4096)):
+                response += more
+        assert b"Error" not in response, response[-300:]
+
     def cut_power(self):
-        self.process.kill()
-        self.process.wait()
+        for process in (self.process, *self.helpers):
+            process.kill()
+            process.wait()
 
     def ask(self, path, body=None, user="admin"):
         """The admin API, over TLS, as every other machine has to; `body` is JSON, or bytes as they are."""
@@ -163,8 +195,7 @@ class Gateway:
 
     def ringlet(self, *arguments, timeout=4 * WAIT_SECONDS):
         """The ringlet command on another machine than the gateway."""
-        binary = ["qemu-aarch64-static", ROOT / "build/aarch64/ringlet"]
-        return Outcome(subprocess.run([*binary, *arguments, *self.login(self.host)], capture_output=True, text=True, timeout=timeout))
+        return Outcome(subprocess.run([BINARY, *arguments, *self.login(self.host)], capture_output=True, text=True, timeout=timeout))
 
     def __enter__(self):
         return self

@@ -19,4 +19,4 @@ ip -n "$other" address add 10.25.0.1/24 dev lan
 ip -n "$other" link set lan up
 ip -n "$other" link set lo up
 ip -n "$other" route add 224.0.0.0/4 dev lan
-ip netns exec "$other" "$python" -B -W ignore "$here/user_space_test.py" "$@"
+PYTHONPATH=$here/.. ip netns exec "$other" "$python" -B -W ignore "$here/user_space_test.py" "$@"

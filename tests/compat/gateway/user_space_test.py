@@ -1,6 +1,7 @@
 """What a gateway's user space does by itself and for who reaches it: updates and the way back, a hanging database, its name, another network, a
 data partition that is full or damaged, files on the boot partition."""
 
+import contextlib
 import json
 import os
 import signal
@@ -10,9 +11,10 @@ import pathlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
+from answers import until  # noqa: E402
 from box import Box  # noqa: E402
 from machine import PASSWORD  # noqa: E402
-from suite import ROOT, Folder, done, refused, run_all, test  # noqa: E402
+from suite import BINARY, ROOT, Folder, done, refused, ringlet, run_all, test  # noqa: E402
 
 
 def with_data(box):
@@ -121,6 +123,74 @@ def another_network():
         assert "press-8" in done(box.ringlet("firmware", host="press-8.local")).out
 
 
+@contextlib.contextmanager
+def running(*command):
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def dhcp_server(box, address):
+    config = box.folder / "udhcpd.conf"
+    config.write_text(f"interface lan\nstart {address}\nend {address}\nlease_file /dev/null\nmin_lease 30\noption lease 30\noption subnet 255.255.255.0\n")
+    return running("busybox", "udhcpd", "-f", "-a", "100", config)
+
+
+@test
+def lost_lease():
+    """When the DHCP server is gone and the lease ends, the node keeps running at its address; only another address restarts it"""
+    with Box({"network.txt": ""}) as box:
+        with dhcp_server(box, box.host):
+            box.start().settle()
+        node = box.shell("cat /run/node.pid")
+        with_data(box)
+        lost = box.hear("(?s)lease lost(.*?discover){4}").end()  # three attempts end in the event `leasefail`
+        has_data(box)
+        with dhcp_server(box, box.host):
+            box.hear("(?s)lease of.*lease of", after=lost)
+        has_data(box)
+        assert box.shell("cat /run/node.pid") == node
+        box.host = "10.25.0.3"
+        with dhcp_server(box, box.host):
+            box.ready(after=box.hear("at 10.25.0.3").end())
+        has_data(box)
+
+
+@test
+def recovered_ring():
+    """After its only peer is lost, a file previews the recovery and changes nothing; with confirm = yes it recovers the ring, once"""
+    with Box() as box:
+        def nodes():
+            return [node["state"] for node in box.ask("/api/v1/ring")["nodes"]]
+
+        def boot_with(files):
+            box.cut_power()
+            box.put(files)
+            box.start().hear("self-test passed")
+
+        secret = (box.root / "boot/admin-password.txt").rename(box.folder / "password")
+        secret.chmod(0o600)
+        with running(BINARY, "serve", "--data", box.folder / "peer", "--listen", "10.25.0.1", "--admin-password-file", secret):
+            token = until("the peer invites", lambda: ringlet("invite", "--user", "admin", "--password-file", secret).out.strip())
+            box.put({"ringlet.toml": f'join = "10.25.0.1:7000"\ntoken = "{token}"\n'})
+            box.start().hear("self-test passed")
+            until("the gateway has joined", lambda: nodes() == ["up", "up"])
+        result, order = box.root / "boot/recover-ring.result.txt", "survivors = 10.25.0.2\r\naccept_data_loss = yes\r\n"
+        boot_with({"recover-ring.txt": "confirm = please"})
+        assert "yes or no" in (box.root / "boot/recover-ring.txt.refused.txt").read_text() and not result.exists()
+        boot_with({"recover-ring.txt": order})
+        assert "This was a preview" in result.read_text() and len(nodes()) == 2, result.read_text()
+        boot_with({"recover-ring.txt": f"{order}confirm = yes\r\n".encode("utf-16")})
+        assert "The recovery is done" in result.read_text(), result.read_text()
+        result.unlink()
+        boot_with({})
+        assert not result.exists()
+        until("the lost node is removed", lambda: nodes() == ["up"])
+        with_data(box)
+
+
 def refusal_of(session, statement):
     """None where the statement was carried out."""
     try:
@@ -140,19 +210,34 @@ def full_partition():
         box.start().ready()
         with_data(box)
         box.hear("self-test passed")
-        box.shell("kill -STOP $(cat /run/node.pid); rm /data/ringlet/reserve; sync")
-        assert box.shell("fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler; sync; stat -f -c %a /data") == "0\n"
-        box.cut_power()
-        box.start().ready()
-        box.hear("self-test passed")
-        box.hear("is full")
+        for start in range(4):  # at first the node makes room by shrinking its commit log, and must then accept writes
+            box.shell("kill -STOP $(cat /run/node.pid); rm /data/ringlet/reserve; sync")
+            assert box.shell(f"fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler{start}; sync; stat -f -c %a /data") == "0\n"
+            box.cut_power()
+            box.start().hear("self-test passed")
+            if "is full: writes are rejected" in box.told and "space again" not in box.told:
+                break
+            with box.connect() as cluster:
+                cluster.connect().execute("UPDATE plant.readings SET value = 'before' WHERE device = 1")
         has_data(box)
         with box.connect() as cluster:
             session = cluster.connect()
-            assert "full" in refusal_of(session, ANOTHER_READING)
-            box.shell("rm /data/filler; sync")
+            assert "is full: writes are rejected" in refusal_of(session, ANOTHER_READING)
+            box.shell("rm /data/filler*; sync")
             box.hear("space again")
             session.execute(ANOTHER_READING)
+
+
+@test
+def update_on_full_card():
+    """An update installs while the data partition has no free block"""
+    with Box() as box:
+        box.start().hear("self-test passed")
+        with_data(box)
+        box.shell("fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler; sync")
+        assert box.shell("stat -f -c %a /data") == "0\n"
+        assert json.loads(done(box.ringlet("firmware", "install", update_with(box, b"good"), "--json")).out)["slot"] == "b"
+        has_data(box)
 
 
 @test

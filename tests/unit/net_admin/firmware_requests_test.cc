@@ -81,6 +81,19 @@ TEST_SUITE("http firmware") {
     };
     sim::run_sim(1, scenario);
   }
+  TEST_CASE("quarantined files are deleted without a shell, and no others") {
+    const sim::Scenario scenario = [](sim::SimWorld& world) -> Task<void> {
+      Gateway gateway(world);
+      gateway.keep(kFirmwareStatus, "{}");
+      CHECK_EQ(co_await gateway.order(R"({"action": "clear-quarantine"})"), 200);
+      REQUIRE(gateway.disk.make_directory("quarantine/table").has_value());
+      for (const char* path : {"quarantine/1.sst", "quarantine/table/2.sst", "3.sst"}) gateway.keep(path, "rows");
+      CHECK_EQ(co_await gateway.order(R"({"action": "clear-quarantine"})"), 200);
+      CHECK(gateway.disk.list("quarantine").value().empty());
+      CHECK_EQ(gateway.kept("3.sst"), "rows");
+    };
+    sim::run_sim(1, scenario);
+  }
   TEST_CASE("an order is left for whoever may carry it out, and seen until that begins") {
     const sim::Scenario scenario = [](sim::SimWorld& world) -> Task<void> {
       Gateway gateway(world);

@@ -27,6 +27,24 @@ TEST_SUITE("network settings") {
     CHECK_FALSE(makes_sense({.address = "192.168.1.20/24", .router = "192.168.2.1"}));
     CHECK_FALSE(makes_sense({.name = "-a"}));
   }
+  TEST_CASE("port and uplink are different interfaces in different subnets") {
+    CHECK(makes_sense({.uplink = "ethernet2", .uplink_address = "10.1.0.2/24", .uplink_router = "10.1.0.1"}));
+    CHECK(makes_sense({.uplink = "ethernet1", .wifi_name = "hall"}));
+    CHECK_FALSE(makes_sense({.uplink = "ethernet1"}));
+    CHECK_FALSE(makes_sense({.uplink = "eth1"}));
+    CHECK_FALSE(makes_sense({.uplink = "wifi"}));
+    CHECK_FALSE(makes_sense({.uplink_address = "10.1.0.2/24"}));
+    CHECK_FALSE(makes_sense({.address = "10.0.0.2/8", .uplink = "modem", .uplink_address = "10.1.0.2/24"}));
+  }
+  TEST_CASE("the Wi-Fi password is never shown, and stays until the network's name changes") {
+    const NetworkSettings stored = read_network_text("wifi_name = Hall 7\nWiFi-Password = a \"#secret=\n");
+    CHECK_EQ(stored.wifi_password, "a \"#secret=");
+    CHECK_FALSE(network_json(stored).dump().contains("secret"));
+    CHECK_EQ(with_wifi_password(read_network_json(network_json(stored)).value(), stored).value(), stored);
+    CHECK_FALSE(with_wifi_password({.wifi_name = "Hall 8"}, stored));
+    CHECK_FALSE(makes_sense({.wifi_name = "Hall 7", .wifi_password = "short"}));
+    CHECK_FALSE(makes_sense({.wifi_name = "a\nport = modem"}));
+  }
   TEST_CASE("nothing that a shell would take for a command gets through") {
     for (const char* hostile : {"a;reboot", "$(reboot)", "a b", "a\nb", "`x`", "*"}) {
       CHECK_FALSE(makes_sense({.name = hostile}));
