@@ -12,6 +12,7 @@
 #include "core/env/run_on.h"
 #include "core/health/card_life.h"
 #include "core/health/findings.h"
+#include "core/health/gateway_advice.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
@@ -176,6 +177,8 @@ Task<void> HealthMonitor::take_second() {
 Task<Result<Verdict>> HealthMonitor::look() {
   CO_TRY(const HealthFacts known, co_await facts());
   Verdict verdict = judge(known);
+  const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
+  if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
   if (std::ranges::any_of(verdict.findings, is_about_space)) {
     const auto has_any = [this] {
       const auto names = node_.env().disk.list("snapshots");
