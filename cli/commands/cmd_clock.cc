@@ -18,7 +18,10 @@ struct ClockWork {
 void print_clock(const Json& json) {
   const bool trusted = json.at("trusted").get<bool>();
   std::printf("the node's clock reads %s\n", utc_time(json.at("now_ms").get<int64_t>()).c_str());
-  if (json.at("vouched").get<bool>())
+  if (json.value("uses_ring_time", false))
+    std::printf("that is the time of the ring's trusted majority: correct this machine's clock, which reads %s\n",
+                utc_time(json.at("system_ms").get<int64_t>()).c_str());
+  else if (json.at("vouched").get<bool>())
     std::puts("it is trusted: an operator confirmed it");
   else
     std::puts(trusted ? "it is trusted: the kernel reports it as synchronized"

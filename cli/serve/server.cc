@@ -2,7 +2,7 @@
 #include "cli/serve/server.h"
 
 #include "cli/gateway/time_client.h"
-#include "cli/serve/code_trimmer.h"
+#include "cli/serve/code_pages.h"
 #include "cli/serve/node_stores.h"
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
@@ -56,6 +56,7 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
 Task<Status> Server::start(NodeOptions options) {
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await Node::start(machine_.env(), std::move(options)));
+  if (node_->info().is_witness) map_only_used_code();
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
   const Status started = co_await start_services();
   if (!started) (void)co_await stop();
@@ -68,7 +69,6 @@ Task<Status> Server::start_services() {
   node_->invitations().keep_time_while(has_time_of_peer);
   // A joining node receives the authority for its certificates, so this comes before they are read.
   CO_TRY_STATUS(co_await node_->membership().join_ring(peer_port_, node_->membership().entry().token));
-  if (node_->info().is_witness) services.add(std::make_unique<CodeTrimmer>(machine_.env().clock));
   CO_TRY_STATUS(co_await start_certificates());
   if (RingTime::is_possible() && !config_.export_only) services.add(std::make_unique<RingTime>(machine_, *node_));
   services.add_steps({.stop = [this] { return stop_cql(); }});

@@ -12,9 +12,14 @@ using Json = nlohmann::ordered_json;
 std::string clock_text(const NodeReport& report, const Node& node) {
   const Clock& clock = node.env().clock;
   const Timestamp newest = node.clock_mark().newest();
-  const Json json = {{"now_ms", clock.wall().raw / 1000},    {"trusted", clock.trusted()},
-                     {"vouched", clock.vouched()},           {"behind_data", node.clock_mark().behind()},
-                     {"newest_write_ms", newest.raw / 1000}, {"future_sstables", report.engine().future_sstables}};
+  const Json json = {{"now_ms", clock.wall().raw / 1000},
+                     {"trusted", clock.trusted()},
+                     {"vouched", clock.vouched()},
+                     {"behind_data", node.clock_mark().behind()},
+                     {"newest_write_ms", newest.raw / 1000},
+                     {"future_sstables", report.engine().future_sstables},
+                     {"uses_ring_time", clock.uses_ring_time()},
+                     {"system_ms", clock.system_wall().raw / 1000}};
   return json.dump(2) + "\n";
 }
 
@@ -45,7 +50,8 @@ Task<Response> change_clock(const Request& request, Reporter& reporter) {
 void add_clock_requests(Routes& routes, Reporter& reporter) {
   routes.add(RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
                  .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
-                          "writes are later than the clock), `newest_write_ms` and `future_sstables`."),
+                          "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
+                          "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),
              [&reporter](const Request&) { return show_clock(reporter); });
   routes.add(RouteSpec("POST", "/api/v1/clock", Need::administrator,
                        "Confirms that the clock is correct, until the node stops, or revokes that.")

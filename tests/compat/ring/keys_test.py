@@ -79,7 +79,7 @@ def removed_card():
         until("the finding ends", lambda: "secrets_exposed" not in one.ask("status", "--json").out)
         check_token_is_void(ring, one, unused)
         stolen.launch()
-        assert stolen.process.wait(60) == 1 and "was removed from its ring" in stolen.words()
+        assert stolen.process.wait(60) == 2 and "was removed from its ring" in stolen.words()
         assert trusted(stolen) == old
         ring.join(ring.member(), three)
 
