@@ -20,7 +20,7 @@ Bytes encode_check_in(const CheckIn& message) {
   out.unsigned_vint(message.ring.raw);
   out.unsigned_vint(message.catalog.raw);
   out.signed_vint(message.wall.raw);
-  out.u8(message.is_clock_trusted ? 1 : 0);
+  out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0));
   encode_epoch(message.epoch, out);
   store_little(bytes.data(), checksum32(BytesView(bytes).substr(kPeerMessageTagOffset), kCheckInTag));
   return bytes;
@@ -42,7 +42,9 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   message.ring = RingVersion{in.unsigned_vint()};
   message.catalog = SchemaVersion{in.unsigned_vint()};
   message.wall = Timestamp{std::clamp(in.signed_vint(), -kWallMax, kWallMax)};
-  message.is_clock_trusted = in.u8() == 1;
+  const uint8_t flags = in.u8();
+  message.is_clock_trusted = (flags & 1) != 0;
+  message.is_clock_confirmed = (flags & 2) != 0;
   TRY(message.epoch, decode_epoch(in));
   if (message.kind > CheckIn::Kind::reply || message.standing > Standing::clone ||
       std::max(message.address.size(), message.twin.size()) > kAddressBytesMax)

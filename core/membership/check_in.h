@@ -4,7 +4,8 @@
 // unknown version. A later release may append fields, which the decoder skips.
 //
 // Message: u32 checksum of what follows (little-endian, seeded with the tag), u8 tag 0x7e, u8 kind, u8 standing, 8 bytes run (big-endian),
-// sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 1 if that is trusted, the epoch (epoch.h).
+// sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 flags (bit 0 it is trusted, 1 confirmed),
+// the epoch (epoch.h).
 #pragma once
 
 #include "core/membership/epoch.h"
@@ -40,6 +41,7 @@ struct CheckIn {
   Timestamp wall{0};  // of the sender's machine
   bool is_clock_trusted = false;
   Epoch epoch{};
+  bool is_clock_confirmed = false;  // it is trusted, and still shows the time that a trusted majority had
   bool operator==(const CheckIn&) const = default;
 };
 

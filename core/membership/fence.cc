@@ -149,7 +149,8 @@ CheckIn Fence::own_message(CheckIn::Kind kind) const {
           .catalog = catalog_.schema()->version,
           .wall = env_.clock.system_wall(),
           .is_clock_trusted = env_.clock.system_trusted(),
-          .epoch = epoch_};
+          .epoch = epoch_,
+          .is_clock_confirmed = env_.clock.system_trusted() && env_.clock.ring_time() && !env_.clock.uses_ring_time()};
 }
 
 Task<Status> Fence::check_in(NodeId peer) {
@@ -177,6 +178,8 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
     }
     peer.wall_offset_us = reply.wall.raw - (sent.nanos + env_.clock.now().nanos) / 2000;
     peer.is_clock_trusted = reply.is_clock_trusted;
+    // A node that starts while part of the majority is down learns its time from one that remembers it.
+    if (reply.is_clock_confirmed && !env_.clock.ring_time()) env_.clock.set_ring_time(reply.wall);
     if (kind == CheckIn::Kind::probe) co_return Status{};
     co_await take_reply(id, reply);
   } else {  // release 0.1.0

@@ -264,7 +264,18 @@ Task<Result<RepairReport>> Repairs::repair(TableRef table, IfAway if_away) {
       if (!node.tokens.empty() && replicas_.health().is_silent(node.id)) report.away.insert(node.address);
     if (!report.away.empty()) done = {};
   }
-  if (done && is_shared(*table)) done = co_await repair_in_turn(std::move(table), if_away, report);
+  constexpr int kRingChangesMax = 4;  // each starts the table again
+  for (int changes = 0; done && is_shared(*table); ++changes) {
+    const PlacementRef placement = replicas_.placement_of(table->id);
+    done = co_await repair_in_turn(table, if_away, report);
+    if (done || done.error().code != Errc::stale_ring || if_away == IfAway::stop) break;
+    if (changes < kRingChangesMax &&
+        co_await replicas_.view().placement_after(placement, table->id, env_.clock.now() + seconds(2)))
+      done = {};
+    else
+      done.error().detail =
+          "the ring changed during the repair: run it again when `ringlet ring` shows no change in progress";
+  }
   turn_.release();
   if (!done) co_return fail(done.error());
   co_return report;

@@ -101,6 +101,12 @@ TEST_CASE("sim: a node whose clock is far from a trusted majority uses the major
     co_await cluster.crash(1);
     co_await scene.pass(seconds(10));
     co_await check();
+    co_await cluster.crash(2);
+    cluster.world(2).clock.set_wall(Timestamp{cluster.world(0).clock.wall().raw + 12 * kMonth * 1'000'000});
+    co_await cluster.wake(2, 0);
+    require_ok(co_await wait_until_serving(cluster, 2));
+    co_await check();
+    co_await scene.pass(seconds(2));
     for (const size_t machine : {0, 2})
       CHECK(cluster.node(machine).node().membership().peers()->fence().overruled_clocks().contains("node 2"));
   });
