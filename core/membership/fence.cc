@@ -264,7 +264,7 @@ Task<void> Fence::publish() {
 void Fence::review_peers() {
   Clock& clock = env_.clock;
   const std::vector<NodeId> ids = peers_to_ask();
-  std::vector<ClockReading> clocks;
+  std::vector<NodeClock> clocks;
   size_t unreached = 0;
   for (const NodeId& id : ids) {
     const Peer& peer = peers_[id];

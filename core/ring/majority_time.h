@@ -12,13 +12,13 @@
 
 namespace ringlet {
 
-struct ClockReading {
+struct NodeClock {
   Timestamp wall;
   bool is_trusted = false;
 };
 
 // All times are of the same instant. `peers`: those that respond, of `nodes` in all. `held`: the previous result.
-std::optional<Timestamp> majority_time(ClockReading own, std::span<const ClockReading> peers, size_t nodes,
+std::optional<Timestamp> majority_time(NodeClock own, std::span<const NodeClock> peers, size_t nodes,
                                        std::optional<Timestamp> held);
 
 }  // namespace ringlet

@@ -73,7 +73,7 @@ TEST_CASE("a data node beside a witness restarts without an outage only while it
 TEST_CASE(
     "only trusted clocks of a majority set the ring's time, and it lasts until the clocks in reach contradict it") {
   constexpr Timestamp kRight{1'000'000'000'000}, kWrong{9'000'000'000'000};
-  const auto time = [](ClockReading own, const std::vector<ClockReading>& peers, std::optional<Timestamp> held = {}) {
+  const auto time = [](NodeClock own, const std::vector<NodeClock>& peers, std::optional<Timestamp> held = {}) {
     return majority_time(own, peers, 3, held).value_or(Timestamp{0}).raw;
   };
   CHECK_EQ(time({kWrong, true}, {{kRight, true}, {kRight, true}}), kRight.raw);
