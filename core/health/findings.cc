@@ -409,6 +409,8 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"node_rejected", node_rejected},
      {"requests_timed_out", requests_timed_out},
      {"requests_refused", requests_refused},
+     {"too_few_nodes", too_few_nodes},
+     {"export_only", export_only},
      {"single_replica", single_replica, true},
      {"clock_behind", clock_behind},
      {"clocks_differ", clocks_differ, true, "the ring's clocks agree again"},

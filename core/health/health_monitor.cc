@@ -16,6 +16,7 @@
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/peers.h"
+#include "core/membership/recovery_plan.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
@@ -284,7 +285,9 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     facts.rejected_nodes = peers->fence().rejections();
     facts.overruled_clocks = peers->fence().overruled_clocks();
   }
-  if (const RingRef ring = co_await node_.catalog().ring()) {
+  facts.is_export_only = node_.info().is_export_only;
+  if (const RingRef ring = co_await node_.catalog().ring(); ring && !facts.is_export_only) {
+    facts.short_keyspaces = keyspaces_without_quorum(*node_.catalog().schema(), ring->nodes());
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);

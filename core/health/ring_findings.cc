@@ -162,6 +162,25 @@ std::optional<Finding> node_rejected(const HealthFacts& facts) {
                  .is_local = false};
 }
 
+std::optional<Finding> too_few_nodes(const HealthFacts& facts) {
+  if (facts.short_keyspaces.empty()) return {};
+  return Finding{.level = HealthLevel::warn,
+                 .title = "The ring has too few nodes for QUORUM.",
+                 .means = "Requests at QUORUM and conditional writes fail in " + name_list(facts.short_keyspaces) +
+                          ", even while every node is up.",
+                 .todo = "Add nodes, or lower the replication factor with `ALTER KEYSPACE`.",
+                 .is_local = false};
+}
+
+std::optional<Finding> export_only(const HealthFacts& facts) {
+  if (!facts.is_export_only) return {};
+  return Finding{.level = HealthLevel::warn,
+                 .title = "This node runs only to export its rows.",
+                 .means = "It contacts no other node and accepts no changes, and its rows may be out of date.",
+                 .todo = "Save the tables that you need with `ringlet export`, and then stop it.",
+                 .stops_writes = true};
+}
+
 // This is only a note, because the ring cannot know whether the disk was stolen or erased.
 std::optional<Finding> secrets_exposed(const HealthFacts& facts) {
   if (facts.removed_nodes.empty() || facts.has_left_ring) return {};

@@ -13,6 +13,8 @@ std::optional<Finding> single_replica(const HealthFacts& facts);
 std::optional<Finding> one_current_copy(const HealthFacts& facts);
 std::optional<Finding> ring_of_two(const HealthFacts& facts);
 std::optional<Finding> node_rejected(const HealthFacts& facts);
+std::optional<Finding> too_few_nodes(const HealthFacts& facts);
+std::optional<Finding> export_only(const HealthFacts& facts);
 std::optional<Finding> secrets_exposed(const HealthFacts& facts);
 
 // Advice that needs every node, such as a restore or a repair, is preceded by that condition while a node is down.

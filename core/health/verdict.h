@@ -68,6 +68,8 @@ struct HealthFacts {
   std::vector<std::string> exposed_secrets;  // their names
 
   bool has_left_ring = false;
+  bool is_export_only = false;
+  std::vector<std::string> short_keyspaces;         // the ring has too few nodes for their quorums
   std::string stop_reason;                          // why its peers have rejected this node, and what to do
   std::vector<std::string> rejected_nodes;          // each a sentence without its full stop
   std::map<std::string, int64_t> overruled_clocks;  // seconds ahead of the ring's time, by address

@@ -183,6 +183,7 @@ DownNode remedies_for(const RingState& state, size_t index) {
   const bool is_removable = (node.state == State::normal && others_in(State::normal).any()) ||
                             node.state == State::leaving || (node.state == State::replacing && is_another_down);
   down.can_remove = node.state == State::joining || node.is_witness() || (is_removable && !is_blocked);
+  down.can_remove |= partner_of(ring, node.id) != nullptr && others_in(State::replacing).any();
   down.can_replace = (node.state == State::normal || node.state == State::replacing) && !is_blocked &&
                      !is_another_down && !is_another_leaving;
   return down;

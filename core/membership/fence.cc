@@ -20,10 +20,11 @@ constexpr int64_t kLeaseMicros = 1'800'000;
 static_assert(kLeaseMicros < PeerState::kMissedHeartbeatsUntilDown * kPeerGreetingMillis * 1000);
 constexpr int kUnreachedUntilCutOff = 2;
 
-std::string reason_to_stop(const CheckIn& reply) {
+std::string reason_to_stop(const CheckIn& reply, bool is_witness) {
   const std::string remedy =
-      ". Its rows are kept: to export them, start it with `ringlet serve --export-only`. To join the ring again, start "
-      "it with an empty --data and a new token from `ringlet invite`";
+      std::string(is_witness ? ""
+                             : ". Its rows are kept: to export them, start it with `ringlet serve --export-only`") +
+      ". To join the ring again, start it with an empty --data and a new token from `ringlet invite`";
   if (reply.standing == Standing::clone)
     return "this node is a clone: another node with the same ID is already running at " + reply.twin + remedy;
   return (reply.standing == Standing::lost
@@ -235,7 +236,7 @@ Task<void> Fence::follow_epoch(NodeId peer, const CheckIn& message) {
 
 Task<void> Fence::stop_serving(const CheckIn& reply) {
   if (!stop_reason_.empty()) co_return;
-  stop_reason_ = reason_to_stop(reply);
+  stop_reason_ = reason_to_stop(reply, member_.info.is_witness);
   member_.was_let_go = true;
   env_.log.error("ring", stop_reason_);
   co_await publish();

@@ -56,6 +56,10 @@ Status check_recovery_is_needed(const RecoveryFacts& facts, const std::set<NodeI
   const auto address_of = [&](const NodeId& id) { return ring.node(*ring.find(id)).address; };
   for (const auto& [id, reply] : facts.replies)
     if (survivors.contains(id)) TRY_STATUS(check_reply(facts, address_of(id), reply));
+  if (!facts.epoch.ids.empty() && facts.voters == std::set{facts.self})
+    return fail(Errc::invalid,
+                "the ring needs no recovery, because it was already recovered and this node has its only vote: start "
+                "this node");
   // A node whose metadata.db was rebuilt knows no voters, and has lost its own vote.
   const auto votes = [&](const NodeId& id) {
     return facts.voters.empty() ? id != facts.self : facts.voters.contains(id);
@@ -86,7 +90,9 @@ CatalogChange entry_after_recovery(RingNode node, bool survives, bool pair_survi
   return PutNode{std::move(node)};
 }
 
-std::vector<std::string> keyspaces_without_quorum(const Schema& schema, const std::vector<RingNode>& survivors) {
+}  // namespace
+
+std::vector<std::string> keyspaces_without_quorum(const Schema& schema, std::span<const RingNode> survivors) {
   std::vector<std::string> names;
   for (const auto& [name, keyspace] : schema.keyspaces) {
     const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
@@ -94,12 +100,10 @@ std::vector<std::string> keyspaces_without_quorum(const Schema& schema, const st
     uint32_t replicas = 0;
     for (const RingNode& node : survivors)
       if (owns_ranges(node) && ++of_center[node.data_center] <= factors.in(node.data_center)) ++replicas;
-    if (!keyspace->tables.empty() && 2 * replicas <= factors.total) names.push_back(name);
+    if (!keyspace->tables.empty() && factors.total > 1 && 2 * replicas <= factors.total) names.push_back(name);
   }
   return names;
 }
-
-}  // namespace
 
 Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts, Uuid id) {
   if (!facts.catalog.ring)

@@ -30,6 +30,9 @@ struct RecoveryPlan {
   Epoch epoch;
 };
 
+// The keyspaces whose replication factor is too high for these nodes to make a quorum.
+std::vector<std::string> keyspaces_without_quorum(const Schema& schema, std::span<const RingNode> survivors);
+
 // Errc::invalid says why there is no plan and what to do instead. `id` is the new epoch's.
 Result<RecoveryPlan> plan_recovery(const RecoveryFacts& facts, Uuid id);
 

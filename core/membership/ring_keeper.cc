@@ -317,6 +317,11 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
     env_.log.warning("ring",
                      "this node was started from an older copy of its data directory: it is fetching the missing data "
                      "from the other nodes");
+    if (is_only_current_copy(*ring, info_.host_id))
+      env_.log.error("ring",
+                     "this node had the only current copy, so the writes that it acknowledged alone since its "
+                     "directory was copied are lost. "
+                     "If you still have the newer directory, save its rows with `ringlet serve --export-only`");
     replicas_->member().generations.is_fetching();
     replicas_->member().owes_repair = true;
     if (on_fetching_) on_fetching_();
@@ -467,7 +472,8 @@ Task<void> RingKeeper::bring(RingRef ring) {
   if (brought && moving.state == State::normal && !moving.moves_tokens())
     env_.log.info("ring", "this node has finished streaming the data of the node that it replaces");
   if (!brought && !is_conflict(brought.error().code) && !task_.is_stopping()) {
-    const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id);
+    const bool may_be_stuck = moving.state == State::replacing && is_another_down(*ring, moving.id) &&
+                              partner_of(*ring, moving.id) == nullptr;
     env_.log.warning("ring",
                      "streaming data to its new replicas failed and will be retried: " + brought.error().detail +
                          (may_be_stuck ? ". If another node is permanently down, stop this node, remove both with "
@@ -525,6 +531,19 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
       co_return fail(Errc::invalid, "this node is standalone: there is no ring to leave");
     const RingNode* found = find_node(*ring, which.empty() ? to_string(info_.host_id) : which);
     if (found == nullptr) co_return fail(Errc::invalid, "the ring has no node " + which);
+    // The partner cannot finish streaming without this node, so it goes on with the rows that it has.
+    if (const RingNode* partner = partner_of(*ring, found->id);
+        partner != nullptr && partner->state == State::replacing && replicas_->health().is_down(found->id)) {
+      if (!accept_data_loss)
+        co_return fail(
+            Errc::invalid,
+            "node " + partner->address + " has not finished streaming the rows of node " + found->address +
+                ". Start that node if you can. To continue with the rows that are here, add --accept-data-loss");
+      RingNode survivor = *partner;
+      survivor.state = State::normal;
+      CO_TRY_STATUS(co_await catalog_.propose({base, {PutNode{std::move(survivor)}}}));
+      continue;
+    }
     const auto has_its_place = [](const RingNode& node) { return node.state == State::normal; };
     if (has_its_place(*found) && std::ranges::count_if(ring->nodes(), has_its_place) == 1)
       co_return fail(Errc::invalid, "cannot remove the last node that owns data: no other node could take it over");

@@ -74,10 +74,11 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_firmware_requests(routes_, node.env());
   add_web_page(routes_);
   if (node.info().is_witness || node.info().is_export_only)
-    routes_.limit_changes(
-        {"/api/v1/query", "/api/v1/session", "/api/v1/clock", "/api/v1/restart", "/api/v1/nodes/", "/api/v1/firmware"},
-        node.info().is_witness ? "this node is a witness and stores no rows: send the request to a data node"
-                               : "this node runs with --export-only and accepts no changes");
+    routes_.limit_changes({"/api/v1/query", "/api/v1/session", "/api/v1/clock", "/api/v1/restart", "/api/v1/nodes/",
+                           "/api/v1/firmware", "/api/v1/certificates"},
+                          node.info().is_witness
+                              ? "this node is a witness and stores no rows: send the request to a data node"
+                              : "this node runs with --export-only and accepts no changes");
 
   relay_.routes().on_change(audit);
   add_restart_requests(relay_.routes(), node, health, process_);

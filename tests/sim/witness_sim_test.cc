@@ -111,6 +111,27 @@ TEST_CASE("sim: a node that may be stale without knowing it is recovered only wi
   });
 }
 
+TEST_CASE("sim: the only current node reports a start from an old copy, and can go on without its partner") {
+  in_pair([](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = 0");
+    co_await lose_partner(scene, 1);
+    co_await cluster.crash(0);
+    DiskState copy = survivor_of(cluster.world(0).disk.state(), 0);
+    co_await cluster.wake(0, 0);
+    co_await scene.pass(seconds(5));
+    co_await cluster.crash(0);
+    cluster.world(0).disk.restart(std::move(copy));
+    co_await cluster.wake(0, 0);
+    co_await scene.pass(seconds(15));
+    CHECK(has_logged(cluster, 0, "since its directory was copied are lost"));
+    CHECK_FALSE(co_await cluster.node(0).node().ring_keeper().let_go("node 1", false, {}));
+    require_ok(co_await cluster.let_go(0, "node 1"));
+    co_await settle(cluster, 2);
+    co_await scene.expect(0, "SELECT v FROM k.t", {1}, Consistency::one);
+  });
+}
+
 TEST_CASE("sim: a returning node is current only when it has every row and deletion") {
   in_pair([](StatementScene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;
