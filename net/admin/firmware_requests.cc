@@ -136,7 +136,8 @@ void add_firmware_requests(Routes& routes, Env& env) {
                           "`kept` (the running slot passed its self-test), "
                           "`spare` (the other slot: `none`, `whole` or `failed`), `doing` (the running task, or "
                           "empty), `trouble` (why the last task failed, or empty), `network` (with an empty "
-                          "`wifi_password`), `network_on_trial`, `encryption` (the cipher, or empty) and `usb` (the "
+                          "`wifi_password`; its `port` and `uplink` are `ethernetN`, `wifi` or `modem`), "
+                          "`network_on_trial`, `encryption` (the cipher, or empty) and `usb` (the "
                           "directory of a backup stick, or empty)."),
              [&env](const Request&) { return on_disk(env, read_firmware_status); });
   routes.add(RouteSpec("POST", "/api/v1/firmware/update", Need::administrator,

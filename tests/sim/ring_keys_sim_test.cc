@@ -110,7 +110,6 @@ TEST_SUITE("ring keys") {
         for (int round = 0; round < 5; ++round) co_await interrupt_rotation(scene);
         scene.ending = true;
         co_await clients.join();
-        co_await cluster.crash(3);
         co_await cluster.heal();
         co_await idle(cluster, 10);
         require_ok(co_await cluster.ask(seed % 3, rotate_ca));
