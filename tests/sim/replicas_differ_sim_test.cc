@@ -415,7 +415,7 @@ TEST_CASE("sim: a node that hears nothing of the others begins no logged batch t
 }
 
 TEST_CASE("sim: a node that was away while another one came catches up, though the newcomer leads the ring") {
-  in_ring({.machines = 5}, [](Scene& scene) -> Task<void> {
+  in_ring({.machines = 5, .factor = 5}, [](Scene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;
     co_await cluster.crash(1);
     co_await cluster.crash(4);

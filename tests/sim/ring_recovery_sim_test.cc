@@ -1,6 +1,7 @@
 // `ringlet ring recover` after the loss of a majority, and `ringlet role recover` in a ring.
 #include <doctest/doctest.h>
 
+#include "core/membership/ring_keeper.h"
 #include "core/node/recover_role.h"
 #include "tests/sim/site_scene.h"
 #include "tests/sim/statement_scene.h"
@@ -128,6 +129,9 @@ TEST_CASE("sim: two recoveries of one ring never merge") {
     CHECK(co_await recover_on(cluster, 1, {.survivors = {"node 0"}, .is_confirmed = true}));
     for (const size_t machine : {0, 1}) co_await cluster.wake(machine, 0);
     co_await scene.pass(seconds(5));
+    for (const size_t machine : {0, 1})
+      CHECK_FALSE(
+          cluster.node(machine).node().ring_keeper().sight_of(cluster.node(1 - machine).node().info().host_id).answers);
     co_await scene.run(0, "CREATE TABLE k.first (k int PRIMARY KEY)");
     co_await scene.run(1, "CREATE TABLE k.second (k int PRIMARY KEY)");
     for (int key = 0; key < kRecoveredRows; ++key)

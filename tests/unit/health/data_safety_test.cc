@@ -115,7 +115,7 @@ TEST_SUITE("data safety") {
   TEST_CASE("one replica in a ring of several is a warning with a statement that fits the ring") {
     Site site(2);
     site.add("Plant", simple(1));
-    CHECK_EQ(site.codes(), Names{"single_replica"});
+    CHECK_EQ(site.codes(), (Names{"single_replica", "ring_of_two"}));
     CHECK(site.verdict().healthy());
     CHECK(site.advice().starts_with(
         "Run `ALTER KEYSPACE \"Plant\" WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}`"));

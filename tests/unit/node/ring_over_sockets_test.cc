@@ -5,6 +5,7 @@
 
 #include "cli/serve/machine.h"
 #include "core/base/murmur3.h"
+#include "core/cluster/replicas.h"
 #include "core/membership/membership.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
@@ -49,7 +50,16 @@ class RealNode {
     place.tokens = {Token{token}};
     return place;
   }
-  Task<void> join(RingRef ring) { CHECK(co_await node_->membership().take_part(std::move(ring))); }
+  Task<void> join(RingRef ring) {
+    machine_->peers().trust({.ring = ring}, outsiders_);
+    CHECK(co_await node_->membership().take_part(std::move(ring)));
+  }
+  // As a start does before it serves clients.
+  Task<void> contact_peers() {
+    FailureDetector& detector = node_->coordinator(ShardId{0}).replicas()->detector();
+    for (int round = 0; round == 0 || (round < 60 && !detector.health().silent().empty()); ++round)
+      CHECK_FALSE(co_await detector.check_removed());
+  }
   Task<Status> write(Mutation mutation) {
     RequestContext context{machine_->env().clock};
     context.deadline = machine_->env().clock.now() + seconds(20);
@@ -90,6 +100,10 @@ class RealNode {
   }
   Task<void> end() { CHECK(co_await node_->stop(machine_->env().clock.now() + seconds(20))); }
 
+  struct Unanswered final : PeerService {
+    Task<Bytes> answer(PeerRequest) override { co_return Bytes(); }
+  };
+  Unanswered outsiders_;
   std::string folder_ = (std::filesystem::temp_directory_path() / "ringlet-ring-XXXXXX").string();
   std::unique_ptr<cli::Machine> machine_;
   std::unique_ptr<Node> node_;
@@ -119,6 +133,7 @@ TEST_SUITE("ring_over_sockets") {
     for (int64_t n = 0; n < kCopies; ++n) places.push_back(nodes[n].place(n * 1000));
     const RingRef ring = Ring::make(RingVersion{1}, std::move(places)).value();
     for (RealNode& node : nodes) node.run(node.join(ring));
+    for (RealNode& node : nodes) node.run(node.contact_peers());
 
     for (int row = 0; row < 10; ++row) CHECK(nodes[row % 3].run(nodes[row % 3].write(row_in(table, row))));
     for (RealNode& node : nodes) CHECK_EQ(node.run(node.rows(table)), 10);
