@@ -12,6 +12,22 @@ namespace {
 
 constexpr const char* kWaitingPasswordSetting = "recovered-role";
 
+struct WaitingPassword {
+  std::string name, hash;  // empty: none waits
+};
+
+Task<Result<WaitingPassword>> load_waiting_password(LocalStore& local) {
+  CO_TRY(const auto stored, co_await local.setting(kWaitingPasswordSetting));
+  WaitingPassword waiting;
+  if (!stored || stored->empty()) co_return waiting;
+  ByteReader in(*stored);
+  waiting.name = in.sized_bytes();
+  waiting.hash = in.sized_bytes();
+  if (in.bad() || !in.done())
+    co_return fail(Errc::corrupt, "metadata.db: the recovered password is corrupt. Run `ringlet role recover` again");
+  co_return waiting;
+}
+
 Task<Status> set_password(Env& env, Catalog& catalog, std::string name, std::string hash) {
   CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     const Access none;
@@ -37,23 +53,18 @@ class RoleRecovery final : public PeriodicService {
         catalog_(catalog) {}
 
   Task<Status> start() override {
-    CO_TRY(const auto stored, co_await local_.setting(kWaitingPasswordSetting));
-    if (!stored || stored->empty()) co_return Status{};
-    ByteReader in(*stored);
-    name_ = in.sized_bytes();
-    hash_ = in.sized_bytes();
-    if (in.bad() || !in.done())
-      co_return fail(Errc::corrupt, "metadata.db: the recovered password is corrupt. Run `ringlet role recover` again");
+    CO_TRY(waiting_, co_await load_waiting_password(local_));
+    if (waiting_.name.empty()) co_return Status{};
     co_await run();
     if (!is_applied_)
-      env_.log.warning("audit", "the password that ringlet role recover set for '" + name_ +
+      env_.log.warning("audit", "the password that ringlet role recover set for '" + waiting_.name +
                                     "' takes effect when the ring has a majority");
     co_return co_await PeriodicService::start();
   }
 
  private:
   Task<void> run() override {
-    if (!is_applied_) is_applied_ = (co_await set_password(env_, catalog_, name_, hash_)).has_value();
+    if (!is_applied_) is_applied_ = (co_await set_password(env_, catalog_, waiting_.name, waiting_.hash)).has_value();
     if (!is_applied_ || !co_await local_.set_setting(kWaitingPasswordSetting, {}))
       task().run_by(env_.clock.now() + seconds(1));
   }
@@ -61,7 +72,7 @@ class RoleRecovery final : public PeriodicService {
   Env& env_;
   LocalStore& local_;
   Catalog& catalog_;
-  std::string name_, hash_;
+  WaitingPassword waiting_;
   bool is_applied_ = false;
 };
 
@@ -83,6 +94,11 @@ Task<Result<RoleRecovered>> recover_role(Env& env, std::string name, std::string
       co_return fail(
           Errc::invalid,
           "this node is a witness or has left its ring: recover the password on one of the ring's data nodes");
+    if (const auto earlier = co_await load_waiting_password(local);
+        earlier && !earlier->name.empty() && earlier->name != name)
+      co_return fail(Errc::invalid, "the new password of '" + earlier->name +
+                                        "' has not been applied yet, and only one can wait. Start the node, log in as "
+                                        "that role and use ALTER ROLE");
     when = RoleRecovered::at_next_start;
     Bytes waiting;
     ByteWriter out(waiting);

@@ -124,6 +124,7 @@ def recovery_keeps_trust():
         refused(ringlet("ring", "recover", "--data", two.data, "--yes"), "needs no recovery")
         one.kill()
         done(ringlet("role", "recover", "--data", two.data, "--new-password-file", password))
+        refused(ringlet("role", "recover", "--name", "other", "--data", two.data, "--new-password-file", password), "only one can wait")
         done(ringlet("ring", "recover", "--data", two.data, "--yes"))
         two.launch()
         for user in ("owner", "admin"):
