@@ -46,6 +46,7 @@ constexpr GatewayAdvice kGatewayAdvice[] = {
     {"card_worn", "Back up to a USB stick or to S3 with `ringlet snapshot --to`, and replace the card soon."},
     {"quarantined_files", "If rows are missing, restore a snapshot. Then run `ringlet firmware clear-quarantine`."},
     {"left_ring",
+     "If this gateway has rows that you need, set `export-only = true` in its `ringlet.toml` and export them first. "
      "To rejoin the ring, put `reset.txt` on the boot partition, with a `ringlet.toml` that sets `join` and a new "
      "`token`. This erases the gateway."},
     {"ring_looks_here",

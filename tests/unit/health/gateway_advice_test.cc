@@ -30,5 +30,13 @@ TEST_CASE("no advice on a gateway needs a shell") {
   }
 }
 
+TEST_CASE("a removed gateway is advised to export its rows before the reset that erases them") {
+  Verdict verdict;
+  verdict.findings.emplace_back().code = "left_ring";
+  advise_for_gateway(verdict);
+  const std::string& advice = verdict.findings.front().todo;
+  CHECK(advice.find("export-only") < advice.find("reset.txt"));
+}
+
 }  // namespace
 }  // namespace ringlet
