@@ -2,22 +2,19 @@
 #include "core/membership/rebalance.h"
 
 #include "core/env/run_on.h"
+#include "core/meta/catalog_retry.h"
 #include "core/query/system/system_tables.h"
 #include "core/ring/ring_plan.h"
 
 namespace ringlet {
 namespace {
 
-constexpr int kProposalsMax = 16;
-
 Task<Status> set_wanted(Catalog& catalog, bool is_wanted) {
-  for (int proposals = 1; is_rebalance_wanted(catalog) != is_wanted; ++proposals) {
-    const SetEntry entry{kRebalanceEntry, is_wanted ? std::optional(Bytes()) : std::nullopt};
-    const auto done = co_await catalog.propose({catalog.schema()->version, {entry}});
-    if (done) break;
-    if (done.error().code != Errc::schema_conflict || proposals == kProposalsMax) co_return fail(done.error());
-  }
-  co_return Status{};
+  return propose_with_retry(catalog, [&catalog, is_wanted](const Schema& schema) -> Result<CatalogCommand> {
+    if (is_rebalance_wanted(catalog) == is_wanted) return CatalogCommand{schema.version, {}};
+    return CatalogCommand{schema.version,
+                          {SetEntry{kRebalanceEntry, is_wanted ? std::optional(Bytes()) : std::nullopt}}};
+  });
 }
 
 std::string log_line(const RebalanceStep& step, const RingNode* mover) {
