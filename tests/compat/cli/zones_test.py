@@ -37,7 +37,7 @@ def times_around_changes(content, zone):
 @test
 def zones_agree_with_python():
     """Every name of the time zone database gives the offset that zoneinfo gives, around every change and in the far future."""
-    folder = next((ROOT / "build/sysroot").glob("*/usr/share/zoneinfo"))
+    folder = ROOT / "build/sysroot/amd64/usr/share/zoneinfo"  # another architecture's sysroot may have another version
     source = (folder / "tzdata.zi").read_text()
     zones, links = re.findall(r"^Z (\S+)", source, re.MULTILINE), re.findall(r"^L \S+ (\S+)", source, re.MULTILINE)
     assert len(zones) + len(links) > 590
