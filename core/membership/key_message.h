@@ -8,10 +8,11 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/meta/node_service.h"
 
 namespace ringlet {
 
-inline constexpr uint8_t kKeyMessageTag = 0x8A;  // a ServiceTag
+inline constexpr uint8_t kKeyMessageTag = static_cast<uint8_t>(ServiceTag::keys);
 
 Bytes encode_key_message(std::string_view text);
 Result<std::string> decode_key_message(BytesView bytes);  // Errc::corrupt

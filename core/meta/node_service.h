@@ -18,7 +18,14 @@ struct CatalogState;
 inline constexpr size_t kPeerMessageTagOffset = 4;
 
 // The values of that byte for services. Lower values belong to core/cluster, core/backup, net/admin and core/membership.
-enum class ServiceTag : uint8_t { retention = 0x81, uplinks = 0x82, backups = 0x83, data_sets = 0x84, rollups = 0x85 };
+enum class ServiceTag : uint8_t {
+  retention = 0x81,
+  uplinks = 0x82,
+  backups = 0x83,
+  data_sets = 0x84,
+  rollups = 0x85,
+  keys = 0x8A
+};
 
 class NodeService : public Service {
  public:
