@@ -87,6 +87,8 @@ make_sysroot() {
   llvm-objcopy-19 --remove-section=.llvm_addrsig "$target.new"/usr/lib/*-linux-*/libllhttp.a
   (cd "$target.new" && rm -rf usr/bin usr/sbin sbin etc)
   find "$target.new/usr/share" -mindepth 1 -maxdepth 1 ! -name zoneinfo ! -name ca-certificates -exec rm -rf {} +
+  # Packages keep their own dates, by which an existing build would count as newer than an updated library.
+  find "$target.new/usr/include" "$target.new/usr/lib" -type f -exec touch {} +
   printf '%s\n' "$files" >"$target.new/.packages"  # for sbom.sh
   printf '%s\n' "$stamp" >"$target.new/.stamp"
   rm -rf "$target"
