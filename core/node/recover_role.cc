@@ -2,6 +2,7 @@
 #include "core/node/recover_role.h"
 
 #include "core/access/logins.h"
+#include "core/access/waiting_password.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/fence.h"
 #include "core/meta/catalog_retry.h"
@@ -12,20 +13,9 @@ namespace {
 
 constexpr const char* kWaitingPasswordSetting = "recovered-role";
 
-struct WaitingPassword {
-  std::string name, hash;  // empty: none waits
-};
-
 Task<Result<WaitingPassword>> load_waiting_password(LocalStore& local) {
   CO_TRY(const auto stored, co_await local.setting(kWaitingPasswordSetting));
-  WaitingPassword waiting;
-  if (!stored || stored->empty()) co_return waiting;
-  ByteReader in(*stored);
-  waiting.name = in.sized_bytes();
-  waiting.hash = in.sized_bytes();
-  if (in.bad() || !in.done())
-    co_return fail(Errc::corrupt, "metadata.db: the recovered password is corrupt. Run `ringlet role recover` again");
-  co_return waiting;
+  co_return decode_waiting_password(stored.value_or(Bytes()));
 }
 
 Task<Status> set_password(Env& env, Catalog& catalog, std::string name, std::string hash) {
@@ -100,11 +90,7 @@ Task<Result<RoleRecovered>> recover_role(Env& env, std::string name, std::string
                                         "' has not been applied yet, and only one can wait. Start the node, log in as "
                                         "that role and use ALTER ROLE");
     when = RoleRecovered::at_next_start;
-    Bytes waiting;
-    ByteWriter out(waiting);
-    out.sized_bytes(name);
-    out.sized_bytes(hash);
-    co_return co_await local.set_setting(kWaitingPasswordSetting, std::move(waiting));
+    co_return co_await local.set_setting(kWaitingPasswordSetting, encode_waiting_password({name, hash}));
   };
   CO_TRY_STATUS(co_await with_stopped_node(env, change));
   co_return when;

@@ -2,7 +2,7 @@
 // password and becomes an administrator that can log in.
 //
 // A standalone node's catalog is changed at once. A ring's needs a majority, so the password's hash waits in metadata.db until the node
-// runs and has one. The setting: sized name, sized hash; empty once it is applied.
+// runs and has one.
 #pragma once
 
 #include <memory>

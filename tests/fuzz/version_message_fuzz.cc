@@ -1,6 +1,7 @@
-// Any bytes as a peer's version message or check-in. The checksum is made to hold, or nothing behind it would be reached.
+// Any bytes as a peer's version message or check-in, or as a waiting password. The checksum is made to hold, or nothing behind it would be reached.
 #include <cstdint>
 
+#include "core/access/waiting_password.h"
 #include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/membership/check_in.h"
@@ -16,5 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_version_message(encode_version_message(*message)).value() == *message);
   store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kCheckInTag));
   if (const auto message = decode_check_in(bytes)) MUST(decode_check_in(encode_check_in(*message)).value() == *message);
+  if (const auto waiting = decode_waiting_password(BytesView(bytes).substr(4)))
+    MUST(decode_waiting_password(encode_waiting_password(*waiting)).value() == *waiting);
   return 0;
 }
