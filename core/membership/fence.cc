@@ -215,10 +215,12 @@ Task<void> Fence::follow_epoch(NodeId peer, const CheckIn& message) {
     report("Node " + message.address + " belongs to another recovery of this ring, and the two cannot be merged");
   } else if (is_survivor && catalog_.schema()->version > message.epoch.base) {
     report("This node does not follow the recovery of node " + message.address +
-           ", which started from an older catalog");
+           ", which started from an older catalog, so this node is the one that is kept out");
   } else if (order == EpochOrder::ahead) {
     if (epoch_.pending.contains(peer) && message.catalog > epoch_.base)
-      report("Node " + message.address + " does not follow the recovery, because it has a newer catalog");
+      report("Node " + message.address +
+             " does not follow the recovery, because it has a newer catalog, and must be removed with `ringlet "
+             "decommission ADDRESS`");
   } else if (!message.epoch.lost.contains(self)) {
     if (order == EpochOrder::behind) next = message.epoch;
     next.pending.erase(self);
