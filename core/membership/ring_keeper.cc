@@ -226,7 +226,12 @@ void RingKeeper::tell_of_service(const RingNode& node, bool serves) {
 
 void RingKeeper::set_serves_clients(bool serves) {
   serves_clients_ = serves;
-  if (replicas_ != nullptr) replicas_->member().serves_clients = serves;
+  if (replicas_ != nullptr) replicas_->member().serves_clients = serves && !has_stepped_aside_;
+}
+
+void RingKeeper::step_aside(bool is_aside) {
+  has_stepped_aside_ = is_aside;
+  set_serves_clients(serves_clients_);
 }
 
 void RingKeeper::ring_changed(RingRef ring, Replicas& replicas) {

@@ -61,6 +61,9 @@ class RingKeeper {
   void on_return(std::function<Task<void>(NodeId)> listener) { on_return_ = std::move(listener); }
 
   void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
+  // While it has stepped aside, the node counts as serving no clients (core/node/disk_failover.h). Any thread may read the flag.
+  void step_aside(bool is_aside);
+  const std::atomic<bool>& has_stepped_aside() const { return has_stepped_aside_; }
 
   // This node begins to leave; or another one, by its address or id, which does not answer any more. Dead nodes go together:
   // the data of one may have to be read from another, or brought there.
@@ -128,6 +131,7 @@ class RingKeeper {
   enum class Told : uint8_t { up, down, nothing };
   std::map<NodeId, Told> told_;  // what drivers know of nodes that have their place; at a start: up
   bool serves_clients_ = false;
+  std::atomic<bool> has_stepped_aside_{false};
   DiskUsage disk_usage_;
   AskStranger ask_stranger_;
   std::map<NodeId, Instant> tell_again_;  // the strangers in these nodes' places

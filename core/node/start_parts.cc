@@ -4,6 +4,7 @@
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
 #include "core/node/cache_loan.h"
+#include "core/node/disk_failover.h"
 #include "core/node/file_watch.h"
 #include "core/node/node_parts.h"
 
@@ -255,6 +256,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps({.start = [&node] { return report_start(node); }});
   services.add_unowned(*node.known_damage);
   services.add(std::make_unique<FileWatch>(node.env, *node.log, *node.shards, *node.backups));
+  services.add(
+      std::make_unique<DiskFailover>(node.env, *node.log, *node.coordinators.front(), node.membership->ring_keeper()));
   services.add_unowned(*node.version_gate);
   services.add_steps({.start = [&node] { return create_administrator(node); }});
 }

@@ -69,6 +69,26 @@ TEST_CASE("sim: QUORUM and conditional writes continue within five seconds after
         seed);
 }
 
+TEST_CASE("sim: the partner takes over from a node whose disk fails, which catches up when the disk works again") {
+  for (const uint64_t seed : seeds(4))
+    in_pair(
+        [seed](StatementScene& scene) -> Task<void> {
+          SimCluster& cluster = scene.cluster;
+          const size_t broken = seed % 2, healthy = 1 - broken;
+          co_await scene.pass(seconds(5));
+          for (const DiskOp op : {DiskOp::write, DiskOp::sync})
+            cluster.world(broken).disk.plan({.kind = FaultKind::io_error, .op = op, .for_good = true});
+          CHECK_FALSE(co_await cluster.query(healthy, "UPDATE k.t SET v = 1 WHERE k = 1"));
+          co_await scene.pass(seconds(5));
+          co_await scene.expect(healthy, "INSERT INTO k.t (k, v) VALUES (0, 2) IF NOT EXISTS", {1});
+          cluster.world(broken).disk.clear_faults();
+          co_await scene.pass(seconds(30));
+          co_await lose_partner(scene, healthy);
+          co_await scene.expect(broken, "SELECT v FROM k.t WHERE k = 0", {2});
+        },
+        seed);
+}
+
 TEST_CASE("sim: a stale node and the witness never serve a quorum") {
   in_pair([](StatementScene& scene) -> Task<void> {
     co_await leave_only_stale_node(scene);
