@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/membership/membership.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/client_events.h"
 #include "core/node/memory_plan.h"
 #include "net/cql/inet.h"
@@ -41,6 +42,17 @@ struct CqlServer::ShardPart {
     (*stranger)->abandon();
     return true;
   }
+
+  // Starts and ends on the caller's executor.
+  Task<void> stop_sessions(Instant drain_until) {
+    Executor& home = *Executor::current();
+    co_await loop.hop();
+    stopping = true;
+    for (wire::Session* session : sessions) session->drain();
+    while (!sessions.empty() && host.env.clock.now() < drain_until) (void)co_await left.wait_until(drain_until);
+    for (wire::Session* session : sessions) session->stop();
+    co_await home.hop();
+  }
 };
 
 CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
@@ -50,6 +62,7 @@ CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
     ShardPart* part = parts_.back().get();
     part->host.shard = part->id;
     part->host.is_cut_off = [&node, s] { return node.membership().is_cut_off(ShardId{s}); };
+    part->host.has_stepped_aside = &node.ring_keeper().has_stepped_aside();
     if (large_memory_.capacity() != 0) part->host.large_memory = &large_memory_;
     node_.client_events().on_schema_change(ShardId{s}, [part](const SchemaChange& change) {
       for (wire::Session* session : part->sessions) session->announce(change);
@@ -167,12 +180,12 @@ Task<void> CqlServer::stop(Instant patience) {
   listener_->stop();
   co_await accepting_.join();
   Executor& home = *Executor::current();
-  for (const auto& part : parts_) {
-    co_await part->loop.hop();
-    part->stopping = true;
-    for (wire::Session* session : part->sessions) session->stop();
-    co_await home.hop();
-  }
+  // Most drivers use a connection until it closes, even after a DOWN event. A standalone node's clients have nowhere else to go.
+  const Instant now = node_.env().clock.now();
+  const Instant drain_until = node_.is_alone() ? now : now + Duration{(patience - now).nanos / 4};
+  TaskGroup stopped;
+  for (const auto& part : parts_) stopped.spawn(part->stop_sessions(drain_until));
+  co_await stopped.join();
   for (const auto& part : parts_) {
     co_await part->loop.hop();
     while (!part->sessions.empty() && co_await part->left.wait_until(patience)) continue;

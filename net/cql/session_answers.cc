@@ -52,6 +52,15 @@ void Session::answer_error(const EnvelopeHeader& header, const Error& error, con
   writer_.end();
 }
 
+// Drivers retry this error on another node, whatever the statement, because it was not executed.
+void Session::send_to_partner(const EnvelopeHeader& header) {
+  ErrorReply reply;
+  reply.code = ErrorCode::is_bootstrapping;
+  reply.message = "This node serves no requests because its disk fails or hangs: use the other data node";
+  write_error(reply, version_, writer_.begin(ResponseHead{version_, Opcode::error, header.stream}));
+  writer_.end();
+}
+
 void Session::answer_bad_message(const EnvelopeHeader& header, const Error& error) {
   answer_error(header, error, ErrorContext{});
   if (reader_.note_bad_message()) closing_ = true;
@@ -154,6 +163,7 @@ void Session::all_sent() {
   taking_.clear();
   if (out_.capacity() > kOutputKeptBytesMax) Bytes().swap(out_);
   if (answers_.held() != 0) note_room();
+  if (draining_) half_close_if_drained();
 }
 
 // A client that always has answers to come never empties the buffer: what it has taken makes room for what follows.

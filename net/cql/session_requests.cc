@@ -37,6 +37,9 @@ void Session::take(const Frame& frame) {
                       {}};
     return answer_bad_message(frame.header, error);
   }
+  if (host_.has_stepped_aside != nullptr && host_.has_stepped_aside->load(std::memory_order_relaxed) &&
+      opcode != Opcode::register_events) [[unlikely]]
+    return send_to_partner(frame.header);
   if (opcode == Opcode::execute && take_directly(frame.header, *message)) return;
   switch (opcode) {
     case Opcode::register_events:

@@ -155,12 +155,16 @@ class Ring:
         token = done(host.ask("invite")).out.strip()
         member.start("--join", host.address, "--token", token)
 
-    def small_disk(self, member):
+    def small_disk(self, member, can_freeze=False):
         """Its data moves to a disk of its own, which can be full."""
         member.kill()
         aside = self.path / "aside"
         shutil.move(member.data, aside)
-        assert run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "ringlet", member.data.parent)
+        if can_freeze:
+            image = self.path / f"disk{member.number}"
+            assert run("mkfs.ext4", image, DISK) and run("mount", "-o", "loop", image, member.data.parent)
+        else:
+            assert run("mount", "-t", "tmpfs", "-o", f"size={DISK}", "ringlet", member.data.parent)
         self.disks.append(member.data.parent)
         shutil.move(aside, member.data)
         member.start()

@@ -109,6 +109,32 @@ def witness():
 
 
 @test
+def hung_disk():
+    """with a witness, a driver's conditional writes continue while one data node's disk hangs, and that node catches up afterwards"""
+    if not members.CAN_FILL:
+        raise Skip("this machine does not allow a mount namespace")
+    with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, two = ring.members
+        ring.small_disk(one, can_freeze=True)
+        ring.join(ring.member(), one)
+        until("all three vote", lambda: sum(node["votes"] for node in nodes(two).values()) == 3)
+        through_two, session = with_table(ring, two, 2), ring.connect(two)
+        insert = "INSERT INTO shop.orders (id) VALUES ({}) IF NOT EXISTS".format
+        until("both copies are current", lambda: not lagging(two))
+        assert members.run("fsfreeze", "--freeze", one.data.parent)
+        try:
+            began = time.monotonic()
+            until("the partner takes over", lambda: error_of(through_two, insert(0)) is None and lagging(two) == {one.address})
+            print(f"  hung disk: conditional writes continued after {time.monotonic() - began:.1f} s", flush=True)
+            assert all(session.execute(insert(key)).was_applied for key in range(1, 10))
+        finally:
+            members.run("fsfreeze", "--unfreeze", one.data.parent)
+        until("the node has caught up", lambda: not lagging(two))
+        two.kill()
+        assert len(list(ring.connect(one, only=True, level=ConsistencyLevel.ONE).execute("SELECT id FROM shop.orders"))) == 10
+
+
+@test
 def recovery_keeps_trust():
     """a survivor whose password and majority are both lost gets them back, and clients keep their CA and their roles"""
     with Ring(2) as ring:
