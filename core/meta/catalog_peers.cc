@@ -14,6 +14,8 @@ namespace {
 
 constexpr const char* kReceipt = "\1";
 constexpr int64_t kHandOverEverySeconds = 4;
+constexpr uint64_t kTicksBetweenPings = 20;
+constexpr const char* kPing = "?";  // no Raft message, so it only gets a receipt
 
 // Each of the other voters in turn, since one may be dead, or as new as this node. None for most of the time, in which the ring can work.
 std::optional<NodeId> heir_at(Instant now, const raft::Members& members, const NodeId& self, const NodeId& behind) {
@@ -40,7 +42,12 @@ Task<void> Catalog::stop() {
 
 // A node that is alone needs no time: it is woken when somebody else becomes a member.
 Task<void> Catalog::keep_time() {
-  while (!stopping_) {
+  for (uint64_t ticks = 0; !stopping_; ++ticks) {
+    // Followers send each other nothing until an election, and opening a connection to a distant witness would then take too long.
+    if (ticks % kTicksBetweenPings == 0 && state_.ring && state_.ring->witness() && !leads())
+      for (const NodeId& voter : members_.voters)
+        if (voter != self_ && voter != leader_ && (!may_send_ || may_send_(voter)))
+          behind_.spawn(deliver(voter, kPing));
     if (raft_ && raft_->is_alone()) {
       co_await pace_.wait();
       continue;

@@ -1,5 +1,7 @@
 // Who leads. An election begins with a trial: only who would win it raises the term, so that a node which was cut off, or cannot
 // hear its leader, disturbs nobody. Members that hear from a leader do not even answer.
+#include <algorithm>
+
 #include "core/base/must.h"
 #include "core/raft/raft.h"
 
@@ -47,6 +49,14 @@ void Raft::judge(const NodeId& from, Term term, const AskVote& ask) {
   if (granted && !ask.trial) {
     ballot_.vote = from;
     ticks_ = 0;
+  }
+  // Over a slow link two trials would both succeed and then split the vote. So the node that was supported gets a head start, and of two
+  // trials at once only one goes on.
+  const Canvassing* own = std::get_if<Canvassing>(&role_);
+  const bool gives_way = own == nullptr || (own->trial && (ask.last != last || from < self_));
+  if (granted && ask.trial && gives_way && !leads()) {
+    if (own != nullptr) role_ = Following{};
+    patience_ = std::max(patience_, ticks_ + kElectionTicks / 2);
   }
   send(from, {granted ? term : ballot_.term, Vote{ask.trial, granted}});
 }
