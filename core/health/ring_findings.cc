@@ -37,6 +37,9 @@ std::string removal_advice(const DataSafety& ring) {
                                                                  : remove;
   return "If " + node->address + " is permanently down, " + choices + "." +
          (ring.down.size() > 1 ? " Do the same for every other node that is permanently down." : "") +
+         (ring.down.size() > 1 && !loses_rows
+              ? " If they share rows, recent writes may be only on them, and the command asks you to accept that loss."
+              : "") +
          (loses_rows ? " That gives up the unavailable rows; only a backup can restore them." : "");
 }
 
@@ -132,7 +135,8 @@ std::optional<Finding> one_current_copy(const HealthFacts& facts) {
                  .todo = pair->second_copy == RingNode::Copy::catching_up
                              ? "Keep both nodes running until " + pair->second + " has caught up."
                              : "Make sure that " + pair->second +
-                                   " is running, reachable and has free disk space. It then catches up by itself.",
+                                   " is running and reachable, and that its disk works and has free space. It then "
+                                   "catches up by itself.",
                  .is_local = false};
 }
 
@@ -188,8 +192,8 @@ std::optional<Finding> secrets_exposed(const HealthFacts& facts) {
   for (const std::string& secret : facts.exposed_secrets) secrets += secret + "; ";
   return Finding{.level = HealthLevel::note,
                  .title = "The disk of a removed node holds secrets of this ring.",
-                 .means = "The data directory of " + name_list(facts.removed_nodes) + " exposes " + secrets +
-                          "the password hashes of any roles.",
+                 .means = "The data directory of the node that was removed at " + name_list(facts.removed_nodes) +
+                          " exposes " + secrets + "the password hashes of any roles.",
                  .todo =
                      "Unless the disk was erased, change these secrets. `ringlet cert rotate-ca` replaces the CA and "
                      "ends this note; clients then need the new certs/ca.pem.",

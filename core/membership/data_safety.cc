@@ -109,6 +109,17 @@ StrandedRows stranded(const RingState& state, const std::vector<TableGroup>& gro
   return rows;
 }
 
+// The other down nodes that together with `node` are a majority of some rows' replicas.
+NodeSet down_in_quorum_with(const RingState& state, NodeIndex node) {
+  const NodeSet gone = NodeSet(state.down).set(node.raw);
+  NodeSet found;
+  for (const TableGroup& group : table_groups(state))
+    visit_ranges(state.ring, group.replications.front(), group.without_copy, [&](const NodeSet& replicas, double) {
+      if (replicas[node.raw] && 2 * (replicas & gone).count() > replicas.count()) found |= replicas & gone;
+    });
+  return found.reset(node.raw);
+}
+
 std::optional<size_t> fewest_live_replicas(const RingState& state, const std::vector<TableGroup>& groups) {
   std::optional<size_t> fewest;
   for (const TableGroup& group : groups)
@@ -165,6 +176,17 @@ NodeSet down_voters(const RingState& state) {
 
 bool has_majority(const RingState& state) {
   return state.voters.empty() || 2 * down_voters(state).count() < state.voters.size();
+}
+
+Status check_quorum_writes_survive(const RingState& state, NodeIndex node) {
+  const NodeSet others = down_in_quorum_with(state, node);
+  if (others.none() || !has_majority(state)) return {};  // without a majority the removal fails for that reason
+  return fail(Errc::invalid,
+              "removing node " + state.ring->node(node).address +
+                  " could lose recent writes at QUORUM, because it shares rows with other nodes that are down: " +
+                  name_list(addresses_of(*state.ring, others)) +
+                  ". Start them if you can. If they are all permanently lost, run `ringlet decommission ADDRESS "
+                  "--accept-data-loss` for each");
 }
 
 // Mirrors the conditions of RingKeeper::let_go and RingKeeper::replace. A replacement is advised only if no other node is down,
@@ -227,7 +249,8 @@ StrandedRows lost_without(const RingState& state, NodeIndex node) {
 
 Status check_removal_is_lossless(const RingState& state, NodeIndex node, Removal how) {
   const StrandedRows lost = lost_without(state, node);
-  if (lost.tables.empty() && !is_only_current_copy(*state.ring, state.ring->node(node).id)) return {};
+  if (lost.tables.empty() && !is_only_current_copy(*state.ring, state.ring->node(node).id))
+    return how == Removal::decommission ? check_quorum_writes_survive(state, node) : Status{};
   const std::string& address = state.ring->node(node).address;
   const bool replaces = how == Removal::replace;
   const std::string problem =

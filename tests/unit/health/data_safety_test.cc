@@ -65,6 +65,17 @@ struct Site {
 }  // namespace
 
 TEST_SUITE("data safety") {
+  TEST_CASE("removing a node that forms a quorum with another down node needs the loss to be accepted") {
+    Site site(7);
+    site.add("three", simple(3));
+    site.down.set(0).set(3);
+    CHECK_EQ(site.refusal(0), "");
+    site.down.reset(3).set(1);
+    CHECK(site.refusal(0).contains("down: 10.0.0.2."));
+    site.nodes[0].state = State::dead;
+    CHECK(site.refusal(1).contains("--accept-data-loss"));
+  }
+
   TEST_CASE("a range without a live replica is unhealthy, names its tables and nodes, and is no fault of this node") {
     Site site(4);
     site.add("one", simple(1), {"a", "b"});
@@ -96,7 +107,7 @@ TEST_SUITE("data safety") {
     CHECK_EQ(site.verdict().checks.back().text, "at least 1 up for every row");
     site.down = NodeSet().set(0).set(1);
     CHECK_EQ(assess_safety(site.state()).unavailable.nodes, Names{"10.0.0.1", "10.0.0.2"});
-    CHECK_EQ(site.refusal(0), "");  // its rows wait for the other node
+    CHECK(site.refusal(0).contains("other nodes that are down"));
     site.nodes[0].state = State::dead;
     CHECK(site.refusal(1).contains("two.t"));
   }
