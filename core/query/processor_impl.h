@@ -45,7 +45,7 @@ class Processor final : public QueryProcessor {
                           RowsResult& rows) override;
   bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) override;
   void count_failed(const DirectWaiter& waiter, const Error& error) override {
-    home().requests.statements.add_failure(waiter.kind, error.code);
+    home().requests.statements.add_failure(waiter.kind, counted_code(error));
     services_.troubles.ended(services_.env.clock.now(), {}, &error);
   }
   Task<Result<QueryResult>> batch(const BatchRequest& request, ClientState& client,

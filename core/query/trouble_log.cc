@@ -7,6 +7,7 @@
 #include "core/base/numbers.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/ring/quorum.h"
+#include "core/shard/statement_run.h"
 
 namespace ringlet {
 namespace {
@@ -25,7 +26,7 @@ std::string span_of(Duration took) { return time_span(static_cast<double>(took.n
 }  // namespace
 
 void TroubleLog::tell(Duration took, const Asked& asked, const Error* error) {
-  const Errc code = error != nullptr ? error->code : Errc{};
+  const Errc code = error != nullptr ? counted_code(*error) : Errc{};
   if (error != nullptr && code == Errc::corrupt) tell_damage(*error);
   if (error != nullptr && code == Errc::timeout) {
     timed_out_.fetch_add(1, std::memory_order_relaxed);

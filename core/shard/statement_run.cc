@@ -1,7 +1,14 @@
 // The runs of a shard are a list, linked through themselves: nothing is allocated for it.
 #include "core/shard/statement_run.h"
 
+#include "core/base/error_payload.h"
+
 namespace ringlet {
+
+Errc counted_code(const Error& error) {
+  const auto* timeout = error.payload.get<Timeout>();
+  return timeout != nullptr && !timeout->broken_replicas.empty() ? Errc::io : error.code;
+}
 
 StatementRun::StatementRun(RequestCounts* requests, const Clock& clock, std::string_view text)
     : requests_(requests), clock_(clock), text_(text), begun_(requests != nullptr ? clock.now() : Instant{}) {

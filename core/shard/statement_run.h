@@ -11,6 +11,9 @@
 
 namespace ringlet {
 
+// Disk errors of replicas reach the coordinator as Errc::timeout, but nothing was late: they count as Errc::io.
+Errc counted_code(const Error& error);
+
 class StatementRun {
  public:
   // `requests`: null for the node's own statements, which nobody counts. The text outlives this.
@@ -20,12 +23,12 @@ class StatementRun {
 
   void is(StatementKind kind) { kind_ = kind; }
   Status passed(Status step) {  // one of several; passes it on
-    if (!step) failure_ = step.error().code;
+    if (!step) failure_ = counted_code(step.error());
     return step;
   }
   template <class T>
   Result<T> ended(Result<T> result) {  // passes it on
-    failure_ = result ? std::nullopt : std::optional(result.error().code);
+    failure_ = result ? std::nullopt : std::optional(counted_code(result.error()));
     return result;
   }
 
