@@ -6,9 +6,11 @@
 
 #include "core/access/logins.h"
 #include "core/base/json.h"
+#include "core/membership/ring_keeper.h"
 #include "core/node/flash_meter.h"
 #include "core/ring/node_info.h"
 #include "net/admin/answers.h"
+#include "net/admin/hung_disk.h"
 
 namespace ringlet::http {
 namespace {
@@ -24,6 +26,7 @@ Json finding_json(const Finding& finding) {
 }
 
 Task<Response> show_health(Node& node, HealthMonitor& monitor) {
+  if (const Status disk = co_await wait_for_disk(node.env().clock, monitor); !disk) co_return refuse(disk.error());
   const auto verdict = co_await monitor.look();
   if (!verdict) co_return refuse(verdict.error());
   co_return Response{.body = dump(health_json(*verdict, node))};
@@ -85,6 +88,8 @@ Task<Response> say_ready(Node& node, const HealthMonitor& monitor) {
     co_return say("ready", false, "The node has no administrator yet.",
                   "Run `ringlet role claim` to create the first one.");
   const Finding* against = monitor.latest().against_writes();
+  if (against == nullptr && (node.ring_keeper().has_stepped_aside() || is_disk_hung(node.env().clock, monitor)))
+    co_return say("ready", false, "The disk fails or is not responding.", "Check the disk or memory card.");
   co_return against == nullptr ? say("ready", true, {}, {}) : say("ready", false, against->title, against->todo);
 }
 

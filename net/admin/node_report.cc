@@ -6,6 +6,7 @@
 #include "core/node/flash_meter.h"
 #include "core/retention/disk_forecast.h"
 #include "core/retention/retention_hold.h"
+#include "net/admin/hung_disk.h"
 
 namespace ringlet::http {
 namespace {
@@ -64,6 +65,7 @@ size_t NodeReport::memtable_bytes() const {
 }
 
 Task<Result<NodeReport>> Reporter::report() {
+  CO_TRY_STATUS(co_await wait_for_disk(node_.env().clock, health_));
   NodeReport report;
   report.cql = co_await cql_();
   auto ask = [&report](Shard& shard) -> Task<Status> {

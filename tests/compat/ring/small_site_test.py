@@ -127,6 +127,7 @@ def hung_disk():
             until("the partner takes over", lambda: error_of(through_two, insert(0)) is None and lagging(two) == {one.address})
             print(f"  hung disk: conditional writes continued after {time.monotonic() - began:.1f} s", flush=True)
             assert all(session.execute(insert(key)).was_applied for key in range(1, 10))
+            refused(one.ask("status"), "disk is not responding")
         finally:
             members.run("fsfreeze", "--unfreeze", one.data.parent)
         until("the node has caught up", lambda: not lagging(two))
