@@ -49,7 +49,7 @@ Result<std::string> ask_admin(const AdminAddress& address, const std::string& me
   TRY(const std::string content, std::move(read));
   const int status = (*response)->head().status;
   if (status == 200) return content;
-  if (status == 401 && address.user.empty())
+  if (status == 401 && address.user.empty() && path != "/api/v1/claim")
     return fail(Errc::io, "the node at " + where + " requires a login: use --user NAME --password-file FILE");
   const std::string error = error_of(content);
   // Both releases report an unknown route with this text, and nothing else in their response identifies the case.

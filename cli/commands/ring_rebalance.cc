@@ -43,6 +43,8 @@ int rebalance_ring(const AdminOptions& options) {
   Result<std::string> answer = ask_admin(options.address, "POST", kRoute, "{}");
   for (RebalanceProgress progress;; answer = ask_admin(options.address, "GET", "/api/v1/ring")) {
     if (shows_progress) std::fputs("\r\033[K", stderr);
+    if (!answer && progress.is_running)
+      answer.error().detail += ". The rebalance continues by itself when every node is up";
     const int code = print_answer(answer, false, [&](const Json& ring) { progress = progress_of(ring); });
     if (code != kDone) return code;
     if (!progress.is_running) break;

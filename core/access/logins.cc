@@ -140,7 +140,10 @@ Task<Status> Logins::claim(std::string code, LoginRequest administrator) {
   if (tries && !right) source.wrong += 1;
   co_await home.hop();
   if (!tries) co_return fail(Errc::bad_credentials, "too many wrong codes: wait a minute, then try again");
-  if (!right) co_return fail(Errc::bad_credentials, "wrong claim code: use the code that the node printed at startup");
+  if (!right)
+    co_return fail(Errc::bad_credentials,
+                   "wrong claim code: use the code that the node printed at its latest start. A gateway shows it on "
+                   "its monitor and writes it to a claim stick");
   if (administrator.password.size() < kClaimPasswordBytesLeast)
     co_return fail(Errc::invalid, "an administrator's password must have at least " +
                                       std::to_string(kClaimPasswordBytesLeast) + " characters");

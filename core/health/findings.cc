@@ -230,11 +230,11 @@ Found data_from_future(Facts facts) {
                    "Check the time with `ringlet clock`. If it is correct, save the rows with `ringlet export`, "
                    "TRUNCATE the table and import them again.");
   if (facts.future_files == 0 || facts.clock_behind) return {};
-  return finding(
-      HealthLevel::warn, "Some data has timestamps in the future.",
-      counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
-          " writes with future timestamps. New writes and deletes to the same cells have no effect.",
-      "Check the time with `ringlet clock`. If it is correct, `ringlet clock repair` resets those timestamps to now.");
+  return finding(HealthLevel::warn, "Some data has timestamps in the future.",
+                 counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
+                     " writes with future timestamps. New writes and deletes to the same cells have no effect.",
+                 "Check the time with `ringlet clock`. If it is correct, `ringlet clock repair` resets those "
+                 "timestamps to now. In a ring, run it on every node.");
 }
 
 Found flash_over_budget(Facts facts) {

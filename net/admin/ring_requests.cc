@@ -89,6 +89,7 @@ Task<Response> show_ring(Node& node) {
       if (sight.has_lost_data)
         json["trouble"] = "it appears to have lost its data: a different node responds at its address";
       if (sight.is_full) json["trouble"] = "its disk is full";
+      if (entry.state == RingNode::State::dead) json["trouble"] = "it is being removed";
       if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;
     }
     add_place(entry, json);

@@ -222,7 +222,7 @@ Task<Status> PaxosTurns::pause() {
   const Duration most = std::min(millis(int64_t{2} << std::min(overtaken_, 10)), millis(paxos::kPauseMillisMax));
   const Instant until = replicas_.now() + replicas_.ballots().back_off(most);
   if (until >= deadline_)
-    co_return give_up(0, "concurrent conditional writes to this partition preempted this request " +
+    co_return give_up(0, "concurrent conditional writes to this partition, or a slow replica, preempted this request " +
                              std::to_string(overtaken_) + " times");
   co_await Executor::current()->sleep_until(until);
   co_return context_.check();

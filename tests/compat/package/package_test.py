@@ -195,6 +195,7 @@ def image_is_used():
             secret.write_text("a new password")
             secret.chmod(0o600)
             refused(ringlet("cql", "127.0.0.1", port, "-e", "SELECT key FROM system.local"), "--user")
+            assert "wrong claim code" in ringlet("role", "claim", "--code", "AAAA", "--new-password-file", secret, "--http-port", http_port).err
             done(ringlet("role", "claim", "--code", code[1], "--new-password-file", secret, "--http-port", http_port))
             login = ["--user", "admin", "--password-file", secret]
             assert done(ringlet("cql", "127.0.0.1", port, *login, "--json", "-e", "SELECT key FROM system.local")).rows() == [{"key": "local"}]
