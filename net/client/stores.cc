@@ -12,13 +12,13 @@
 #include "core/base/utf8.h"
 #include "core/os/os_disk.h"
 #include "core/store/disk_store.h"
+#include "net/client/gateway_store.h"
 #include "net/client/s3_protocol.h"
 
 namespace ringlet::client {
 namespace {
 
 constexpr size_t kErrorBodyBytesMax = size_t{64} << 10, kErrorTextBytesMax = 200, kListingBytesMax = size_t{2} << 20;
-constexpr const char* kGatewayStick = "/media/usb";  // firmware/image/root/etc/devices
 constexpr int kListingPagesMax = 10'000;
 constexpr int64_t kClockSkewSecondsMax = 240;  // S3 allows 900, and some compatible servers 300
 
@@ -198,9 +198,6 @@ class S3Store final : public HttpStore {
 Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& path, const StoreUse& use) {
   if (!path.starts_with('/') || path.contains('\0'))
     return fail(Errc::config, "the directory must be an absolute path, not '" + path + "'");
-  if (path.starts_with(kGatewayStick) && access(kGatewayStick, F_OK) != 0 && access("/dev/ringlet-disk", F_OK) == 0)
-    return fail(Errc::io,
-                "cannot open " + path + ": plug a FAT or exFAT stick with a folder ringlet-backup into the gateway");
   struct stat about{};
   if (::stat(path.c_str(), &about) != 0 && !use.creates_directory)
     return fail(Errc::io, "cannot open the directory " + path + ": " + std::strerror(errno));
@@ -209,10 +206,19 @@ Result<std::unique_ptr<ObjectStore>> open_directory(const std::string& path, con
   return std::make_unique<DiskStore>(std::move(disk));
 }
 
+Result<std::unique_ptr<ObjectStore>> open_on_gateway(const std::string& path, const StoreUse& use) {
+  if (is_on_stick(path) && access(kGatewayStick, F_OK) != 0)
+    return fail(Errc::io,
+                "cannot open " + path + ": plug a FAT or exFAT stick with a folder ringlet-backup into the gateway");
+  return with_gateway_advice(open_directory(path, use), path);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use) {
-  if (address.is_directory()) return open_directory(address.url, use);
+  if (address.is_directory())
+    return access("/dev/ringlet-disk", F_OK) == 0 ? open_on_gateway(address.url, use)
+                                                  : open_directory(address.url, use);
   if (address.is_s3()) {
     TRY(S3Bucket bucket, s3_bucket_of(address));
     return std::make_unique<S3Store>(address, use, std::move(bucket));
