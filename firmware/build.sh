@@ -18,6 +18,7 @@ disk_modules=                                           # and these if their dev
 modules="xhci_pci usb_storage uas sd_mod exfat nls_utf8 cdc_ether cdc_ncm rndis_host r8152 asix ax88179_178a
   mac80211 ccm gcm ctr cmac ghash_generic dm_crypt algif_skcipher xts ecb adiantum chacha_generic nhpoly1305"
 device_firmware=()   # patterns below lib/firmware
+root_files() { :; }  # root_files TREE: what the board adds to the root file system
 boot_files() { :; }  # boot_files INTO: what the board wants on its boot partition, out of $debian
 
 board=${1:-}
@@ -73,6 +74,7 @@ make_root() {
   copy_modules "$tree" "$modules $cipher_modules"
   say "$cipher_modules" >"$tree/etc/cipher-modules"
   copy_device_firmware "$tree"
+  root_files "$tree"
   firmware/image/data.sh "$tree/etc/data.img"
   all_alike "$tree"
   mksquashfs "$tree" "$work/root.squashfs" -quiet -no-progress -noappend -all-root -comp zstd -Xcompression-level 9 -reproducible >/dev/null

@@ -8,6 +8,11 @@ disk_modules="xhci_pci usb_storage uas sd_mod"
 modules+=" genet smsc95xx lan78xx brcmfmac bcm2835_thermal bcm2711_thermal i2c_bcm2835 pwm_bcm2835 leds_gpio"
 packages+=(u-boot-rpi raspi-firmware firmware-brcm80211)
 device_firmware=(brcm/brcmfmac434{30,55,56}-sdio.{bin,clm_blob,txt} 'brcm/brcmfmac434*-sdio.raspberrypi,*')
+# Debian 13's firmware-brcm80211 adds these two boards with the same links, to files that Debian 12 already has.
+root_files() {
+  ln -sf brcmfmac43430-sdio.raspberrypi,3-model-b.txt "$1/lib/firmware/brcm/brcmfmac43430-sdio.raspberrypi,model-zero-2-w.txt"
+  ln -sf brcmfmac43455-sdio.raspberrypi,4-model-b.txt "$1/lib/firmware/brcm/brcmfmac43455-sdio.raspberrypi,4-compute-module.txt"
+}
 boot_files() {
   cp "$debian"/usr/lib/raspi-firmware/{bootcode.bin,start.elf,fixup.dat,start4.elf,fixup4.dat} "$1"
   cp "$debian/usr/lib/u-boot/rpi_arm64/u-boot.bin" "$debian/usr/lib/linux-image-$release"/broadcom/bcm*-rpi-*.dtb "$1"

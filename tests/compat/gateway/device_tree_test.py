@@ -91,6 +91,17 @@ def boot_devices():
 
 
 @test
+def radios():
+    """The radio of each board has firmware, and the calibration file that Linux looks up by the board's name"""
+    folder = BUILT / "root/lib/firmware/brcm"
+    for tree in TREES:
+        board = tree.properties(0)["compatible"].decode().split("\0")[0]
+        if "brcmfmac" in tree.modules(tree.enabled()):
+            files = list(folder.glob("brcmfmac43456-sdio.txt" if board == "raspberrypi,400" else f"*.{board}.txt"))  # no other board has that chip
+            assert files and files[0].is_file() and (folder / f"{files[0].name.partition('.')[0]}.bin").is_file(), board
+
+
+@test
 def bill_of_materials():
     """The image's bill of materials names the kernel and the libraries with their suites, and the image has the public CAs"""
     listed = {each["name"]: each for each in json.loads(BUILT.with_name("ringlet-raspberry-pi.cdx.json").read_text())["components"]}
