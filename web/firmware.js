@@ -10,10 +10,25 @@ const spares = {
   failed: "The version in the other slot failed, so the gateway rolled back to this one.",
 };
 
-async function order(action) {
-  await ask("/api/v1/firmware", { action });
-  notice("The gateway is rebooting into the other slot. The console will reconnect.");
-  document.dispatchEvent(new Event("refresh"));
+let section, shownStatus, nextPoll;
+
+// A task ends in the background, perhaps after a reboot, so the section polls until the gateway is idle or the reader has left.
+function show(status) {
+  if (JSON.stringify(status) !== shownStatus) section.replaceChildren(...contents(status).filter(Boolean));
+  shownStatus = JSON.stringify(status);
+  clearTimeout(nextPoll);
+  if (!status.doing) return;
+  const poll = setTimeout(async () => {
+    if (!location.hash.startsWith("#/access")) return;
+    const latest = await ask("/api/v1/firmware").catch(() => null);
+    if (poll === nextPoll) show(latest || status);
+  }, 1000);
+  nextPoll = poll;
+}
+
+async function order(request, message) {
+  show(await ask("/api/v1/firmware", request));
+  notice(message);
 }
 
 function install() {
@@ -26,14 +41,15 @@ function install() {
       await ask(`/api/v1/firmware/update?at=${at}`, update.slice(at, at + pieceBytes));
       sent.value = (at + pieceBytes) / update.size;
     }
-    await order("install");
+    await order({ action: "install" }, "The gateway checks the update, and reboots if it accepts it.");
   };
   const words = "The update is written to the other slot and kept if the database passes its self-test. Otherwise the gateway rolls back to the current version.";
   dialog("Install an update", [h("label", { for: "update" }, "Update file"), file, sent, h("p", { class: "quiet" }, words)], [["Install", send, "main"]]);
 }
 
+const bootOtherSlot = () => order({ action: "rollback" }, "The gateway is rebooting into the other slot. The console will reconnect.");
 const rollBack = () =>
-  dialog("Boot the other slot?", h("p", {}, "The database is unavailable during the reboot. No data is deleted."), [["Reboot", () => order("rollback"), "main"]]);
+  dialog("Boot the other slot?", h("p", {}, "The database is unavailable during the reboot. No data is deleted."), [["Reboot", bootOtherSlot, "main"]]);
 
 const settings = [
   ["name", "Host name", "press-7"],
@@ -46,7 +62,7 @@ const settings = [
   ["uplink_address", "Uplink address", "10.1.0.20/24"],
   ["uplink_router", "Uplink router", "10.1.0.1"],
   ["wifi_name", "Wi-Fi network", ""],
-  ["wifi_password", "Wi-Fi password", "unchanged"],
+  ["wifi_password", "Wi-Fi password", ""],
   ["wifi_country", "Wi-Fi country", "DE"],
 ];
 
@@ -54,24 +70,20 @@ const settings = [
 function changeNetwork(known) {
   const fields = settings.filter(([name]) => name in known).map(([name, label, like]) => {
     const input = h("input", { id: name, value: known[name], placeholder: like, autocomplete: "off", autocapitalize: "off", spellcheck: "false" });
-    if (name === "wifi_password") Object.assign(input, { type: "password", autocomplete: "new-password" });
+    if (name === "wifi_password") Object.assign(input, { type: "password", autocomplete: "new-password", placeholder: known.wifi_name ? "unchanged" : "" });
     return { name, input, shown: [h("label", { for: name }, label), input] };
   });
   const words =
     "Empty addresses are set by DHCP. Within three minutes, open the console at the new address or name and confirm the settings. Otherwise the gateway restores the old ones.";
   const change = async () => {
     const network = Object.fromEntries(fields.map(({ name, input }) => [name, input.value.trim()]));
-    await ask("/api/v1/firmware", { action: "network", network });
-    notice("The gateway is testing the new settings.");
-    document.dispatchEvent(new Event("refresh"));
+    await order({ action: "network", network }, "The gateway is testing the new settings.");
   };
   dialog("Change network settings", [fields.map(({ shown }) => shown), h("p", { class: "quiet" }, words)], [["Apply", change, "main"]]);
 }
 
 async function keepNetwork() {
-  await ask("/api/v1/firmware", { action: "keep" });
-  notice("Network settings saved.");
-  document.dispatchEvent(new Event("refresh"));
+  await order({ action: "keep" }, "Network settings saved.");
 }
 
 async function showRecoveryKey() {
@@ -79,11 +91,9 @@ async function showRecoveryKey() {
   dialog("Recovery key", [h("p", {}, h("code", {}, key)), h("p", {}, "Store it away from the gateway. It unlocks the data if the TPM or the key stick is lost.")], []);
 }
 
-export async function firmware() {
-  const known = await ask("/api/v1/firmware");
-  if (!known) return null;
+function contents(known) {
   const { version, board, slot, spare, doing, trouble, encryption, usb, network, network_on_trial: onTrial } = known;
-  const buttons = onTrial
+  const buttons = onTrial && doing !== "about to start"
     ? [button("Confirm the new network settings", keepNetwork, "main")]
     : !doing && [
         button("Install an update…", install),
@@ -91,9 +101,7 @@ export async function firmware() {
         button("Change network settings…", () => changeNetwork(network), "plain"),
         encryption && button("Show the recovery key…", showRecoveryKey, "plain"),
       ];
-  return h(
-    "section",
-    { "aria-label": "Firmware" },
+  return [
     h("h2", {}, "Firmware"),
     h("p", {}, "Version ", say(version), " for ", say(board), " runs in slot ", say(slot), ". ", spares[spare]),
     encryption && h("p", {}, "The data is encrypted with ", say(encryption), "."),
@@ -101,5 +109,14 @@ export async function firmware() {
     doing && h("p", { role: "status" }, say(doing)),
     trouble && h("p", { class: "warned" }, prose(trouble)),
     mayManage() && buttons && h("div", { class: "tools below" }, buttons),
-  );
+  ];
+}
+
+export async function firmware() {
+  const status = await ask("/api/v1/firmware");
+  if (!status) return null;
+  section = h("section", { "aria-label": "Firmware" });
+  shownStatus = null;
+  show(status);
+  return section;
 }
