@@ -80,6 +80,7 @@ Result<Reached> reach(const std::vector<AdminAddress>& addresses) {
 // The gateway takes other settings for good only from who still reaches it.
 Result<std::string> change_network(const FirmwareWork& work) {
   TRY(const std::string file, read_settings_text(work.file));
+  TRY_STATUS(check_network_text(file));
   const http::NetworkSettings settings = http::read_network_text(file);
   std::vector<AdminAddress> addresses = {work.admin.address};
   if (!settings.address.empty()) {

@@ -1,12 +1,15 @@
 // Each file is judged by the code that will read it later.
 #include "cli/gateway/boot_file.h"
 
+#include <unistd.h>
+
 #include "cli/client/text_input.h"
 #include "cli/commands/password_file.h"
 #include "cli/gateway/device.h"
 #include "cli/gateway/network_trial.h"
 #include "cli/gateway/recovery_order.h"
 #include "cli/gateway/stored_settings.h"
+#include "cli/serve/data_directory.h"
 #include "cli/serve/serve_settings.h"
 #include "core/os/os_host_probe.h"
 #include "net/admin/network_settings.h"
@@ -17,17 +20,16 @@ namespace {
 
 constexpr size_t kTextBytesMax = 64 << 10;
 
-Status check_network_text(std::string_view text) {
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-    const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
-    if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
-    if (http::read_network_text(line) == http::NetworkSettings{})
-      return fail(Errc::invalid, "the line '" + std::string(line.substr(0, line.find_first_of(" \t=:", first))) +
-                                     " ...' is not NAME = VALUE with a setting that README.txt lists");
-  }
-  return http::check_network(http::read_network_text(text));
+// The node would refuse these roles at every start, and say why only on the serial console.
+Status check_role(const ServeConfig& config) {
+  const bool is_new = !holds_node(config.data);
+  if (config.export_only && is_new) return fail(Errc::invalid, "export-only is set, but this gateway has no data");
+  if (!config.witness) return {};
+  if (is_new && config.join.empty())
+    return fail(Errc::invalid, "a witness needs join and token too: `ringlet invite` prints a token");
+  if (access((config.data + "/certs/ca.key").c_str(), F_OK) == 0)  // a witness never has that key
+    return fail(Errc::invalid, "this gateway is a data node. To erase it and make it a witness, add reset.txt");
+  return {};
 }
 
 Status check_settings(const std::string& text, const std::string& name) {
@@ -45,7 +47,7 @@ Status check_settings(const std::string& text, const std::string& name) {
   }
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
-  return {};
+  return check_role(config);
 }
 
 }  // namespace
@@ -58,6 +60,19 @@ Result<std::string> read_settings_text(const std::string& path) {
     if (piece.empty()) return text;
   }
   return fail(Errc::invalid, "the file is too large");
+}
+
+Status check_network_text(std::string_view text) {
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
+    if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
+    if (http::read_network_text(line) == http::NetworkSettings{})
+      return fail(Errc::invalid, "the line '" + std::string(line.substr(0, line.find_first_of(" \t=:", first))) +
+                                     " ...' is not NAME = VALUE with a setting that the gateway's README.txt lists");
+  }
+  return http::check_network(http::read_network_text(text));
 }
 
 Status take_boot_file(const std::string& path, const std::string& name) {
