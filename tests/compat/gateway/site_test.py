@@ -109,8 +109,11 @@ def replaced_tpm():
         assert gateway.ask("/api/v1/firmware")["encryption"] == "aes-xts-plain64"
         recovery_key = gateway.ask("/api/v1/firmware/recovery-key", {})["recovery_key"]
         gateway.cut_power()
-        gateway.put({"recovery-key.txt": recovery_key[:-1]})
-        gateway.start(*second.power_on(), *aes).hear("the data is locked")
+        stick = Stick(gateway, "mistyped", "ringlet-keys")
+        stick.write("ringlet-keys/recovery-key.txt", recovery_key[:-1].encode())
+        gateway.start(*second.power_on(), *aes).hear("the data is locked: the TPM")
+        stick.plug_in()
+        gateway.hear("does not hold")
         gateway.cut_power()
         assert "does not hold this gateway's recovery key" in gateway.boot_file("locked.txt")
         gateway.put({"recovery-key.txt": recovery_key.upper() + "\r\n"})
