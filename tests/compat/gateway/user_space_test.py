@@ -191,6 +191,87 @@ def recovered_ring():
         with_data(box)
 
 
+@test
+def witness():
+    """A gateway joins two servers as their witness, leaves a certificate that verifies it, takes an update after its settings were replaced, and
+    lets one server go on alone"""
+    with Box() as box, contextlib.ExitStack() as stack:
+        secret = (box.root / "boot/admin-password.txt").rename(box.folder / "password")
+        secret.chmod(0o600)
+        login = ["--user", "admin", "--password-file", secret]
+        first = ["--host", "10.25.0.1", "--tls-ca", box.folder / "10.25.0.1/certs/ca.pem", *login]
+
+        def serve(address, *flags):
+            return stack.enter_context(running(BINARY, "serve", "--data", box.folder / address, "--listen", address, "--http-listen", address, *flags))
+
+        def invite():
+            return until("the first server invites", lambda: ringlet("invite", *first).out.strip())
+
+        def firmware():
+            return json.loads(done(ringlet("firmware", "--json", "--host", box.host, "--tls-ca", box.root / "boot/ca.pem", *login)).out)
+
+        def all_vote():
+            ring = ringlet("ring", *first).out
+            return ring.count(" yes ") == 3 and " down " not in ring
+
+        serve("10.25.0.1", "--admin-password-file", secret)
+        second = serve("10.25.0.10", "--join", "10.25.0.1:7000", "--token", invite())
+        until("both servers are up", lambda: ringlet("ring", *first).out.count(" up ") == 2)
+        done(ringlet("cql", *first, "-e", "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2};"
+                     "CREATE TABLE plant.readings (device int PRIMARY KEY, value text)"))
+        box.put({"ringlet.toml": f'witness = true\njoin = "10.25.0.1:7000"\ntoken = "{invite()}"\n'})
+        box.start().hear("self-test passed")
+        until("all three vote", all_vote)
+        assert firmware()["kept"] and "PRIVATE" not in (box.root / "boot/ca.pem").read_text()
+        assert f"https://{box.host}:8080/" in box.shell("cat /run/claim.txt")
+        for settings in ("witness = true", 'memory = "48M"'):
+            box.cut_power()
+            box.put({"ringlet.toml": settings})
+            box.start().hear("(?s)applying ringlet.toml.*self-test passed")
+        until("the witness is back", all_vote)
+        done(ringlet("ring", "update", update_with(box, b"good"), "--nodes", box.host, *first))
+        assert firmware()["slot"] == "b"
+        second.kill()
+        until("one server accepts a write at QUORUM", lambda: ringlet("cql", *first, "-e", f"CONSISTENCY QUORUM; {ANOTHER_READING}").code == 0)
+
+
+@test
+def impossible_roles():
+    """Settings for a role that the node cannot take are rejected with the reason, and the gateway serves"""
+    for settings, why in (("witness = true", "join and token"), ("export-only = true", "no data")):
+        with Box({"ringlet.toml": settings}) as box:
+            box.start().hear("self-test passed")
+            assert why in (box.root / "boot/ringlet.toml.refused.txt").read_text()
+            box.cut_power()
+            box.put({"ringlet.toml": "witness = true"})
+            box.start().hear("self-test passed")
+            assert "reset.txt" in (box.root / "boot/ringlet.toml.refused.txt").read_text()
+
+
+@test
+def mistyped_network():
+    """A misspelled setting is rejected before the gateway gives up its address"""
+    with Box() as box:
+        box.start().hear("self-test passed")
+        (box.folder / "settings").write_text("adress = 10.25.0.3/24\n")
+        refused(box.ringlet("firmware", "network", box.folder / "settings"), "adress")
+        assert box.told.count("this gateway is ") == 1
+
+
+@test
+def dialogs():
+    """The console's dialogs change the network, show the recovery key, install an update and roll it back"""
+    with Box() as box:
+        box.start().hear("self-test passed")
+        key = "-".join(["0123abcd"] * 6)  # a box has no dm-crypt
+        box.shell(f"cd /data/ringlet/firmware; printf {key} >recovery-key; printf aes-xts-plain64 >encryption")
+        variables = {"RINGLET_CONSOLE": f"https://{box.host}:8080", "RINGLET_PASSWORD": PASSWORD, "RINGLET_UPDATE": str(update_with(box, b"good")),
+                     "RINGLET_RECOVERY_KEY": key, "RINGLET_CACHE": str(ROOT / "build/cache/console")}
+        browser = subprocess.run([ROOT / "tests/compat/console/run.sh", "gateway_dialogs.mjs"], env=os.environ | variables, capture_output=True, text=True)
+        assert browser.returncode == 0, browser.stdout + browser.stderr
+        assert "wifi_password = a radio secret\nwifi_country = DE" in box.shell("cat /data/network.txt")
+
+
 def refusal_of(session, statement):
     """None where the statement was carried out."""
     try:
