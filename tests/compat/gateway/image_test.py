@@ -177,6 +177,16 @@ def from_previous_release():
 
 
 @test
+def update_on_full_card():
+    """The real update fits into memory and installs while the data partition has no free block"""
+    with Gateway().open_shell() as gateway:
+        gateway.start().hear("self-test passed")
+        assert gateway.shell("fallocate -l $(($(stat -f -c %a /data) * 4096)) /data/filler; sync; stat -f -c %a /data") == "0\n"
+        updated = json.loads(done(gateway.ringlet("firmware", "install", UPDATE, "--json")).out)
+        assert (updated["slot"], updated["kept"]) == ("b", True), updated
+
+
+@test
 def cut_updates():
     """An update on the boot partition installs itself; with the power cut at any moment of that, the gateway starts by itself, with its data"""
     rng = random.Random(SEED)
@@ -283,8 +293,8 @@ def damaged_blocks():
             done(gateway.ringlet("snapshot", "--name", "monday"))
             session.execute("INSERT INTO plant.readings (device, at, value) VALUES (1, 2, 'in the log')")
         for paths, words in ((["/network.txt", "/ringlet.toml", "/ringlet/certs/ca.key"], "ca.key was corrupt"), ([JOURNAL], "partition was corrupt"),
-                             (["/"], "/data/ringlet had lost"), (["/ringlet/commitlog"], "log had lost"),
-                             (["/ringlet"], "metadata.db had lost"), (["/ringlet/certs", "/ringlet/sstables", "/ringlet/uplinks", "/ringlet/snapshots"], "ca.key had lost")):
+                             (["/"], "/data/ringlet from lost"), (["/ringlet/commitlog"], "log from lost"),
+                             (["/ringlet"], "metadata.db from lost"), (["/ringlet/certs", "/ringlet/sstables", "/ringlet/uplinks", "/ringlet/snapshots"], "ca.key from lost")):
             gateway.cut_power()
             gateway.spoil(paths)
             gateway.start().hear(words)
