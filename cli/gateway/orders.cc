@@ -17,6 +17,7 @@
 namespace ringlet::cli {
 namespace {
 
+constexpr const char* kKeyStickMissing = "/run/key-stick-missing";  // written by image/root/etc/devices
 constexpr unsigned kLookEverySeconds = 1;
 constexpr unsigned kNetworkTakesSeconds = 5;  // until nobody is answered by the old settings any more
 
@@ -65,6 +66,10 @@ Status install_update(const Firmware& firmware) {
 }
 
 Status carry_out(const Order& order, const Firmware& firmware) {
+  if ((order.action == "install" || order.action == "rollback") && access(kKeyStickMissing, F_OK) == 0) {
+    unlink(path_of(http::kFirmwareUpdate).c_str());
+    return fail(Errc::invalid, "the gateway needs its key stick to reboot: plug the stick in, and try again");
+  }
   if (order.action == "install") return install_update(firmware);
   if (order.action == "rollback") return roll_back(firmware);
   if (order.action == http::kDisableSpareOrder) return disable_spare(firmware);

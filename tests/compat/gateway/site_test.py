@@ -156,6 +156,36 @@ def key_stick():
             assert key.encode() not in second.file.read_bytes() and not volume_key(gateway, key)
 
 
+@test
+def absent_key_stick():
+    """Without its key stick a gateway rejects an update and keeps serving, and a recovery that cannot store a new key leaves the old one valid"""
+    with Gateway({"encrypt.txt": "stick", **ADMIN}) as gateway:
+        stick = Stick(gateway, "key", "ringlet-keys")
+        gateway.start("-drive", f"{stick.drive},readonly=on", "-device", stick.device).hear("write-protected, full")
+        stick.pull_out()
+        gateway.hear("plug in a FAT")
+        stick.plug_in()
+        gateway.hear("self-test passed")
+        gateway.settle()
+        recovery_key = gateway.ask("/api/v1/firmware/recovery-key", {})["recovery_key"]
+        stick.pull_out()
+        gateway.hear("the key stick was removed")
+        for action in (["install", IMAGE.with_suffix(".update")], ["rollback"]):
+            refused(gateway.ringlet("firmware", *action), "needs its key stick")
+        stick.plug_in()
+        gateway.hear("the key stick is back")
+        refused(gateway.ringlet("firmware", "rollback"), "no complete firmware")
+        gateway.cut_power()
+        device_key = stick.read("ringlet-keys/*.key")
+        stick.file.write_bytes(stick.file.read_bytes().replace(device_key.encode(), device_key[::-1].encode()))
+        gateway.start(*stick.options).hear("revoked or corrupt")
+        gateway.cut_power()
+        gateway.put({"recovery-key.txt": recovery_key})
+        gateway.start().hear("cannot store the key")
+        gateway.cut_power()
+        assert volume_key(gateway, device_key)
+
+
 def check_backups(gateway, stick):
     write_row(gateway)
     assert "/media/usb" in done(gateway.ringlet("firmware")).out
@@ -177,6 +207,7 @@ def sticks():
         gateway.start().settle()
         stick.plug_in()
         claim_with(gateway, stick)
+        assert "Network: the port ethernet1 " in stick.read("ringlet-claim/*.txt")
         check_backups(gateway, stick)
 
 
