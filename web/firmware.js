@@ -104,7 +104,8 @@ function contents(known) {
   return [
     h("h2", {}, "Firmware"),
     h("p", {}, "Version ", say(version), " for ", say(board), " runs in slot ", say(slot), ". ", spares[spare]),
-    encryption && h("p", {}, "The data is encrypted with ", say(encryption), "."),
+    ...[known.port_state, known.uplink_state].map((state) => state && h("p", {}, "Network: ", say(state), ".")),
+    h("p", {}, encryption ? ["The data is encrypted with ", say(encryption), "."] : "The data is not encrypted."),
     usb && h("p", {}, "A USB stick for backups is at ", say(usb), "."),
     doing && h("p", { role: "status" }, say(doing)),
     trouble && h("p", { class: "warned" }, prose(trouble)),

@@ -38,11 +38,22 @@ void print_firmware(const Json& json) {
   for (const auto& [name, value] : json.value("network", Json::object()).items())
     if (value != "") network += (network.empty() ? "" : ", ") + name + " " + printable(value.get<std::string>());
   std::printf("network: %s\n", network.empty() ? "configured by DHCP" : network.c_str());
-  if (!json.value("encryption", "").empty())
+  for (const char* name : {"port_state", "uplink_state"})
+    if (!json.value(name, "").empty()) std::printf("%s\n", text(json, name).c_str());
+  if (json.value("encryption", "").empty())
+    std::puts("the data is not encrypted");
+  else
     std::printf("the data is encrypted with %s\n", text(json, "encryption").c_str());
   if (!json.value("usb", "").empty()) std::printf("a USB stick for backups is at %s\n", text(json, "usb").c_str());
   if (!doing.empty()) std::printf("%s\n", doing.c_str());
   if (!trouble.empty()) std::printf("ERROR: %s\n", trouble.c_str());
+}
+
+void print_reset(const Json&) {
+  std::puts(
+      "The gateway reboots and erases its data, settings, roles and keys. It returns on DHCP under its default name, "
+      "with a new CA.\n"
+      "Claim it again then. If it is encrypted, it needs its TPM or key stick, and has a new recovery key to save.");
 }
 
 void print_recovery_key(const Json& json) { std::printf("%s\n", text(json, "recovery_key").c_str()); }
@@ -125,7 +136,7 @@ int run(const FirmwareWork& work) {
   if (work.action == "install" || work.action == "rollback")
     return print_answer(change_slot(work), work.admin.json, print_firmware);
   return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/firmware", Json{{"action", work.action}}.dump()),
-                      work.admin.json, print_firmware);
+                      work.admin.json, work.action == "reset" ? print_reset : print_firmware);
 }
 
 }  // namespace

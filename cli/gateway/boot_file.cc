@@ -67,7 +67,7 @@ Status check_network_text(std::string_view text) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
     rest.remove_prefix(std::min(line.size() + 1, rest.size()));
     const size_t first = line.find_first_not_of(" \t"), last = line.find_last_not_of(" \t");
-    if (first == std::string_view::npos || line[first] == '#' || line[last] == '=') continue;
+    if (first == std::string_view::npos || line[first] == '#' || line.find('=') == last) continue;
     if (http::read_network_text(line) == http::NetworkSettings{})
       return fail(Errc::invalid, "the line '" + std::string(line.substr(0, line.find_first_of(" \t=:", first))) +
                                      " ...' is not NAME = VALUE with a setting that the gateway's README.txt lists");

@@ -7,6 +7,7 @@
 
 #include "cli/client/progress.h"
 #include "cli/gateway/device.h"
+#include "cli/gateway/update_file.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -40,6 +41,9 @@ Status FirmwareClient::upload(const std::string& path) const {
   TRY(const Device file, Device::open(path, O_RDONLY));
   const off_t end = lseek(file.descriptor(), 0, SEEK_END);
   if (end <= 0) return fail(Errc::invalid, path + " is empty");
+  TRY(const Bytes head, file.read(0, kUpdateHeadBytes));
+  if (const auto manifest = read_unverified_update_head(head); !manifest)
+    return fail(Errc::io, path + ": " + manifest.error().detail + "; use the file ringlet-BOARD.update");
   Progress progress("sending", false);
   for (uint64_t at = 0; at < static_cast<uint64_t>(end);) {
     TRY(const Bytes piece, file.read(at, kPieceBytes));
@@ -71,6 +75,9 @@ Result<std::string> FirmwareClient::change_slot(const std::string& action, uint3
   TRY(std::string after, wait_until_idle(timeout_s));
   const Json was = Json::parse(before), is = Json::parse(after);
   if (const std::string trouble = is.at("trouble"); !trouble.empty()) return fail(Errc::io, trouble);
+  if (was.at("slot") == is.at("slot") && is.value("spare", "failed") != "failed")
+    return fail(Errc::io,
+                "the gateway was interrupted, perhaps by a power cut, and still runs the same slot; try again");
   if (was.at("slot") == is.at("slot"))
     return fail(Errc::io,
                 "the firmware in the other slot failed to boot or failed its self-test; the gateway rolled back to the "

@@ -26,7 +26,7 @@ Status expect_gateway(Disk& disk) {
 Result<std::string> keep_piece(Disk& disk, uint64_t at, BytesView piece) {
   TRY_STATUS(expect_gateway(disk));
   if (at > kUpdateBytesMax || piece.size() > kUpdateBytesMax - at)
-    return fail(Errc::invalid, "the update exceeds the limit of 128 MiB");
+    return fail(Errc::invalid, "the update exceeds the limit of 128 MiB; send the .update file, not the image");
   TRY(const auto file, disk.open(kFirmwareUpdate, OpenMode::create_or_open));
   TRY(const uint64_t size, file->size_now());
   if (at > size)
@@ -119,6 +119,8 @@ Result<std::string> read_firmware_status(Disk& disk) {
   if (is_ordered) status["doing"] = "about to start";
   status["encryption"] = read_small_file(disk, "firmware/encryption").value_or("");
   status["usb"] = read_small_file(disk, "firmware/usb").value_or("");
+  status["port_state"] = read_small_file(disk, "firmware/port").value_or("");
+  status["uplink_state"] = read_small_file(disk, "firmware/uplink").value_or("");
   return dump(status);
 }
 
@@ -137,6 +139,7 @@ void add_firmware_requests(Routes& routes, Env& env) {
                           "`spare` (the other slot: `none`, `whole` or `failed`), `doing` (the running task, or "
                           "empty), `trouble` (why the last task failed, or empty), `network` (with an empty "
                           "`wifi_password`; its `port` and `uplink` are `ethernetN`, `wifi` or `modem`), "
+                          "`port_state` and `uplink_state` (link and address in words, or empty), "
                           "`network_on_trial`, `encryption` (the cipher, or empty) and `usb` (the "
                           "directory of a backup stick, or empty)."),
              [&env](const Request&) { return on_disk(env, read_firmware_status); });

@@ -39,6 +39,7 @@ test("On a phone, the network dialog explains a mistake, sets up Wi-Fi, and neve
   await press(page, "Apply");
   await press(page, "Confirm the new network settings");
   await page.getByRole("button", { name: "Change network settings…" }).waitFor();
+  await page.getByText("the uplink wifi is missing").waitFor();
   expectOutage();
 });
 

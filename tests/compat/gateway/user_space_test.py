@@ -1,6 +1,7 @@
 """What a gateway's user space does by itself and for who reaches it: updates and the way back, a hanging database, its name, another network, a
 data partition that is full or damaged, files on the boot partition."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -253,9 +254,38 @@ def mistyped_network():
     """A misspelled setting is rejected before the gateway gives up its address"""
     with Box() as box:
         box.start().hear("self-test passed")
-        (box.folder / "settings").write_text("adress = 10.25.0.3/24\n")
-        refused(box.ringlet("firmware", "network", box.folder / "settings"), "adress")
+        for text in ("adress = 10.25.0.3/24", "wifi_pasword = c2VjcmV0cw==", "name press-7", "name\u00a0= press-7", box.authority().read_text()):
+            (box.folder / "settings").write_text(text)
+            refused(box.ringlet("firmware", "network", box.folder / "settings"), "is not NAME = VALUE")
         assert box.told.count("this gateway is ") == 1
+
+
+@test
+def network_state():
+    """The gateway reports its address, a missing interface and a pulled cable"""
+    with Box({"network.txt": "address = 10.25.0.2/24\nuplink = ethernet3"}) as box:
+        box.start().hear("self-test passed")
+        for words in ("the port ethernet1 is up at 10.25.0.2/24", "the uplink ethernet3 is missing", "not encrypted"):
+            until(words, lambda: words in done(box.ringlet("firmware")).out)
+        subprocess.run(["ip", "-n", box.net, "link", "set", "eth0", "down"], check=True)
+        until("the line for monitor and stick says so", lambda: "ethernet1 has no link" in box.shell("cat /run/network/port.state"))
+
+
+@test
+def interrupted_update():
+    """Neither a wrong file nor a power cut is reported as a failure of the new firmware, and a reset says what follows"""
+    with Box({"ringlet.toml.refused.txt": "about a file that is gone"}) as box, concurrent.futures.ThreadPoolExecutor() as pool:
+        box.start().hear("self-test passed")
+        assert not (box.root / "boot/ringlet.toml.refused.txt").exists()
+        refused(box.ringlet("firmware", "install", box.folder / "data"), "use the file ringlet-BOARD.update")
+        box.shell("kill -STOP $(ps | awk '/gateway [o]bey/ {print $1}')")
+        command = pool.submit(box.ringlet, "firmware", "install", update_with(box, b"good"))
+        box.hear("change the firmware: install")
+        until("the order waits", lambda: box.ask("/api/v1/firmware")["doing"])
+        box.cut_power()
+        box.start()
+        refused(command.result(), "interrupted", "try again")
+        assert "Claim it again" in done(box.ringlet("firmware", "reset", "--erase-all-data")).out
 
 
 @test
