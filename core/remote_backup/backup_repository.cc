@@ -55,7 +55,7 @@ Status check_space(Disk& disk, uint64_t to_download, uint64_t total) {
   if (to_download + total < space.free_bytes) return {};
   return fail(Errc::no_space, "the restore needs " + byte_size(to_download + total) + " on this node, but only " +
                                   byte_size(space.free_bytes) +
-                                  " are free: free some space, or restore one table at a time");
+                                  " are free: free some space, use a larger disk, or restore one table at a time");
 }
 
 }  // namespace

@@ -6,7 +6,7 @@ namespace {
 
 void advise(Error& error, const std::string& directory) {
   std::string& text = error.detail;
-  if ((error.code != Errc::io && error.code != Errc::no_space) || !text.contains(directory)) return;
+  if (error.code != Errc::io && error.code != Errc::no_space) return;
   if (text.ends_with(')')) text = text.substr(0, text.rfind(" ("));
   if (!is_on_stick(directory))
     text += std::string(". On a gateway, use ") + kGatewayStick + " for a USB stick";
@@ -18,7 +18,7 @@ void advise(Error& error, const std::string& directory) {
 
 template <class T>
 T advised(T result, const std::string& directory) {
-  if (!result) advise(result.error(), directory);
+  if (!result && result.error().detail.contains(directory)) advise(result.error(), directory);
   return result;
 }
 
@@ -63,8 +63,9 @@ bool is_on_stick(const std::string& directory) {
 
 Result<std::unique_ptr<ObjectStore>> with_gateway_advice(Result<std::unique_ptr<ObjectStore>> store,
                                                          std::string directory) {
-  if (!store) return advised(std::move(store), directory);
-  return std::make_unique<GatewayStore>(*std::move(store), std::move(directory));
+  if (store) return std::make_unique<GatewayStore>(*std::move(store), std::move(directory));
+  advise(store.error(), directory);
+  return store;
 }
 
 }  // namespace ringlet::client

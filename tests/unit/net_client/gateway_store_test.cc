@@ -1,0 +1,22 @@
+// What a gateway says when its backup directory fails.
+#include "net/client/gateway_store.h"
+
+#include <doctest/doctest.h>
+
+#include <cerrno>
+
+#include "core/os/os_error.h"
+
+namespace ringlet::client {
+
+TEST_CASE("a gateway's advice for a failed backup directory needs no shell") {
+  const auto said = [](int number, const std::string& directory) {
+    return with_gateway_advice(system_failure(number, "create", directory), directory).error().detail;
+  };
+  CHECK_EQ(said(EROFS, "/media/usb0"),
+           "cannot create /media/usb0: Read-only file system. On a gateway, use /media/usb for a USB stick");
+  CHECK(said(EROFS, "/media/usb/a").contains("system. Check that the stick is plugged in and not write-protected"));
+  CHECK(said(ENOSPC, "/media/usb").contains("device. Delete old backups"));
+}
+
+}  // namespace ringlet::client
