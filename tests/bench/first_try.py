@@ -1,7 +1,8 @@
 """The share of requests that succeed at the first try while three nodes restart in turn, repair and compact.
 
 The load is an open loop of QUORUM reads and writes through the Python driver, with its default routing and no retries. A request fails if it
-returns an error or no row, takes over two seconds, or is sent to a second node. The exit code is 1 if the share is below the goal."""
+returns an error or no row, takes over two seconds, or is sent to a second node. The exit code is 1 if the share is below the goal.
+The driver has a core of its own, as on a client's machine: what it sends before it notices a closed connection fails."""
 
 import argparse
 import collections
@@ -82,11 +83,18 @@ def main():
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
     ending, completed = threading.Event(), []
+    driver_core, *node_cores = sorted(os.sched_getaffinity(0))
+    if not node_cores:
+        parser.error("this benchmark needs two cores")
+    os.sched_setaffinity(0, node_cores)  # threads and processes inherit it from the thread that starts them
     with Ring() as ring:
+        os.sched_setaffinity(0, {driver_core})
         load = Load(ring.connect(retry_policy=FallthroughRetryPolicy()))
         threads = [threading.Thread(target=maintain, args=(member, completed, ending)) for member in ring.members]
-        threads.append(threading.Thread(target=load.run, args=(options.rate, ending)))
+        sender = threading.Thread(target=load.run, args=(options.rate, ending))
         began = time.monotonic()
+        sender.start()
+        os.sched_setaffinity(0, node_cores)
         for thread in threads:
             thread.start()
         try:
@@ -95,7 +103,7 @@ def main():
                 done(ringlet("ring", "restart", "--host", ring.members[0].address, timeout=900))
         finally:
             ending.set()
-            for thread in threads:
+            for thread in (*threads, sender):
                 thread.join()
         seconds = time.monotonic() - began
     total = load.outcomes.total()
