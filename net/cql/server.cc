@@ -42,17 +42,6 @@ struct CqlServer::ShardPart {
     (*stranger)->abandon();
     return true;
   }
-
-  // Starts and ends on the caller's executor.
-  Task<void> stop_sessions(Instant drain_until) {
-    Executor& home = *Executor::current();
-    co_await loop.hop();
-    stopping = true;
-    for (wire::Session* session : sessions) session->drain();
-    while (!sessions.empty() && host.env.clock.now() < drain_until) (void)co_await left.wait_until(drain_until);
-    for (wire::Session* session : sessions) session->stop();
-    co_await home.hop();
-  }
 };
 
 CqlServer::CqlServer(Node& node, std::vector<LoopExecutor*> loops)
@@ -180,12 +169,12 @@ Task<void> CqlServer::stop(Instant patience) {
   listener_->stop();
   co_await accepting_.join();
   Executor& home = *Executor::current();
-  // Most drivers use a connection until it closes, even after a DOWN event. A standalone node's clients have nowhere else to go.
-  const Instant now = node_.env().clock.now();
-  const Instant drain_until = node_.is_alone() ? now : now + Duration{(patience - now).nanos / 4};
-  TaskGroup stopped;
-  for (const auto& part : parts_) stopped.spawn(part->stop_sessions(drain_until));
-  co_await stopped.join();
+  for (const auto& part : parts_) {
+    co_await part->loop.hop();
+    part->stopping = true;
+    for (wire::Session* session : part->sessions) session->stop();
+    co_await home.hop();
+  }
   for (const auto& part : parts_) {
     co_await part->loop.hop();
     while (!part->sessions.empty() && co_await part->left.wait_until(patience)) continue;

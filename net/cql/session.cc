@@ -36,7 +36,6 @@ Task<void> Session::run() {
   if (std::exchange(reads_large_request_, false)) large_memory_.release();
   co_await in_flight_.join();
   if (stopping_) co_await send_the_last();
-  if (is_half_closed_) co_await discard_input();
   co_await taking_.join();
   stream_->stop();
   Bytes().swap(out_);
@@ -47,25 +46,9 @@ Task<void> Session::run() {
 }
 
 void Session::stop() {
-  draining_ = false;
   stopping_ = closing_ = true;
   host_.room.notify_all();
   stream_->end_read();
-}
-
-// A client that has just had its last response is the least likely to have another request on the way.
-void Session::half_close_if_drained() {
-  const bool is_busy = in_flight_.running() > (sending_ ? 1 : 0) || reader_.holds_part();
-  if (closing_ || is_busy) return;
-  MUST(draining_ && out_.empty());
-  is_half_closed_ = stopping_ = closing_ = true;
-  stream_->end_write();
-}
-
-// Until the client closes its side, or stop().
-Task<void> Session::discard_input() {
-  Bytes discarded(kIdleOutputBytesMax, '\0');
-  while (draining_ && (co_await stream_->read_some(discarded)).value_or(0) != 0) co_await Executor::current()->yield();
 }
 
 // Ends the reading side: what runs is finished and answered, nothing new is taken.

@@ -14,8 +14,6 @@
 //     is here, until a byte of its answers is taken. Who lets it pass is closed, and all he held is free again. Who holds memory
 //     that others wait for has kStalledSecondsMax from one byte to the next; who holds the node's turn, for each kRequestBytesPerSecond bytes
 //   - answers of one turn leave in one write; the acknowledgement of a plain write waits up to kBurstWaitMax for those that came with it
-//   - after drain() requests are served until a response leaves nothing in flight. The connection is then half-closed, and what the
-//     client still sends is discarded: a reset would make drivers drop responses that they have not read yet
 //   - after stop() nothing more is read; what is in flight is answered, then the connection ends. After abandon() it ends as soon
 //     as what is in flight has seen that nobody waits for it
 // Everything on its shard's executor.
@@ -117,9 +115,8 @@ class Session {
  public:
   Session(SessionHost& host, std::unique_ptr<Stream> stream);
   Task<void> run();  // until the client or stop() ends it
-  void drain() { draining_ = true; }
-  void stop();     // no more requests; run() returns once those in flight are answered
-  void abandon();  // no more requests, and answers in flight are dropped
+  void stop();       // no more requests; run() returns once those in flight are answered
+  void abandon();    // no more requests, and answers in flight are dropped
   bool is_stranger() const { return stage_ != Stage::ready && !closing_; }
   void
   check_login();  // roles have changed: ends the session, once what is in flight is answered, where its login no longer holds
@@ -171,8 +168,6 @@ class Session {
   void drop_sent();
   void drop_answers();
   Task<void> send_the_last();
-  void half_close_if_drained();
-  Task<void> discard_input();
   size_t answer_bytes_max() const;
   bool must_not_read() const;
   Task<void> wait_for_room();
@@ -206,7 +201,6 @@ class Session {
   Version version_ = kNewestVersion;
   bool closing_ = false, stopping_ = false, sending_ = false, in_readers_turn_ = false, wants_schema_changes_ = false,
        wants_topology_changes_ = false, wants_status_changes_ = false;
-  bool draining_ = false, is_half_closed_ = false;
   std::atomic<bool> gone_{false};  // tells requests in flight that nobody waits for them
   ClientState client_;
   std::map<std::string, std::string> options_;

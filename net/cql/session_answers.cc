@@ -163,7 +163,6 @@ void Session::all_sent() {
   taking_.clear();
   if (out_.capacity() > kOutputKeptBytesMax) Bytes().swap(out_);
   if (answers_.held() != 0) note_room();
-  if (draining_) half_close_if_drained();
 }
 
 // A client that always has answers to come never empties the buffer: what it has taken makes room for what follows.

@@ -42,7 +42,7 @@ class TestStream final : public Stream {
     co_return stopped_ ? Status(fail(Errc::cancelled, "stopped")) : Status{};
   }
   void acknowledge_now() override { ++acknowledgements; }
-  void end_write() override { is_half_closed = true; }
+  void end_write() override {}
   void end_read() override { end(); }
   void stop() override {
     stopped_ = true;
@@ -65,7 +65,7 @@ class TestStream final : public Stream {
   }
   bool ended() const { return ended_; }
   bool stopped() const { return stopped_; }
-  bool takes_answers = true, is_half_closed = false;
+  bool takes_answers = true;
   int acknowledgements = 0;
   size_t room = SIZE_MAX;
   TlsFacts facts;
@@ -235,37 +235,6 @@ TEST_SUITE("session") {
       CHECK_EQ(co_await answers_after(SIZE_MAX, micros(100)), 5);
       CHECK_EQ(co_await answers_after(3, micros(100)), 6);
       CHECK_EQ(co_await answers_after(5, micros(100)), 7);
-    });
-  }
-
-  TEST_CASE("a draining connection serves until nothing is in flight, and is not reset while the client still sends") {
-    with_session([](sim::SimWorld& world, SessionHost& host, TestStream&) -> Task<void> {
-      const auto& entered = static_cast<NoQueries&>(host.processor).entered;
-      auto owned = std::make_unique<TestStream>();
-      TestStream& stream = *owned;
-      Session session(host, std::move(owned));
-      TaskGroup running;
-      running.spawn(session.run());
-      const auto send_write = [&](int16_t id) {
-        stream.send(request(Version::v4, Opcode::execute, hex("0001 07 0001 00"), id));
-        return pass(world, millis(1));
-      };
-      stream.send(startup_v4());
-      co_await send_write(1);
-      session.drain();
-      co_await send_write(2);
-      for (DirectWaiter* write : entered) {
-        CHECK_FALSE(stream.is_half_closed);
-        write->written({});
-        co_await pass(world, millis(50));
-      }
-      CHECK(stream.is_half_closed);
-      co_await send_write(3);
-      CHECK_EQ(entered.size(), 2);
-      CHECK_EQ(read_answers(stream.answers, Version::v4, Compression::none, false).size(), 3);
-      CHECK_FALSE(stream.stopped());
-      session.stop();
-      co_await running.join();
     });
   }
 
