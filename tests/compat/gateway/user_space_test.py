@@ -211,9 +211,8 @@ def witness():
         def firmware():
             return json.loads(done(ringlet("firmware", "--json", "--host", box.host, "--tls-ca", box.root / "boot/ca.pem", *login)).out)
 
-        def all_vote():
-            ring = ringlet("ring", *first).out
-            return ring.count(" yes ") == 3 and " down " not in ring
+        def live_voters():
+            return sum(node["votes"] and node["state"] != "down" for node in json.loads(ringlet("ring", "--json", *first).out)["nodes"])
 
         serve("10.25.0.1", "--admin-password-file", secret)
         second = serve("10.25.0.10", "--join", "10.25.0.1:7000", "--token", invite())
@@ -222,14 +221,15 @@ def witness():
                      "CREATE TABLE plant.readings (device int PRIMARY KEY, value text)"))
         box.put({"ringlet.toml": f'witness = true\njoin = "10.25.0.1:7000"\ntoken = "{invite()}"\n'})
         box.start().hear("self-test passed")
-        until("all three vote", all_vote)
+        until("all three vote", lambda: live_voters() == 3)
         assert firmware()["kept"] and "PRIVATE" not in (box.root / "boot/ca.pem").read_text()
         assert f"https://{box.host}:8080/" in box.shell("cat /run/claim.txt")
         for settings in ("witness = true", 'memory = "48M"'):
             box.cut_power()
+            until("the ring has noticed the cut", lambda: live_voters() == 2)
             box.put({"ringlet.toml": settings})
             box.start().hear("(?s)applying ringlet.toml.*self-test passed")
-        until("the witness is back", all_vote)
+            until("the witness is back", lambda: live_voters() == 3)
         done(ringlet("ring", "update", update_with(box, b"good"), "--nodes", box.host, *first))
         assert firmware()["slot"] == "b"
         second.kill()
