@@ -38,9 +38,8 @@ Task<void> probe_survivor(Env& env, NodeId node, RecoveryFacts& facts) {
   for (const Instant deadline = env.clock.now() + kSurvivorsReplyWithin; env.clock.now() < deadline;) {
     if (const auto bytes = co_await env.net.call(node, Traffic::data, encode_check_in(probe), deadline)) {
       std::optional<CheckIn>& reply = facts.replies[node];
-      auto decoded = decode_check_in(*bytes);
-      if (decoded) reply = *std::move(decoded);
-      if (decoded || !is_check_in(*bytes)) co_return;  // a corrupt reply is requested again
+      if (auto decoded = decode_check_in(*bytes)) reply = *std::move(decoded);
+      if (reply || !is_check_in(*bytes)) co_return;  // a corrupt reply is requested again
     }
     co_await Executor::current()->sleep_until(env.clock.now() + kAskAgainAfter);
   }
