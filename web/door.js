@@ -38,7 +38,7 @@ export function door(entered) {
         "code",
         "Code",
         { autocomplete: "one-time-code", spellcheck: "false", class: "code" },
-        "The node prints the code when it starts. It is also in the log: `journalctl -u ringlet`",
+        "The node prints the code when it starts. A gateway shows it on its monitor and claim stick, a server in `journalctl -u ringlet`",
       ),
       field("name", "Your name", { autocomplete: "username", autocapitalize: "off" }),
       newPassword("New password").fields,

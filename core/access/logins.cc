@@ -70,7 +70,8 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
   if (!access && !required_) co_return Identity{};
   if (!access)
     co_return fail(Errc::bad_credentials,
-                   "this node has no administrator yet: claim it with the code that it printed at startup");
+                   "this node has no administrator yet: claim it with the code that it printed at startup. A gateway "
+                   "shows it on its monitor and writes it to a claim stick");
   const Role* role = access->find(request.name);
   const Bytes digest = digest_of(request, role);
   bool right = false;

@@ -27,8 +27,9 @@ Error DiskReserve::refusal() const {
   const SpaceNeeded needed{std::max<uint64_t>(1, (room_for(bytes_, last_bytes(), last_held_) + (1u << 20) - 1) >> 20)};
   return {Errc::no_space,
           "the disk of " + disk_.place() + " is full: writes are rejected until " + std::to_string(needed.mebibytes) +
-              " MiB are free. Remove other programs' files or old snapshots, enlarge the disk, TRUNCATE or DROP "
-              "a table, or DELETE rows (an uplink deletes them at its target too). Writes resume automatically",
+              " MiB are free. Delete old snapshots, TRUNCATE or DROP a table, or DELETE rows (an uplink deletes them "
+              "at its target too). On a server you can also remove other programs' files or enlarge the disk. Writes "
+              "resume automatically",
           needed};
 }
 

@@ -32,8 +32,10 @@ Result<std::shared_ptr<const TlsContext>> client_context(const ClientTls& tls) {
   TlsContext::Client client;
   auto authority = tls.ca_file.empty() ? system_roots() : read_file(tls.ca_file, "--tls-ca");
   if (!authority && tls.ca_file.empty())
-    return fail(Errc::config, "--tls-ca is required: specify the node's certs/ca.pem, or a copy of it (" +
-                                  authority.error().detail + ")");
+    return fail(Errc::config,
+                "--tls-ca is required: specify the node's certs/ca.pem, or a copy of it, such as ca.pem on a gateway's "
+                "boot partition (" +
+                    authority.error().detail + ")");
   if (!authority) return fail(authority.error());
   if (authority->empty()) return fail(Errc::config, "--tls-ca: " + tls.ca_file + " is empty");
   client.authority = *std::move(authority);
