@@ -112,7 +112,7 @@ def witness():
 def hung_disk():
     """with a witness, a driver's conditional writes continue while one data node's disk hangs, and that node catches up afterwards"""
     if not members.CAN_FILL:
-        raise Skip("this machine does not allow a mount namespace")
+        raise Skip("this machine does not allow mounting a tmpfs or a disk image")
     with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
         one, two = ring.members
         ring.small_disk(one, can_freeze=True)
