@@ -77,6 +77,8 @@ def witness():
             session = ring.connect(one, two, retry_policy=FallthroughRetryPolicy())
             assert {host.address for host in session.cluster.metadata.all_hosts()} == {one.address, two.address}
             histories.create(session, copies=2)
+            # A takeover that the last round's cut delayed can commit until the schema changes.
+            until("both copies are current", lambda: not any(map(lagging, ring.members)))
             history, stopping = histories.History(ring.path / "history"), threading.Event()
             kinds = [histories.QuorumClient] * 3 + [histories.SerialClient] * 3
             clients = [kind(i, random.Random(rng.random()), history, session) for i, kind in enumerate(kinds)]
