@@ -106,7 +106,8 @@ bool LoopExecutor::time_to_sleep() {
 }
 
 void LoopExecutor::sleep() {
-  may_be_asleep_ = true;
+  // A store would do on hardware, but QEMU on x86 lets an ARM load-acquire overtake a store-release, which loses the wake-up.
+  may_be_asleep_.exchange(true);
   // Whoever posts after this look sees that the loop may be asleep, and wakes it.
   if (posted_.empty() && !stopping_) sockets_.look(sleep_ms_max());
   may_be_asleep_ = false;
