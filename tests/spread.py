@@ -4,6 +4,7 @@
 Prints what a range with failures printed, the slowest cases, and last "N passed, N failed". A range whose process ends early
 (a crash, a sanitizer's finding) is run again case by case, so that every other test counts. With RINGLET_FIGURES=FILE the sums of
 what the tests have tried are held to that table (tests/sim/figures.txt), as one more test.
+With RINGLET_HANG_SECONDS=N a range that takes longer is stopped and fails, and doctest names the case that was running.
 """
 
 import collections
@@ -16,6 +17,8 @@ import time
 
 WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SLOWEST_SHOWN = 10
+HANG_SECONDS = os.environ.get("RINGLET_HANG_SECONDS")
+TIMED_OUT = (124, 137)  # the exit codes of timeout(1)
 SUMMARY = re.compile(r"^\[doctest\] test cases: +\d+ \| +\d+ passed \| +(\d+) failed", re.M)
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)$", re.M)
 FIGURE = re.compile(r"^figure (\d+) (.*)$", re.M)
@@ -53,7 +56,12 @@ class Totals:
 
 def run_range(command, first, last, totals):
     ranged = [*command, "--duration=true", f"--first={first}", f"--last={last}"]
+    if HANG_SECONDS:
+        ranged = ["timeout", "--foreground", "--kill-after=10", HANG_SECONDS, *ranged]
     outcome = subprocess.run(ranged, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    if HANG_SECONDS and outcome.returncode in TIMED_OUT:
+        totals.add(0, 1, f"{outcome.stdout}FAILED: cases {first} to {last} did not end within {HANG_SECONDS} s", True)
+        return
     summary = SUMMARY.search(outcome.stdout)
     if summary is None and last > first:
         for case in range(first, last + 1):

@@ -6,7 +6,7 @@ source "$(dirname "$0")/../lib.sh"
 
 "$root/toolchains/install.sh" arm
 tests=portable_tests
-[ -z "${RINGLET_LONG:-}" ] || tests=unit_tests
+if [ -n "${RINGLET_LONG:-}" ]; then tests=unit_tests; else export RINGLET_HANG_SECONDS=300; fi
 for pair in aarch64:qemu-aarch64-static armhf:qemu-arm-static; do
   preset=${pair%%:*}
   [ -z "${RINGLET_LONG:-}" ] || build "$preset" unit_tests

@@ -52,6 +52,16 @@ def failures():
 
 
 @test
+def hung_case():
+    """a test case that hangs is stopped, counted as a failure and located"""
+    with Folder() as folder:
+        write(folder, {"cases": '#!/bin/bash\n[ "$1" = --count ] || exec sleep 100\necho filters: 1\n'})
+        run = subprocess.run([ROOT / "tests/spread.py", folder / "cases"], env={**os.environ, "RINGLET_HANG_SECONDS": "0.1"},
+                             capture_output=True, text=True, timeout=60)
+    assert run.returncode == 1 and "cases 1 to 1 did not end" in run.stdout and run.stdout.endswith("0 passed, 1 failed\n"), run
+
+
+@test
 def empty_suite():
     """a suite that runs no test fails its group"""
     script = "source tests/lib.sh; run_counted echo 3 passed, 0 failed; run_counted echo 0 passed, 0 failed; report"
