@@ -9,6 +9,7 @@
 #include "core/data/data_set.h"
 #include "core/membership/cleanups.h"
 #include "core/membership/repairs.h"
+#include "core/recovery/clock_mark.h"
 #include "core/recovery/known_damage.h"
 #include "net/admin/answers.h"
 #include "net/admin/compaction_report.h"
@@ -173,6 +174,9 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
   if (!tables) co_return refuse(tables.error());
   if (work == Work::timestamps && !node_.env().clock.trusted())
     co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
+  // The node must also forget the future time itself, or a start with an untrusted clock would continue from there.
+  if (work == Work::timestamps)
+    if (const Status settled = co_await node_.clock_mark().settle(); !settled) co_return refuse(settled.error());
   if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
     co_return refuse(409, other + " already running; retry later, or cancel with `ringlet compact --cancel`");
   if (work == Work::upgrade && asks_for(request.body, "all")) work = Work::upgrade_all;

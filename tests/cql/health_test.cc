@@ -4,6 +4,9 @@
 #include "core/backup/auto_snapshots.h"
 #include "core/base/json.h"
 #include "core/health/health_monitor.h"
+#include "core/recovery/clock_mark.h"
+#include "core/rollup/rollups.h"
+#include "net/admin/file_commands.h"
 #include "net/admin/health_requests.h"
 #include "tests/cql/with_node.h"
 
@@ -46,6 +49,31 @@ bool found(const Verdict& verdict, std::string_view code) {
 }  // namespace
 
 TEST_SUITE("health of a node") {
+  TEST_CASE("after a clock repair the future time does not return when the clock loses its synchronization") {
+    with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY)"}}, [](NodeScene& scene) -> Task<void> {
+      Watched watched(scene);
+      const Rollups rollups(scene.node);
+      DataSets data_sets(scene.node, {});
+      http::Reporter reporter(scene.node, watched.probe, watched.monitor, rollups, {});
+      http::FileCommands commands(reporter, data_sets);
+      commands.add_to(watched.routes);
+
+      constexpr int64_t kYearSeconds = 365 * 86'400;
+      scene.world.clock.set_synchronized(false);
+      scene.world.clock.jump_wall(seconds(kYearSeconds));
+      co_await scene.rows("INSERT INTO t (k) VALUES (1)");
+      scene.world.clock.jump_wall(seconds(-kYearSeconds));
+      CHECK(scene.node.clock_mark().behind());
+
+      scene.world.clock.set_synchronized(true);
+      const http::Request repair{.method = "POST", .path = "/api/v1/timestamps"};
+      const http::Response answer = co_await watched.routes.handle(repair);
+      CHECK_EQ(answer.status, 200);
+      scene.world.clock.set_synchronized(false);
+      CHECK_FALSE(scene.node.clock_mark().behind());
+    });
+  }
+
   TEST_CASE(
       "a full disk makes a node unhealthy for everybody who asks, since when it was full, and until there is room") {
     with_node({.setup = {"CREATE TABLE t (k int PRIMARY KEY, v text)"}}, [](NodeScene& scene) -> Task<void> {
