@@ -11,6 +11,7 @@
 
 #include "core/base/utf8.h"
 #include "core/os/os_disk.h"
+#include "core/os/os_error.h"
 #include "core/store/disk_store.h"
 #include "net/client/gateway_store.h"
 #include "net/client/s3_protocol.h"
@@ -217,8 +218,7 @@ Result<std::unique_ptr<ObjectStore>> open_on_gateway(const std::string& path, co
 
 Result<std::unique_ptr<ObjectStore>> open_store(const StoreAddress& address, const StoreUse& use) {
   if (address.is_directory())
-    return access("/dev/ringlet-disk", F_OK) == 0 ? open_on_gateway(address.url, use)
-                                                  : open_directory(address.url, use);
+    return host_kind() == HostKind::gateway ? open_on_gateway(address.url, use) : open_directory(address.url, use);
   if (address.is_s3()) {
     TRY(S3Bucket bucket, s3_bucket_of(address));
     return std::make_unique<S3Store>(address, use, std::move(bucket));

@@ -1,4 +1,4 @@
-// What a gateway says when its backup directory fails.
+// What a gateway says when its card or its backup directory fails.
 #include "net/client/gateway_store.h"
 
 #include <doctest/doctest.h>
@@ -11,12 +11,23 @@ namespace ringlet::client {
 
 TEST_CASE("a gateway's advice for a failed backup directory needs no shell") {
   const auto said = [](int number, const std::string& directory) {
-    return with_gateway_advice(system_failure(number, "create", directory), directory).error().detail;
+    return with_gateway_advice(system_failure(number, "create", directory, HostKind::gateway), directory)
+        .error()
+        .detail;
   };
   CHECK_EQ(said(EROFS, "/media/usb0"),
            "cannot create /media/usb0: Read-only file system. On a gateway, use /media/usb for a USB stick");
   CHECK(said(EROFS, "/media/usb/a").contains("system. Check that the stick is plugged in and not write-protected"));
   CHECK(said(ENOSPC, "/media/usb").contains("device. Delete old backups"));
+}
+
+TEST_CASE("a system error advises a gateway's owner to do what needs no shell") {
+  const auto said = [](int number, HostKind host) { return system_failure(number, "write", "a", host).error().detail; };
+  CHECK(said(EROFS, HostKind::server).contains("mount it writable"));
+  CHECK(said(ENOSPC, HostKind::gateway).ends_with("device (`ringlet status` says how to free space)"));
+  for (const int number : {EROFS, EACCES, EMFILE})
+    CHECK(said(number, HostKind::gateway).contains("(switch the gateway off"));
+  CHECK(said(ENOENT, HostKind::gateway).ends_with("No such file or directory"));
 }
 
 }  // namespace ringlet::client
