@@ -31,10 +31,15 @@ export class Refused extends Error {
 
 const tell = (what) => document.dispatchEvent(new Event(what));
 
+// Between a claim and its answer the node rejects requests, because the session's cookie has not arrived yet.
+let claims = 0;
+
 export async function ask(path, body, method = body === undefined ? "GET" : "POST") {
   const headers = { "X-Ringlet-Token": live.me.token || "" };
   const waits = method === "GET" || path === "/api/v1/query";
+  const claim = Number(path === "/api/v1/claim");
   let answer;
+  claims += claim;
   try {
     answer = await fetch(path, {
       method,
@@ -45,6 +50,8 @@ export async function ask(path, body, method = body === undefined ? "GET" : "POS
     });
   } catch {
     throw new Error("The node is not responding.");
+  } finally {
+    claims -= claim;
   }
   const text = await answer.text();
   let json;
@@ -53,7 +60,7 @@ export async function ask(path, body, method = body === undefined ? "GET" : "POS
   } catch {
     json = { error: text.trim().slice(0, 300) };
   }
-  if (answer.status === 401 && !/session|claim/.test(path)) tell("logged-out");
+  if (answer.status === 401 && claims === 0 && !/session|claim/.test(path)) tell("logged-out");
   if (!answer.ok) throw new Refused(answer.status, json);
   return json;
 }

@@ -40,6 +40,12 @@ test("An MQTT rule from the form stores messages and shows rejected ones; a toke
     await press("Enable authentication…");
     await page.getByLabel("Your name").fill("ada");
     await page.getByLabel("Password", { exact: true }).fill("four words are good");
+    // The page must wait for its session, although the node already rejects its polls.
+    await page.route("**/api/v1/claim", async (route) => {
+      const answer = await fetch(route.request().url(), { method: "POST", body: route.request().postData(), headers: { Origin: url } });
+      for (let n = 0; n < 2; n++) await page.waitForResponse((response) => response.status() === 401);
+      await route.fulfill({ status: answer.status, headers: Object.fromEntries(answer.headers), body: await answer.text() });
+    });
     await press("Enable");
     await press("Add a token…");
     await page.getByLabel("Name").fill("telegraf");
