@@ -87,8 +87,8 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
         TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row}));
     }
     if (!is_copied) return {};
-    columns::stored_form(run.block, trial_);
-    return put_columns({cursor.first_key(), cursor.key(run.end - 1), trial_, run.end, row_bytes});
+    columns::stored_form(run.block, copied_);
+    return put_columns({cursor.first_key(), cursor.key(run.end - 1), copied_, run.end, row_bytes});
   }
 
   uint64_t bytes() const override {
@@ -353,6 +353,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   std::unique_ptr<columns::ColumnCursor> run_cursor_;
   std::optional<ZstdPacker> zstd_;
   Bytes offered_key_, trial_;
+  Bytes copied_;  // a column block on its way from another file; closing the open block of rows overwrites trial_
   bool has_new_codecs_ = false;
 
   Bytes prefix_;  // of the current partition
