@@ -1,4 +1,4 @@
-// libxcrypt computes the hash. toolchains/cmake/unused_code.cmake keeps its other hash methods out of the binary.
+// libxcrypt computes the hash.
 #include "core/access/bcrypt.h"
 
 #include <crypt.h>

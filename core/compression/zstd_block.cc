@@ -12,9 +12,8 @@ namespace ringlet {
 
 ZstdPacker::ZstdPacker(int level) : context_(ZSTD_createCCtx(), &ZSTD_freeCCtx) {
   MUST(context_ != nullptr);
-  level = std::clamp(level, ZSTD_minCLevel(), 3);
+  level = std::clamp(level, ZSTD_minCLevel(), ZSTD_maxCLevel());
   const std::pair<ZSTD_cParameter, int> parameters[] = {{ZSTD_c_compressionLevel, level},
-                                                        {ZSTD_c_strategy, level < 3 ? ZSTD_fast : ZSTD_dfast},
                                                         {ZSTD_c_windowLog, 17},
                                                         {ZSTD_c_hashLog, 14},
                                                         {ZSTD_c_chainLog, 14},
@@ -36,7 +35,7 @@ bool unpack_zstd_block(BytesView frame, std::span<char> out) {
   thread_local const std::unique_ptr<ZSTD_DCtx, size_t (*)(ZSTD_DCtx*)> kContext(ZSTD_createDCtx(), &ZSTD_freeDCtx);
   MUST(kContext != nullptr);
   if (ByteReader(frame).little<uint32_t>() != ZSTD_MAGICNUMBER)
-    return false;  // the decoders of older formats are not linked in
+    return false;  // the library also decodes the formats before Zstandard 1.0
   if (ZSTD_findFrameCompressedSize(frame.data(), frame.size()) != frame.size()) return false;
   return ZSTD_decompressDCtx(kContext.get(), out.data(), out.size(), frame.data(), frame.size()) == out.size();
 }

@@ -1,6 +1,4 @@
 // Compresses and decompresses the blocks of tables that ask for Zstandard. A block is one frame without checksum or content size.
-//
-// Only the strategies `fast` and `dfast` are used, so the program need not link the others, which take 250 KB.
 #pragma once
 
 #include <memory>
@@ -15,7 +13,7 @@ namespace ringlet {
 // Holds under 1 MB, however large the blocks are.
 class ZstdPacker {
  public:
-  explicit ZstdPacker(int level);  // levels above 3 count as 3
+  explicit ZstdPacker(int level);
   // Appends a frame. Returns false, and appends nothing, if it would take more than `bytes_max`.
   bool pack(BytesView block, size_t bytes_max, Bytes& out);
 

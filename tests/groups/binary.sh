@@ -6,7 +6,7 @@ source "$(dirname "$0")/../lib.sh"
 preset=${1:-release} emulator=${2:-env}
 binary=build/$preset/ringlet
 case $preset in aarch64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
-bytes_max=10000000
+bytes_max=14000000
 
 # check SENTENCE COMMAND...
 check() {
