@@ -2,11 +2,13 @@
 
 import contextlib
 import fcntl
+import json
 import logging
 import pathlib
 import socket
 import subprocess
 import tempfile
+import urllib.request
 
 from answers import until
 from cassandra import ConsistencyLevel
@@ -31,6 +33,19 @@ def fixed_network():
     with open(pathlib.Path(tempfile.gettempdir()) / "ringlet-releases-network.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
+
+
+def publish(port, token, topic, payload):
+    """Sends one short message with MQTT 3.1.1 at QoS 1, and waits for its acknowledgement."""
+    def text(value):
+        return len(value).to_bytes(2, "big") + value.encode()
+
+    with socket.create_connection(("127.0.0.1", port), 60) as connection, connection.makefile("rb") as received:
+        for kind, body, answer in ((0x10, text("MQTT") + b"\4\x82\0\0" + text("device") + text(token), b"\x20\2\0\0"),
+                                   (0x32, text(topic) + b"\0\1" + payload.encode(), b"\x40\2\0\1")):
+            assert len(body) < 128
+            connection.sendall(bytes([kind, len(body)]) + body)
+            assert received.read(4) == answer
 
 
 class Node:
@@ -61,7 +76,7 @@ class Node:
     def serves(self):
         assert self.process.poll() is None, f"{self.name} ended with {self.process.returncode}: {self.output()[-1500:]}"
         try:
-            for port in (self.port, self.http_port):
+            for port in (self.http_port,) if "--witness" in self.flags else (self.port, self.http_port):
                 socket.create_connection((self.address, port), 1).close()
         except OSError:
             return False
@@ -101,6 +116,15 @@ class Node:
 
     def admin(self, *arguments):
         return done(self.ask(*arguments)).out
+
+    def json(self, *arguments):
+        return json.loads(self.admin(*arguments, "--json"))
+
+    def write_lines(self, token, keyspace, lines):
+        """Line protocol with times in seconds."""
+        url = f"http://{self.address}:{self.http_port}/write?db={keyspace}&precision=s"
+        request = urllib.request.Request(url, "\n".join(lines).encode(), {"Authorization": f"Token {token}"})
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
 
     def use_admin_login(self):
         """Returns the password file that admin commands use from now on."""

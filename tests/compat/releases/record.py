@@ -10,12 +10,14 @@ import threading
 import workload
 from answers import until
 from cassandra import ConsistencyLevel
-from nodes import FIXED_NETWORK, Node, fixed_network
+from free_port import free_port
+from nodes import FIXED_NETWORK, Node, fixed_network, publish
 from recorded import GOLDEN, ask, pack, table_queries
 from suite import Folder, done
 
 SNAPSHOT = "halfway"
 UPLINK_TARGET = 9  # its number on the fixed network
+OFFSITE = "/proc/self/cwd/offsite"  # the node stores this path, which means the same in every folder that a fixture is unpacked in
 
 
 def rows_of(session, keyspaces):
@@ -129,19 +131,71 @@ def services(folder, binary):
     return ["data"], answers
 
 
+def tables_with_columns_or_zstd(node):
+    files = [json.loads(done(node.run("inspect", path, "--json")).out) for path in node.data.glob("sstables/*/*.sst")]
+    return {facts["table"] for facts in files if facts["format_version"] == 5}
+
+
+def sensors(folder, binary):
+    """One killed node with column blocks, Zstandard, retention, API tokens, MQTT rules, a roll-up, an encrypted backup and a schedule."""
+    mqtt_port = free_port()
+    (folder / "backup.key").write_text("bm90IGEgc2VjcmV0OiB0aGUga2V5IG9mIGEgZml4dHVyZQ==\n")
+    (folder / "backup.key").chmod(0o600)
+    with Node(folder, "data", "--mqtt-port", mqtt_port, "--auto-snapshot-hours", 0, binary=binary) as node:
+        session = node.start("--admin-password-file", node.use_admin_login()).connect()
+        workload.execute(session, workload.sensor_schema())
+        answers = {name: node.json("token", "create", name, "--role", "device")["token"] for name in ("token", "revoked")}
+        node.admin("token", "revoke", "revoked")
+        node.admin("mqtt", "add", "farm/{barn}/climate", "--table", "farm.climate", "--time-member", "at", "--time-unit", "s")
+        node.admin("mqtt", "add", "lines/{barn}", "--keyspace", "farm")
+        node.admin("rollup", "add", "farm.meters", "--every", "2s", "--keep", "avg,sum,min,max,last")
+
+        # The horizon passes the first row, and stays there when the limit is raised.
+        session.execute("INSERT INTO farm.recent (id, v) VALUES (0, 'below the horizon')")
+        answers["below the horizon"] = session.execute("SELECT writetime(v) FROM farm.recent").one()[0]
+        session.execute("ALTER TABLE farm.recent WITH retention = {'max_age': '1s'}")
+        until("the row has gone", lambda: not session.execute("SELECT id FROM farm.recent").one())
+        session.execute("ALTER TABLE farm.recent WITH retention = {'max_age': '36500d', 'max_bytes': '1G'}")
+
+        for part in range(3):  # the first part is compacted, the second is flushed, and the third stays in the commit log
+            workload.execute(session, workload.sensor_rows(part))
+            node.write_lines(answers["token"], "farm", workload.sensor_lines(part))
+            publish(mqtt_port, answers["token"], "farm/north/climate", json.dumps({"at": part, "humidity": 50.5 + part}))
+            if part == 0:
+                node.admin("flush")
+                node.admin("compact", "farm.meters")
+            until("the roll-up is complete", lambda: sum(row[0] for row in session.execute("SELECT samples FROM farm.meters_2s")) ==
+                  session.execute("SELECT count(*) FROM farm.meters").one()[0])
+            if part == 1:
+                node.admin("snapshot", "--name", SNAPSHOT, "--to", OFFSITE, "--key-file", "backup.key")
+                answers["backup"] = rows_of(session, ["farm"])
+                node.admin("backup", "schedule", "--to", OFFSITE, "--every", "1d", "--keep", 3, "--key-file", "backup.key")
+                until("the schedule has run", lambda: len(node.json("backup", "list", "--from", OFFSITE)["backups"]) == 2)
+        answers["rows"] = rows_of(session, ["farm"]) + [ask(session, query) for query in workload.SENSOR_QUERIES]
+        answers["rules"] = node.json("mqtt")["rules"]
+    assert tables_with_columns_or_zstd(node) >= {"farm.meters", "farm.packed", "farm.notes", "farm.weather"}
+    return ["data", "offsite", "backup.key"], answers
+
+
 def all_up(node, count):
+    """The node sees `count` members, all of them up and none with a stale copy."""
     outcome = node.ask("ring", "--json")
-    return outcome.code == 0 and [each["state"] for each in json.loads(outcome.out)["nodes"]] == ["up"] * count
+    members = json.loads(outcome.out)["nodes"] if outcome.code == 0 else []
+    return [(each["state"], each.get("copy", "current")) for each in members] == [("up", "current")] * count
+
+
+def form_ring(first, *others):
+    first.start()
+    for count, node in enumerate(others, 2):
+        node.start("--join", first.address, "--token", first.admin("invite").strip())
+        until("the node has joined", lambda count=count: all_up(first, count))
 
 
 def ring(folder, binary):
     """Three killed nodes with Raft and Paxos state. The third has missed writes, for which the first keeps hints."""
     first, second, third = nodes = [Node(folder, f"node{n}", binary=binary, number=n, shards=1) for n in (1, 2, 3)]
     with fixed_network(), first, second, third:
-        first.start()
-        for count, node in ((2, second), (3, third)):
-            node.start("--join", first.address, "--token", first.admin("invite").strip())
-            until("the node has joined", lambda count=count: all_up(first, count))
+        form_ring(*nodes)
         session = first.connect(level=ConsistencyLevel.ALL)
         workload.execute(session, [
             "CREATE KEYSPACE ring WITH replication = {'class': 'NetworkTopologyStrategy', 'datacenter1': 3}",
@@ -165,6 +219,77 @@ def ring(folder, binary):
     return [node.name for node in nodes], answers
 
 
+def pair_nodes(folder, **options):
+    return [Node(folder, f"node{n}", number=n, shards=1, **options) for n in (1, 2)]
+
+
+def witness_node(folder, **options):
+    return Node(folder, "witness", "--witness", number=3, shards=1, **options)
+
+
+def pair_schema(copies=2):
+    return [f"CREATE KEYSPACE pair WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': {copies}}}",
+            "CREATE TABLE pair.t (id int PRIMARY KEY, v text)"]
+
+
+def pair_rows(ids, text):
+    return [f"INSERT INTO pair.t (id, v) VALUES ({i}, '{text}')" for i in ids]
+
+
+def ring_uplink(folder, binary):
+    """Two killed nodes whose uplink has sent some rows, and has a backlog in sstables and in the commit log."""
+    first, second = nodes = pair_nodes(folder, binary=binary)
+    with fixed_network(), first, second, Node(folder, "target", number=UPLINK_TARGET, shards=1, binary=binary) as target:
+        form_ring(*nodes)
+        session = first.connect(level=ConsistencyLevel.ALL)
+        workload.execute(session, pair_schema())
+        workload.execute(target.start().connect(), pair_schema(1))
+        first.admin("uplink", "add", "cloud", "--to", f"{target.address}:9042", "--table", "pair.t", "--keep-days", 5)
+        workload.execute(session, pair_rows(range(20), "sent"))
+        there = target.connect()
+        until("the rows have arrived", lambda: there.execute("SELECT count(*) FROM pair.t").one() == (20,))
+        target.stop()
+        workload.execute(session, pair_rows(range(15, 40), "flushed"))
+        for node in nodes:
+            node.admin("flush")
+        workload.execute(session, [*pair_rows(range(35, 60), "in the commit log"), "DELETE FROM pair.t WHERE id = 3"])
+        answers = {"rows": rows_of(session, ["pair"])}
+    return [node.name for node in (*nodes, target)], answers
+
+
+def witness(folder, binary):
+    """Two killed data nodes and their witness. The second node is stale, and the first has served QUORUM alone."""
+    first, second, third = nodes = [*pair_nodes(folder, binary=binary), witness_node(folder, binary=binary)]
+    with fixed_network(), first, second, third:
+        form_ring(*nodes)
+        until("all three vote", lambda: first.admin("ring").count(" yes ") == 3)
+        workload.execute(first.connect(level=ConsistencyLevel.ALL), [*pair_schema(), *pair_rows(range(20), "on both nodes")])
+        second.kill()
+        until("the first node serves alone", lambda: first.run("cql", first.address, "-e", "CONSISTENCY QUORUM; SELECT * FROM pair.t").code == 0)
+        session = first.connect(level=ConsistencyLevel.QUORUM)
+        workload.execute(session, [*pair_rows(range(15, 40), "on the first node"), "DELETE FROM pair.t WHERE id = 3",
+                                   "UPDATE pair.t SET v = 'conditional' WHERE id = 1 IF v = 'on both nodes'"])
+        answers = {"rows": rows_of(session, ["pair"])}
+    return [node.name for node in nodes], answers
+
+
+def recovered(folder, binary):
+    """The killed survivor of a ring of two after `ring recover`, and the lost node, which has not heard of it."""
+    lost, survivor = nodes = pair_nodes(folder, binary=binary)
+    with fixed_network(), lost, survivor:
+        form_ring(*nodes)
+        workload.execute(lost.connect(level=ConsistencyLevel.ALL), [*pair_schema(), *pair_rows(range(20), "before the loss")])
+        lost.kill()
+        survivor.stop()
+        done(survivor.run("ring", "recover", "--data", survivor.name, "--yes"))
+        survivor.start()
+        until("the lost node is removed", lambda: all_up(survivor, 1))
+        session = survivor.connect()
+        workload.execute(session, ["ALTER TABLE pair.t ADD since int", *pair_rows(range(15, 40), "after the recovery")])
+        answers = {"rows": rows_of(session, ["pair"])}
+    return [node.name for node in nodes], answers
+
+
 def tiny(folder, binary):
     """A killed node with one table, a snapshot and backups, as plain files: small enough to migrate once for every power cut in the simulator.
     The commit log lacks the zeros at its end."""
@@ -184,12 +309,12 @@ def tiny(folder, binary):
     return ["data"], None
 
 
-SCENES = [stopped, killed, killed_after_flush, services, ring]
+SCENES = [stopped, killed, killed_after_flush, services, ring, sensors, ring_uplink, witness, recovered]
 
 
 def scenes_of(release):
-    """The first release was a single node without roles, indexes or any of the other services, and is the only one that core/migrate reads."""
-    return [*SCENES[:3], tiny] if release == "49c4b78" else SCENES
+    """A release plays the scenes whose features it has. Only 49c4b78 needs `tiny`, because core/migrate reads no other release."""
+    return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5]}.get(release, SCENES)
 
 
 def main(binary, release, *wanted):

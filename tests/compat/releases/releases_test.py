@@ -5,15 +5,17 @@ import shutil
 import ssl
 import struct
 import time
+import urllib.error
 
 import damage_test  # noqa: F401
 from answers import until
 from cassandra import ConsistencyLevel, Unauthorized
 from cassandra.cluster import NoHostAvailable
-from nodes import Node, fixed_network
-from record import SNAPSHOT, UPLINK_TARGET, all_up, scenes_of
+from free_port import free_port
+from nodes import Node, fixed_network, publish
+from record import OFFSITE, SNAPSHOT, UPLINK_TARGET, all_up, pair_nodes, scenes_of, witness_node
 from recorded import checksum, compare, difference, releases, unpack
-from suite import Folder, done, run_all, test
+from suite import Folder, done, refused, run_all, test
 
 
 def for_each_release(scene):
@@ -203,6 +205,8 @@ def services(folder, answers):
         compare(session, answers["changes"])
         until("the backlog has arrived", lambda: not any(difference(there, answer) for answer in answers["uplink"]))
         session.execute("INSERT INTO site.power (id, at, watts) VALUES (1, 1, 1000)")
+        node.stop()  # the roll-up makes a pass at the start, and otherwise only once a minute
+        session = node.start().connect()
         until("the late row is rolled up", lambda: session.execute("SELECT samples, watts_max FROM site.power_60s WHERE id = 1 AND at = 0").one() == (7, 1000))
         node.admin("dataset", "rollback", "site.prices")
         compare(session, answers["first data set"])
@@ -218,6 +222,13 @@ def make_hints_recent(path):
     path.write_bytes(content)
 
 
+def start_ring(nodes):
+    for node in nodes:
+        node.launch()
+    for node in nodes:
+        until(f"{node.name} sees the others", lambda node=node: node.serves() and all_up(node, len(nodes)))
+
+
 @for_each_release("ring")
 def ring(folder, answers):
     """The ring forms, hints reach the node that was down, and conditional writes, counters and schema changes go on."""
@@ -227,10 +238,7 @@ def ring(folder, answers):
         make_hints_recent(path)
     first, second, third = nodes = [Node(folder, f"node{n}", number=n, shards=1) for n in (1, 2, 3)]
     with fixed_network(), first, second, third:
-        for node in nodes:
-            node.launch()
-        for node in nodes:
-            until(f"{node.name} sees the others", lambda node=node: node.serves() and all_up(node, 3))
+        start_ring(nodes)
         until("the hints are gone", lambda: not any(path.exists() for path in hints))
         compare(third.connect(), answers["hinted"])  # at ONE the node reads its own copy, and repairs nothing
         session = third.connect(level=ConsistencyLevel.QUORUM)
@@ -242,6 +250,106 @@ def ring(folder, answers):
         session.execute("UPDATE ring.counts SET n = n + 100 WHERE id = 0")
         assert session.execute("SELECT n FROM ring.counts WHERE id = 0").one() == (118,)
         session.execute("ALTER TABLE ring.locks ADD since timestamp")
+
+
+@for_each_release("sensors")
+def column_blocks_and_retention(folder, answers):
+    """Column blocks and Zstandard give the same rows, also after a compaction, and retention keeps its limits and its horizon."""
+    with Node(folder) as node:
+        node.use_admin_login()
+        session = node.start().connect()
+        compare(session, answers["rows"])
+        assert "retention = {'max_age': '36500d', 'max_bytes': '1G'}" in session.execute("DESCRIBE TABLE farm.recent").one()[-1]
+        session.execute(f"INSERT INTO farm.recent (id, v) VALUES (0, 'again') USING TIMESTAMP {answers['below the horizon']}")
+        for command in ("flush", "compact", "verify"):
+            node.admin(command)
+        compare(session, answers["rows"])
+
+
+def check_tokens_and_rules(node, mqtt_port, answers):
+    for rule, recorded in zip(node.json("mqtt")["rules"], answers["rules"], strict=True):
+        assert rule.items() >= {**recorded, "stored": 0}.items(), rule  # the counts start again with the node
+    session = node.connect()
+    line = "weather,height=2,mast=north\\ field wind=99 1"  # replaces a point of the old series
+    assert refuses(urllib.error.HTTPError, lambda: node.write_lines(answers["revoked"], "farm", [line]))
+    before = session.execute("SELECT count(*) FROM farm.weather").one()[0]
+    node.write_lines(answers["token"], "farm", [line])
+    assert session.execute("SELECT count(*), max(wind) FROM farm.weather").one() == (before, 99)
+    publish(mqtt_port, answers["token"], "farm/south/climate", '{"at": 7, "humidity": 1.5}')
+    assert list(session.execute("SELECT toUnixTimestamp(time), humidity FROM farm.climate WHERE barn = 'south'")) == [(7000, 1.5)]
+
+
+@for_each_release("sensors")
+def ingest_and_rollup(folder, answers):
+    """API tokens and MQTT rules work as before, a revoked token stays revoked, and the roll-up adds a late row to an old window."""
+    mqtt_port = free_port()
+    with Node(folder, "data", "--mqtt-port", mqtt_port) as node:
+        node.use_admin_login()
+        check_tokens_and_rules(node.start(), mqtt_port, answers)
+        session = node.connect()
+        session.execute("INSERT INTO farm.meters (id, at, pulses) VALUES (0, 1, 1000000)")
+        window = "SELECT samples, pulses_sum FROM farm.meters_2s WHERE id = 0 AND at = 0"
+        until("the late row is rolled up", lambda: session.execute(window).one() == (3, 1000001))
+
+
+@for_each_release("sensors")
+def remote_backup(folder, answers):
+    """The schedule is kept, a new backup goes beside the old one, and the old one restores rows, tokens and MQTT rules on a new node."""
+    key = ("--key-file", "backup.key")
+    with Node(folder) as node:
+        node.use_admin_login()
+        [schedule] = node.start().json("backup")["remote"]["schedules"]
+        assert (schedule["destination"], schedule["every_seconds"], schedule["keep"]) == (OFFSITE, 86400, 3), schedule
+        until("no scheduled backup is in the way", lambda: node.ask("snapshot", "--name", "new", "--to", OFFSITE, *key).code == 0)
+    mqtt_port = free_port()
+    with Node(folder, "other", "--mqtt-port", mqtt_port) as node:
+        node.start("--admin-password-file", node.use_admin_login())
+        for name in (SNAPSHOT, "new"):
+            node.admin("backup", "verify", name, "--from", OFFSITE, *key)
+        node.admin("restore", SNAPSHOT, "--from", OFFSITE, *key)
+        compare(node.connect(), answers["backup"])
+        check_tokens_and_rules(node, mqtt_port, answers)
+
+
+@for_each_release("ring_uplink")
+def ring_uplink(folder, answers):
+    """The ring's uplink keeps its settings, and its backlog arrives without a loss."""
+    first, second = nodes = pair_nodes(folder)
+    with fixed_network(), first, second, Node(folder, "target", number=UPLINK_TARGET, shards=1) as target:
+        there = target.start().connect()
+        assert difference(there, answers["rows"][0]), "the target has all rows already"
+        start_ring(nodes)
+        until("the backlog has arrived", lambda: not difference(there, answers["rows"][0]))
+        [uplink] = second.json("uplink")["uplinks"]
+        assert (uplink["scope"], uplink["keep_seconds"], uplink["lost_rows"]) == ("ring", 5 * 86400, 0), uplink
+
+
+@for_each_release("witness")
+def witness(folder, answers):
+    """The stale node serves no quorum with the witness alone, and catches up when the current node is back."""
+    first, second, third = [*pair_nodes(folder), witness_node(folder)]
+    with fixed_network(), first, second, third:
+        for node in (third, second):
+            node.start()
+        refused(second.run("cql", second.address, "-e", "CONSISTENCY QUORUM; SELECT * FROM pair.t"), "QUORUM")
+        first.start()
+        until("both data nodes are current", lambda: all_up(first, 3) and all_up(second, 3))
+        compare(second.connect(), answers["rows"])  # at ONE the node reads its own copy
+        session = second.connect(level=ConsistencyLevel.QUORUM)
+        assert session.execute("UPDATE pair.t SET v = 'new' WHERE id = 1 IF v = 'conditional'").one() == (True,)
+
+
+@for_each_release("recovered")
+def recovered(folder, answers):
+    """The survivor has its rows and changes the schema alone, and the lost node is turned away."""
+    lost, survivor = pair_nodes(folder)
+    with fixed_network(), lost, survivor:
+        session = survivor.start().connect()
+        compare(session, answers["rows"])
+        session.execute("ALTER TABLE pair.t ADD later int")
+        lost.launch()
+        until("the lost node learns of the recovery", lambda: "recovered without it" in lost.output())
+        assert all_up(survivor, 1)
 
 
 if __name__ == "__main__":

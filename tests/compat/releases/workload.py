@@ -154,3 +154,46 @@ OTHER_QUERIES = [
     "SELECT table_name, column_name, dropped_time, type FROM system_schema.dropped_columns WHERE keyspace_name = 'plant' AND table_name = 'altered'",
     "SELECT host_id FROM system.local",
 ]
+
+
+# The scene `sensors`. Each part has enough rows of each series for a column block.
+READINGS, LINES = 40, 100
+ZSTD = "compression = {'class': 'ZstdCompressor'}"
+
+
+def sensor_schema():
+    yield f"CREATE KEYSPACE farm WITH replication = {REPLICATION}"
+    columns = "id int, at timestamp, volts double, amps float, pulses bigint, ok boolean, state text, unit text static, PRIMARY KEY (id, at)"
+    yield f"CREATE TABLE farm.meters ({columns}) WITH cdc = {{'enabled': true, 'ttl': {LONG_TTL}}}"
+    yield f"CREATE TABLE farm.packed ({columns}) WITH CLUSTERING ORDER BY (at DESC) AND {ZSTD}"
+    yield f"CREATE TABLE farm.notes (id int PRIMARY KEY, v text) WITH {ZSTD}"
+    yield "CREATE TABLE farm.recent (id int PRIMARY KEY, v text)"
+    yield "CREATE ROLE device WITH LOGIN = true"
+    for permission in ("CREATE", "ALTER", "MODIFY"):
+        yield f"GRANT {permission} ON KEYSPACE farm TO device"
+
+
+def sensor_rows(part):
+    for table, meter in (("meters", 0), ("meters", 1), ("packed", 0)):
+        inserts = [f"INSERT INTO farm.{table} (id, at, volts, amps, pulses, ok, state) VALUES ({meter}, {i * 1000}, {230 + i % 7 / 10}, "
+                   f"{i / 4 if i % 5 else 'null'}, {i * i}, {i % 9 > 0}, 'state {i // 16}') USING TTL {LONG_TTL * meter};"
+                   for i in range(part * READINGS, (part + 1) * READINGS)]
+        yield f"BEGIN UNLOGGED BATCH {' '.join(inserts)} UPDATE farm.{table} SET unit = 'V' WHERE id = {meter}; APPLY BATCH"
+    if part:  # these cover rows in column blocks
+        yield f"DELETE FROM farm.packed WHERE id = 0 AND at > {part * 10_000} AND at < {part * 10_000 + 4000}"
+        yield f"UPDATE farm.packed SET volts = -0.0, state = null WHERE id = 0 AND at = {part * 1000}"
+    for i in range(10 * part, 10 * part + 10):
+        yield f"INSERT INTO farm.notes (id, v) VALUES ({i}, '{f'note {i} of the night shift. ' * 20}')"
+    yield f"INSERT INTO farm.recent (id, v) VALUES ({part + 1}, 'above the horizon')"
+
+
+def sensor_lines(part):
+    return [f'weather,mast=north\\ field,height=2 wind={i % 13 / 2},gusts={i}i,sky="clear" {i}' for i in range(part * LINES, (part + 1) * LINES)]
+
+
+SENSOR_QUERIES = [
+    "SELECT id, count(amps), min(volts), max(volts), sum(pulses) FROM farm.meters GROUP BY id",
+    "SELECT at, volts FROM farm.packed WHERE id = 0 AND at > 8000 AND at <= 50000 ORDER BY at ASC",
+    "SELECT table_name, compression FROM system_schema.tables WHERE keyspace_name = 'farm'",
+    "LIST ALL PERMISSIONS OF device",
+]

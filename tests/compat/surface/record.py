@@ -24,11 +24,11 @@ from free_port import free_port  # noqa: E402
 # JSON fields whose values are recorded too: enumerations, and echoes that show that a request's field took effect.
 VALUES = {"state", "kind", "type", "change", "target", "table", "into", "deleted", "on", "auto_hours", "bytes_per_second",
           "flash_write_budget", "every_seconds", "keep_bytes", "keep_seconds", "to_table", "vouched", "step_seconds"}
-# JSON whose presence depends on the machine or on timing.
+# JSON whose presence depends on the machine or on timing, and the release's own format version.
 VOLATILE = re.compile(r"findings\[\]\.action\.|tasks\[\]|waiting_since_ms|trouble_since_ms|behind\[\]|flash_days\[\]|\.series\.\w+\[\]"
-                      r"|uplinks\[\]\.state = |rollups\[\]\.state = |nodes\[\]\.progress")
+                      r"|uplinks\[\]\.state = |rollups\[\]\.state = |nodes\[\]\.progress|last\.kind = |format\.target = ")
 # Paths that the binary assembles at run time, so that they are not among its strings.
-PATHS = ["/", "/metrics", "/healthz", "/readyz", "/api/v1/traces/0",
+PATHS = ["/", "/metrics", "/healthz", "/readyz", "/api/v1/traces/0", "/write", "/api/v2/write", "/api/v3/write_lp", "/query", "/ping",
          *(f"/api/v1/{work}" for work in ("flush", "compact", "cleanup", "scrub", "upgrade", "verify", "timestamps", "repair"))]
 FLAG_VALUES = [*(f"--compaction {word}" for word in "on off true false 1 0 yes no TRUE Off y n t f enable disable 2 -1 ''".split()),
                "--telemetry=1", "--telemetry=off", "--shards +1", "--shards 0x1", "--shards ''",
@@ -162,7 +162,7 @@ class Recorder:
 
     def read_routes(self):
         """A method that no route has is rejected with the list of those that the path has."""
-        strings = {path.decode() for path in re.findall(rb"/api/v1/[a-z/]+[a-z]", pathlib.Path(self.binary).read_bytes())}
+        strings = {path.decode() for path in re.findall(rb"/api/v1/[a-z/-]+[a-z]", pathlib.Path(self.binary).read_bytes())}
         for path in sorted(strings | set(PATHS)):
             allowed = self.fetch("OPTIONS", path)[0].getheader("Allow", "")
             self.entries |= {f"route {method} {path}" for method in allowed.split(", ") if method}
@@ -299,6 +299,61 @@ class Recorder:
             self.request("GET", "/api/v1/ring")
             self.request("POST", "/api/v1/snapshots", {"name": "ring", **table})
             self.read_metrics()
+            if "mqtt" in self.flags:
+                self.manage_ring()
+
+    def ingest(self):
+        """Line protocol, MQTT rules and retention, from f9065c6 on."""
+        for path, body in (("/write?db=k&precision=s", "m,tag=a v=1 1"), ("/api/v2/write?bucket=k&precision=ms", "m,tag=a v=2,n=2i 2"),
+                           ("/api/v3/write_lp?db=k", "m,tag=a v=3 3"), ("/write?db=k", "nonsense"), ("/write", "m v=1"),
+                           ("/query?q=CREATE+DATABASE+made", "")):
+            self.entries.add(f"status `POST {path} {body}` {self.fetch('POST', path, body)[0].status}")
+        self.entries.add(f"status `GET /ping` {self.fetch('GET', '/ping')[0].status}")
+        self.command("export k.m -", output=True)
+        self.command("cql -e \"ALTER TABLE k.m WITH retention = {'max_bytes': '1G', 'max_age': '30d'}\"")
+        self.request("POST", "/api/v1/mqtt", {"filter": "a/{site}", "keyspace": "k", "table": "a", "format": "json", "time_unit": "s"})
+        for line in ("mqtt add b/{site}/# --table k.b --json", "mqtt add c/+ --keyspace k --consistency quorum --json", "mqtt add #/d --table k.d",
+                     "mqtt --json", "mqtt rejected --json", "mqtt remove c/+ --json", "mqtt remove missing", "tables --json", "token --json"):
+            self.command(line)
+        self.request("GET", "/api/v1/mqtt/rejected")
+        self.request("DELETE", "/api/v1/mqtt", {"filter": "a/{site}"})
+
+    def back_up(self):
+        """Backups to a directory, from f9065c6 on. The node's working directory is the temporary folder."""
+        offsite = "/proc/self/cwd/offsite"
+        for line in (f"snapshot k.t --name far --to {offsite} --json", f"backup list --from {offsite} --json",
+                     f"backup verify far --from {offsite} --json", f"backup verify missing --from {offsite}",
+                     f"restore far k.t --as k.far --from {offsite} --json"):
+            self.command(line)
+        for method, path, body in (("POST", "", {"name": "other", "keyspace": "list"}), ("POST", "/list", {}), ("DELETE", "", {"name": "other"})):
+            self.request(method, f"/api/v1/remote-backups{path}", {"destination": offsite, **body})
+        self.command(f"backup delete far --from {offsite} --json")
+        self.command(f"backup schedule --to {offsite} --every 1d --keep 2")
+        until("the schedule has run", lambda: self.get("/api/v1/remote-backups")["schedules"][0]["last_backup"])
+        self.request("GET", "/api/v1/remote-backups")
+        self.read_metrics()
+        self.command(f"backup unschedule --to {offsite}")
+
+    def manage_ring(self):
+        """On a ring of two, from f9065c6 on."""
+        until("the nodes reach each other",
+              lambda: self.run("ring", "restart", "--dry-run", "--allow-unavailable", "--http-port", self.http_port).returncode == 0)
+        for line in ("ring restart --dry-run", "ring restart --dry-run --allow-unavailable --json", "ring finalize --json"):
+            self.command(line)
+        self.request("POST", "/api/v1/ring/finalize")
+        self.request("POST", "/api/v1/restart", {"dry_run": True})
+
+    def use_tokens(self):
+        """API tokens need a node with passwords, from f9065c6 on."""
+        (self.folder / "password").write_text("a password for tests")
+        (self.folder / "password").chmod(0o600)
+        login = "--user admin --password-file password"
+        with self.node("locked", "--admin-password-file", "password"):
+            for line in ("token create one --role admin --json", "token create one --role admin", "token --json", "token revoke one --json"):
+                self.command(f"{line} {login}")
+            if re.fullmatch(r"\S+\n", self.command(f"token create two --role admin {login}")):
+                self.entries.add("output `token create` is one word on one line")
+            self.entries.add(f"status `POST /write` without a login {self.fetch('POST', '/write?db=k', 'm v=1')[0].status}")
 
 
 def record(binary):
@@ -314,8 +369,13 @@ def record(binary):
             recorder.use_data()
             recorder.maintain()
             recorder.monitor()
+            if "mqtt" in recorder.flags:
+                recorder.ingest()
+                recorder.back_up()
             if "invite" in recorder.flags:
                 recorder.use_later_features()
+        if "token" in recorder.flags:
+            recorder.use_tokens()
         return recorder.entries
 
 
