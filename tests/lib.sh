@@ -6,6 +6,10 @@ cd "$root"
 # A bare machine's locale is POSIX, in which compilers and drivers of other languages take text for ASCII.
 export LC_ALL=C.UTF-8
 
+# The caller's own settings for Ringlet's clients, S3 and systemd must not reach a test, and loopback must not go through a proxy.
+unset RINGLET_PROFILE "${!RINGLET_CLI_@}" "${!AWS_@}" NOTIFY_SOCKET WATCHDOG_USEC JOURNAL_STREAM
+export no_proxy=localhost,127.0.0.1,127.0.0.0/8,::1${no_proxy:+,$no_proxy}
+
 # Names and lines in sanitizers' reports.
 symbolizer=$(command -v llvm-symbolizer-19 || true)
 export ASAN_OPTIONS="external_symbolizer_path=$symbolizer" UBSAN_OPTIONS="print_stacktrace=1" \

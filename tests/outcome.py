@@ -3,6 +3,7 @@
 A group has failed if it exits with an error, runs no test, or skips a test for a reason that tests/skips.txt does not list.
 """
 
+import os
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -11,6 +12,7 @@ COUNTS = re.compile(r"^(\d+) passed, (\d+) failed(?:, \d+ skipped)?$", re.MULTIL
 SKIP = re.compile(r"^SKIPPED: (.*)$", re.MULTILINE)
 FAILURE = re.compile(r"^FAIL|^failed without counting|ERROR: |\berror: |TOO FEW|^MISSED")
 FAILURES_SHOWN = 6
+OUTSIDE_CI = "outside CI: "
 
 
 @dataclass
@@ -29,7 +31,10 @@ class Outcome:
 
 def is_expected(skip: str) -> bool:
     lines = Path(__file__).with_name("skips.txt").read_text().splitlines()
-    return any(line in skip for line in lines if line.strip() and not line.startswith("#"))
+    reasons = [line for line in lines if line.strip() and not line.startswith("#")]
+    if os.environ.get("CI") == "true":
+        reasons = [reason for reason in reasons if not reason.startswith(OUTSIDE_CI)]
+    return any(reason.removeprefix(OUTSIDE_CI) in skip for reason in reasons)
 
 
 def outcome_of(output: str, succeeded: bool) -> Outcome:

@@ -21,6 +21,11 @@ HTTP_PORT = os.environ.get("RINGLET_HTTP_PORT", "8080")
 
 TESTS = []
 
+# nohup and a shell's background jobs ignore these signals, and a node would inherit that. A handler is not inherited.
+for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
+    if signal.getsignal(number) == signal.SIG_IGN:
+        signal.signal(number, lambda *_: None)
+
 
 class Skip(Exception):
     """The test cannot run here. tests/skips.txt lists the reasons that CI accepts."""

@@ -22,15 +22,16 @@ def write(folder, files):
         (folder / name).chmod(0o755)
 
 
-def scheduled(groups, build="true"):
+def scheduled(groups, build="true", ci=""):
     """Runs CI on a repository with these groups, each {"name when minutes needs": script}."""
     with Folder() as folder:
         scripts = {f"tests/groups/{line.split()[0]}.sh": script for line, script in groups.items()}
         write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in {**scripts, "toolchains/build.sh": build}.items()})
-        write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\n"})
+        write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\noutside CI: no mounts\n"})
         for name in ("schedule.py", "outcome.py"):
             shutil.copy(ROOT / "tests" / name, folder / "tests")
-        run = subprocess.run([sys.executable, "-B", "tests/schedule.py"], cwd=folder, capture_output=True, text=True, timeout=120)
+        run = subprocess.run([sys.executable, "-B", "tests/schedule.py"], cwd=folder, env={**os.environ, "CI": ci},
+                             capture_output=True, text=True, timeout=120)
         return run.returncode, run.stdout.splitlines()[-1], run.stdout
 
 
@@ -41,6 +42,27 @@ def skips():
     assert (code, last) == (0, "2 passed, 0 failed, 1 skipped") and "--- skipped\na: x: no such device" in out, out
     code, last, out = scheduled({"a ci 1 -": f"echo SKIPPED: x: the server does not trace; {PASSES}"})
     assert (code, last) == (1, "2 passed, 1 failed, 1 skipped"), out
+
+
+@test
+def skips_in_ci():
+    """a skip for lack of a mount passes on a developer's machine and fails in CI"""
+    groups = {"a ci 1 -": f"echo SKIPPED: x: no mounts; echo SKIPPED: y: no such device; {PASSES}"}
+    assert scheduled(groups)[:2] == (0, "2 passed, 0 failed, 2 skipped")
+    assert scheduled(groups, ci="true")[:2] == (1, "2 passed, 1 failed, 2 skipped")
+
+
+@test
+def caller_environment():
+    """a test gets neither the caller's credentials and client settings, nor the signals that nohup ignores"""
+    names = ["AWS_ACCESS_KEY_ID", "RINGLET_PROFILE", "RINGLET_CLI_HOST", "NOTIFY_SOCKET"]
+    script = "source tests/lib.sh; env"
+    run = subprocess.run(["bash", "-ec", script], cwd=ROOT, env={**os.environ, **dict.fromkeys(names, "x")}, capture_output=True, text=True)
+    seen = dict(line.partition("=")[::2] for line in run.stdout.splitlines())
+    assert not seen.keys() & set(names) and "127.0.0.1" in seen["no_proxy"].split(","), run
+    child = "import subprocess, suite; print(subprocess.run(['sh', '-c', 'kill -HUP $$']).returncode)"
+    run = subprocess.run(["nohup", sys.executable, "-B", "-c", child], cwd=ROOT / "tests/compat", capture_output=True, text=True)
+    assert run.stdout == "-1\n", run
 
 
 @test

@@ -246,14 +246,14 @@ def told():
         three.kill()
         for other in (one, two):
             until("its status names the dead node", lambda: f"is down: {three.address}" in other.ask("status").out)
-            assert f"node {three.address} is down" in other.words()
+            until("its log names the dead node", lambda: f"node {three.address} is down" in other.words())
         assert (metric(one, f'peer_up{{peer="{three.address}"}}'), metric(one, f'peer_up{{peer="{two.address}"}}')) == (0, 1)
         done(one.ask("cql", "-e", "INSERT INTO shop.orders (id, v) VALUES (0, 'missed')"))
         until("the write waits as a hint", lambda: metric(one, "hint_bytes") > 0)
         three.start()
         for other in (one, two):
             until("its status is well again", lambda: three.address not in other.ask("status").out)
-            assert f"node {three.address} is up again" in other.words()
+            until("its log names the return", lambda: f"node {three.address} is up again" in other.words())
         until("the hint has arrived", lambda: metric(one, "hint_bytes") == 0)
 
         done(three.ask("decommission"))

@@ -150,4 +150,4 @@ def advice_with_node_down():
         assert "take another one under a new name" in taken.err, taken
         three.start()
         until("the rows are back", lambda: "data_unavailable" not in findings(one))
-        assert "every row has a live replica again" in one.words()
+        until("the log reports it", lambda: "every row has a live replica again" in one.words())
