@@ -122,7 +122,8 @@ ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc L
 ringlet_planted_tests(LINKS core/node net/cql tests/sim)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
-ringlet_unoptimised_cases(unit_tests cql_tests)  # sim_tests runs for longer than it compiles
+ringlet_cases_at(-O0 unit_tests cql_tests)
+ringlet_cases_at(-Oz sim_tests portable_tests)  # these run for longer: many seeds, or an emulator
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/mqtt net/peer
                                                       tests/sim FUZZ)
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)

@@ -12,7 +12,7 @@ shift
 
 groups=(build)
 case $preset in asan | tsan | fuzz) groups+=(sanitizers) ;; esac
-case $preset in release | debug) ;; *) groups+=(unity) ;; esac
+[ "$preset" = debug ] || groups+=(unity)
 "$root/toolchains/install.sh" "${groups[@]}"
 
 cd "$root"

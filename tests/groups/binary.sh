@@ -6,7 +6,7 @@ source "$(dirname "$0")/../lib.sh"
 preset=${1:-release} emulator=${2:-env}
 binary=build/$preset/ringlet
 case $preset in aarch64) target=aarch64- ;; armhf) target=arm- ;; *) target=x86_64- ;; esac
-bytes_max=14000000
+bytes_max=14000000 packed_bytes_max=5500000
 
 # check SENTENCE COMMAND...
 check() {
@@ -19,6 +19,7 @@ has_section() { llvm-readelf-19 --section-headers --program-headers "$binary" | 
 is_static() { ! has_section 'INTERP|\.dynamic'; }
 is_stripped() { ! has_section '\.symtab|\.debug_'; }
 is_small() { say "$binary: $(stat -c %s "$binary") bytes"; [ "$(stat -c %s "$binary")" -le "$bytes_max" ]; }
+packs_small() { local bytes; bytes=$(xz -c "$binary" | wc -c); say "$binary: $bytes bytes after xz"; [ "$bytes" -le "$packed_bytes_max" ]; }
 is_of_this_commit() { "$emulator" "$binary" --version | grep -q "^commit $(git describe --always --abbrev=12 --exclude='*')"; }
 names_target_and_compiler() { "$emulator" "$binary" --version | grep -c -E "^(ringlet [0-9]|target $target|compiler clang 19)" | grep -qx 3; }
 refuses_wrong_usage() { local status=0; "$emulator" "$binary" --no-such-flag >/dev/null 2>&1 || status=$?; [ "$status" -eq 2 ]; }
@@ -48,6 +49,7 @@ links_only_what_is_used() { awk '($3 ~ "/libz.a$" && $2 > 6) || ($3 ~ "/libzstd.
 check "the binary is static" is_static
 check "the binary is stripped" is_stripped
 check "the binary is at most $bytes_max bytes" is_small
+check "the binary is at most $packed_bytes_max bytes after xz" packs_small
 check "--version tells the commit" is_of_this_commit
 check "--version tells version, target and compiler" names_target_and_compiler
 check "wrong usage exits with 2" refuses_wrong_usage

@@ -1,19 +1,30 @@
-# Optimisation by folder. Everything that a request, a row or a block passes through is built with -O2. The folders below run once per
-# command, schema change, start or background job. They are built for size, which leaves less to flash and to page in.
+# Optimisation by folder. Everything that a request, a row or a block passes through is built for speed. The folders below run once per
+# command, schema change, start or background job. They are built for size, which compiles sooner and leaves less to flash and to page in.
 set(RINGLET_COLD_FOLDERS
-    cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words core/backup core/dataset core/health core/migrate core/query/ddl
-    core/query/system core/recovery core/remote_backup core/services core/store)
+    cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/backup core/cassandra core/dataset core/health
+    core/lake core/local core/membership core/migrate core/query/ddl core/query/system core/raft core/recovery core/remote_backup
+    core/retention core/services core/store)
+# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers.
+set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers")
 
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
-  list(TRANSFORM RINGLET_COLD_FOLDERS REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
-  file(GLOB_RECURSE cold_sources CONFIGURE_DEPENDS ${patterns})
-  set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS -Oz)
+if(RINGLET_SANITIZE MATCHES address)
+  set(RINGLET_FOR_SIZE -Oz -fsanitize-address-outline-instrumentation)  # calls compile sooner than inlined checks
+else()
+  set(RINGLET_FOR_SIZE -Oz)
 endif()
 
-# ringlet_unoptimised_cases(executable...): their *_test.cc files get -O0, which compiles in half the time (-O1 saves almost nothing). The
-# product and the tests' helpers stay optimised. The helpers are linked first because the linker keeps the first copy of an inline function.
-function(ringlet_unoptimised_cases)
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
+if(CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
+  list(TRANSFORM RINGLET_COLD_FOLDERS REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/\\1/*.cc" OUTPUT_VARIABLE patterns)
+  file(GLOB_RECURSE cold_sources CONFIGURE_DEPENDS ${patterns})
+  list(FILTER cold_sources EXCLUDE REGEX "${RINGLET_ENTRANCES}")
+  set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE}")
+endif()
+
+# ringlet_cases_at(level executable...): their *_test.cc files, which are much code that runs once, get that level. -O0 compiles in a third
+# of the time of -O2, and -Oz in half. The product and the tests' helpers keep their level. The helpers are linked first because the linker
+# keeps the first copy of an inline function.
+function(ringlet_cases_at level)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
     return()
   endif()
   foreach(target IN LISTS ARGN)
@@ -22,6 +33,6 @@ function(ringlet_unoptimised_cases)
     list(FILTER helpers EXCLUDE REGEX "_test\\.cc$")
     list(FILTER cases INCLUDE REGEX "_test\\.cc$")
     set_target_properties(${target} PROPERTIES SOURCES "${helpers};${cases}")
-    set_property(SOURCE ${cases} APPEND PROPERTY COMPILE_OPTIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${target}>:-O0>")
+    set_property(SOURCE ${cases} APPEND PROPERTY COMPILE_OPTIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${target}>:${level}>")
   endforeach()
 endfunction()

@@ -1,5 +1,5 @@
 # Unity builds: files that cannot affect each other's names are compiled as one unit (toolchains/unity/units.py), so that the templates and
-# inline functions that they share are compiled once. The preset `release` has units only in tests/, and `debug` has none.
+# inline functions that they share are compiled once. The preset `debug` has none.
 set(RINGLET_UNITY "" CACHE STRING "The top folders whose files are compiled in units")
 set(RINGLET_UNITS ${CMAKE_BINARY_DIR}/units)
 
@@ -20,10 +20,6 @@ endfunction()
 # ringlet_unity(): groups the sources of every target. Call it after all targets are defined.
 function(ringlet_unity)
   if(NOT RINGLET_UNITY)
-    return()
-  endif()
-  find_program(PYTHON python3)
-  if(NOT PYTHON AND RINGLET_UNITY STREQUAL "tests")  # building the program itself needs no Python
     return()
   endif()
   list(JOIN RINGLET_UNITY "|" folders)
