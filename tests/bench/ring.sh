@@ -12,7 +12,6 @@ export RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 [ "${1:-}" != first_try ] || PYTHONPATH=$root/tests/compat exec "$python" -B -W ignore "$here/first_try.py" "${@:2}"
 need go golang-go ca-certificates
 [[ " $* " == *" --without-etcd "* ]] || need etcd etcd-server
-export GOMODCACHE=$RINGLET_CACHE/modules GOCACHE=$RINGLET_CACHE/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
 export RINGLET_DRIVER=$RINGLET_CACHE/driver
 (cd "$here/driver" && go build -o "$RINGLET_DRIVER" .)
 exec "$python" -B -W ignore "$here/ring.py" "$@"

@@ -7,6 +7,10 @@ export RINGLET_HOST RINGLET_PORT RINGLET_RESTART RINGLET_CA RINGLET_CACHE
 mkdir -p "$RINGLET_CACHE"
 cd "$RINGLET_CACHE"
 
+# Go and Cargo compile a driver once for all suites and checkouts of a user. Both tools lock their caches.
+user_cache=${XDG_CACHE_HOME:-$HOME/.cache}/ringlet
+export GOMODCACHE=$user_cache/go/modules GOCACHE=$user_cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
+
 # need COMMAND PACKAGE...: Debian's packages, unless the command is there already.
 need() {
   local command=$1

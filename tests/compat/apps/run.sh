@@ -32,7 +32,6 @@ get_jaeger() {
   ! stale jaeger/compiled "$here"/jaeger/* || (
     cp "$here"/jaeger/* jaeger
     cd jaeger
-    export GOMODCACHE=${GOMODCACHE:-$PWD/modules} GOCACHE=${GOCACHE:-$PWD/builds} GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
     go test -c -vet=off -p 2 -o suite .
     install -m 644 "$(go list -m -f '{{.Dir}}' github.com/jaegertracing/jaeger)/plugin/storage/cassandra/schema/v004.cql.tmpl" schema.cql
     fresh compiled "$here"/jaeger/*

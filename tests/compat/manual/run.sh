@@ -16,7 +16,6 @@ RINGLET_CACHE=$root/build/cache/java java_with "$here/../java/pom.xml" manual
 mkdir -p drivers
 ln -sfn "$root/build/cache/java/manual/lib" drivers/lib
 cp "$here"/../go/go.{mod,sum} "$here"/../node/package{,-lock}.json drivers
-export GOMODCACHE=$root/build/cache/go/modules GOCACHE=$root/build/cache/go/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
 if stale installed drivers/go.sum drivers/package-lock.json || [ ! -d "$GOMODCACHE" ]; then
   (cd drivers && go mod download && npm ci --no-audit --no-fund --loglevel=error)
   fresh installed drivers/go.sum drivers/package-lock.json

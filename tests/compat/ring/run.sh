@@ -9,7 +9,7 @@ need go golang-go ca-certificates
 need ip iproute2
 need iptables iptables
 need mkfs.ext4 e2fsprogs
-export GOMODCACHE=$root/build/cache/ring/modules GOCACHE=$root/build/cache/ring/builds GOFLAGS="-mod=readonly -modcacherw -buildvcs=false"
+mkdir -p "$root/build/cache/ring"
 export RINGLET_JUDGE=$root/build/cache/ring/judge RINGLET_BINARY=${RINGLET_BINARY:-$root/build/release/ringlet}
 (cd "$here/judge" && go build -o "$RINGLET_JUDGE" .)
 

@@ -21,6 +21,6 @@ if stale locked "$here/versions.lock" "$here/Cargo.toml"; then
   fresh locked "$here/versions.lock" "$here/Cargo.toml"
 fi
 cp "$here/suite.rs" source
-export CARGO_TARGET_DIR=$RINGLET_CACHE/target
-(cd source && "$cargo" build --locked --quiet)
-exec target/debug/suite
+export CARGO_TARGET_DIR=$user_cache/cargo
+(cd source && "$cargo" build --locked --quiet && cp "$CARGO_TARGET_DIR/debug/suite" ..)
+exec ./suite
