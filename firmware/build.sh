@@ -131,7 +131,7 @@ make_initrd
 make_root
 make_slot
 make_boot
-python3 firmware/image/disk.py "$image" "$work/boot.fat" "$work/slot" "$data_partition"
+python3 firmware/image/disk.py "$image" "$work/boot.fat" "$work/slot"
 python3 firmware/update.py "$board" "$version" "$SOURCE_DATE_EPOCH" "$key" "$work/slot" "$work/root.squashfs" "${image%.img}.update"
 toolchains/sbom.sh "$preset"
 python3 firmware/sbom.py "$board" "build/$preset/ringlet.cdx.json" "$debian" "$work/root" "${packages[@]}" >"${image%.img}.cdx.json"

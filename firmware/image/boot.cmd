@@ -43,6 +43,8 @@ setexpr initrd_at ${initrd_at} / 8
 setexpr initrd_at ${initrd_at} * 8
 setexpr initrd_at ${initrd_at} + ${at}
 if test -n "${fdt_addr_r}" && load ${devtype} ${devnum}:1 ${fdt_addr_r} board.dtb; then setenv fdt ${fdt_addr_r}; else setenv fdt ${fdtcontroladdr}; fi
+# With fdt_high set, U-Boot enlarges the device tree in place. Its own state lies right behind the tree that a Raspberry Pi hands over.
+setenv fdt_high
 setenv bootargs "${arguments} ringlet.slot=${slot}${trial} panic=5"
 echo "Ringlet: slot ${slot}, ${tries} tries left"
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""disk.py OUT.img BOOT.fat SLOT bounded|unbounded: an image of a whole disk. Its bytes depend on nothing but the files.
+"""disk.py OUT.img BOOT.fat SLOT: an image of a whole disk. Its bytes depend on nothing but the files.
 
-The partition table is DOS's, since there the last partition may reach beyond the disk's end: Linux takes it as large as the disk is, so that one
-image fits every card and nothing has to write the table on a gateway. UEFI rejects such a table, so a "bounded" data partition ends with the
-image, and the initrd extends it.
+The data partition ends with the image, because UEFI and Windows reject a partition table that reaches beyond the disk. The initrd extends it
+at the first boot. The table is DOS's, so that takes a write of one sector.
 """
 
 import struct
@@ -24,15 +23,15 @@ FAT, LINUX = 0x0C, 0x83
 
 def entry(start, size, kind, bootable=False):
     """Sectors are counted; cylinders and heads say that they are not used."""
-    return struct.pack("<B3sB3sII", 0x80 if bootable else 0, b"\xfe\xff\xff", kind, b"\xfe\xff\xff", start // SECTOR, min(size // SECTOR, 0xFFFFFFFF))
+    return struct.pack("<B3sB3sII", 0x80 if bootable else 0, b"\xfe\xff\xff", kind, b"\xfe\xff\xff", start // SECTOR, size // SECTOR)
 
 
-def main(out, boot, slot, data_partition):
+def main(out, boot, slot):
     slot_a = FIRST + BOOT_SIZE
     slot_b = slot_a + SLOT_SIZE
     data = slot_b + SLOT_SIZE
     table = entry(FIRST, BOOT_SIZE, FAT, bootable=True) + entry(slot_a, SLOT_SIZE, LINUX) + entry(slot_b, SLOT_SIZE, LINUX)
-    table += entry(data, DATA_SIZE if data_partition == "bounded" else (0xFFFFFFFF * SECTOR) - data, LINUX)
+    table += entry(data, DATA_SIZE, LINUX)
     with open(out, "wb") as disk:
         disk.write(b"\0" * MARK_AT + MARK + b"\0\0" + table + b"\x55\xaa")
         for at in STATE_AT:

@@ -16,7 +16,7 @@ import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
-from machine import BOARD, IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
+from machine import BOARD, CARD_BYTES, IMAGE, PASSWORD, SLOT_AT, WAIT_SECONDS, Gateway  # noqa: E402
 from peripherals import TimeCable  # noqa: E402
 from suite import ROOT, Folder, Node, done, free_port, refused, ringlet, run_all, test  # noqa: E402
 
@@ -43,6 +43,12 @@ def signed_update(gateway, slot):
     return update
 
 
+def partitions_end(disk):
+    """Windows and UEFI reject a partition table that reaches beyond its disk."""
+    with open(disk, "rb") as file:
+        return max(start + sectors for start, sectors in struct.iter_unpack("<8xII", file.read(510)[446:])) * 512
+
+
 @test
 def claimed():
     """A new gateway serves without help; whoever reads the code on its console claims it in a browser, and an unmodified driver writes and reads"""
@@ -64,6 +70,7 @@ def claimed():
                 session.execute(insert, (1, at, f"reading {at}"))
             found = [row.value for row in session.execute("SELECT value FROM plant.readings WHERE device = 1")]
             assert found == [f"reading {at}" for at in range(100)]
+        assert (partitions_end(IMAGE), partitions_end(gateway.card)) == (IMAGE.stat().st_size, CARD_BYTES)
         status = gateway.ask("/api/v1/status")
         print(f"the first start serves after {seconds:.1f} s, {seconds - kernel_began:.1f} of them from the kernel's start on; the node has {status['memory']['resident_bytes'] / 2 ** 20:.1f} MiB", flush=True)
 
