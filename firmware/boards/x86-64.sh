@@ -7,5 +7,5 @@ modules+=" e1000 e1000e igb igc r8169 realtek tg3 virtio_net virtio_rng iwlmvm a
   lpc_ich i2c_i801 iTCO_wdt sp5100_tco wdat_wdt i6300esb thermal"
 packages+=(tpm2-tools firmware-iwlwifi firmware-realtek)
 programs+=(usr/bin/tpm2 usr/lib/x86_64-linux-gnu/libtss2-tcti-device.so.0)
-device_firmware=(iwlwifi-{3168-29,7265D-29,8265-36,9260-th-b0-jf-b0-46,cc-a0-72,ty-a0-gf-a0-72}.ucode iwlwifi-ty-a0-gf-a0.pnvm
-  'rtl_nic/*' rtw88/rtw882{1,2}c_fw.bin)
+device_firmware=(iwlwifi-{3168-29,7265D-29,8265-36,9260-th-b0-jf-b0-46,cc-a0-72,ty-a0-gf-a0-72}.ucode iwlwifi-so-a0-{hr-b0,gf-a0,jf-b0}-72.ucode
+  iwlwifi-{ty,so}-a0-gf-a0.pnvm 'rtl_nic/*' rtw88/rtw882{1,2}c_fw.bin rtw88/rtw8822c_wow_fw.bin)

@@ -14,6 +14,7 @@ $on_image qemu-arm64 image power_cuts >build/tests/power_cuts.log 2>&1 & # an em
 [ "${JOBS:-$(nproc)}" -gt 1 ] || wait $! || true
 run_counted $on_image qemu-arm64 image claimed updates
 run_counted tests/compat/gateway/device_trees.sh
+PYTHONPATH=tests/compat run_counted python3 -B tests/compat/gateway/device_firmware_test.py
 run_counted $on_image x86-64 site encrypted_pc
 wait $! && ended=true || ended=false
 run_counted bash -c "cat build/tests/power_cuts.log; $ended"
