@@ -271,6 +271,55 @@ def network_state():
         until("the line for monitor and stick says so", lambda: "ethernet1 has no link" in box.shell("cat /run/network/port.state"))
 
 
+@contextlib.contextmanager
+def dhcp_server(folder, address, domain):
+    """Serves one address on the test's end of the box's cable."""
+    (folder / "udhcpd.conf").write_text(f"interface lan\nstart {address}\nend {address}\nlease_file /dev/null\npidfile /dev/null\n"
+                                        f"option subnet 255.255.255.0\noption dns 10.25.0.1\noption domain {domain}\n")
+    with subprocess.Popen(["busybox", "udhcpd", "-f", "-a", "1", folder / "udhcpd.conf"], stderr=subprocess.DEVNULL) as server:
+        try:
+            yield
+        finally:
+            server.kill()
+
+
+@test
+def moved_to_another_network():
+    """A running gateway whose cable moves to another network takes that network's address and search domain"""
+    with Box({"network.txt": "name = press-7"}) as box:
+        with dhcp_server(box.folder, "10.25.0.2", "hall.test"):
+            box.start().hear("self-test passed")
+            until("the first lease is reported", lambda: "is up at 10.25.0.2" in box.shell("cat /run/network/port.state"))
+            assert "search hall.test" in box.shell("cat /etc/resolv.conf")
+        subprocess.run(["ip", "link", "set", "lan", "down"], check=True)
+        until("the link is down", lambda: "has no link" in box.shell("cat /run/network/port.state"))
+        subprocess.run(["ip", "link", "set", "lan", "up"], check=True)
+        subprocess.run(["ip", "route", "add", "224.0.0.0/4", "dev", "lan"], check=True)  # it went with the link
+        with dhcp_server(box.folder, "10.25.0.3", "yard.test"):
+            until("the second lease is reported", lambda: "is up at 10.25.0.3" in box.shell("cat /run/network/port.state"))
+            assert "search yard.test" in box.shell("cat /etc/resolv.conf")
+
+
+@test
+def industrial_modem():
+    """An interface that Linux names wwan0 is the modem"""
+    with Box({"network.txt": "address = 10.25.0.2/24\nuplink = modem\nuplink_address = 10.26.0.2/24"}) as box:
+        subprocess.run(["ip", "link", "add", "name", "tower", "up", "type", "veth", "peer", "name", "wwan0", "netns", box.net], check=True)
+        try:
+            box.start().hear("self-test passed")
+            until("the modem is up", lambda: "the uplink modem is up at 10.26.0.2/24" in done(box.ringlet("firmware")).out)
+        finally:
+            subprocess.run(["ip", "link", "delete", "tower"], check=True)
+
+
+@test
+def console_that_fails():
+    """A message succeeds although the console rejects it, as on a PC without a serial port"""
+    with Box() as box:
+        box.start().hear("self-test passed")
+        assert box.shell("mount --bind /proc/version /dev/console; . /etc/boot-files; echo >/dev/console 2>&- || { say text && echo said; }") == "said\n"
+
+
 @test
 def interrupted_update():
     """Neither a wrong file nor a power cut is reported as a failure of the new firmware, and a reset says what follows"""
