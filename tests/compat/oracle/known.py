@@ -46,6 +46,7 @@ KNOWN = [
     ("^invalid and rows", "", "Multi-column slice restrictions cannot be used for filtering", "", "Cassandra compares several columns together in slices alone"),
     ("^invalid and rows", " -- on a table with indexes", "Multicolumn IN filters are not supported", "", "an index of an earlier clustering column makes Cassandra refuse what it answers without one"),
     ("^invalid and rows", r"^BEGIN.* IF ", "list which is null", "", "of a batch with conditions Cassandra reads the rows under conditions alone, and takes other lists for null"),
+    ("^function_failed and rows$", r"[/%].* LIMIT ", "by zero|undefined", "", "Cassandra divides by zero in a row beyond the LIMIT"),
     ("tombstones|server", "", "UNKNOWN|Exception|Error|^$", "", "Cassandra fails inside"),
 ]
 
