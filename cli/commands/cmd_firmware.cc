@@ -92,7 +92,7 @@ Result<Reached> reach(const std::vector<AdminAddress>& addresses) {
 Result<std::string> change_network(const FirmwareWork& work) {
   TRY(const std::string file, read_settings_text(work.file));
   TRY_STATUS(check_network_text(file));
-  const http::NetworkSettings settings = http::read_network_text(file);
+  const http::NetworkSettings settings = http::read_typed_network_text(file);
   std::vector<AdminAddress> addresses = {work.admin.address};
   if (!settings.address.empty()) {
     addresses.insert(addresses.begin(), work.admin.address);

@@ -72,7 +72,7 @@ Status check_network_text(std::string_view text) {
       return fail(Errc::invalid, "the line '" + std::string(line.substr(0, line.find_first_of(" \t=:", first))) +
                                      " ...' is not NAME = VALUE with a setting that the gateway's README.txt lists");
   }
-  return http::check_network(http::read_network_text(text));
+  return http::check_network(http::read_typed_network_text(text));
 }
 
 Status take_boot_file(const std::string& path, const std::string& name) {
@@ -83,7 +83,7 @@ Status take_boot_file(const std::string& path, const std::string& name) {
   }
   if (name == "network.txt") {
     TRY_STATUS(check_network_text(text));
-    TRY(const auto settings, http::with_wifi_password(http::read_network_text(text), network_in_use()));
+    TRY(const auto settings, http::with_wifi_password(http::read_typed_network_text(text), network_in_use()));
     text = http::network_text(settings);
   } else if (name == "ringlet.toml") {
     TRY_STATUS(check_settings(text, name));

@@ -38,6 +38,16 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(from, text.find_last_not_of(" \t\r") + 1 - from);
 }
 
+// Word processors replace straight quotes by typographic ones.
+std::string_view unquoted(std::string_view text) {
+  constexpr std::pair<std::string_view, std::string_view> kQuotes[] = {
+      {"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u201e", "\u201c"}, {"\u2018", "\u2019"}};
+  for (const auto& [open, close] : kQuotes)
+    if (text.size() >= open.size() + close.size() && text.starts_with(open) && text.ends_with(close))
+      return text.substr(open.size(), text.size() - open.size() - close.size());
+  return text;
+}
+
 // One that a machine can have: not of this one alone, nor of many.
 std::optional<uint32_t> host_address(std::string_view text) {
   in_addr parsed{};
@@ -176,6 +186,13 @@ NetworkSettings read_network_text(std::string_view text) {
   return settings;
 }
 
+NetworkSettings read_typed_network_text(std::string_view text) {
+  NetworkSettings settings = read_network_text(text);
+  for (const Field& field : kFields) settings.*field.value = std::string(trimmed(unquoted(settings.*field.value)));
+  settings.wifi_country = upper_case(settings.wifi_country);
+  return settings;
+}
+
 Json network_json(const NetworkSettings& settings) {
   Json json = Json::object();
   for (const Field& field : kFields) json[std::string(field.name)] = settings.*field.value;
@@ -199,6 +216,7 @@ Result<NetworkSettings> read_network_json(const Json& json) {
       return fail(Errc::invalid, "the network setting '" + name + "' is unknown or is not a string");
     settings.*field->value = trimmed(value.get_ref<const std::string&>());
   }
+  settings.wifi_country = upper_case(settings.wifi_country);
   TRY_STATUS(check_network(settings));
   return settings;
 }

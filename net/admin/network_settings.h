@@ -34,6 +34,8 @@ Result<NetworkSettings> with_wifi_password(NetworkSettings settings, const Netwo
 std::string network_text(const NetworkSettings& settings);
 NetworkSettings read_network_text(std::string_view text);  // passes over lines that it does not know
 
+// For a file that a person wrote: one pair of quotes around a value is not part of it, and the country may be in lower case.
+NetworkSettings read_typed_network_text(std::string_view text);
 nlohmann::ordered_json network_json(const NetworkSettings& settings);  // for display: without the password
 // Only what is set, so that an older gateway accepts the settings that it knows.
 nlohmann::ordered_json network_request_json(const NetworkSettings& settings);

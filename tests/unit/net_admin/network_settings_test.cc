@@ -45,6 +45,17 @@ TEST_SUITE("network settings") {
     CHECK_FALSE(makes_sense({.wifi_name = "Hall 7", .wifi_password = "short"}));
     CHECK_FALSE(makes_sense({.wifi_name = "a\nport = modem"}));
   }
+  TEST_CASE("a typed file may quote its values and have the country in lower case") {
+    const NetworkSettings meant{.wifi_name = "Hall 7", .wifi_password = "it's \"secret\"", .wifi_country = "DE"};
+    for (const std::string name : {"Hall 7", "\"Hall 7\"", "'Hall 7'", "\u201cHall 7\u201d"})
+      CHECK_EQ(read_typed_network_text("wifi_name=" + name + "\nwifi_password=it's \"secret\"\nwifi_country=de"),
+               meant);
+    // Quotes that belong to a value are written twice, and the stored text keeps them.
+    const NetworkSettings quoted = read_typed_network_text("wifi_name = \"\"Hall 7\"\"");
+    CHECK_EQ(quoted.wifi_name, "\"Hall 7\"");
+    CHECK_EQ(read_network_text(network_text(quoted)), quoted);
+    CHECK_EQ(read_network_json(network_request_json({.wifi_country = "de"})).value().wifi_country, "DE");
+  }
   TEST_CASE("nothing that a shell would take for a command gets through") {
     for (const char* hostile : {"a;reboot", "$(reboot)", "a b", "a\nb", "`x`", "*"}) {
       CHECK_FALSE(makes_sense({.name = hostile}));
