@@ -193,7 +193,7 @@ def first_answer_ms():
 
 
 def footprint():
-    print(f"{'file size':44} {RINGLET.stat().st_size:>12,} bytes (goal <= 7 MB)")
+    print(f"{'file size':44} {RINGLET.stat().st_size:>12,} bytes (limit: 14 MB)")
     server = ringlet(memory="64M")
     time.sleep(1)
     print(f"{'RSS idle':44} {server.rss_kib() / 1024:>12.1f} MiB (goal <= 18)")
