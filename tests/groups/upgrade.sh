@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# upgrade: three nodes of the previous release are upgraded, taken back, finalized and restarted, under QUORUM, conditional and counter load.
-# A node whose small disk the previous release filled with its commit log recovers.
+# upgrade: three nodes of each earlier release are upgraded, taken back, finalized and restarted, under QUORUM, conditional and counter load.
+# A node whose small disk release c8fff28 filled with its commit log recovers.
 set -euo pipefail
 # shellcheck source=tests/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-run_counted tests/compat/rolling/upgrade.sh
+for release in c8fff28 f9065c6; do
+  say "== from $release"
+  RINGLET_FROM=$release run_counted tests/compat/rolling/upgrade.sh
+done
 run_counted tests/compat/limits/wedged.sh
 report

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# build.sh RELEASE: prints the path of the binary of a release in releases.txt. The first call builds it from the git history with
-# that release's own toolchain scripts, which takes minutes; the binary then stays in build/cache/releases.
+# build.sh RELEASE: prints the path of the binary of a release in releases.txt: the published one if unpack.sh finds it. Otherwise the
+# first call builds it from the git history with that release's own toolchain scripts, which takes minutes, into build/cache/releases.
 #
 # Exit codes: 0 done, 1 the build failed, 2 wrong usage, 3 the history lacks the release (a shallow clone or a source archive).
 set -euo pipefail
@@ -16,7 +16,8 @@ if [ $# -ne 1 ] || [ -z "$commit" ]; then
 fi
 
 cache=$root/build/cache/releases
-binary=$cache/ringlet-$release
+binary=$("$root/tests/compat/releases/unpack.sh" "$release")
+binary=${binary:-$cache/ringlet-$release}
 checkout=$cache/source-$release
 
 build_release() {

@@ -6,7 +6,7 @@ import subprocess
 import urllib.request
 
 from members import FLAGS, Member, Ring
-from suite import BINARY, ringlet
+from suite import BINARY, done, ringlet
 
 
 class InstalledMember(Member):
@@ -48,6 +48,10 @@ class InstalledRing(Ring):
 
     def starts(self):
         return [member.starts() for member in self.members]
+
+
+def active_format(member):
+    return json.loads(done(member.ask("ring", "--json")).out)["format"]["active"]
 
 
 def restart(contact, *flags):

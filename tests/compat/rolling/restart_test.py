@@ -8,6 +8,7 @@ import socket
 import struct
 from unittest import mock
 
+import mixed_ring_test  # noqa: F401
 from answers import until
 from installed import InstalledRing, restart, steps
 from members import replicated, states

@@ -1,15 +1,17 @@
-"""A ring of the previous release's real binary is upgraded under load, as the manual describes it."""
+"""A ring of an earlier release's real binary is upgraded under load, as the manual describes it."""
 
-import json
 import os
 import subprocess
 
 from answers import until
-from installed import InstalledRing, restart, steps
+from installed import InstalledRing, active_format, restart, steps
+from members import all_up
 from mixed_load import MixedLoad
 from suite import BINARY, Node, done, refused, run_all, test
 
 PREVIOUS = os.environ["RINGLET_PREVIOUS"]
+PREVIOUS_FORMAT = {"c8fff28": 1, "f9065c6": 2}[os.environ["RINGLET_FROM"]]
+NEWEST_FORMAT = 3
 
 
 def restart_as_asked(ring, contact, *flags):
@@ -29,8 +31,9 @@ def restart_as_asked(ring, contact, *flags):
     return named
 
 
-def active_format(member):
-    return json.loads(done(member.ask("ring", "--json")).out)["format"]["active"]
+def by_hand(*members):
+    """The addresses that the command names when it restarts these nodes of the previous release. Only 0.1.0 cannot restart itself."""
+    return [member.address for member in members if PREVIOUS_FORMAT == 1]
 
 
 @test
@@ -48,15 +51,15 @@ def upgrade():
                 session.execute(f"INSERT INTO {table} (id) VALUES (1)")
                 print(f"after {step}: {load.summary()}", flush=True)
 
-            assert restart_as_asked(ring, one, "--nodes", three.address) == [three.address]
+            assert restart_as_asked(ring, one, "--nodes", three.address) == by_hand(three)
             after("a restart of the previous release", PREVIOUS, PREVIOUS, PREVIOUS)
 
             for member in ring.members:
                 member.install(BINARY)
-            assert restart_as_asked(ring, two, "--nodes", f"{one.address},{two.address}") == [two.address, one.address]
+            assert restart_as_asked(ring, two, "--nodes", f"{one.address},{two.address}") == by_hand(two, one)
             after("two upgrades", BINARY, BINARY, PREVIOUS)
             refused(two.ask("ring", "finalize"), three.address)
-            assert restart_as_asked(ring, two, "--nodes", three.address) == [three.address]
+            assert restart_as_asked(ring, two, "--nodes", three.address) == by_hand(three)
             after("the third upgrade", BINARY, BINARY, BINARY)
 
             for contact, how in ((two, "through a peer"), (one, "by itself")):
@@ -64,24 +67,44 @@ def upgrade():
                 assert steps(done(restart(contact, "--nodes", one.address, "--json")), "method", "state") == [("request", "done")]
                 after(f"going back {how}", PREVIOUS, BINARY, BINARY)
                 one.install(BINARY)
-                assert restart_as_asked(ring, contact, "--nodes", one.address) == [one.address]
+                assert restart_as_asked(ring, contact, "--nodes", one.address) == by_hand(one)
                 after(f"upgrading again {how}", BINARY, BINARY, BINARY)
 
-            assert active_format(one) == 1
+            assert active_format(one) == PREVIOUS_FORMAT
             done(one.ask("ring", "finalize"))
             after("finalizing", BINARY, BINARY, BINARY)
             three.install(PREVIOUS)
-            refused(restart(one), "no node was restarted", three.address, "finalized")
+            refused(restart(one), "no node was restarted", three.address, f"data format {NEWEST_FORMAT}")
             three.install(BINARY)
 
             before = ring.starts()
             done(restart(one))
             after("the rolling restart", BINARY, BINARY, BINARY)
             assert ring.starts() == [starts + 1 for starts in before]
-            assert [active_format(member) for member in ring.members] == [2, 2, 2]
+            assert [active_format(member) for member in ring.members] == [NEWEST_FORMAT] * 3
 
 
 @test
+def joins():
+    """Either release joins a ring of the other until it is finalized, and then the previous one is rejected with the remedy"""
+    with InstalledRing(1, binary=PREVIOUS) as ring:
+        [one] = ring.members
+        for binary, host in ((BINARY, 0), (PREVIOUS, 1)):
+            ring.binary = binary
+            ring.join(ring.member(), ring.members[host])
+            until("all have joined", lambda: all_up(*ring.members))
+        assert active_format(ring.members[1]) == PREVIOUS_FORMAT
+        for member in ring.members:
+            member.install(BINARY)
+        until("all three vote", lambda: restart(one, "--dry-run").code == 0)
+        restart_as_asked(ring, one, "--pause", "0")
+        done(one.ask("ring", "finalize"))
+        late = ring.member()
+        late.launch("--join", one.address, "--token", done(one.ask("invite")).out.strip())
+        until("it is rejected", lambda: f"the ring has format version {NEWEST_FORMAT}" in late.words())
+
+
+@(test if PREVIOUS_FORMAT == 1 else lambda function: function)  # later releases have no uplinks of single nodes
 def uplinks():
     """Uplinks of single nodes become the ring's at finalization, with their backlog, also after going back and if their names collide"""
     schema = ("CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 2}; "
