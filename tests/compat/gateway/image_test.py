@@ -161,11 +161,11 @@ def updates():
                 assert cluster.connect().execute("SELECT value FROM plant.readings").one().value == "before"
 
 
-@(test if BOARD == "qemu-arm64" else lambda function: function)  # that release had no image for x86-64
+@(test if BOARD == "qemu-arm64" else lambda function: function)  # previous_image.sh builds no other board
 def from_previous_release():
     """A gateway with the previous release's real image takes this update, can roll back with all of its data, and cannot once it is finalized"""
     with Gateway(image=os.environ["RINGLET_PREVIOUS_IMAGE"]) as gateway:
-        gateway.start().hear("this system works")
+        gateway.start().hear("this system works|self-test passed")
         previous = gateway.ask("/api/v1/status")["version"]
         with gateway.connect() as cluster:
             make_table(cluster.connect())

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# rolling.sh: a ring of three gateways' user spaces on a network of their own, updated from the previous release's real binary,
-# RINGLET_PREVIOUS (built from the history). Needs root.
+# rolling.sh: a ring of three gateways' user spaces on a network of their own, updated from the real binary of release
+# RINGLET_FROM (f9065c6). Needs root.
 set -euo pipefail
 # shellcheck source=tests/compat/lib.sh
 source "$(dirname "$0")/../lib.sh"
 
-RINGLET_PREVIOUS=${RINGLET_PREVIOUS:-$("$here/../releases/build.sh" c8fff28)}
-export RINGLET_PREVIOUS RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem} RINGLET_GATEWAY_NET=ringlet-gateway-$$
+: "${RINGLET_FROM:=f9065c6}"
+RINGLET_PREVIOUS=$("$here/../releases/build.sh" "$RINGLET_FROM")
+export RINGLET_FROM RINGLET_PREVIOUS RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem} RINGLET_GATEWAY_NET=ringlet-gateway-$$
 "$root/toolchains/signing_key.sh" "$RINGLET_SIGNING_KEY"
 need busybox busybox-static
 need e2fsck.static e2fsck-static

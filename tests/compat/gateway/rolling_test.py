@@ -21,7 +21,8 @@ from machine import PASSWORD
 from mixed_load import MixedLoad
 from suite import BINARY, ROOT, Folder, done, refused, run_all, test
 
-PREVIOUS = os.environ["RINGLET_PREVIOUS"]
+RELEASE, PREVIOUS = os.environ["RINGLET_FROM"], os.environ["RINGLET_PREVIOUS"]
+OLD, NEW = "1.0", "2.0"  # what the slots call their versions
 ETC = "firmware/image/root/etc"
 
 
@@ -29,7 +30,7 @@ def system(folder, binary, version, built):
     """What a slot holds here: an archive of the files that differ between releases."""
     tree = folder / f"system-{version}"
     if binary == PREVIOUS:
-        archived = subprocess.run(["git", "-C", ROOT, "archive", f"c8fff28:{ETC}"], capture_output=True, check=True).stdout
+        archived = subprocess.run(["git", "-C", ROOT, "archive", f"{RELEASE}:{ETC}"], capture_output=True, check=True).stdout
         with tarfile.open(fileobj=io.BytesIO(archived)) as scripts:
             scripts.extractall(tree / "etc")
     else:
@@ -77,7 +78,7 @@ def ring_of_boxes(stack, first_system):
     for number in (2, 3, 4):
         joining = f'join = "10.25.0.2:7000"\ntoken = "{done(boxes[0].ringlet("invite")).out.strip()}"\n' if boxes else ""
         boxes.append(stack.enter_context(SlotBox(number, first_system, {"ringlet.toml": f"shards = 1\n{joining}"})))
-        boxes[-1].start().hear("this system works")
+        boxes[-1].start().hear("this system works|self-test passed")
         until("it has joined", lambda: all(box.sees_up(len(boxes)) for box in boxes))
     return boxes
 
@@ -93,25 +94,26 @@ def connect(stack, boxes):
 def rolling_update():
     """Gateways of the previous release take the update one at a time under load and can roll back until the ring is finalized; a bad one stops it"""
     with Folder() as folder, contextlib.ExitStack() as stack:
-        boxes = one, two, three = ring_of_boxes(stack, system(folder, PREVIOUS, "0.1.0", 1700000000))
-        update = update_of(folder, system(folder, BINARY, "0.2.0", 1710000000), "0.2.0", 1710000000)
+        boxes = one, two, three = ring_of_boxes(stack, system(folder, PREVIOUS, OLD, 1700000000))
+        order = boxes if RELEASE == "c8fff28" else [two, three, one]  # the contact comes last if it can relay the update
+        update = update_of(folder, system(folder, BINARY, NEW, 1710000000), NEW, 1710000000)
         with MixedLoad(connect(stack, boxes)) as load:
             done(one.ringlet("ring", "update", update, "--dry-run"))
             refused(one.ringlet("ring", "update", BINARY), "firmware update")
-            refused(one.ringlet("ring", "update", update_of(folder, b"none", "0.2.0", 1710000000, "other")), "no node was updated", "is for other")
+            refused(one.ringlet("ring", "update", update_of(folder, b"none", NEW, 1710000000, "other")), "no node was updated", "is for other")
             assert [box.boots() for box in boxes] == [1, 1, 1]
 
-            refused(one.ringlet("ring", "update", update_of(folder, b"DEAD", "0.1.9", 1705000000)), f"stopped at node {one.host} (1 of 3)", "rolled back")
-            assert two.boots() == three.boots() == 1 and all(box.runs(PREVIOUS) for box in boxes)
+            refused(one.ringlet("ring", "update", update_of(folder, b"DEAD", "1.9", 1705000000)), f"stopped at node {order[0].host} (1 of 3)", "rolled back")
+            assert order[1].boots() == order[2].boots() == 1 and all(box.runs(PREVIOUS) for box in boxes)
             until("all are up again", lambda: all(box.sees_up(3) for box in boxes))
             load.goes_on("after an update that does not start")
 
             outcome = done(one.ringlet("ring", "update", update, "--json"))
-            assert steps(outcome, "address", "from", "to", "state") == [(box.host, "0.1.0", "0.2.0", "done") for box in boxes]
+            assert steps(outcome, "address", "from", "to", "state") == [(box.host, OLD, NEW, "done") for box in order]
             assert all(box.runs(BINARY) for box in boxes)
             load.goes_on("after the update")
 
-            assert json.loads(done(two.ringlet("firmware", "rollback", "--json")).out)["version"] == "0.1.0" and two.runs(PREVIOUS)
+            assert json.loads(done(two.ringlet("firmware", "rollback", "--json")).out)["version"] == OLD and two.runs(PREVIOUS)
             until("all are up again", lambda: all(box.sees_up(3) for box in boxes))
             load.goes_on("after a rollback")
             assert steps(done(one.ringlet("ring", "update", update, "--json")), "state") == [("done",), ("skipped",), ("skipped",)]
@@ -123,9 +125,9 @@ def rolling_update():
             done(one.ringlet("ring", "restart", "--nodes", two.host))
             assert two.boots() == boots
 
-            later = update_of(folder, system(folder, BINARY, "0.2.1", 1720000000), "0.2.1", 1720000000)
+            later = update_of(folder, system(folder, BINARY, "2.1", 1720000000), "2.1", 1720000000)
             done(one.ringlet("ring", "update", later, "--nodes", three.host))
-            assert three.ask("/api/v1/firmware")["version"] == "0.2.1"
+            assert three.ask("/api/v1/firmware")["version"] == "2.1"
             three.hear(f"a node of the ring from {one.host}")  # over the peer connection
             load.goes_on("at the end")
         print(load.summary(), flush=True)
