@@ -6,10 +6,12 @@ source "$(dirname "$0")/../lib.sh"
 export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
 build release ringlet
 run_counted tests/compat/gateway/user_space.sh
-run_counted tests/compat/gateway/rolling.sh
+for release in c8fff28 f9065c6; do RINGLET_FROM=$release run_counted tests/compat/gateway/rolling.sh; done
 firmware/build.sh qemu-arm64
 RINGLET_PREVIOUS_IMAGE=${RINGLET_PREVIOUS_IMAGE:-$(tests/compat/gateway/previous_image.sh)}
 export RINGLET_PREVIOUS_IMAGE
 RINGLET_KILLS=${RINGLET_KILLS:-200} RINGLET_CUTS=${RINGLET_CUTS:-100} run_counted tests/compat/gateway/on_image.sh qemu-arm64 image
+RINGLET_PREVIOUS_IMAGE=$(RINGLET_FROM=c8fff28 tests/compat/gateway/previous_image.sh)
+run_counted tests/compat/gateway/on_image.sh qemu-arm64 image from_previous_release
 run_counted tests/compat/gateway/on_image.sh qemu-arm64 site
 report
