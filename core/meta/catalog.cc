@@ -80,7 +80,10 @@ Task<RingRef> Catalog::ring() {
 Task<Result<SchemaRef>> Catalog::propose(CatalogCommand command) {
   Executor& home = *Executor::current();
   co_await owner_.hop();
-  if (format() > state_.format) command.changes.emplace_back(RaiseFormat{format()});  // see found_at()
+  // See found_at(). A finalize stores a higher version itself.
+  const auto raises = [](const CatalogChange& change) { return std::holds_alternative<RaiseFormat>(change); };
+  if (format() > state_.format && std::ranges::none_of(command.changes, raises))
+    command.changes.emplace_back(RaiseFormat{format()});
   const uint64_t high = dice_->next(), low = dice_->next();
   const Uuid id = random_uuid(high, low);
   const Bytes entry = encode_proposal(id, command);
