@@ -53,7 +53,8 @@ std::string absolute_location(const std::string& location) {
 void add_store_options(Verb& command, StoreOptions& options) {
   command
       .add_option("--s3-endpoint", &options.endpoint,
-                  "URL of an S3-compatible server (default: AWS_ENDPOINT_URL, else Amazon S3)")
+                  "URL of an S3-compatible server, with {bucket} if its host name contains the bucket (default: "
+                  "AWS_ENDPOINT_URL, else Amazon S3)")
       ->type_name("URL");
   command.add_option("--s3-region", &options.region, "region of the bucket (default: AWS_REGION, else us-east-1)")
       ->type_name("REGION");

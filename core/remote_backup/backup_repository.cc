@@ -1,4 +1,4 @@
-// Every step against the store can be repeated, which is how retries and resumption work.
+// Every step against the store can be repeated, which is how a job resumes.
 #include "core/remote_backup/backup_repository.h"
 
 #include <algorithm>
@@ -13,8 +13,6 @@
 namespace ringlet {
 namespace {
 
-constexpr int kRetriesMax = 6;  // after 1, 2, 4, ... seconds
-constexpr Duration kCancelCheckEvery = millis(100);
 constexpr size_t kBackupsListedMax = 10'000, kObjectsListedMax = 200'000, kNameBytesMax = 128;
 constexpr uint64_t kTailBytes = 16 << 10;
 
@@ -69,45 +67,32 @@ std::unexpected<Error> BackupRepository::in_store(const std::string& name, const
                               (error.code == Errc::corrupt ? " is corrupt: " : ": ") + error.detail);
 }
 
-Task<Status> BackupRepository::retry(const std::function<Status()>& step) {
-  Executor& executor = *Executor::current();
-  for (int retries = 0;; ++retries) {
-    co_await executor.yield_if_due();
-    CO_TRY_STATUS(check_running());
-    Status done = step();
-    if (done || !is_transient(done.error()) || parts_.progress == nullptr || retries == kRetriesMax) co_return done;
-    const Instant again = parts_.env.clock.now() + seconds(int64_t{1} << retries);
-    while (!parts_.cancelled && parts_.env.clock.now() < again)
-      co_await executor.sleep_until(parts_.env.clock.now() + kCancelCheckEvery);
-  }
+Task<Status> BackupRepository::next_step() {
+  co_await Executor::current()->yield_if_due();
+  co_return check_running();
 }
 
 // --- records ------------------------------------------------------------------------------------------------------------
 
 Task<Result<Bytes>> BackupRepository::get_record(std::string name) {
-  Bytes record;
-  const std::function<Status()> get = [&]() -> Status {
-    TRY(record, parts_.store.get_whole(name, kBackupRecordBytesMax));
-    return {};
-  };
-  CO_TRY_STATUS(co_await retry(get));
-  co_return record;
+  CO_TRY_STATUS(co_await next_step());
+  co_return parts_.store.get_whole(name, kBackupRecordBytesMax);
 }
 
 Task<Status> BackupRepository::put_record(std::string name, Bytes record) {
   if (record.size() > kBackupRecordBytesMax)
     co_return fail(Errc::invalid,
                    "the backup has too many tables or files: compact them, or back up one keyspace at a time");
-  const std::function<Status()> put = [&] { return parts_.store.put_whole(name, record); };
-  CO_TRY_STATUS(co_await retry(put));
+  CO_TRY_STATUS(co_await next_step());
+  CO_TRY_STATUS(parts_.store.put_whole(name, record));
   CO_TRY(const Bytes stored, co_await get_record(name));
   if (stored != record) co_return in_store(name, {Errc::corrupt, "it differs from what was just written"});
   co_return Status{};
 }
 
 Task<Status> BackupRepository::remove_object(std::string name) {
-  const std::function<Status()> remove = [&] { return parts_.store.remove(name); };
-  co_return co_await retry(remove);
+  CO_TRY_STATUS(co_await next_step());
+  co_return parts_.store.remove(name);
 }
 
 // Names that Ringlet cannot have written are left out.
@@ -121,8 +106,8 @@ Task<Result<std::map<std::string, uint64_t>>> BackupRepository::names_in(std::st
     return in_store(folder,
                     {Errc::invalid, "it has more than " + grouped(kBackupsListedMax) + " files: use another prefix"});
   };
-  const std::function<Status()> list = [&] { return parts_.store.list(folder, note); };
-  CO_TRY_STATUS(co_await retry(list));
+  CO_TRY_STATUS(co_await next_step());
+  CO_TRY_STATUS(parts_.store.list(folder, note));
   co_return names;
 }
 
@@ -211,16 +196,21 @@ std::vector<BackupRepository::Piece> BackupRepository::pieces_of(const BackupPar
 }
 
 Status BackupRepository::put_piece(File& file, const Piece& piece) {
-  ObjectSealer sealer(key(), piece.object.bytes(), piece.bytes, parts_.env.rng.secret(kSealedRandomBytes));
-  uint64_t at = piece.offset;
-  const ObjectStore::Pieces next = [&]() -> Result<Bytes> {
+  const Bytes random = parts_.env.rng.secret(kSealedRandomBytes);
+  std::unique_ptr<ObjectSealer> sealer;
+  uint64_t at = 0;
+  const ObjectStore::Pieces next = [&](uint64_t offset) -> Result<Bytes> {
     TRY_STATUS(check_running());
-    if (sealer.is_done()) return Bytes();
-    Bytes content(sealer.next_frame_bytes(), '\0');
+    if (offset == 0) {
+      sealer = std::make_unique<ObjectSealer>(key(), piece.object.bytes(), piece.bytes, random);
+      at = piece.offset;
+    }
+    if (sealer->is_done()) return Bytes();
+    Bytes content(sealer->next_frame_bytes(), '\0');
     TRY(const size_t read, file.read_now(at, content));
     if (read != content.size()) return fail(Errc::io, "an sstable was truncated while it was being uploaded");
     at += read;
-    return sealer.seal(content);
+    return sealer->seal(content);
   };
   return parts_.store.put(object_name(piece.node, "data", piece.object), sealed_bytes(key(), piece.bytes), next);
 }
@@ -297,8 +287,8 @@ Task<Result<BackupRepository::Inventory>> BackupRepository::sweep(NodeId node, c
       garbage.insert(data + "/" + std::string(name));
     return {};
   };
-  const std::function<Status()> list = [&] { return parts_.store.list(data, note); };
-  CO_TRY_STATUS(co_await retry(list));
+  CO_TRY_STATUS(co_await next_step());
+  CO_TRY_STATUS(parts_.store.list(data, note));
   for (const std::string& name : garbage) CO_TRY_STATUS(co_await remove_object(name));
 
   CO_TRY(const auto marks, co_await names_in(node_folder(node, "corrupt")));
@@ -354,14 +344,13 @@ Task<Status> BackupRepository::upload_file(std::string path, const SnapshotFile&
       if (original == content) return {};
       return in_store(object_name(piece.node, "data", piece.object), {Errc::corrupt, "it differs from " + path});
     };
-    const std::function<Status()> read_back = [&] { return read_piece(piece, compare); };
-    const std::function<Status()> put = [&] { return put_piece(*local, piece); };
+    CO_TRY_STATUS(co_await next_step());
     Status stored = fail(Errc::not_found, "");
-    if (is_stored(piece)) stored = co_await retry(read_back);
+    if (is_stored(piece)) stored = read_piece(piece, compare);
     if (!stored && is_lost(stored.error())) {
-      CO_TRY_STATUS(co_await retry(put));
+      CO_TRY_STATUS(put_piece(*local, piece));
       counts.moved_bytes += piece.bytes;
-      stored = co_await retry(read_back);
+      stored = read_piece(piece, compare);
     }
     CO_TRY_STATUS(std::move(stored));
     if (is_stored(piece)) CO_TRY_STATUS(co_await remove_object(object_name(piece.node, "corrupt", piece.object)));
@@ -406,8 +395,8 @@ Task<Status> BackupRepository::download_file(std::string path, std::vector<Piece
   CO_TRY(const auto local, disk.open(partial, OpenMode::create_or_open));
   const Sink write = [&local](uint64_t offset, BytesView content) { return local->write_now(offset, content); };
   for (const Piece& piece : pieces) {
-    const std::function<Status()> get = [&] { return read_piece(piece, write); };
-    CO_TRY_STATUS(co_await retry(get));
+    CO_TRY_STATUS(co_await next_step());
+    CO_TRY_STATUS(read_piece(piece, write));
     counts.moved_bytes += piece.bytes;
     parts_.progress->bytes_done += piece.bytes;
   }
@@ -499,8 +488,8 @@ Task<Result<BackupCounts>> BackupRepository::verify(const BackupJob& job) {
     for (const SnapshotFile& file : part.snapshot.files) {
       bool is_intact = true;
       for (const Piece& piece : pieces_of(part, file, next_object)) {
-        const std::function<Status()> read = [&] { return read_piece(piece, {}); };
-        const Status intact = co_await retry(read);
+        CO_TRY_STATUS(co_await next_step());
+        const Status intact = read_piece(piece, {});
         parts_.progress->bytes_done = counts.moved_bytes += piece.bytes;
         if (intact) continue;
         if (!is_lost(intact.error())) co_return fail(intact.error());

@@ -32,7 +32,7 @@ class BackupRepository {
     ObjectStore& store;
     const BackupTarget& target;
     const std::atomic<bool>& cancelled;
-    TransferProgress* progress = nullptr;  // set for a job, which also retries when the network fails
+    TransferProgress* progress = nullptr;  // set for a job
   };
   explicit BackupRepository(Parts parts) : parts_(parts) {}
 
@@ -64,7 +64,7 @@ class BackupRepository {
     uint64_t offset = 0, bytes = 0;  // in its file
   };
 
-  Task<Status> retry(const std::function<Status()>& step);
+  Task<Status> next_step();  // before each request: yields, and fails if the work was cancelled
   Task<Result<Bytes>> get_record(std::string name);
   Task<Status> put_record(std::string name, Bytes record);
   Task<Status> remove_object(std::string name);

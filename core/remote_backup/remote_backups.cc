@@ -22,7 +22,8 @@ constexpr const char* kFeature = "a backup to another disk or store";
 constexpr Duration kSuperviseEvery = seconds(1), kOutcomeCheckEvery = millis(50);
 constexpr Duration kAbsentNodePatience = seconds(300);  // long enough for a gateway to reboot
 constexpr Duration kStoreAgesEvery = seconds(600);      // the running time that a power cut can lose
-constexpr int kRequestSilentSecondsMax = 10;
+constexpr int kRequestSilentSecondsMax = 10, kJobRetrySeconds = 60;
+constexpr FormatVersion kBucketHostFormat{3};
 constexpr size_t kErrorBytesMax = 2000, kNotesMax = 32, kTablesReportedMax = 1000;
 
 SetEntry entry_of(const BackupSchedule& schedule) {
@@ -34,6 +35,13 @@ Status check_idle(const CatalogEntries& entries) {
   if (!running) return {};
   return fail(Errc::busy, "a job for the backup " + running->request.snapshot +
                               " is in progress: see `ringlet backup status`, and wait or run `ringlet backup cancel`");
+}
+
+// Every node must be able to use a target that the catalog stores.
+Status check_format(const BackupTarget& target, FormatVersion active) {
+  TRY_STATUS(require_format(active, kCatalogEntriesFormat, kFeature));
+  if (!target.store.endpoint.contains(kBucketPlaceholder)) return {};
+  return require_format(active, kBucketHostFormat, "{bucket} in --s3-endpoint");
 }
 
 // The outcome becomes a catalog entry, so its size is limited.
@@ -117,7 +125,10 @@ bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().l
 Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work) {
   const bool is_job = use == Use::job;
   StoreUse how{.creates_directory = use == Use::write, .cancelled = is_job ? &is_abandoned_ : &supervisor_.stop_flag()};
-  if (!is_job) how.silent_seconds_max = kRequestSilentSecondsMax;
+  if (is_job)
+    how.retry_seconds = kJobRetrySeconds;
+  else
+    how.silent_seconds_max = kRequestSilentSecondsMax;
   const auto open_and_work = [](RemoteBackups& self, const BackupTarget& to, StoreUse with, TransferProgress* progress,
                                 const RepositoryWork& what) -> Task<Status> {
     CO_TRY(const auto store, self.open_(to.store, with));
@@ -237,7 +248,7 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   const Entered entered(requests_);
   const bool is_backup = wish.kind == BackupKind::backup;
   const std::string name = wish.request.snapshot;
-  CO_TRY_STATUS(require_format(node_.catalog().format(), kCatalogEntriesFormat, kFeature));
+  CO_TRY_STATUS(check_format(wish.target, node_.catalog().format()));
   CO_TRY_STATUS(check_snapshot_name(name));
   if (is_backup && (name.starts_with("auto-") || name.ends_with(".unfinished")))
     co_return fail(
@@ -290,7 +301,7 @@ Task<Result<std::vector<ListedBackup>>> RemoteBackups::list(BackupTarget target)
 
 Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep) {
   const Entered entered(requests_);
-  CO_TRY_STATUS(require_format(node_.catalog().format(), kCatalogEntriesFormat, kFeature));
+  CO_TRY_STATUS(check_format(target, node_.catalog().format()));
   if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
     co_return fail(Errc::invalid, "the time between backups must be between one second and 366 days");
   if (keep == 0 || keep > kBackupsKeptMax)

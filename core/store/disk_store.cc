@@ -38,7 +38,7 @@ Status DiskStore::write(const std::string& path, uint64_t bytes, const Pieces& p
   TRY(const auto file, disk_.open(path, OpenMode::create));
   uint64_t at = 0;
   while (true) {
-    TRY(const Bytes piece, pieces());
+    TRY(const Bytes piece, pieces(at));
     if (piece.empty()) break;
     TRY_STATUS(file->write_now(at, piece));
     at += piece.size();

@@ -18,10 +18,8 @@ Result<Bytes> ObjectStore::get_whole(const std::string& name, size_t bytes_max) 
 }
 
 Status ObjectStore::put_whole(const std::string& name, BytesView bytes) {
-  return put(name, bytes.size(), [&bytes]() -> Result<Bytes> {
-    Bytes piece(bytes.substr(0, kObjectPieceBytes));
-    bytes.remove_prefix(piece.size());
-    return piece;
+  return put(name, bytes.size(), [bytes](uint64_t offset) -> Result<Bytes> {
+    return Bytes(bytes.substr(static_cast<size_t>(offset), kObjectPieceBytes));
   });
 }
 

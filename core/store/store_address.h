@@ -12,6 +12,8 @@ namespace ringlet {
 
 inline constexpr size_t kStoreAddressBytesMax = size_t{32} << 10;  // of all fields together
 
+inline constexpr std::string_view kBucketPlaceholder = "{bucket}";  // in an endpoint's host name
+
 struct StoreAddress {
   std::string url;               // an absolute path, s3://BUCKET/PREFIX, or an HTTP or HTTPS URL without its query
   std::string query;             // for a web server: sent with every request

@@ -1,11 +1,15 @@
 // S3's responses are flat and have no attributes below the root, so elements are found by their tags.
 #include "net/client/s3_protocol.h"
 
+#include <mbedtls/base64.h>
+#include <mbedtls/md5.h>
+
 #include <algorithm>
 #include <charconv>
 
 #include "core/access/password_hash.h"
 #include "core/access/sha256.h"
+#include "core/base/must.h"
 #include "core/data/time_text.h"
 
 namespace ringlet::client {
@@ -55,11 +59,15 @@ Result<S3Bucket> s3_bucket_of(const StoreAddress& address) {
     if (!fits_certificate) bucket.url.path += name + "/";
     return bucket;
   }
-  auto endpoint = parse_url(address.endpoint);
+  std::string server = address.endpoint;
+  const size_t placeholder = server.find(kBucketPlaceholder);
+  if (placeholder != std::string::npos) server.replace(placeholder, kBucketPlaceholder.size(), name);
+  auto endpoint = parse_url(server);
   if (!endpoint) return fail(Errc::config, "--s3-endpoint: " + endpoint.error().detail);
   if (!endpoint->query.empty()) return fail(Errc::config, "--s3-endpoint must not have a query");
   bucket.url = *std::move(endpoint);
-  bucket.url.path += (bucket.url.path.ends_with('/') ? "" : "/") + name + "/";
+  if (!bucket.url.path.ends_with('/')) bucket.url.path += "/";
+  if (placeholder == std::string::npos) bucket.url.path += name + "/";
   return bucket;
 }
 
@@ -89,6 +97,23 @@ void sign_s3_request(HttpRequest& request, const StoreAddress& credentials, cons
   const Bytes signature = hmac_sha256(key, "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical));
   request.authorization = "AWS4-HMAC-SHA256 Credential=" + credentials.user + "/" + scope + ",SignedHeaders=" + names +
                           ",Signature=" + to_hex(signature);
+}
+
+Result<std::string> content_md5(const ObjectStore::Pieces& pieces) {
+  mbedtls_md5_context hash;
+  mbedtls_md5_init(&hash);
+  MUST(mbedtls_md5_starts(&hash) == 0);
+  for (uint64_t offset = 0;;) {
+    TRY(const Bytes piece, pieces(offset));
+    if (piece.empty()) break;
+    MUST(mbedtls_md5_update(&hash, reinterpret_cast<const unsigned char*>(piece.data()), piece.size()) == 0);
+    offset += piece.size();
+  }
+  unsigned char digest[16], text[25];
+  size_t length = 0;
+  MUST(mbedtls_md5_finish(&hash, digest) == 0);
+  MUST(mbedtls_base64_encode(text, sizeof text, &length, digest, sizeof digest) == 0);
+  return std::string(text, text + length);
 }
 
 std::string xml_text(std::string_view xml, std::string_view element) {

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "core/store/store_address.h"
+#include "core/store/object_store.h"
 #include "net/client/http_client.h"
 
 namespace ringlet::client {
@@ -13,13 +13,15 @@ struct S3Bucket {
   std::string prefix;  // of keys: empty, or ends with a slash
   std::string region;
 };
-// A custom endpoint gets the bucket in the path, Amazon's in the host name. Errc::config.
+// Amazon's endpoint gets the bucket in the host name. Another gets it in place of kBucketPlaceholder, or else in the path. Errc::config.
 Result<S3Bucket> s3_bucket_of(const StoreAddress& address);
 
 // Adds the x-amz headers and the authorization. Every header of the request is signed; a body is not.
 // REQUIRES: header names are in lower case, and the query's parameters are sorted and percent-encoded.
 void sign_s3_request(HttpRequest& request, const StoreAddress& credentials, const std::string& region,
                      int64_t unix_seconds);
+
+Result<std::string> content_md5(const ObjectStore::Pieces& pieces);  // in Base64
 
 struct S3Listing {
   std::vector<std::pair<std::string, uint64_t>> objects;  // key and size

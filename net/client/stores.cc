@@ -15,6 +15,7 @@
 #include "core/store/disk_store.h"
 #include "net/client/gateway_store.h"
 #include "net/client/s3_protocol.h"
+#include "net/client/store_retries.h"
 
 namespace ringlet::client {
 namespace {
@@ -40,54 +41,44 @@ std::unexpected<Error> rejection(const std::string& where, HttpResponse& respons
     text += " (" + printable((code + ": " + xml_text(body, "Message")).substr(0, kErrorTextBytesMax)) + ")";
   if (const std::string_view region = response.head().header("x-amz-bucket-region"); !region.empty() && status != 403)
     text += "; the bucket is in the region " + printable(region.substr(0, kErrorTextBytesMax)) + " (--s3-region)";
-  if (status == 401 || status == 403) text += "; check the credentials (--credentials-file) and their permissions";
-  const bool passes = status == 408 || status == 429 || (status >= 500 && status != 501) || code == "RequestTimeout";
+  if (code == "SecondLevelDomainForbidden" || code == "PathStyleDomainForbidden")  // Alibaba OSS, Tencent COS
+    text += "; this store needs the bucket in the host name: use --s3-endpoint 'https://{bucket}.HOST'";
+  else if (status == 401 || status == 403)
+    text += "; check the credentials (--credentials-file) and their permissions";
+  const bool passes = status == 408 || status == 429 || (status >= 500 && status != 501) || code == "RequestTimeout" ||
+                      code == "BadDigest";
   return fail(passes ? Errc::unavailable : Errc::io, text);
 }
 
-class BodyReader final : public ObjectReader {
- public:
-  BodyReader(std::string where, Response response, uint64_t skip)
-      : where_(std::move(where)), response_(std::move(response)), skip_(skip) {}
-  Result<Bytes> read() override {
-    while (true) {
-      auto piece = response_->read();
-      if (!piece) return at(where_, piece.error());
-      const auto skipped = static_cast<size_t>(std::min<uint64_t>(skip_, piece->size()));
-      skip_ -= skipped;
-      if (piece->empty() || skipped < piece->size()) return std::move(piece->erase(0, skipped));
-    }
-  }
-
- private:
-  const std::string where_;
-  const Response response_;
-  uint64_t skip_;  // for a server that ignores Range
-};
-
-// What web servers and S3 have in common.
+// What web servers and S3 have in common. Every request runs under StoreRetries.
 class HttpStore : public ObjectStore {
  public:
-  HttpStore(const StoreAddress& address, const StoreUse& use)
-      : address_(address), http_(address.ca, {use.silent_seconds_max, use.cancelled}) {}
+  HttpStore(StoreAddress address, const StoreUse& use)
+      : address_(std::move(address)), use_(use), http_(address_.ca, {use.silent_seconds_max, use.cancelled}) {}
 
   Result<std::unique_ptr<ObjectReader>> get(const std::string& name, uint64_t offset) final {
-    HttpRequest request{.url = url_of(name)};
-    if (offset > 0) request.headers.emplace_back("range", "bytes=" + std::to_string(offset) + "-");
-    TRY(Response response, call(name, request));
-    const bool is_partial = response->head().status == 206;
-    if (is_partial && !response->head().header("content-range").starts_with("bytes " + std::to_string(offset) + "-"))
-      return fail(Errc::io, where(name) + ": the server sent another range of the file than was requested");
-    return std::make_unique<BodyReader>(where(name), std::move(response), is_partial ? 0 : offset);
+    auto download = std::make_unique<Download>(*this, name, offset);
+    TRY_STATUS(StoreRetries(use_).run([&download] { return download->request(); }));
+    return download;
   }
 
   Status put(const std::string& name, uint64_t bytes, const Pieces& pieces) final {
-    TRY_STATUS(call(name, {.method = "PUT", .url = url_of(name), .body_bytes = bytes, .body = pieces}));
+    HttpRequest request{.method = "PUT", .url = url_of(name), .body_bytes = bytes};
+    TRY(request.headers, upload_headers(pieces));
+    TRY_STATUS(StoreRetries(use_).run([&] {
+      request.body = [&pieces, offset = uint64_t{0}]() mutable -> Result<Bytes> {
+        TRY(Bytes piece, pieces(offset));
+        offset += piece.size();
+        return piece;
+      };
+      return call(name, request);
+    }));
     return {};
   }
 
  protected:
   virtual Url url_of(const std::string& name) const = 0;
+  virtual Result<HttpHeaders> upload_headers(const Pieces&) const { return HttpHeaders{}; }
   virtual Result<Response> send(const HttpRequest& request) = 0;
 
   std::string where(const std::string& name) const { return address_.url + "/" + name; }
@@ -99,7 +90,55 @@ class HttpStore : public ObjectStore {
   }
 
   const StoreAddress address_;
+  const StoreUse use_;
   HttpClient http_;
+
+ private:
+  // After a broken connection it requests the rest of the object.
+  class Download final : public ObjectReader {
+   public:
+    Download(HttpStore& store, std::string name, uint64_t offset)
+        : store_(store), name_(std::move(name)), offset_(offset) {}
+
+    Status request() {
+      HttpRequest request{.url = store_.url_of(name_)};
+      const std::string from = std::to_string(offset_) + "-";
+      if (offset_ > 0) request.headers.emplace_back("range", "bytes=" + from);
+      TRY(Response response, store_.call(name_, request));
+      const bool is_partial = response->head().status == 206;
+      if (is_partial && !response->head().header("content-range").starts_with("bytes " + from))
+        return fail(Errc::io, store_.where(name_) + ": the server sent another range of the file than was requested");
+      response_ = std::move(response);
+      skip_ = is_partial ? 0 : offset_;
+      return {};
+    }
+
+    Result<Bytes> read() override {
+      return StoreRetries(store_.use_).run([this] { return read_once(); });
+    }
+
+   private:
+    Result<Bytes> read_once() {
+      if (!response_) TRY_STATUS(request());
+      while (true) {
+        auto piece = response_->read();
+        if (!piece) {
+          response_.reset();
+          return at(store_.where(name_), piece.error());
+        }
+        const auto skipped = static_cast<size_t>(std::min<uint64_t>(skip_, piece->size()));
+        skip_ -= skipped;
+        offset_ += piece->size() - skipped;
+        if (piece->empty() || skipped < piece->size()) return std::move(piece->erase(0, skipped));
+      }
+    }
+
+    HttpStore& store_;
+    const std::string name_;
+    Response response_;  // null after a failure
+    uint64_t offset_;    // of the next byte that read() returns
+    uint64_t skip_ = 0;  // for a server that ignores Range
+  };
 };
 
 class WebStore final : public HttpStore {
@@ -140,7 +179,7 @@ class S3Store final : public HttpStore {
     const std::string prefix = bucket_.prefix + folder + "/";
     std::string page;
     for (int pages = 0; pages < kListingPagesMax; ++pages) {
-      TRY(const S3Listing listing, list_page(folder, prefix, page));
+      TRY(const S3Listing listing, StoreRetries(use_).run([&] { return list_page(folder, prefix, page); }));
       for (const auto& [key, bytes] : listing.objects)
         if (key.size() > prefix.size() && key.starts_with(prefix) && key.find('/', prefix.size()) == std::string::npos)
           TRY_STATUS(visit(std::string_view(key).substr(prefix.size()), bytes));
@@ -151,7 +190,8 @@ class S3Store final : public HttpStore {
   }
 
   Status remove(const std::string& name) override {
-    const auto removed = call(name, {.method = "DELETE", .url = url_of(name)});
+    const HttpRequest request{.method = "DELETE", .url = url_of(name)};
+    const auto removed = StoreRetries(use_).run([&] { return call(name, request); });
     return removed || removed.error().code == Errc::not_found ? Status{} : fail(removed.error());
   }
 
@@ -176,20 +216,23 @@ class S3Store final : public HttpStore {
     return url;
   }
 
-  // A signature contains the time, and a gateway's clock may be wrong by decades. The server's Date header corrects it.
+  // The server rejects a body that was corrupted on its way, and a bucket with Object Lock accepts none without a checksum.
+  Result<HttpHeaders> upload_headers(const Pieces& pieces) const override {
+    TRY(std::string digest, content_md5(pieces));
+    return HttpHeaders{{"content-md5", std::move(digest)}};
+  }
+
+  // A signature contains the time, and a gateway's clock may be wrong by decades. The server's Date header corrects it for the retry.
   Result<Response> send(const HttpRequest& plain) override {
-    for (bool is_retry = false;; is_retry = true) {
-      HttpRequest request = plain;
-      const int64_t signed_at = std::time(nullptr) + skew_seconds_;
-      if (!address_.user.empty()) sign_s3_request(request, address_, bucket_.region, signed_at);
-      TRY(Response response, http_.send(request));
-      const int64_t now = std::time(nullptr);
-      const auto date = parse_http_date(response->head().header("date"));
-      if (!date || std::abs(*date - now - skew_seconds_) < kClockSkewSecondsMax) return response;
-      skew_seconds_ = *date - now;
-      if (response->head().status / 100 != 4 || is_retry) return response;
-      if (plain.body_bytes) return fail(Errc::unavailable, "this machine's clock differs from the server's");
-    }
+    HttpRequest request = plain;
+    if (!address_.user.empty()) sign_s3_request(request, address_, bucket_.region, std::time(nullptr) + skew_seconds_);
+    TRY(Response response, http_.send(request));
+    const int64_t now = std::time(nullptr);
+    const auto date = parse_http_date(response->head().header("date"));
+    if (!date || std::abs(*date - now - skew_seconds_) < kClockSkewSecondsMax) return response;
+    skew_seconds_ = *date - now;
+    if (response->head().status / 100 != 4) return response;
+    return fail(Errc::unavailable, "this machine's clock differs from the server's");
   }
 
   const S3Bucket bucket_;
