@@ -22,13 +22,14 @@ Status check_file(ObjectStore& from, const std::string& folder, const DataSetFil
   return fail(Errc::corrupt, folder + "/" + listed.name() + " does not match the manifest: build the data set again");
 }
 
-// The second try also covers a wrong clock, which an S3 store corrects after the first response.
 Status send_file(ObjectStore& from, ObjectStore& to, const std::string& name, uint64_t bytes) {
-  for (bool is_retry = false;; is_retry = true) {
-    TRY(const auto file, from.get(name, 0));
-    Status sent = to.put(name, bytes, [&file] { return file->read(); });
-    if (sent || is_retry || !is_transient(sent.error())) return sent;
-  }
+  std::unique_ptr<ObjectReader> file;
+  return to.put(name, bytes, [&](uint64_t offset) -> Result<Bytes> {
+    if (offset == 0) {
+      TRY(file, from.get(name, 0));
+    }
+    return file->read();
+  });
 }
 
 }  // namespace
@@ -37,7 +38,7 @@ Status publish_data_set(const std::string& path, const StoreAddress& address, bo
   TRY(const SealedDataSet set, seal_data_set(path));
   TRY(const std::string folder, whole_path(path));
   TRY(const auto from, client::open_store({.url = folder}, {}));
-  TRY(const auto to, client::open_store(address, {.creates_directory = true}));
+  TRY(const auto to, client::open_store(address, {.creates_directory = true, .retry_seconds = 10}));
   Progress progress("dataset publish", quiet);
   uint64_t done = 0, rows = 0;
   for (const DataSetFile& file : set.manifest.files) {
