@@ -89,6 +89,9 @@ void print_remote_list(const Json& response) {
                     byte_size(count_in(backup, "bytes")), kind});
   }
   std::fputs(text_table({"backup", "taken at", "nodes", "files", "bytes", "content"}, rows).c_str(), stdout);
+  for (const Json& name : response.value("unfinished", Json::array()))
+    std::printf("the backup %s did not finish: the next one reuses its files, and `ringlet backup delete` frees them\n",
+                printable(name.get<std::string>()).c_str());
 }
 
 void print_remote_status(const Json& status) {

@@ -124,6 +124,13 @@ void BackupCounts::add(const BackupCounts& other) {
   corrupt_files += other.corrupt_files;
 }
 
+std::vector<NodeId> BackupJob::nodes() const {
+  std::vector<NodeId> ids;
+  ids.reserve(workers.size());
+  for (const BackupWorker& worker : workers) ids.push_back(worker.node);
+  return ids;
+}
+
 bool BackupJob::is_waiting_for(const NodeId& node) const {
   return stage != Stage::commit && std::ranges::any_of(workers, [&node](const BackupWorker& worker) {
            return worker.node == node && worker.state == BackupWorker::State::working;

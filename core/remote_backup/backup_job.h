@@ -80,6 +80,7 @@ struct BackupJob {
   std::vector<BackupWorker> workers;
   BackupOutcome outcome;  // of the commit, while the workers clean
 
+  std::vector<NodeId> nodes() const;  // of the workers
   bool is_waiting_for(const NodeId& node) const;
   bool has_workers_left() const;
   std::string snapshot_name() const;  // of the local snapshot that the job uploads or downloads

@@ -14,7 +14,9 @@ namespace ringlet {
 namespace {
 
 constexpr size_t kBackupsListedMax = 10'000, kObjectsListedMax = 200'000, kNameBytesMax = 128;
+constexpr size_t kSweepsMax = 100;
 constexpr uint64_t kTailBytes = 16 << 10;
+constexpr std::string_view kUnfinished = ".unfinished";
 
 std::string manifest_name(const std::string& name) { return "backups/" + name; }
 std::string node_folder(const NodeId& node, const char* kind) { return "nodes/" + to_string(node) + "/" + kind; }
@@ -24,7 +26,8 @@ std::string object_name(const NodeId& node, const char* kind, const ObjectId& id
 std::string part_name(const NodeId& node, const Uuid& backup, const std::string& name) {
   return node_folder(node, "parts") + "/" + to_string(backup) + "." + name;
 }
-bool is_unfinished(std::string_view name) { return name.ends_with(".unfinished"); }
+bool is_part_name(std::string_view name) { return name.contains('.') && parse_uuid(name.substr(0, name.find('.'))); }
+bool is_unfinished(std::string_view name) { return name.ends_with(kUnfinished); }
 bool is_lost(const Error& error) { return error.code == Errc::corrupt || error.code == Errc::not_found; }
 
 // The same sstable gets the same objects in every backup. Its tail, with the index and statistics, tells it from a file that got the
@@ -134,6 +137,19 @@ Task<Result<std::vector<ListedBackup>>> BackupRepository::list(std::string name_
       backups.push_back({{.name = name}, found.error().detail});
     else if (const std::optional<BackupHead>& head = *found)
       backups.push_back({*head, {}});
+  }
+  co_return backups;
+}
+
+Task<Result<std::set<std::string>>> BackupRepository::names_begun_by(std::vector<NodeId> nodes) {
+  std::set<std::string> backups;
+  for (const NodeId& node : nodes) {
+    CO_TRY(const auto parts, co_await names_in(node_folder(node, "parts")));
+    for (const auto& [part, bytes] : parts) {
+      std::string name = part.substr(part.find('.') + 1);
+      while (is_unfinished(name)) name.resize(name.size() - kUnfinished.size());
+      if (is_part_name(part) && check_snapshot_name(name)) backups.insert(std::move(name));
+    }
   }
   co_return backups;
 }
@@ -257,7 +273,7 @@ Task<Result<BackupRepository::Inventory>> BackupRepository::sweep(NodeId node, c
   const std::string parts = node_folder(node, "parts") + "/", data = node_folder(node, "data");
   CO_TRY(const auto names, co_await names_in(node_folder(node, "parts")));
   for (const auto& [name, bytes] : names) {
-    if (!name.contains('.') || !parse_uuid(std::string_view(name).substr(0, name.find('.')))) continue;
+    if (!is_part_name(name)) continue;
     CO_TRY(const bool stays, co_await is_needed(name, node, running));
     if (!stays) {
       CO_TRY_STATUS(co_await remove_object(parts + name));
@@ -289,6 +305,7 @@ Task<Result<BackupRepository::Inventory>> BackupRepository::sweep(NodeId node, c
   };
   CO_TRY_STATUS(co_await next_step());
   CO_TRY_STATUS(parts_.store.list(data, note));
+  inventory.has_more_garbage = garbage.size() == kBackupsListedMax;
   for (const std::string& name : garbage) CO_TRY_STATUS(co_await remove_object(name));
 
   CO_TRY(const auto marks, co_await names_in(node_folder(node, "corrupt")));
@@ -302,8 +319,10 @@ Task<Result<BackupRepository::Inventory>> BackupRepository::sweep(NodeId node, c
 }
 
 Task<Result<size_t>> BackupRepository::clean(NodeId node) {
-  CO_TRY(const Inventory inventory, co_await sweep(node, nullptr));
-  co_return inventory.parts;
+  for (size_t sweeps = 1;; ++sweeps) {
+    CO_TRY(const Inventory inventory, co_await sweep(node, nullptr));
+    if (!inventory.has_more_garbage || sweeps == kSweepsMax) co_return inventory.parts;
+  }
 }
 
 // --- uploading ----------------------------------------------------------------------------------------------------------
@@ -369,6 +388,8 @@ Task<Result<BackupCounts>> BackupRepository::upload(const BackupJob& job, NodeId
   parts_.progress->bytes = part.snapshot.bytes();
   // Cleaning comes first as well: a destination that is full of failed attempts must not stay full.
   CO_TRY(const Inventory inventory, co_await sweep(node, &part));
+  const std::string name = part_name(node, job.backup, job.request.snapshot), mark = name + std::string(kUnfinished);
+  CO_TRY_STATUS(parts_.store.put_whole(mark, ""));
   BackupCounts counts;
   size_t next_object = 0;
   for (const SnapshotFile& file : part.snapshot.files) {
@@ -378,8 +399,8 @@ Task<Result<BackupCounts>> BackupRepository::upload(const BackupJob& job, NodeId
     parts_.progress->bytes_done = counts.bytes += file.bytes;
   }
   part.is_sound = counts.corrupt_files == 0;
-  CO_TRY_STATUS(co_await put_record(part_name(node, job.backup, job.request.snapshot),
-                                    encode_backup_part(part, key(), parts_.env.rng.secret(kSealedRandomBytes))));
+  CO_TRY_STATUS(co_await put_record(name, encode_backup_part(part, key(), parts_.env.rng.secret(kSealedRandomBytes))));
+  CO_TRY_STATUS(co_await remove_object(mark));
   co_return counts;
 }
 
@@ -424,9 +445,7 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
   Disk& disk = parts_.env.disk;
   CO_TRY(const BackupManifest manifest, co_await manifest_of(job));
   const BackupHead& head = manifest.head;
-  std::vector<NodeId> ring;
-  ring.reserve(job.workers.size());
-  for (const BackupWorker& worker : job.workers) ring.push_back(worker.node);
+  const std::vector<NodeId> ring = job.nodes();
   const std::vector<NodeId> assigned = assign_parts(head.nodes, ring);
 
   // Every node reads every part, so that all of them restore the same schema.

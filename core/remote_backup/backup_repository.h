@@ -2,6 +2,7 @@
 //
 //   backups/NAME                 a backup's manifest (backup_records.h)
 //   nodes/NODE/parts/ID.NAME     a node's part of the backup with that ID and name
+//     ...ID.NAME.unfinished      empty; stands for the part during the upload, so that the files of a failed backup can be listed
 //   nodes/NODE/data/OBJECT       up to kBackupObjectBytes of an sstable, sealed; shared by all backups that have the sstable
 //   nodes/NODE/corrupt/OBJECT    left by verify(), so that the node's next backup uploads the object again
 //
@@ -25,6 +26,11 @@ struct ListedBackup {
   std::string problem;  // why the manifest cannot be read
 };
 
+struct BackupListing {
+  std::vector<ListedBackup> backups;
+  std::set<std::string> unfinished;  // failed or were cancelled, and their files are kept for the next attempt
+};
+
 class BackupRepository {
  public:
   struct Parts {  // all outlive it
@@ -37,6 +43,8 @@ class BackupRepository {
   explicit BackupRepository(Parts parts) : parts_(parts) {}
 
   Task<Result<std::vector<ListedBackup>>> list(std::string name_prefix);
+  // The backups that these nodes have uploaded files for, whether or not they were finished.
+  Task<Result<std::set<std::string>>> names_begun_by(std::vector<NodeId> nodes);
   Task<Result<std::optional<BackupHead>>> find(std::string name);  // Errc::corrupt: it exists and is unreadable
   Task<Result<BackupManifest>> manifest(std::string name);         // Errc::not_found
   Task<Status> commit(const BackupManifest& manifest);
@@ -57,6 +65,7 @@ class BackupRepository {
     std::map<ObjectId, uint64_t> stored;  // with their sizes
     std::set<ObjectId> verified;
     size_t parts = 0;
+    bool has_more_garbage = false;  // than one sweep removes
   };
   struct Piece {  // the content of one object
     NodeId node;

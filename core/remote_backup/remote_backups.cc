@@ -57,6 +57,13 @@ void shorten(BackupOutcome& outcome) {
   if (outcome.tables.size() > kTablesReportedMax) outcome.tables.resize(kTablesReportedMax);
 }
 
+Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, BackupListing& listing) {
+  CO_TRY(listing.unfinished, co_await repository.names_begun_by(std::move(nodes)));
+  CO_TRY(listing.backups, co_await repository.list(""));
+  for (const ListedBackup& backup : listing.backups) listing.unfinished.erase(backup.head.name);
+  co_return Status{};
+}
+
 struct Entered {  // a request, which join() waits for
   explicit Entered(TaskGroup& its_group) : group(its_group) { group.enter(); }
   Entered(const Entered&) = delete;
@@ -199,6 +206,7 @@ Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome)
 Task<Status> RemoteBackups::prepare(BackupJob& job) {
   job.backup = job.id = uuid_from_bytes(node_.env().rng.secret(16));
   job.coordinator = node_.info().host_id;
+  if (job.kind == BackupKind::remove) job.stage = BackupJob::Stage::commit;  // it has nothing to transfer
   const RingRef ring = co_await node_.catalog().ring();
   if (!ring || job.kind == BackupKind::verify) {
     job.workers = {{.node = job.coordinator, .address = node_.info().address}};
@@ -214,7 +222,7 @@ Task<Status> RemoteBackups::prepare(BackupJob& job) {
     worker.state = BackupWorker::State::failed;
     worker.error = "it is down";
   }
-  if (job.kind == BackupKind::remove || !job.has_workers_left()) job.stage = BackupJob::Stage::commit;
+  if (!job.has_workers_left()) job.stage = BackupJob::Stage::commit;
   co_return Status{};
 }
 
@@ -236,8 +244,11 @@ Task<Status> RemoteBackups::check_wish(BackupJob& job, BackupRepository& reposit
   if (job.kind == BackupKind::remove && !found && found.error().code == Errc::corrupt) co_return Status{};
   if (!found) co_return fail(found.error());
   const std::optional<BackupHead>& head = *found;
-  if (job.kind == BackupKind::remove && !head)
-    co_return fail(Errc::not_found, "there is no backup " + name + " at " + job.target.store.url);
+  if (job.kind == BackupKind::remove && !head) {
+    CO_TRY(const auto begun, co_await repository.names_begun_by(job.nodes()));
+    if (!begun.contains(name))
+      co_return fail(Errc::not_found, "there is no backup " + name + " at " + job.target.store.url);
+  }
   if (job.kind == BackupKind::backup && head && head->is_complete())
     co_return fail(Errc::exists, "the backup " + name + " already exists at " + job.target.store.url +
                                      ": delete it, or choose another name");
@@ -287,16 +298,18 @@ Task<Status> RemoteBackups::cancel() {
   co_return co_await finish(*job, std::move(outcome));
 }
 
-Task<Result<std::vector<ListedBackup>>> RemoteBackups::list(BackupTarget target) {
+Task<Result<BackupListing>> RemoteBackups::list(BackupTarget target) {
   const Entered entered(requests_);
-  std::vector<ListedBackup> backups;
-  const auto read = [](BackupRepository& repository, std::vector<ListedBackup>& into) -> Task<Status> {
-    CO_TRY(into, co_await repository.list(""));
-    co_return Status{};
+  BackupJob of_all_nodes;
+  CO_TRY_STATUS(co_await prepare(of_all_nodes));
+  const auto running = job_in(*node_.catalog().entries());
+  BackupListing listing;
+  const RepositoryWork work = [&](BackupRepository& repository) {
+    return list_in(repository, of_all_nodes.nodes(), listing);
   };
-  const RepositoryWork work = [&](BackupRepository& repository) { return read(repository, backups); };
   CO_TRY_STATUS(co_await with_repository(target, Use::read, work));
-  co_return backups;
+  if (running && running->target.store.url == target.store.url) listing.unfinished.erase(running->request.snapshot);
+  co_return listing;
 }
 
 Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep) {

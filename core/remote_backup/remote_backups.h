@@ -44,7 +44,7 @@ class RemoteBackups final : public Service {
   // the job did not start, or that this node is stopping; Errc::busy: another one is running.
   Task<Result<BackupOutcome>> run(BackupJob wish);
   Task<Status> cancel();
-  Task<Result<std::vector<ListedBackup>>> list(BackupTarget target);
+  Task<Result<BackupListing>> list(BackupTarget target);
 
   // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
   Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep);

@@ -139,9 +139,9 @@ Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
 
 Task<Result<std::string>> list_remote(Json body, Node& node) {
   CO_TRY(BackupTarget target, target_of(body));
-  CO_TRY(const auto backups, co_await node.service<RemoteBackups>().list(std::move(target)));
+  CO_TRY(const BackupListing listing, co_await node.service<RemoteBackups>().list(std::move(target)));
   Json lines = Json::array();
-  for (const auto& [head, problem] : backups)
+  for (const auto& [head, problem] : listing.backups)
     lines.push_back({{"name", head.name},
                      {"taken_ms", head.taken_at.raw / 1000},
                      {"nodes", head.nodes.size()},
@@ -151,7 +151,7 @@ Task<Result<std::string>> list_remote(Json body, Node& node) {
                      {"complete", problem.empty() && head.is_complete()},
                      {"encrypted", !head.key_id.empty()},
                      {"problem", problem}});
-  co_return dump(Json{{"backups", std::move(lines)}});
+  co_return dump(Json{{"backups", std::move(lines)}, {"unfinished", listing.unfinished}});
 }
 
 Task<Result<std::string>> cancel_job(Json body, Node& node) {
@@ -236,7 +236,7 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
   add(at_destination("POST", "/api/v1/remote-backups/list", "Lists the backups at a destination.")
           .returns(
               "`backups`, each with `name`, `taken_ms`, `nodes`, `files`, `bytes`, `full`, `complete`, `encrypted` and "
-              "`problem`."),
+              "`problem`; and `unfinished`, the names of failed backups whose files are still there."),
       list_remote);
   add(RouteSpec("POST", "/api/v1/remote-backups/cancel", Need::administrator, "Cancels the running job.")
           .returns("The same as GET `/api/v1/remote-backups`."),
