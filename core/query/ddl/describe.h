@@ -17,6 +17,7 @@ Result<RowsResult> run_describe(const cql::Describe& describe, const Schema& sch
 
 std::string create_keyspace_text(const Keyspace& keyspace);
 std::string create_table_text(const Table& table, bool with_internals);
+std::vector<std::string> option_texts(const TableOptions& options);  // each as `name = value`
 std::string create_index_text(const Table& table, const TableIndex& index);
 std::string create_type_text(const Type& type);
 std::map<std::string, std::string> shown_extensions(const TableOptions& options);  // without the node's own notes

@@ -96,6 +96,22 @@ std::string cdc_text(const TableOptions& options) {
                    {"ttl", std::to_string(bounds.ttl_seconds)}});
 }
 
+// A restored table must hide the cells that its dropped columns hid.
+std::string dropped_text(const Table& table) {
+  std::string out;
+  for (const DroppedColumn& column : table.dropped) {
+    const std::string alter = "\nALTER TABLE " + qualified(table.keyspace, table.name);
+    const std::string name = quote_if_needed(column.name);
+    out += alter + " DROP " + name + " USING TIMESTAMP " + std::to_string(column.dropped_at.raw) + ";";
+    if (const Column* again = table.find(column.name))
+      out += alter + " ADD " + name + " " + to_cql(*again->type) +
+             (again->kind == ColumnKind::static_ ? " static" : "") + ";";
+  }
+  return out;
+}
+
+}  // namespace
+
 std::vector<std::string> option_texts(const TableOptions& options) {
   std::vector<std::string> texts = {
       "additional_write_policy = " + quoted(options.additional_write_policy),
@@ -125,22 +141,6 @@ std::vector<std::string> option_texts(const TableOptions& options) {
     texts.push_back("retention = " + map_text(retention_option(limits)));
   return texts;
 }
-
-// A restored table must hide the cells that its dropped columns hid.
-std::string dropped_text(const Table& table) {
-  std::string out;
-  for (const DroppedColumn& column : table.dropped) {
-    const std::string alter = "\nALTER TABLE " + qualified(table.keyspace, table.name);
-    const std::string name = quote_if_needed(column.name);
-    out += alter + " DROP " + name + " USING TIMESTAMP " + std::to_string(column.dropped_at.raw) + ";";
-    if (const Column* again = table.find(column.name))
-      out += alter + " ADD " + name + " " + to_cql(*again->type) +
-             (again->kind == ColumnKind::static_ ? " static" : "") + ";";
-  }
-  return out;
-}
-
-}  // namespace
 
 std::map<std::string, std::string> shown_extensions(const TableOptions& options) {
   auto shown = options.extensions;
