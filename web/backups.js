@@ -102,6 +102,7 @@ function restore(snapshot, backups, began) {
     aside = h("input", { type: "radio", name: "into", value: "aside" }),
     asideWords = h("small", {}),
     since = h("input", { type: "checkbox", checked: false }),
+    until = h("input", { id: "until", autocomplete: "off", placeholder: "2026-01-05 14:30" }),
     incomplete = h("input", { type: "checkbox", checked: false });
   const chosen = () => (what.value === "" ? null : tables[what.value]);
   const asideName = () => `${chosen().table}_restored`.slice(-48);
@@ -128,6 +129,7 @@ function restore(snapshot, backups, began) {
         card(aside, "Restore as a new table", asideWords),
       ),
       backups && snapshot.backup_run > 0 && h("label", {}, since, h("span", {}, "Include later incremental backups")),
+      backups && snapshot.backup_run > 0 && h("div", {}, h("label", { for: "until" }, "Ignore changes after this time in UTC (optional, not with a merge)"), until),
       h("label", {}, incomplete, h("span", {}, "Restore the readable data even if files are corrupt or missing")),
     ],
     [
@@ -140,6 +142,7 @@ function restore(snapshot, backups, began) {
           if (table && aside.checked) request.as = { keyspace: table.keyspace, table: asideName() };
           if (instead.checked) request.replace = true;
           if (since.checked) request.backups = true;
+          if (until.value.trim()) Object.assign(request, { backups: true, until: until.value.trim() });
           if (incomplete.checked) request.incomplete = true;
           await ask("/api/v1/restore", request);
           began();
@@ -177,7 +180,7 @@ function outcome(last) {
   if (last.error) return h("p", { class: "failed", role: "alert" }, prose(`The restore of ${last.name} failed: ${last.error}`));
   const size = last.restored.reduce((sum, t) => sum + t.bytes, 0);
   const hidden = last.restored.reduce((sum, t) => sum + t.hidden_rows, 0);
-  const told = [`Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || [])];
+  const told = [`Restored ${last.name}: ${many(last.restored.length, "table")}, ${bytes(size)}, in ${last.seconds.toFixed(1)} s.`, ...(last.missing || []), ...(last.notes || []).map((note) => `Note: ${note}.`)];
   if (hidden > 0) told.push(`Newer deletes hide ${many(hidden, "restored row")}. To recover them, restore again and choose "Replace the current data".`);
   if (last.waits_for) told.push(`${last.waits_for.join(", ")} did not respond. That part of the restore will resume automatically.`);
   if (last.kept) told.push(`The previous data is kept for ${many(last.kept.hours, "hour")}, as ${last.kept.snapshot}.`);

@@ -10,6 +10,7 @@
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/words/usage.h"
+#include "core/backup/restore_until.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -20,7 +21,7 @@ struct RestoreWork {
   AdminOptions admin;
   StoreOptions store;
   std::string name, target, as;
-  std::optional<std::string> from;
+  std::optional<std::string> from, until;
   bool without_roles = false, without_uplinks = false;
   bool backups = false, incomplete = false, undo_losses = false, replace = false;
 };
@@ -102,6 +103,7 @@ int run(const RestoreWork& work) {
   if (work.incomplete) body["incomplete"] = true;
   if (work.undo_losses) body["undo_losses"] = true;
   if (work.replace) body["replace"] = true;
+  if (work.until) body["until"] = *work.until;
   if (work.without_roles) body["roles"] = false;
   if (work.without_uplinks) body["uplinks"] = false;
   if (work.from)
@@ -122,6 +124,11 @@ void add_restore(CommandLine& line) {
   command->add_flag("--replace", work->replace,
                     "replace the current data instead of merging, so that newer tombstones hide nothing; the current "
                     "data is saved in a snapshot first");
+  command
+      ->add_option("--until", &work->until,
+                   "with --as or --replace: ignore writes and deletions after this time, such as '2026-01-05 14:30' in "
+                   "UTC; the snapshot must be older")
+      ->type_name("TIME");
   auto* backups = command->add_flag("--with-backups", work->backups,
                                     "also restore the incremental backups made after the snapshot");
   command->add_flag("--incomplete", work->incomplete,
@@ -145,6 +152,12 @@ void add_restore(CommandLine& line) {
     if (work->from == "") return fail(Errc::config, "--from requires a directory or s3://BUCKET/PREFIX");
     if (!work->from && work->store.is_used())
       return fail(Errc::config, "the flags for a store and --key-file require --from DEST");
+    if (!work->until) return {};
+    if (const auto until = parse_until(*work->until); !until) return fail(Errc::config, until.error().detail);
+    if (work->as.empty() && !work->replace)
+      return fail(
+          Errc::config,
+          "--until requires --as or --replace: in a merge, the table's later writes and deletions would still win");
     return {};
   });
   command->runs([work] { return run(*work); });

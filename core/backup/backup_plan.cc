@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/backup/restore_until.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/time_text.h"
@@ -17,8 +18,9 @@ namespace {
 
 class Plan {
  public:
-  Plan(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses)
-      : snapshot_(snapshot), runs_(runs), undo_losses_(undo_losses) {}
+  Plan(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses,
+       std::optional<Timestamp> until)
+      : snapshot_(snapshot), runs_(runs), undo_losses_(undo_losses), until_(until) {}
 
   BackupPlan make() {
     plan_.through = snapshot_.taken_at;
@@ -44,6 +46,8 @@ class Plan {
     uint64_t order;
     Timestamp at;
   };
+
+  bool is_ignored(Timestamp at) const { return until_ && at > *until_; }
 
   void missing(Timestamp from, Timestamp to, const std::string& why) {
     const std::string end = to == Timestamp{INT64_MAX} ? " onward" : " to " + utc_text(to);
@@ -98,6 +102,7 @@ class Plan {
       plan_.through = std::max(plan_.through, record.at);
       if (const auto* schema = std::get_if<SchemaRef>(&record.what)) learn(*schema, record.at);
       if (const auto* file = std::get_if<SnapshotFile>(&record.what)) take(*file, run.begins().place.number);
+      if (is_ignored(record.at)) continue;
       if (const auto* mark = std::get_if<FlushedThrough>(&record.what)) marks_.push_back({*mark, order_, record.at});
       if (const auto* place = std::get_if<BackupPlace>(&record.what)) take_restored(*place, record.at);
     }
@@ -126,15 +131,28 @@ class Plan {
         if (is_change_log(table->id)) continue;
         if (snapshot_.whole) wanted_.insert(table->id);
         seen_[table->id] = {table, keyspace};
+        if (!is_ignored(at)) before_until_[table->id] = table;
       }
     for (const TableId& id : wanted_)
-      if (!schema->table(id)) dropped_at_.try_emplace(id, at);
+      if (!schema->table(id) && dropped_at_.try_emplace(id, at).second) {
+        // In a ring, TRUNCATE and a restore that replaces give the table a new ID, and that is no DROP.
+        const TableRef gone = seen_.contains(id) ? seen_[id].first : snapshot_.schema->table(id);
+        if (!schema->table(gone->keyspace, gone->name)) plan_.dropped.insert(id);
+      }
     latest_ = schema;
   }
 
   void settle_schema() {
     auto schema = std::make_shared<Schema>();
     schema->version = latest_->version;
+    // Of the tables that have had one name since `until`, the first to be dropped is the one that had it then.
+    std::set<std::pair<Timestamp, TableId>> dropped_later;
+    for (const auto& [id, at] : dropped_at_)
+      if (is_ignored(at) && !latest_->table(id)) dropped_later.emplace(at, id);
+    for (const auto& [at, id] : dropped_later) {
+      add_table(*schema, id, false);
+      wanted_.erase(id);
+    }
     for (const bool gone : {false, true})  // live tables first: a dropped table of the same name must not take it
       for (const TableId& id : wanted_) {
         const bool is_gone = !latest_->table(id);
@@ -155,10 +173,12 @@ class Plan {
                                (dropped_at_.contains(id) ? " before " + utc_text(dropped_at_[id]) : ""));
       return;
     }
+    if (taken) return;  // it was created after `until`
     KeyspaceRef& slot = schema.keyspaces[table->keyspace];
     auto keyspace = std::make_shared<Keyspace>(slot ? *slot : *home);
     if (!slot) keyspace->tables.clear();
-    keyspace->tables[table->name] = table;
+    const TableRef earlier = before_until_.contains(id) ? before_until_[id] : snapshot_.schema->table(id);
+    keyspace->tables[table->name] = until_ ? table_until(*table, earlier, *until_) : table;
     slot = std::move(keyspace);
   }
 
@@ -193,6 +213,7 @@ class Plan {
   const SnapshotManifest& snapshot_;
   const std::map<uint64_t, BackupRun>& runs_;
   const bool undo_losses_;
+  const std::optional<Timestamp> until_;
   BackupPlan plan_;
   uint64_t order_ = 0;
   std::vector<Taken> taken_;
@@ -200,14 +221,16 @@ class Plan {
   std::vector<Mark> marks_;
   std::set<TableId> wanted_;
   std::map<TableId, std::pair<TableRef, KeyspaceRef>> seen_;
+  std::map<TableId, TableRef> before_until_;  // the last definitions
   std::map<TableId, Timestamp> dropped_at_;
   SchemaRef latest_;
 };
 
 }  // namespace
 
-BackupPlan plan_backups(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses) {
-  return Plan(snapshot, runs, undo_losses).make();
+BackupPlan plan_backups(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses,
+                        std::optional<Timestamp> until) {
+  return Plan(snapshot, runs, undo_losses, until).make();
 }
 
 }  // namespace ringlet

@@ -6,6 +6,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,10 +21,13 @@ struct BackupPlan {
   std::vector<std::string> left_out;  // truncated and dropped tables
   Timestamp through{0};               // the last thing that the runs tell of
   uint64_t runs = 0;
+  std::set<TableId> dropped;  // by DROP, since the snapshot
 };
 
-// `undo_losses`: what TRUNCATE and DROP took away since is restored as well.
-BackupPlan plan_backups(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses);
+// `undo_losses`: what TRUNCATE and DROP took away since is restored as well. `until`: later TRUNCATE and DROP statements,
+// restores and changes of options are ignored. Later files stay, because they may hold earlier writes.
+BackupPlan plan_backups(const SnapshotManifest& snapshot, const std::map<uint64_t, BackupRun>& runs, bool undo_losses,
+                        std::optional<Timestamp> until = {});
 
 std::string utc_text(Timestamp at);  // 2026-11-22 05:40:00.123Z
 

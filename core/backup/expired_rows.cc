@@ -40,4 +40,19 @@ Error expired_rows_error(const Table& table, uint64_t rows, Timestamp horizon) {
                              "--as a table that you create with the same columns and no retention"};
 }
 
+std::optional<std::string> rows_over_limit(const Table& saved, const Table& to, uint64_t bytes_before,
+                                           uint64_t bytes_after) {
+  const uint64_t limit = retention_limits(to.options).max_bytes, before = retention_limits(saved.options).max_bytes;
+  const bool is_tighter = before == 0 || limit < before || bytes_after > bytes_before;
+  if (limit == 0 || bytes_after <= limit || !is_tighter) return std::nullopt;
+  return "the oldest rows of " + to.keyspace + "." + to.name + ", because a node gets about " + byte_size(bytes_after) +
+         " of it and its max_bytes is " + byte_size(limit);
+}
+
+Error over_limit_error(const std::string& rows) {
+  return {Errc::invalid, "retention would remove " + rows +
+                             ". Nothing was restored: create or alter the table with a higher max_bytes first, or use "
+                             "--incomplete to keep only the newest rows"};
+}
+
 }  // namespace ringlet

@@ -17,4 +17,10 @@ Task<Result<uint64_t>> count_rows_below(SstableReader& file, Timestamp horizon, 
 
 Error expired_rows_error(const Table& table, uint64_t rows, Timestamp horizon);
 
+// Says what the max_bytes of `to` would remove, if anything. A node held `bytes_before` of `saved`, and will hold `bytes_after`. A table
+// that lives at its limit is often a little above it, which counts only if the limit is lower now or the node gets more.
+std::optional<std::string> rows_over_limit(const Table& saved, const Table& to, uint64_t bytes_before,
+                                           uint64_t bytes_after);
+Error over_limit_error(const std::string& rows);
+
 }  // namespace ringlet

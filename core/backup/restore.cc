@@ -8,9 +8,13 @@
 #include "core/backup/auto_snapshots.h"
 #include "core/backup/backup_plan.h"
 #include "core/backup/expired_rows.h"
+#include "core/backup/restore_rewrite.h"
+#include "core/backup/restore_until.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/base/numbers.h"
+#include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
+#include "core/meta/catalog_retry.h"
 #include "core/query/retention_rules.h"
 #include "core/storage/compaction/compaction_run.h"
 #include "core/storage/sstable/sstable_adopt.h"
@@ -46,6 +50,7 @@ Task<Result<RestoreReport>> Restore::run() {
     co_return copied;
   };
   CO_TRY_STATUS(co_await run_on(env.asked, copy));
+  note_later_writes();
 
   Status status = co_await refuse_to_empty();
   if (status) status = co_await keep_what_goes();
@@ -64,12 +69,24 @@ Task<Result<RestoreReport>> Restore::run() {
 }
 
 Task<Status> Restore::plan() {
+  CO_TRY_STATUS(check_until(request_));
+  CO_TRY_STATUS(co_await flush_for_backups());
   const auto read_there = [&] { return read(); };
   CO_TRY_STATUS(co_await run_on(parts_.env.background, read_there));
+  CO_TRY_STATUS(check_time());
+  CommandPlan columns = [this](const Schema& now) -> Result<CatalogCommand> {
+    return restore_columns(snapshot_, request_, now, dropped_);
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(parts_.catalog, std::move(columns)));
   const auto dice = parts_.env.rng.stream("restore");
   const auto new_id = [&] { return time_uuid(ticks_of(parts_.shards[ShardId{0}].stamps.next()), dice->next()); };
   const SchemaRef schema = parts_.catalog.schema();
-  CO_TRY(targets_, plan_restore(snapshot_, request_, *schema, new_id));
+  CO_TRY(targets_, plan_restore(snapshot_, request_, *schema, new_id, dropped_));
+  for (const RestoreTarget& target : targets_)
+    if (const TableRef there = schema->table(target.to->keyspace, target.to->name))
+      for (std::string& note : notes_on_existing_table(*target.from, *there, *target.to))
+        told_.notes.push_back(std::move(note));
+  CO_TRY_STATUS(refuse_over_limit());
   for (std::string& reason : skipped_tables(snapshot_, request_, *schema)) told_.left_out.push_back(std::move(reason));
   CO_TRY(const CatalogCommand command, restore_schema(snapshot_, targets_, *schema));
   CO_TRY_STATUS(check_retention(command, parts_.catalog.format()));
@@ -79,7 +96,7 @@ Task<Status> Restore::plan() {
   uint64_t bytes = 0;
   for (const RestoreTarget& target : targets_)
     for (const SnapshotFile& file : target.files) {
-      copies_.push_back({.target = &target, .file = &file});
+      copies_.push_back({.target = &target, .file = &file, .bytes = file.bytes});
       bytes += file.bytes;
     }
   all_.work_->files = copies_.size();
@@ -87,8 +104,70 @@ Task<Status> Restore::plan() {
   co_return Status{};
 }
 
+// Writes from before `until` may still be in memory, where no incremental backup has them.
+Task<Status> Restore::flush_for_backups() {
+  if (!request_.until || !request_.backups) co_return Status{};
+  const auto tables = all_.tables_in({request_.keyspace, request_.table});
+  std::vector<SnapshotFile> files;
+  co_return tables ? co_await all_.collect(*tables, files) : Status{};  // a dropped table has nothing in memory
+}
+
+Status Restore::check_time() {
+  if (!request_.until) return {};
+  const Timestamp until = *request_.until, taken_at = snapshot_.taken_at;
+  TRY_STATUS(check_taken_before("the snapshot " + request_.snapshot, taken_at, request_));
+  if (taken_at > until) {
+    told_.missing.push_back("what was deleted or overwritten between " + utc_text(until) + " and " +
+                            utc_text(taken_at) + " and had been erased by then");
+    backups_lack_ = true;
+  } else if (!request_.backups) {
+    told_.notes.push_back(std::string("only the writes that were saved in the snapshot or backup were restored") +
+                          (snapshot_.backups.number == 0 ? "" : "; --with-backups adds those since then"));
+  }
+  if (until > parts_.env.clock.wall())
+    told_.notes.push_back(utc_text(until) + " is in the future: a time without a zone is in UTC");
+  return {};
+}
+
+// The parts of a downloaded backup hold the same rows several times, so core/remote_backup checks those before the download.
+Status Restore::refuse_over_limit() {
+  if (is_transfer_snapshot(request_.snapshot)) return {};
+  for (const RestoreTarget& target : targets_) {
+    uint64_t bytes = 0;
+    for (const SnapshotFile& file : target.files) bytes += file.bytes;
+    const auto lost = rows_over_limit(*target.from, *target.to, bytes, bytes);
+    if (lost && !request_.incomplete) return fail(over_limit_error(*lost));
+    if (lost) told_.missing.push_back(*lost);
+  }
+  return {};
+}
+
+void Restore::note_later_writes() {
+  for (const RestoreTarget& target : targets_) {
+    const auto was_cut = [&target](const Copy& copy) { return copy.target == &target && copy.has_later_writes; };
+    if (std::ranges::none_of(copies_, was_cut)) continue;
+    const std::string name = target.from->keyspace + "." + target.from->name;
+    told_.notes.push_back(
+        "ignored the writes and deletions in " + name + " after " + utc_text(*request_.until) + ". " +
+        (target.from->is_counter ? "A counter that changed later" : "A row that changed again later") +
+        " may lack its last changes before then, if no flush came in between");
+  }
+}
+
+// The snapshot that a DROP takes shows that its tables were dropped, also to a restore of an earlier snapshot or of a backup.
+void Restore::find_dropped_tables() {
+  Disk& disk = parts_.env.disk;
+  for (const std::string& name : snapshot_names(disk).value_or(std::vector<std::string>{})) {
+    if (!name.starts_with("dropped-")) continue;
+    if (const auto saved = read_snapshot(disk, name))
+      for (const auto& [keyspace_name, keyspace] : saved->schema->keyspaces)
+        for (const auto& [table_name, table] : keyspace->tables) dropped_.insert(table->id);
+  }
+}
+
 Status Restore::read() {
   TRY(snapshot_, read_snapshot_with_parts(parts_.env.disk, request_.snapshot));
+  find_dropped_tables();
   if (!request_.backups) return {};
   TRY_STATUS(read_backups());
   TRY_STATUS(check_places());
@@ -128,7 +207,8 @@ Status Restore::read_backups() {
     for (const auto& [id, path] : there)
       if (!runs.at(last).tells_of(id)) damage.push_back("the record of " + path + ": its backup log is truncated");
   }
-  BackupPlan plan = plan_backups(snapshot_, runs, request_.undo_losses);
+  BackupPlan plan = plan_backups(snapshot_, runs, request_.undo_losses, request_.until);
+  dropped_.merge(plan.dropped);
   snapshot_ = std::move(plan.merged);
   told_.missing = std::move(plan.missing);
   told_.missing.insert(told_.missing.end(), damage.begin(), damage.end());
@@ -168,7 +248,7 @@ Task<void> Restore::pace(uint64_t bytes) {
 
 Task<Status> Restore::check_all() {
   for (Copy& copy : copies_) {
-    const Status checked = co_await check(*copy.file);
+    const Status checked = co_await check(copy);
     if (checked) continue;
     const Errc why = checked.error().code;
     if (why != Errc::corrupt && why != Errc::not_found && why != Errc::io) co_return checked;
@@ -202,13 +282,15 @@ Task<Status> Restore::refuse_expired() {
   co_return Status{};
 }
 
-Task<Status> Restore::check(const SnapshotFile& file) {
+Task<Status> Restore::check(Copy& copy) {
+  const SnapshotFile& file = *copy.file;
   const std::string path = path_of(file);
   CO_TRY(const uint64_t hash, read_footer_hash(parts_.env.disk, path, file.bytes));
   if (hash != file.footer_hash)
     co_return fail(Errc::corrupt, path + ": this is not the file that the snapshot recorded");
   CO_TRY(const auto reader, SstableReader::open_at(parts_.env.disk, path, file.id));
   made_by_.insert(reader->manifest());
+  copy.has_later_writes = request_.until && reader->statistics().max_timestamp > *request_.until;
   CO_TRY(const auto whole, reader->check());
   uint64_t counted = 0;
   for (bool more = true; more;) {
@@ -241,7 +323,51 @@ Task<Status> Restore::copy_all() {
   co_return Status{};
 }
 
+bool Restore::needs_rewrite(const Copy& copy) const {
+  return copy.target->renumbered || copy.has_later_writes || (request_.until && !copy.damage.empty());
+}
+
+Task<Status> Restore::pace_rewrite(uint64_t bytes, uint64_t bytes_max, uint64_t& counted) {
+  const uint64_t done = std::clamp(bytes, counted, bytes_max);
+  co_await pace(done - std::exchange(counted, done));
+  co_return all_.going_on();
+}
+
+// `salvage` is set for a corrupt file. Compaction cannot do this, because it applies a file's deletions to its rows first.
+Task<Status> Restore::rewrite(Copy& copy, SalvageReport* salvage) {
+  Disk& disk = parts_.env.disk;
+  const SnapshotFile& file = *copy.file;
+  const ReadRange everything;
+  const auto reader = SstableReader::open_at(disk, path_of(file), file.id);
+  std::unique_ptr<FragmentStream> source;
+  if (reader) {
+    CO_TRY(source, salvage == nullptr ? (*reader)->stream(everything) : (*reader)->salvage(*salvage));
+  } else {
+    if (salvage == nullptr || reader.error().code == Errc::io) co_return fail(reader.error());
+    salvage->first_damage = reader.error().detail;
+    salvage->missing = reader.error().code == Errc::not_found;
+    auto beginning = salvage_beginning(disk, path_of(file), file.id, {made_by_.begin(), made_by_.end()}, *salvage);
+    salvage->all_lost = !beginning;
+    if (!beginning) co_return beginning.error().code == Errc::io ? fail(beginning.error()) : Status{};
+    source = *std::move(beginning);
+  }
+  RewriteWork work{
+      .target = *copy.target,
+      .until = request_.until,
+      .output = {
+          .id = copy.id, .manifest = parts_.manifest, .shard = ShardId{file.shard}, .shard_count = file.shard_count}};
+  apply_table_settings(*copy.target->to, parts_.catalog.format().raw >= kNewestSstablesFormat, work.output);
+  uint64_t counted = 0;
+  work.between_steps = [&](uint64_t bytes) { return pace_rewrite(bytes, file.bytes, counted); };
+  CO_TRY(copy.bytes, co_await rewrite_for_restore(disk, std::move(source), std::move(work)));
+  copy.made = copy.bytes > 0;
+  all_.written_bytes_ += copy.bytes;
+  all_.work_->bytes_done += file.bytes - counted;
+  co_return Status{};
+}
+
 Task<Status> Restore::copy(Copy& copy) {
+  if (needs_rewrite(copy)) co_return co_await rewrite(copy, nullptr);
   const SnapshotFile& file = *copy.file;
   const std::string from = path_of(file);
   const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
@@ -263,8 +389,12 @@ Task<Status> Restore::save(Copy& copy) {
   const SnapshotFile& file = *copy.file;
   SalvageReport salvage;
   salvage.all_lost = is_another(file);
-  if (!salvage.all_lost) CO_TRY_STATUS(co_await save_rows(copy, salvage));
-  all_.work_->bytes_done += file.bytes;
+  if (!salvage.all_lost && needs_rewrite(copy)) {
+    CO_TRY_STATUS(co_await rewrite(copy, &salvage));
+  } else {
+    if (!salvage.all_lost) CO_TRY_STATUS(co_await save_rows(copy, salvage));
+    all_.work_->bytes_done += file.bytes;
+  }
   const TableRef& from = copy.target->from;
   if (salvage.all_lost || salvage.damaged())  // a damaged filter costs no row
     told_.missing.push_back("rows of " + from->keyspace + "." + from->name + ": " + copy.damage + "; " +
@@ -326,7 +456,7 @@ RestoreReport Restore::report() const {
     for (const Copy& copy : copies_) {
       if (copy.target != &target || !copy.made) continue;
       ++line.files;
-      line.bytes += copy.file->bytes;
+      line.bytes += copy.bytes;
     }
     told.tables.push_back(std::move(line));
   }

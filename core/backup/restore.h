@@ -28,6 +28,8 @@ class Restore {
     FileId id;
     std::string damage;  // what is wrong with the file; "": nothing
     bool made = false;
+    uint64_t bytes = 0;             // of the copy
+    bool has_later_writes = false;  // than the request's `until`
   };
   struct Share {                         // of one shard in one table
     TableLock lock;                      // beside what it holds
@@ -37,16 +39,24 @@ class Restore {
 
   Task<Status> plan();
   Status read();  // on the background executor
+  Task<Status> flush_for_backups();
   Status read_backups();
+  void find_dropped_tables();
+  Status check_time();
+  Status refuse_over_limit();
+  void note_later_writes();
   Status check_places();
   std::string path_of(const SnapshotFile& file) const;
   Task<Status> check_all();
   Status refuse_damage() const;
   Task<Status> refuse_expired();
-  Task<Status> check(const SnapshotFile& file);
+  Task<Status> check(Copy& copy);
   Status make_room() const;
   Task<Status> copy_all();
   Task<Status> copy(Copy& copy);
+  bool needs_rewrite(const Copy& copy) const;
+  Task<Status> rewrite(Copy& copy, SalvageReport* salvage);
+  Task<Status> pace_rewrite(uint64_t bytes, uint64_t bytes_max, uint64_t& counted);
   Task<Status> save(Copy& copy);
   bool is_another(const SnapshotFile& file) const;
   Task<Status> save_rows(Copy& copy, SalvageReport& salvage);
@@ -76,6 +86,7 @@ class Restore {
   const Snapshots::BeforeCommit before_commit_;
   SnapshotManifest snapshot_;  // with the backups since, where they are asked for
   std::string backups_;        // the folder that they lie in
+  DroppedTables dropped_;
   RestoreReport told_;
   std::vector<RestoreTarget> targets_;
   std::vector<Timestamp> horizons_;  // of retention, by target

@@ -24,17 +24,20 @@ TableRef Restore::replaced_by(const RestoreTarget& target) const {
 // A table of which nothing could be read is not replaced by nothing.
 Task<Status> Restore::refuse_to_empty() {
   for (const RestoreTarget& target : targets_) {
-    bool any = false, lacks = backups_lack_;
+    bool any = false, lacks = backups_lack_, is_all_later = false;
     for (const Copy& copy : copies_) {
       if (copy.target != &target) continue;
       any = any || copy.made;
       lacks = lacks || !copy.damage.empty();
+      is_all_later = is_all_later || (copy.has_later_writes && copy.file->run == 0);
     }
     const std::vector<TableRef> table = {replaced_by(target)};
-    if (any || !lacks || !table.front() || !co_await all_.hold_anything(table)) continue;
+    if (any || !(lacks || is_all_later) || !table.front() || !co_await all_.hold_anything(table)) continue;
     const std::string name = target.to->keyspace + "." + target.to->name;
-    co_return fail(Errc::corrupt, "no rows of " + name + " could be read, and --replace would leave the table empty. " +
-                                      "Nothing was restored: if that is intended, TRUNCATE " + name + " first");
+    co_return fail(is_all_later ? Errc::invalid : Errc::corrupt,
+                   "no rows of " + name + (is_all_later ? " have timestamps up to that time" : " could be read") +
+                       ", and --replace would leave the table empty. " +
+                       "Nothing was restored: if that is intended, TRUNCATE " + name + " first");
   }
   co_return Status{};
 }

@@ -38,12 +38,16 @@ Status check_cells(const std::vector<Column>& columns, const Table& to) {
   return {};
 }
 
+Status check_same_keys(const Table& from, const Table& to) {
+  if (from.is_counter != to.is_counter) return unlike(to, "only one of them is a counter table");
+  TRY_STATUS(check_keys("partition key", from.partition_key, to.partition_key, to));
+  return check_keys("clustering", from.clustering, to.clustering, to);
+}
+
 // Checks that the files of `from` can be read as `to`. For the same table, though altered since, the keys are enough:
 // its column numbers keep their columns, and it knows which were dropped.
 Status check_same_columns(const Table& from, const Table& to, bool is_same = false) {
-  if (from.is_counter != to.is_counter) return unlike(to, "only one of them is a counter table");
-  TRY_STATUS(check_keys("partition key", from.partition_key, to.partition_key, to));
-  TRY_STATUS(check_keys("clustering", from.clustering, to.clustering, to));
+  TRY_STATUS(check_same_keys(from, to));
   if (from.id == to.id || is_same) return {};
   TRY_STATUS(check_cells(from.statics, to));
   TRY_STATUS(check_cells(from.regulars, to));
@@ -55,15 +59,17 @@ Status check_same_columns(const Table& from, const Table& to, bool is_same = fal
   return {};
 }
 
-bool names_user_type(const Type& type) {
-  return type.kind == TypeKind::user ||
-         std::ranges::any_of(type.parameters, [](const TypeRef& part) { return names_user_type(*part); });
+bool is_recreated(const Table& from, const Table& there, const DroppedTables& dropped) {
+  return dropped.contains(from.id) && there.id != from.id && full_name(there) == full_name(from) &&
+         !is_data_set(there.id);
 }
 
-bool names_user_type(const Table& table) {
-  for (const auto* columns : {&table.partition_key, &table.clustering, &table.statics, &table.regulars})
-    if (std::ranges::any_of(*columns, [](const Column& c) { return names_user_type(*c.type); })) return true;
-  return false;
+// Set if the files can be read as `to` only with other column IDs.
+std::optional<ColumnNumbers> renumbering(const Table& from, const Table& to) {
+  if (check_same_columns(from, to)) return std::nullopt;
+  ColumnNumbers numbers = column_numbers(from, to);
+  if (numbers.size() < from.statics.size() + from.regulars.size()) return std::nullopt;
+  return numbers;
 }
 
 bool has_index(const Schema& schema, const std::string& keyspace, const std::string& name) {
@@ -93,14 +99,17 @@ TableId id_in_ring(const Uuid& restore, const std::string& keyspace, const std::
 }
 
 // Under another id, as after TRUNCATE in a ring: whatever is on its way to the old one finds no table any more.
-RestoreTarget emptied(const TableRef& from, const TableRef& there, const TableId& id) {
-  auto table = std::make_shared<Table>(*there);
+RestoreTarget emptied(RestoreTarget target, const TableRef& there, const TableId& id) {
+  auto table = std::make_shared<Table>(*target.to);
   table->id = id;
-  return {.from = from, .to = std::move(table), .is_new = true, .instead_of = there, .files = {}};
+  target.to = std::move(table);
+  target.is_new = true;
+  target.instead_of = there;
+  return target;
 }
 
 Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& request, const Schema& schema,
-                                const std::function<TableId()>& new_id) {
+                                const std::function<TableId()>& new_id, const DroppedTables& dropped) {
   const std::string& keyspace = request.as_keyspace.empty() ? from->keyspace : request.as_keyspace;
   const std::string& name = request.as_table.empty() ? from->name : request.as_table;
   if (is_system_keyspace(keyspace)) return fail(Errc::invalid, "cannot restore into the system keyspace " + keyspace);
@@ -108,14 +117,17 @@ Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& requ
   TRY_STATUS(check_table_name(keyspace, name));
   RestoreTarget target{.from = from};
   const TableId id = request.of_ring ? id_in_ring(*request.of_ring, keyspace, name) : new_id();
-  if (TableRef there = schema.table(keyspace, name)) {
+  if (const TableRef there = schema.table(keyspace, name)) {
     if (is_data_set(there->id))
       return fail(Errc::invalid,
                   full_name(*there) + " holds a data set, which is read-only: restore under another name with --as");
     const bool is_made = there->id == id;  // by another node, or before this one had to begin again
-    TRY_STATUS(check_same_columns(*from, *there, is_made));
-    if (request.of_ring && request.replace && !is_made) return emptied(from, there, id);
-    target.to = std::move(there);
+    target.undoes_drop = is_recreated(*from, *there, dropped);
+    if (target.undoes_drop) target.renumbered = renumbering(*from, *there);
+    TRY_STATUS(check_same_columns(*from, *there, is_made || target.renumbered));
+    target.to = target.undoes_drop ? with_saved_options(*there, *from) : nullptr;
+    if (!target.to) target.to = there;
+    if (request.of_ring && request.replace && !is_made) return emptied(std::move(target), there, id);
   } else {
     TRY(target.to, new_table(*from, keyspace, name, schema, id));
     target.is_new = true;
@@ -143,11 +155,21 @@ Status add_surroundings(const Keyspace& from, const Table& table, const Schema& 
 
 bool is_skipped(const Table& from, const RestoreRequest& request, const Schema& schema) {
   if (!request.table.empty() || (!request.keyspace.empty() && from.keyspace != request.keyspace)) return false;
-  const TableRef there = schema.table(request.as_keyspace.empty() ? from.keyspace : request.as_keyspace, from.name);
+  const TableRef there = table_in_place_of(from, request, schema);
   return there && is_data_set(there->id);
 }
 
 }  // namespace
+
+bool is_requested(const Table& table, const RestoreRequest& request) {
+  return (request.keyspace.empty() || table.keyspace == request.keyspace) &&
+         (request.table.empty() || table.name == request.table);
+}
+
+TableRef table_in_place_of(const Table& from, const RestoreRequest& request, const Schema& schema) {
+  return schema.table(request.as_keyspace.empty() ? from.keyspace : request.as_keyspace,
+                      request.as_table.empty() ? from.name : request.as_table);
+}
 
 std::vector<std::string> skipped_tables(const SnapshotManifest& snapshot, const RestoreRequest& request,
                                         const Schema& schema) {
@@ -161,18 +183,31 @@ std::vector<std::string> skipped_tables(const SnapshotManifest& snapshot, const 
   return reasons;
 }
 
+CatalogCommand restore_columns(const SnapshotManifest& snapshot, const RestoreRequest& request, const Schema& schema,
+                               const DroppedTables& dropped) {
+  CatalogCommand command{schema.version, {}};
+  for (const auto& [name, keyspace] : snapshot.schema->keyspaces)
+    for (const auto& [table_name, from] : keyspace->tables) {
+      const TableRef there = is_requested(*from, request) ? table_in_place_of(*from, request, schema) : nullptr;
+      if (!there || !is_recreated(*from, *there, dropped) || !check_same_keys(*from, *there)) continue;
+      const TableRef wider = with_saved_columns(*there, *from);
+      if (wider && (check_same_columns(*from, *wider) || renumbering(*from, *wider)))
+        command.changes.push_back(PutTable{wider});
+    }
+  return command;
+}
+
 Result<std::vector<RestoreTarget>> plan_restore(const SnapshotManifest& snapshot, const RestoreRequest& request,
-                                                const Schema& schema, const std::function<TableId()>& new_id) {
+                                                const Schema& schema, const std::function<TableId()>& new_id,
+                                                const DroppedTables& dropped) {
   if (!request.as_table.empty() && request.table.empty())
     return fail(Errc::invalid,
                 "only a single table can be restored under another name: specify which table of the snapshot");
   std::vector<RestoreTarget> targets;
   for (const auto& [name, keyspace] : snapshot.schema->keyspaces) {
-    if (!request.keyspace.empty() && name != request.keyspace) continue;
     for (const auto& [table_name, table] : keyspace->tables) {
-      if (!request.table.empty() && table_name != request.table) continue;
-      if (is_skipped(*table, request, schema)) continue;
-      TRY(RestoreTarget target, target_of(table, request, schema, new_id));
+      if (!is_requested(*table, request) || is_skipped(*table, request, schema)) continue;
+      TRY(RestoreTarget target, target_of(table, request, schema, new_id, dropped));
       for (const SnapshotFile& file : snapshot.files)
         if (file.table == table->id) target.files.push_back(file);
       targets.push_back(std::move(target));
@@ -194,7 +229,9 @@ Result<CatalogCommand> restore_schema(const SnapshotManifest& snapshot, const st
   for (const RestoreTarget& target : targets) {
     const TableRef there = schema.table(target.to->keyspace, target.to->name);
     if (there && there->id == target.to->id) {
-      TRY_STATUS(check_same_columns(*target.from, *there, target.instead_of != nullptr));
+      TRY_STATUS(check_same_columns(*target.from, *there, target.instead_of || target.renumbered));
+      if (const TableRef changed = target.undoes_drop ? with_saved_options(*there, *target.from) : nullptr)
+        command.changes.push_back(PutTable{changed});
       continue;
     }
     if (there && target.instead_of && there->id == target.instead_of->id) {

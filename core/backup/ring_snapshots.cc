@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "core/backup/auto_snapshots.h"
+#include "core/backup/restore_until.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/backup/snapshot_turn.h"
 #include "core/base/numbers.h"
 #include "core/env/run_on.h"
+#include "core/ring/placement.h"
 
 namespace ringlet {
 namespace {
@@ -50,7 +52,19 @@ void add(const std::string& address, const RestoreReport& one, RestoreReport& al
   for (const std::string& missing : one.missing) all.missing.push_back(address + ": " + missing);
   for (const std::string& left : one.left_out)
     if (std::ranges::find(all.left_out, left) == all.left_out.end()) all.left_out.push_back(left);
+  for (const std::string& note : one.notes)
+    if (std::ranges::find(all.notes, note) == all.notes.end()) all.notes.push_back(note);
   if (one.through.raw != 0 && (all.through.raw == 0 || one.through < all.through)) all.through = one.through;
+}
+
+// Each replica has counted its own copy of a row. Rounding up keeps a row that only one of them has.
+void count_hidden_rows_once(RestoreReport& report, const Schema& schema, uint64_t nodes) {
+  for (SnapshotTable& table : report.tables) {
+    const KeyspaceRef keyspace = schema.keyspace(table.keyspace);
+    const uint64_t factor = keyspace ? ReplicationFactors::of(keyspace->replication).total : 1;
+    const uint64_t copies = std::max<uint64_t>(std::min(factor, nodes), 1);
+    table.hidden_rows = (table.hidden_rows + copies - 1) / copies;
+  }
 }
 
 bool comes_back(const Error& error) {
@@ -259,6 +273,8 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request) {
     co_return RestoredRing{std::move(report), {}};
   }
   CO_TRY_STATUS(check_snapshot_name(request.snapshot));
+  CO_TRY_STATUS(check_until(request));
+  if (request.until) CO_TRY_STATUS(require_format(parts_.catalog.format(), kUntilFormat, "restore --until in a ring"));
   if (led_ && !led_->ended) {
     if (is_at_work(*led_))
       co_return fail(Errc::busy,
@@ -390,6 +406,8 @@ RestoredRing RingSnapshots::told(const Led& led) const {
     else if (follower.problem && follower.problem->code != Errc::not_found)
       restored.report.missing.push_back(address + ": " + follower.problem->detail);
   }
+  const auto nodes = std::ranges::count_if(led.followers, [](const Follower& one) { return one.state.done; });
+  count_hidden_rows_once(restored.report, *parts_.catalog.schema(), static_cast<uint64_t>(nodes));
   return restored;
 }
 
@@ -478,6 +496,9 @@ Task<void> RingSnapshots::restore_here() {
   auto restored = co_await parts_.snapshots.restore(std::move(request), others);
   if (restored) {
     own.state.report = *std::move(restored);
+    if (parts_.catalog.format() < kRestoreNotesFormat)  // older messages carry them with what was left out
+      for (std::string& note : std::exchange(own.state.report.notes, {}))
+        own.state.report.left_out.push_back(std::move(note));
     co_await hand_over(own.state.report);
     own.state.done = true;
   } else {

@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1;
 constexpr size_t kChecksumBytes = 4;
+constexpr uint8_t kHasUntil = 1 << 5, kHasNotes = 1 << 2;
 
 // A code on the wire is its place here: frozen. Every conflict travels as busy, and any other code that is not here as the first.
 constexpr Errc kCodes[] = {Errc::io,       Errc::not_found, Errc::exists,  Errc::busy,        Errc::cancelled,
@@ -118,7 +119,8 @@ void write_part(const RestorePart& part, ByteWriter& out) {
     if (*flag) flags |= bit;
     bit = static_cast<uint8_t>(bit << 1);
   }
-  out.u8(flags);
+  out.u8(part.request.until ? flags | kHasUntil : flags);
+  if (part.request.until) out.signed_vint(part.request.until->raw);
 }
 Result<RestorePart> read_part(ByteReader& in) {
   RestorePart part;
@@ -127,6 +129,8 @@ Result<RestorePart> read_part(ByteReader& in) {
   part.request.of_ring = read_id(in);
   for (std::string* text : texts_of(part.request)) *text = in.sized_bytes();
   uint8_t flags = in.u8();
+  if ((flags & kHasUntil) != 0) part.request.until = Timestamp{in.signed_vint()};
+  flags &= static_cast<uint8_t>(~kHasUntil);
   for (bool* flag : flags_of(part.request)) {
     *flag = (flags & 1) != 0;
     flags = static_cast<uint8_t>(flags >> 1);
@@ -137,7 +141,8 @@ Result<RestorePart> read_part(ByteReader& in) {
 }
 
 void write_state(const PartState& state, ByteWriter& out) {
-  out.u8(static_cast<uint8_t>((state.copied ? 1 : 0) | (state.done ? 2 : 0)));
+  const bool has_notes = !state.report.notes.empty();
+  out.u8(static_cast<uint8_t>((state.copied ? 1 : 0) | (state.done ? 2 : 0) | (has_notes ? kHasNotes : 0)));
   out.unsigned_vint(state.per_mille);
   out.sized_bytes(state.step);
   write_tables(state.report.tables, out);
@@ -145,6 +150,7 @@ void write_state(const PartState& state, ByteWriter& out) {
   out.signed_vint(state.report.through.raw);
   write_texts(state.report.missing, out);
   write_texts(state.report.left_out, out);
+  if (has_notes) write_texts(state.report.notes, out);
 }
 PartState read_state(ByteReader& in) {
   PartState state;
@@ -158,6 +164,7 @@ PartState read_state(ByteReader& in) {
   state.report.through = Timestamp{in.signed_vint()};
   state.report.missing = read_texts(in);
   state.report.left_out = read_texts(in);
+  if ((flags & kHasNotes) != 0) state.report.notes = read_texts(in);
   return state;
 }
 

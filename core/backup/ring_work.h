@@ -6,10 +6,12 @@
 //            2 take      name, keyspace, table; u8 1: since a statement is about to take these tables away
 //            3 delete    name
 //            4 restore   u8 stage, 16 bytes id, name, keyspace, table, as keyspace, as table, kept as, u8 flags (bit 0 with backups, 1 incomplete,
-//                        2 undo losses, 3 replace; from format version 2 on, 4 to all replicas)
+//                        2 undo losses, 3 replace; from format version 2 on, 4 to all replicas; from format version 3 on, 5 until),
+//                        [signed vint until]
 //   answer   1 refused   u8 code, why
 //            2 snapshots vint n, n of them: name, damage, vint microseconds, vint shards, u8 whole, vint run of backups, vint bytes alone, tables
-//            3 part      u8 bit 0 copied, 1 done; vint per mille, step, tables, kept, vint microseconds; missing, left out: vint n, n texts
+//            3 part      u8 bit 0 copied, 1 done, from format version 3 on 2 notes; vint per mille, step, tables, kept, vint microseconds;
+//                        missing, left out, [notes]: vint n, n texts
 // Tables: vint n, n times keyspace, table, 16 bytes id, vint files, bytes, damaged files, hidden rows. Texts are vint length and bytes.
 #pragma once
 
@@ -18,6 +20,8 @@
 #include "core/backup/snapshots.h"
 
 namespace ringlet {
+
+inline constexpr FormatVersion kRestoreNotesFormat{3};
 
 struct ListSnapshots {};
 struct TakeSnapshot {

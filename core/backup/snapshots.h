@@ -61,6 +61,7 @@ struct RestoreReport {
   std::string
       kept;  // the snapshot of what the tables held, where the restore replaced it; "": they held nothing, or none is wanted
   std::vector<std::string> missing;  // what could not be read, and what backups lack; in words
+  std::vector<std::string> notes;    // sentences, such as about options that differ
   // Of backups:
   std::vector<std::string> left_out;
   Timestamp through{0};

@@ -48,6 +48,8 @@ class Fields {
   void visit(BackupJob& j) {
     all(j.id, j.kind, j.stage, j.coordinator, j.target, j.request, j.with_roles, j.with_uplinks, j.backup, j.schedule,
         j.sequence, j.workers, j.outcome);
+    if (in_ != nullptr && !in_->bad() && !in_->done()) j.request.until.emplace();
+    if (j.request.until) visit(*j.request.until);
   }
   void visit(ScheduleMark& m) { all(m.sequence, m.trusted_at); }
   void visit(BackupSchedule& s) {

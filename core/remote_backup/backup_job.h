@@ -9,6 +9,7 @@
 //   clean      after a manifest was deleted: every worker deletes what no backup needs
 //
 // Encodings, version 1: u8 version, then the fields in their order. Numbers are vints, texts are sized, IDs have 16 bytes.
+// A job with `until`, from format version 3 on, ends with that time as a signed vint.
 #pragma once
 
 #include <optional>

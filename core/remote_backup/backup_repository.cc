@@ -46,8 +46,7 @@ void name_objects(Disk& disk, const std::string& path, const SnapshotFile& file,
 
 bool is_wanted(const SnapshotFile& file, const Schema& schema, const RestoreRequest& request) {
   const TableRef table = schema.table(file.table);
-  return table && (request.keyspace.empty() || request.keyspace == table->keyspace) &&
-         (request.table.empty() || request.table == table->name);
+  return table && is_requested(*table, request);
 }
 
 // A restore copies what was downloaded, so it needs the space twice.
@@ -182,6 +181,16 @@ Task<Result<BackupPart>> BackupRepository::part_of(const BackupHead& head, NodeI
   if (part && (part->backup != head.id || part->node != node))
     part = fail(Errc::corrupt, "it belongs to another backup or node");
   co_return part ? std::move(part) : in_store(name, part.error());
+}
+
+Task<Result<std::vector<SnapshotManifest>>> BackupRepository::contents(BackupHead head) {
+  std::vector<SnapshotManifest> parts;
+  for (const NodeId& node : head.nodes) {
+    auto part = co_await part_of(head, node);
+    if (!part && !is_lost(part.error())) co_return fail(part.error());
+    if (part) parts.push_back(std::move(part->snapshot));
+  }
+  co_return parts;
 }
 
 Task<Status> BackupRepository::commit(const BackupManifest& manifest) {

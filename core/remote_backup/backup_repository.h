@@ -45,8 +45,9 @@ class BackupRepository {
   Task<Result<std::vector<ListedBackup>>> list(std::string name_prefix);
   // The backups that these nodes have uploaded files for, whether or not they were finished.
   Task<Result<std::set<std::string>>> names_begun_by(std::vector<NodeId> nodes);
-  Task<Result<std::optional<BackupHead>>> find(std::string name);  // Errc::corrupt: it exists and is unreadable
-  Task<Result<BackupManifest>> manifest(std::string name);         // Errc::not_found
+  Task<Result<std::optional<BackupHead>>> find(std::string name);         // Errc::corrupt: it exists and is unreadable
+  Task<Result<BackupManifest>> manifest(std::string name);                // Errc::not_found
+  Task<Result<std::vector<SnapshotManifest>>> contents(BackupHead head);  // of the parts that can be read
   Task<Status> commit(const BackupManifest& manifest);
   Task<Status> remove(std::string name);  // the manifest; clean() frees the space
   Task<Status> probe(NodeId node);        // checks that the store can be listed, written and deleted from

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/backup/expired_rows.h"
+#include "core/backup/restore_until.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/backup/snapshots.h"
 #include "core/base/numbers.h"
@@ -12,6 +14,7 @@
 #include "core/local/local_store.h"
 #include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
+#include "core/remote_backup/restore_mapping.h"
 #include "core/ring/node_info.h"
 
 namespace ringlet {
@@ -55,6 +58,16 @@ void shorten(BackupOutcome& outcome) {
     for (std::string& line : *lines) line = line.substr(0, kErrorBytesMax);
   }
   if (outcome.tables.size() > kTablesReportedMax) outcome.tables.resize(kTablesReportedMax);
+}
+
+// What --incomplete accepts waits in the job's outcome until the commit.
+Task<Status> check_restore(BackupJob& job, const BackupHead& head, const Schema& schema, BackupRepository& repository) {
+  CO_TRY_STATUS(check_taken_before("the backup " + head.name, head.taken_at, job.request));
+  CO_TRY(const auto parts, co_await repository.contents(head));
+  job.outcome.missing = rows_over_limits(head, parts, job.request, schema, job.workers.size());
+  shorten(job.outcome);
+  if (job.outcome.missing.empty() || job.request.incomplete) co_return Status{};
+  co_return fail(over_limit_error(job.outcome.missing.front()));
 }
 
 Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, BackupListing& listing) {
@@ -227,13 +240,14 @@ Task<Status> RemoteBackups::prepare(BackupJob& job) {
 }
 
 // Rejects at once what cannot succeed.
-Task<Status> RemoteBackups::check_wish(BackupJob& job, BackupRepository& repository) {
+Task<Status> RemoteBackups::check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository) {
   const std::string& name = job.request.snapshot;
   if (job.kind == BackupKind::restore || job.kind == BackupKind::verify) {
     CO_TRY(const BackupManifest manifest, co_await repository.manifest(name));
     const BackupHead& head = manifest.head;
     job.backup = head.id;
-    if (head.is_complete() || job.request.incomplete) co_return Status{};
+    if (head.is_complete() || job.request.incomplete)
+      co_return job.kind == BackupKind::restore ? co_await check_restore(job, head, *schema, repository) : Status{};
     co_return fail(Errc::invalid, "the backup " + name + " is incomplete: it lacks the files of " +
                                       counted(head.missing_nodes, "node") + " and has " +
                                       counted(head.corrupt_files, "corrupt file") +
@@ -261,6 +275,9 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   const std::string name = wish.request.snapshot;
   CO_TRY_STATUS(check_format(wish.target, node_.catalog().format()));
   CO_TRY_STATUS(check_snapshot_name(name));
+  CO_TRY_STATUS(check_until(wish.request));
+  if (wish.request.until)
+    CO_TRY_STATUS(require_format(node_.catalog().format(), kUntilFormat, "restore --from --until"));
   if (is_backup && (name.starts_with("auto-") || name.ends_with(".unfinished")))
     co_return fail(
         Errc::invalid,
@@ -268,7 +285,8 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   if (is_backup) CO_TRY_STATUS(node_.snapshots().tables_in({wish.request.keyspace, wish.request.table}));
   CO_TRY_STATUS(check_idle(*node_.catalog().entries()));
   CO_TRY_STATUS(co_await prepare(wish));
-  const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, repository); };
+  const SchemaRef schema = node_.catalog().schema();
+  const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, repository); };
   CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check));
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     TRY_STATUS(check_idle(entries));

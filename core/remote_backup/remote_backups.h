@@ -64,7 +64,7 @@ class RemoteBackups final : public Service {
   Task<Status> edit_job(const BackupJob& seen, const JobEdit& edit);
   Task<Status> finish(const BackupJob& seen, BackupOutcome outcome);
   Task<Status> prepare(BackupJob& job);
-  Task<Status> check_wish(BackupJob& job, BackupRepository& repository);
+  static Task<Status> check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository);
   Timestamp trusted_now() const;
   bool is_down(const NodeId& node) const;
   bool leads() const;

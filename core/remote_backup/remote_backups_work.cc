@@ -273,6 +273,8 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
 
   outcome.kept = restored->report.kept;
   outcome.missing = restored->report.missing;
+  outcome.missing.insert(outcome.missing.end(), job.outcome.missing.begin(), job.outcome.missing.end());
+  outcome.notes = restored->report.notes;
   for (const std::string& reason : restored->report.left_out) outcome.notes.push_back(reason);
   if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
     outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");

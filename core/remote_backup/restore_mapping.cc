@@ -5,9 +5,11 @@
 #include <charconv>
 
 #include "core/access/api_tokens.h"
+#include "core/backup/expired_rows.h"
 #include "core/base/must.h"
 #include "core/base/numbers.h"
 #include "core/ingest/mqtt/mqtt_rule.h"
+#include "core/ring/placement.h"
 #include "core/uplink/uplinks.h"
 
 namespace ringlet {
@@ -161,6 +163,35 @@ std::vector<std::string> limit_replication(Schema& schema, size_t nodes) {
     keyspace = std::move(limited);
   }
   return changed;
+}
+
+std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                                          const RestoreRequest& request, const Schema& schema, size_t nodes) {
+  Schema saved;
+  std::map<TableId, uint64_t> bytes;
+  for (const SnapshotManifest& part : parts) {
+    merge_schema(saved, *part.schema);
+    for (const SnapshotFile& file : part.files) bytes[file.table] += file.bytes;
+  }
+  const auto copies = [](const Keyspace& keyspace, uint64_t ring) {
+    return std::clamp<uint64_t>(ReplicationFactors::of(keyspace.replication).total, 1, ring);
+  };
+  const uint64_t nodes_before = head.nodes.size() + std::min<uint64_t>(head.missing_nodes, kRingNodesMax);
+  std::vector<std::string> lost;
+  for (const auto& [id, total] : bytes) {
+    const TableRef table = saved.table(id);
+    if (!table || !is_requested(*table, request)) continue;
+    const KeyspaceRef before = saved.keyspace(table->keyspace);
+    if (!before) continue;
+    const KeyspaceRef there = schema.keyspace(request.as_keyspace.empty() ? table->keyspace : request.as_keyspace);
+    const TableRef to = table_in_place_of(*table, request, schema);
+    const uint64_t per_node = total / parts.size();
+    const uint64_t per_node_after =
+        per_node * nodes_before * copies(there ? *there : *before, nodes) / (copies(*before, nodes_before) * nodes);
+    if (auto rows = rows_over_limit(*table, to ? *to : *table, per_node, per_node_after))
+      lost.push_back(*std::move(rows));
+  }
+  return lost;
 }
 
 bool is_backed_up_entry(std::string_view name) {

@@ -14,6 +14,10 @@ void merge_schema(Schema& merged, const Schema& part);
 // Lowers each replication factor to `nodes`, and returns the keyspaces that changed.
 std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
 
+// Says for each table what its max_bytes would remove on a ring of `nodes` with this schema. `parts`: one for each node of the backup.
+std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                                          const RestoreRequest& request, const Schema& schema, size_t nodes);
+
 bool is_backed_up_entry(std::string_view name);  // of the catalog
 
 // Creates the backup's roles, with their grants and API tokens, and its uplinks and MQTT rules, as far as the ring lacks them. What the

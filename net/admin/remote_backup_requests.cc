@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/backup/auto_snapshots.h"
+#include "core/backup/restore_until.h"
 #include "core/base/json.h"
 #include "core/data/time_text.h"
 #include "core/node/node.h"
@@ -49,6 +50,10 @@ Result<BackupJob> job_of(const Json& body, BackupKind kind) {
                                    {"uplinks", &job.with_uplinks}}) {
     TRY(const auto given, flag_of(body, name));
     *flag = given.value_or(*flag);
+  }
+  if (body.contains("until")) {
+    TRY(const std::string until, string_of(body, "until"));
+    TRY(request.until, parse_until(until));
   }
   if (!body.contains("as")) return job;
   if (body["as"].is_object()) {
@@ -229,6 +234,9 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .field("table", "string", "Requires `keyspace`. Default: all tables.")
           .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
           .field("replace", "boolean", "Replace the current data instead of merging.")
+          .field("until", "string",
+                 "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires `as` "
+                 "or `replace`.")
           .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")
           .field("roles", "boolean", "If false, restore no roles or grants.")
           .field("uplinks", "boolean", "If false, restore no uplinks."),

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/backup/auto_snapshots.h"
+#include "core/backup/restore_until.h"
 #include "core/backup/ring_snapshots.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/base/json.h"
@@ -180,6 +181,10 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   if (!request.backups && request.undo_losses)
     co_return fail(Errc::invalid, "\"undo_losses\" requires \"backups\": true");
   CO_TRY(request.snapshot, string_of(json, "name"));
+  if (json.contains("until")) {
+    CO_TRY(const std::string until, string_of(json, "until"));
+    CO_TRY(request.until, parse_until(until));
+  }
   if (const auto as = json.find("as"); as != json.end()) {
     if (!as->is_object()) co_return fail(Errc::invalid, "\"as\" must be {\"keyspace\": ..., \"table\": ...}");
     CO_TRY(request.as_keyspace, string_of(*as, "keyspace"));
@@ -191,14 +196,16 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   const RestoreReport& restored = ring.report;
   Json answer = {{"restored", restored_json(restored.tables)}, {"seconds", seconds_since(began, node)}};
   if (!restored.kept.empty()) answer["kept"] = {{"snapshot", restored.kept}, {"hours", node.auto_snapshots().hours()}};
+  if (!restored.notes.empty()) answer["notes"] = restored.notes;
   if (request.keyspace.empty() && !is_auto_snapshot(request.snapshot))
-    answer["notes"] = Json::array(
-        {std::string(
-             "no roles, grants or uplinks were restored, because only a backup made with `snapshot --to` has them") +
-         (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback")});
+    answer["notes"].push_back(
+        std::string(
+            "no roles, grants or uplinks were restored, because only a backup made with `snapshot --to` has them") +
+        (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback"));
   if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
   if (request.backups || request.incomplete || !restored.missing.empty()) answer["missing"] = restored.missing;
-  if (request.backups) answer["through_ms"] = restored.through.raw / 1000;
+  if (request.backups)
+    answer["through_ms"] = std::min(restored.through, request.until.value_or(restored.through)).raw / 1000;
   if (request.backups || !restored.left_out.empty()) answer["left_out"] = restored.left_out;
   co_return dump(answer);
 }
@@ -323,6 +330,9 @@ void SnapshotRequests::add_to(Routes& routes) {
                  .field("table", "string", "Requires `keyspace`. Default: all tables.")
                  .field("as", "object", "`keyspace` and `table` to restore the one named table into.")
                  .field("replace", "boolean", "Replace the current data instead of merging.")
+                 .field("until", "string",
+                        "Ignore writes and deletions with later timestamps: a CQL timestamp, or microseconds. Requires "
+                        "`as` or `replace`.")
                  .field("backups", "boolean", "Also restore later incremental backups.")
                  .field("undo_losses", "boolean", "With `backups`: also restore what TRUNCATE or DROP removed later.")
                  .field("incomplete", "boolean", "Restore what is readable even if files are corrupt or missing.")

@@ -259,6 +259,32 @@ Task<void> move_limited_table(SimCluster& cluster, int rows, std::optional<DiskS
   co_await cluster.stop();
 }
 
+// One node would have to hold what three held within max_bytes.
+Task<void> shrink_limited_table(SimCluster& cluster, const DiskState& image) {
+  SimDisk store(cluster.scheduler, cluster.rng, {});
+  store.crash();
+  store.restart(image);
+  co_await found_backed_up_ring(cluster, store, {});
+  Node& node = cluster.node(0).node();
+  const auto refused = co_await run_backup_job(node, BackupKind::restore, "monday");
+  CHECK((!refused && refused.error().detail.contains("would remove the oldest rows of k.r")));
+  CHECK_FALSE(node.catalog().schema()->table("k", "r"));
+  const auto accepted = co_await run_backup_job(node, BackupKind::restore, "monday", true);
+  CHECK((accepted && accepted->missing.size() == 1 && accepted->missing.front().contains("max_bytes")));
+  co_await cluster.stop();
+}
+
+Task<void> delete_backups(SimWorld& world) {
+  BackupGateway gateway(world);
+  co_await gateway.begin();
+  Node& node = gateway.driver.node();
+  require_ok(co_await job_status(node, BackupKind::backup, "monday"));
+  const auto deleted = co_await run_backup_job(node, BackupKind::remove, "monday");
+  CHECK((deleted && deleted->notes.empty()));
+  CHECK(stored_objects(gateway.store).empty());
+  require_ok(co_await gateway.driver.stop());
+}
+
 // Every node uploads and prunes all the time, while machines lose power.
 Task<void> schedule_under_power_cuts(SimCluster& cluster, uint64_t seed) {
   SimDisk store(cluster.scheduler, cluster.rng, {});
@@ -454,6 +480,14 @@ TEST_SUITE("remote_backup_sim") {
       run_cluster(2, {.machines = machines}, play);
     }
   }
+
+  TEST_CASE("sim: a restore onto a smaller ring stops if max_bytes would remove rows, unless that is accepted") {
+    std::optional<DiskState> image;
+    run_cluster(1, {.factor = 1}, [&](SimCluster& cluster) { return move_limited_table(cluster, 1150, image); });
+    run_cluster(2, {.machines = 1}, [&](SimCluster& cluster) { return shrink_limited_table(cluster, image.value()); });
+  }
+
+  TEST_CASE("sim: a lone node frees the files of a backup that it deletes") { run_sim(1, delete_backups); }
 
   TEST_CASE("sim: three nodes that upload and prune under power cuts never break a listed backup") {
     for (const uint64_t seed : seeds(3))

@@ -1,5 +1,6 @@
 """Backups and data sets that leave the machine: real processes, a real S3 server, and web servers that misbehave."""
 
+import datetime
 import email.utils
 import json
 import os
@@ -13,7 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until
 from members import Ring
 from no_links import without_hard_links
-from servers import ACCESS_KEY, SECRET_KEY, s3_server, web_server
+from servers import ACCESS_KEY, SECRET_KEY, Bucket, s3_server, web_server
 from suite import Folder, Node, done, flipped, refused, ringlet, run_all, test
 
 for variable in [name for name in os.environ if name.startswith("AWS_") or name == "SSL_CERT_FILE"]:
@@ -240,6 +241,83 @@ def s3_with_another_clock():
         credentials = written(folder / "credentials", "aws_access_key_id = a\naws_secret_access_key = b")
         [listed] = answer(ask(node, "backup", "list", "--from", "s3://b", "--s3-endpoint", url, "--credentials-file", credentials, "--json"))["backups"]
         assert listed["name"] == "monday" and "not a record of a Ringlet backup" in listed["problem"], listed
+
+
+def by_host_name(url):
+    """The bucket 127 makes the host name an address on loopback, which needs no DNS."""
+    return ["s3://127/site", "--s3-endpoint", url.replace("127", "{bucket}", 1)]
+
+
+@test
+def s3_that_fails_once():
+    """a backup, its listing, restore and deletion succeed although the first request for each object fails or breaks off"""
+    bucket, seen = Bucket(), set()
+
+    def fail_once(request, key):
+        what = (request.command, request.path)
+        if what in seen:
+            return False
+        seen.add(what)
+        if request.command == "GET" and key in bucket.objects:
+            request.reply(200, bucket.objects[key][:10], Content_Length=len(bucket.objects[key]))
+        else:
+            request.reply(503, b"<Error><Code>SlowDown</Code></Error>")
+        return True
+
+    bucket.trouble = fail_once
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node, web_server(bucket) as url:
+        where, key = by_host_name(url), ["--key-file", written(folder / "key", "0123456789abcdef" * 2)]
+        done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}; {ROWS}"))
+        done(ask(node, "snapshot", "--name", "monday", "--to", *where, *key))
+        assert "site/backups/monday" in bucket.objects, list(bucket.objects)
+        done(node.cql("DROP TABLE plant.readings"))
+        for command in (["backup", "list"], ["restore", "monday", *key], ["backup", "delete", "monday"]):
+            seen.clear()
+            assert "monday" in done(ask(node, *command, "--from", *where, "--json")).out
+        assert count_at(node) == 50 and bucket.objects == {}, list(bucket.objects)
+        bucket.trouble = lambda request, key: request.reply(503) or True
+        refused(ask(node, "backup", "list", "--from", *where), "503")
+
+
+@test
+def failed_backup():
+    """the files of a failed backup are listed, and deleting it frees them"""
+    bucket = Bucket()
+    bucket.trouble = lambda request, key: "/data/" in key and request.command == "GET" and (request.reply(403) or True)
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node, web_server(bucket) as url:
+        where = by_host_name(url)
+        done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}; {ROWS}"))
+        refused(ask(node, "snapshot", "--name", "monday", "--to", *where), "403")
+        assert any("/data/" in key for key in bucket.objects)
+        assert "the backup monday did not finish" in done(ask(node, "backup", "list", "--from", *where)).out
+        done(ask(node, "backup", "delete", "monday", "--from", *where))
+        assert bucket.objects == {}, list(bucket.objects)
+        refused(ask(node, "backup", "delete", "monday", "--from", *where), "there is no backup monday")
+
+
+@test
+def until_a_time():
+    """--until undoes a DELETE with incremental backups and with a backup, and needs --as or --replace and an earlier backup"""
+    def now():
+        return datetime.datetime.now(datetime.UTC).isoformat()
+
+    with Folder() as folder, Node(folder / "node", "--telemetry=false") as node:
+        usb, start = folder / "usb", now()
+        done(ask(node, "backup", "on"))
+        done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}; {ROWS}"))
+        done(ask(node, "snapshot", "--name", "base"))
+        done(node.cql(LATE_ROW))
+        before_mistake = now()
+        done(node.cql(f"DELETE FROM plant.readings USING TIMESTAMP {int(time.time() + 300) * 10**6} WHERE sensor = 'boiler-1'"))
+        done(ask(node, "snapshot", "--name", "monday", "--to", usb))
+        assert count_at(node) == 49
+        for wrong in (["--until", before_mistake], ["--until", "noon", "--replace"]):
+            assert ask(node, "restore", "base", *wrong).code == 2
+        done(ask(node, "restore", "base", "plant.readings", "--with-backups", "--until", before_mistake, "--as", "plant.copy"))
+        assert count_at(node, "SELECT count(*) FROM plant.copy") == 51
+        refused(ask(node, "restore", "monday", "--from", usb, "--replace", "--until", start), "the backup monday was taken at")
+        assert "ignored the writes and deletions" in done(ask(node, "restore", "monday", "--from", usb, "--replace", "--until", now())).out
+        assert count_at(node) == 51
 
 
 @test

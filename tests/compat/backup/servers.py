@@ -1,12 +1,15 @@
 """Servers on loopback: SeaweedFS as a real S3 store, and a web server that misbehaves as a test asks."""
 
+import base64
 import contextlib
+import hashlib
 import http.server
 import json
 import shutil
 import ssl
 import subprocess
 import threading
+import urllib.parse
 import urllib.request
 
 from answers import until
@@ -52,13 +55,15 @@ def s3_server(folder):
 
 @contextlib.contextmanager
 def web_server(respond, certificate=None):
-    """Yields the URL. `respond` gets the handler of each GET."""
+    """Yields the URL. `respond` gets the handler of each request."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
 
         def do_GET(self):
             respond(self)
+
+        do_PUT = do_DELETE = do_GET
 
         def reply(self, status, body=b"", **headers):
             self.send_response(status)
@@ -80,3 +85,31 @@ def web_server(respond, certificate=None):
             yield ("https" if certificate else "http") + f"://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()
+
+
+class Bucket:
+    """A bucket that is addressed by host name and, like one with Object Lock, rejects uploads without a checksum. For `web_server`.
+
+    `trouble(request, key)` may answer a request instead, and then returns True."""
+
+    def __init__(self):
+        self.objects, self.trouble = {}, lambda request, key: False
+
+    def __call__(self, request):
+        url = urllib.parse.urlsplit(request.path)
+        key, body = urllib.parse.unquote(url.path[1:]), request.rfile.read(int(request.headers["Content-Length"] or 0))
+        if self.trouble(request, key):
+            return None
+        if request.command == "PUT":
+            if request.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+                return request.reply(400, b"<Error><Code>InvalidRequest</Code></Error>")
+            self.objects[key] = body
+            return request.reply(200)
+        if request.command == "DELETE":
+            self.objects.pop(key, None)
+            return request.reply(204)
+        if key:
+            return request.reply(200, self.objects[key]) if key in self.objects else request.reply(404)
+        [prefix] = urllib.parse.parse_qs(url.query)["prefix"]
+        found = "".join(f"<Contents><Key>{key}</Key><Size>{len(body)}</Size></Contents>" for key, body in self.objects.items() if key.startswith(prefix))
+        return request.reply(200, f"<ListBucketResult>{found}</ListBucketResult>".encode())

@@ -66,6 +66,19 @@ TEST_SUITE("ring_work") {
     CHECK_EQ(std::get<Error>(decode_ring_answer(answers()[0]).value()).code, Errc::not_found);
   }
 
+  TEST_CASE("the time of a restore and the notes of its report follow the older fields") {
+    RestorePart part = some_part();
+    part.request.until = Timestamp{5};
+    const Bytes question = encode_ring_question(part);
+    CHECK_EQ(to_hex(question.substr(4)), "010401000000010000100080000000000000020173016b00000001722a0a");
+    CHECK_EQ(std::get<RestorePart>(decode_ring_question(question).value()).request.until, Timestamp{5});
+    PartState state{.done = true};
+    state.report.notes = {"n"};
+    const Bytes answer = encode_ring_answer(state);
+    CHECK_EQ(to_hex(answer.substr(4)), "0103060000000000000001016e");
+    CHECK_EQ(std::get<PartState>(decode_ring_answer(answer).value()).report.notes, state.report.notes);
+  }
+
   TEST_CASE("a flipped bit and a missing end are refused") {
     for (const Bytes& message : questions()) {
       for (size_t bytes = 0; bytes < message.size(); ++bytes)

@@ -86,6 +86,11 @@ TEST_SUITE("remote_backup") {
              "0103000000000000000000000000000000000000000000000000000000000000000000022f750000000000000000016e"
              "000000000000010100000000000000000000000000000000000001000000000000000000000000000000000161000000"
              "00000000000000000000000000000000000000000000000000000000000000");
+    BackupJob with_time = job;
+    with_time.request.until = Timestamp{5};
+    CHECK_EQ(to_hex(encode_backup_job(with_time)), to_hex(encode_backup_job(job)) + "0a");
+    CHECK_EQ(decode_backup_job(encode_backup_job(with_time)).value().request.until, Timestamp{5});
+    CHECK_FALSE(decode_backup_job(encode_backup_job(job)).value().request.until.has_value());
     CHECK_EQ(to_hex(encode_backup_schedule(schedule)), "0101730000000000000000003c0700020a00000000");
     CHECK_EQ(to_hex(encode_follow(follow)), "01016b0174022f7500000000000178003c00000000000000000000000000000000000000");
     CHECK(decode_backup_part(encode_backup_part(part, test_key(), test_random()), test_key()));
