@@ -177,13 +177,17 @@ Task<Status> Restore::hold_tables() {
       const TableId table = targets_[t].to->id;
       if (replaced_by(targets_[t]) && !request_.of_ring) {
         auto emptying = co_await shard.engine.prepare_truncation(table);
-        if (emptying) shares_[s][t].emptying = *std::move(emptying);
-        if (!emptying) status = fail(emptying.error());
+        if (emptying)
+          shares_[s][t].emptying = *std::move(emptying);
+        else
+          status = fail(emptying.error());
         continue;
       }
       auto held = co_await shard.engine.lock_table(table);
-      if (held) shares_[s][t].lock = *std::move(held);
-      if (!held) status = fail(held.error());
+      if (held)
+        shares_[s][t].lock = *std::move(held);
+      else
+        status = fail(held.error());
     }
     co_await home.hop();
   }
@@ -207,7 +211,7 @@ ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
 // Makes the files visible to reads, in each shard for all tables at once.
 Task<void> Restore::show_files() {
   Executor& home = *Executor::current();
-  for (uint16_t s = 0; s < shares_.size(); ++s) {
+  for (uint16_t s = 0; s < static_cast<uint16_t>(shares_.size()); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
     for (Share& share : shares_[s]) {
@@ -223,7 +227,7 @@ Task<void> Restore::show_files() {
 // What goes wrong here costs nothing: a start unlinks what is left, and backups tell of their gap.
 Task<void> Restore::clear_replaced() {
   Executor& home = *Executor::current();
-  for (uint16_t s = 0; s < shares_.size(); ++s) {
+  for (uint16_t s = 0; s < static_cast<uint16_t>(shares_.size()); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
     for (const Share& share : shares_[s])
@@ -234,7 +238,7 @@ Task<void> Restore::clear_replaced() {
 
 Task<void> Restore::let_go() {
   Executor& home = *Executor::current();
-  for (uint16_t s = 0; s < shares_.size(); ++s) {
+  for (uint16_t s = 0; s < static_cast<uint16_t>(shares_.size()); ++s) {
     Shard& shard = parts_.shards[ShardId{s}];
     co_await shard.executor.hop();
     shares_[s].clear();  // releases the locks on their shard's thread
@@ -249,9 +253,10 @@ Status Restore::open_copies(std::vector<ManifestFile>& added) {
     if (!copy.made) continue;  // nothing of it could be read
     const TableId table = copy.target->to->id;
     const bool native = copy.file->shard_count == shards;
-    for (uint16_t s = native ? copy.file->shard : 0; s < (native ? copy.file->shard + 1 : shards); ++s) {
+    const uint16_t first = native ? copy.file->shard : 0, end = native ? static_cast<uint16_t>(first + 1) : shards;
+    for (uint16_t s = first; s < end; ++s) {
       TRY(auto reader, parts_.shards[ShardId{s}].engine.open_file(table, copy.id));
-      if (s == (native ? copy.file->shard : 0)) added.push_back(manifest_file(table, *reader));
+      if (s == first) added.push_back(manifest_file(table, *reader));
       shares_[s][static_cast<size_t>(copy.target - targets_.data())].files.push_back(std::move(reader));
     }
   }
