@@ -346,7 +346,9 @@ Task<Status> Restore::rewrite(Copy& copy, SalvageReport* salvage) {
     if (salvage == nullptr || reader.error().code == Errc::io) co_return fail(reader.error());
     salvage->first_damage = reader.error().detail;
     salvage->missing = reader.error().code == Errc::not_found;
-    auto beginning = salvage_beginning(disk, path_of(file), file.id, {made_by_.begin(), made_by_.end()}, *salvage);
+    std::vector<Uuid> made_by(made_by_.begin(), made_by_.end());
+    made_by.push_back(parts_.manifest);
+    auto beginning = salvage_beginning(disk, path_of(file), file.id, made_by, *salvage);
     salvage->all_lost = !beginning;
     if (!beginning) co_return beginning.error().code == Errc::io ? fail(beginning.error()) : Status{};
     source = *std::move(beginning);
