@@ -32,6 +32,8 @@ class RowWalk {
     }
   }
   bool at_end() const { return at_end_; }
+  const Bytes& partition() const { return prefix_; }
+  bool is_row() const { return is_row_; }
   auto place() const { return std::tie(prefix_, is_row_, position_); }
 
  private:
@@ -61,14 +63,20 @@ Task<Result<uint64_t>> count_here(Env& env, const HiddenRowsWork& work) {
   RowWalk brought(std::move(brought_files), now), all(std::move(all_files), now);
   CO_TRY_STATUS(all.next());
   uint64_t hidden = 0, looked_at = 0;
+  std::optional<Bytes> counted_static;  // the partition of the last item, if that was a hidden static row
   for (;;) {
     CO_TRY_STATUS(brought.next());
     if (brought.at_end()) co_return hidden;
+    // SELECT shows a static row by itself only in a partition without rows.
+    if (std::exchange(counted_static, std::nullopt) == brought.partition()) --hidden;
     while (!all.at_end() && all.place() < brought.place()) {
       CO_TRY_STATUS(all.next());
       if (++looked_at % kRowsAtOnce == 0) co_await Executor::current()->yield_if_due();
     }
-    if (all.at_end() || brought.place() < all.place()) ++hidden;
+    if (all.at_end() || brought.place() < all.place()) {
+      ++hidden;
+      if (!brought.is_row()) counted_static = brought.partition();
+    }
     if (++looked_at % kRowsAtOnce != 0) continue;
     CO_TRY_STATUS(work.going_on());
     co_await Executor::current()->yield_if_due();

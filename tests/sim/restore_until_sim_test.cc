@@ -188,6 +188,19 @@ Task<void> keep_altered_options(SimWorld& world) {
   require_ok(co_await node.driver.stop());
 }
 
+Task<void> count_hidden_partition(SimWorld& world) {
+  UndoNode node(world);
+  co_await node.begin(kUndoTable);
+  co_await node.insert(0, 14);
+  co_await node.client.must("UPDATE k.t SET s = 1 WHERE p = 50");
+  co_await node.snapshot("base");
+  co_await node.client.must("DELETE FROM k.t WHERE p IN (1, 50)");
+  const RestoreRequest request{.snapshot = "base"};
+  const auto restored = co_await node.restore(request);
+  CHECK_EQ(restored ? restored->tables.at(0).hidden_rows : 0, 3);
+  require_ok(co_await node.driver.stop());
+}
+
 Task<Status> take_base_of_ring(Node& node) {
   CO_TRY_STATUS(co_await node.ring_snapshots().take("base", {}));
   co_return Status{};
@@ -272,6 +285,8 @@ TEST_SUITE("restore_until_sim") {
   TEST_CASE("sim: a restore names the options that were altered since, and leaves them") {
     run_sim(1, keep_altered_options);
   }
+
+  TEST_CASE("sim: hidden rows are counted as SELECT shows them") { run_sim(1, count_hidden_partition); }
 
   TEST_CASE("sim: a ring counts each hidden row once, and undoes a DELETE and a TRUNCATE on every replica") {
     run_cluster(1, {.machines = 3, .factor = 2}, undo_in_ring);
