@@ -5,9 +5,7 @@
 #include "cli/command.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/snapshot_watch.h"
-#include "cli/shell/terminal/terminal.h"
 #include "cli/sizes.h"
-#include "cli/words/usage.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 
@@ -42,9 +40,10 @@ void print_rollups(const Json& json) {
     const std::string name = text("keyspace") + "." + text("into");
     rows.push_back({name, text("table"), text("state"), count("written_windows"), count("open_windows")});
     if (one.value("incomplete_windows", uint64_t{0}) != 0)
-      troubles += name + ": incomplete windows since the node started: " + count("incomplete_windows") + "\n";
-    for (const char* line : {"warning", "trouble"})
-      if (one.contains(line)) troubles += wrapped(name + ": " + text(line), terminal_width(), 2, 0) + "\n";
+      troubles += name + ": incomplete windows: " + count("incomplete_windows") + "\n";
+    // Not wrapped, so that the commands in them can be copied.
+    for (const char* line : {"warning", "columns_warning", "trouble"})
+      if (one.contains(line)) troubles += name + ": " + text(line) + "\n";
   }
   const std::string table =
       rows.empty() ? "there are no roll-ups\n"
@@ -80,7 +79,10 @@ void add_rollup(CommandLine& line) {
   command->add_option("--keep", &work->keep, "for add: comma-separated aggregates out of avg, sum, min, max and last")
       ->type_name("WHAT")
       ->preset("avg,min,max,last");
-  command->add_option("--columns", &work->columns, "for add: comma-separated columns to aggregate")
+  command
+      ->add_option(
+          "--columns", &work->columns,
+          "for add: comma-separated columns to aggregate and tags to carry (default: all, including later ones)")
       ->type_name("COLUMN");
   command
       ->add_option("--time", &work->time,

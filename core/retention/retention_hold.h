@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - max_age never raises this node's horizon above a hold; max_bytes and other nodes do, which horizon() shows
-//   - while no hold is registered, as during a start or a stop, max_age leaves the tables with a change log alone
+//   - while no hold that reads change logs is registered, as during a start or a stop, max_age leaves the tables with a change log alone
 //   - all calls are made on shard 0's executor, and none waits
 #pragma once
 
@@ -21,6 +21,7 @@ class RetentionHold {
 
   // The oldest write timestamp that the holder still has to read from the table.
   virtual Timestamp needed_from(const TableId& table) const = 0;
+  virtual bool reads_change_logs() const { return false; }
 
  protected:
   ~RetentionHold() = default;
@@ -39,7 +40,7 @@ class RetentionHolds {
 
   // The rest is for Retention.
   Timestamp needed_from(const TableId& table, bool has_change_log) const {
-    if (holds_.empty() && has_change_log) return kNoTimestamp;
+    if (has_change_log && std::ranges::none_of(holds_, &RetentionHold::reads_change_logs)) return kNoTimestamp;
     Timestamp oldest = RetentionHold::kNothingNeeded;
     for (const RetentionHold* hold : holds_) oldest = std::min(oldest, hold->needed_from(table));
     return oldest;

@@ -5,16 +5,11 @@
 
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
-#include "core/data/rollup_note.h"
 
 namespace ringlet {
 namespace {
 
 constexpr uint8_t kCursorsVersion = 1;
-constexpr const char *kSamples = "samples", *kTally = "rollup_tally", *kComment = "roll-up of ";
-constexpr std::string_view kAggregateNames[] = {"avg", "sum", "min", "max", "last"};  // by Aggregate
-constexpr std::pair<std::string_view, int64_t> kTimeUnits[] = {
-    {"s", 1}, {"ms", kMillisPerSecond}, {"us", 1'000'000}, {"ns", 1'000'000'000}};
 constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
 
 std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
@@ -25,36 +20,6 @@ std::string cql_name(const std::string& keyspace, const std::string& table) {
 void append(std::string& list, const std::string& text) { list += (list.empty() ? "" : ", ") + text; }
 
 int64_t floor_divide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
-
-bool has_column(const Table& table, const char* name, TypeKind kind) {
-  const Column* column = table.find(name);
-  return column != nullptr && column->kind == ColumnKind::regular && column->type->kind == kind;
-}
-
-// Also one that has been removed, or that an uplink fills.
-bool is_rollup_table(const Table& table) {
-  return has_column(table, kSamples, TypeKind::bigint) &&
-         (rollup_seconds(table) != 0 || has_column(table, kTally, TypeKind::blob) ||
-          table.options.comment.starts_with(kComment));
-}
-
-TypeKind exact_sum_kind(TypeKind of) {
-  using enum TypeKind;
-  if (of == tinyint || of == smallint || of == int_) return bigint;
-  if (of == bigint) return varint;
-  return of == float_ ? double_ : of;
-}
-
-// The target's column for that aggregate of a source's column; no type: there can be none.
-Column kept_column(const Table& source, const Column& of, Aggregate aggregate, bool exact) {
-  Column kept{.name = of.name + "_" + std::string(kAggregateNames[static_cast<size_t>(aggregate)])};
-  if (of.name == kTally && is_rollup_table(source)) return kept;
-  if (aggregate == Aggregate::last ? of.type->is_multi_cell() : !is_number(*of.type)) return kept;
-  kept.type = of.type;
-  if (aggregate == Aggregate::avg) kept.type = native_type(TypeKind::double_);
-  if (aggregate == Aggregate::sum) kept.type = native_type(exact ? exact_sum_kind(of.type->kind) : TypeKind::double_);
-  return kept;
-}
 
 bool is_calendar_time(const Column& column) {
   return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
@@ -89,21 +54,10 @@ Result<std::vector<Column>> window_key(const Table& source, const Table* target,
   return key;
 }
 
-int64_t noted_ticks(const Table& target) {
-  const auto found = target.options.extensions.find(kRollupExtension);
-  if (found == target.options.extensions.end()) return kMillisPerSecond;
-  ByteReader in(found->second);
-  (void)in.unsigned_vint();
-  const auto ticks = static_cast<int64_t>(in.unsigned_vint());
-  return std::ranges::count(kTimeUnits, ticks, [](const auto& unit) { return unit.second; }) != 0 ? ticks
-                                                                                                  : kMillisPerSecond;
-}
-
-Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, const Table* target) {
-  const int64_t before = target != nullptr ? noted_ticks(*target) : kMillisPerSecond;
+Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, int64_t before) {
   if (wish.time_unit.empty()) return before;
   if (!is_bigint(time)) return invalid("a time unit applies only to a bigint column, and " + time.name + " is none");
-  for (const auto& [name, ticks] : kTimeUnits)
+  for (const auto& [name, ticks] : kRollupTimeUnits)
     if (name == wish.time_unit) return ticks;
   return invalid("the time unit must be s, ms, us or ns, not " + wish.time_unit);
 }
@@ -111,7 +65,7 @@ Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, const T
 Status check_target(const Table& target, const std::vector<Column>& key) {
   const std::vector<const Column*> columns = target.star();
   bool fits = target.partition_key.size() + target.clustering.size() == key.size() &&
-              has_column(target, kSamples, TypeKind::bigint);
+              has_regular_column(target, kRollupSamples, TypeKind::bigint);
   for (size_t i = 0; fits && i < key.size(); ++i)
     fits =
         i + 1 < key.size() ? same_type(*columns[i]->type, *key[i].type) : columns[i]->type->kind == TypeKind::timestamp;
@@ -129,60 +83,130 @@ std::string create_target(const Table& source, const std::vector<Column>& key, c
     append(column.kind == ColumnKind::partition_key ? partition : clustering, name);
     if (column.kind == ColumnKind::clustering) append(order, name + (column.descending ? " DESC" : " ASC"));
   }
-  if (exact) append(columns, std::string(kTally) + " blob");
-  return "CREATE TABLE IF NOT EXISTS " + cql_name(wish.keyspace, wish.target()) + " (" + columns + ", " + kSamples +
-         " bigint, PRIMARY KEY ((" + partition + "), " + clustering + ")) WITH CLUSTERING ORDER BY (" + order +
-         ") AND comment = '" + kComment + source.name + "'";
+  if (exact) append(columns, std::string(kRollupTally) + " blob");
+  return "CREATE TABLE IF NOT EXISTS " + cql_name(wish.keyspace, wish.target()) + " (" + columns + ", " +
+         kRollupSamples + " bigint, PRIMARY KEY ((" + partition + "), " + clustering + ")) WITH CLUSTERING ORDER BY (" +
+         order + ") AND comment = '" + kRollupComment + source.name + "'";
 }
 
-Result<std::string> wished_columns(const Table& source, const RollupWish& wish, bool exact) {
-  for (const std::string& name : wish.columns)
-    if (const Column* column = source.find(name); column == nullptr || column->kind != ColumnKind::regular)
-      return invalid(full_name(source) + " has no column " + name +
-                     " that is a regular column (not a key or static column)");
-  std::string columns;
+Result<AggregateSet> wished_aggregates(const RollupWish& wish) {
+  AggregateSet keep;
   for (const std::string& word : wish.keep) {
-    const auto aggregate = static_cast<size_t>(std::ranges::find(kAggregateNames, word) - kAggregateNames);
-    if (aggregate == std::size(kAggregateNames))
+    const auto aggregate = static_cast<size_t>(std::ranges::find(kAggregateNames, word) - kAggregateNames.begin());
+    if (aggregate == kAggregateNames.size())
       return invalid("a roll-up supports avg, sum, min, max and last, not " + word);
-    for (const Column& column : source.regulars) {
-      const Column kept = kept_column(source, column, static_cast<Aggregate>(aggregate), exact);
-      const bool is_wished = wish.columns.empty() || std::ranges::count(wish.columns, column.name) > 0;
-      if (kept.type && is_wished) append(columns, quote_if_needed(kept.name) + " " + to_cql(*kept.type));
-    }
+    keep.set(aggregate);
   }
+  return keep;
+}
+
+// A roll-up that takes all columns goes on doing so unless the wish names every column that it has: naming fewer only adds aggregates.
+Result<RollupDefinition> wished_definition(const Table& source, const Table* target, const Column& time,
+                                           const RollupWish& wish, bool exact) {
+  const RollupDefinition before = target != nullptr ? rollup_definition(*target) : RollupDefinition{};
+  RollupDefinition definition{.every_seconds = static_cast<uint32_t>(wish.every_seconds)};
+  TRY(definition.keep, wished_aggregates(wish));
+  TRY(definition.ticks_per_second, wished_ticks(wish, time, before.ticks_per_second));
+  definition.scope = wish.columns.empty() ? ColumnScope::all : ColumnScope::chosen;
+  if (before.scope != ColumnScope::all) return definition;
+  const auto is_named = [&wish](const std::string& name) { return std::ranges::count(wish.columns, name) > 0; };
+  if (wish.columns.empty()) {
+    definition.keep |= before.keep;
+  } else if (!std::ranges::all_of(column_coverage(source, *target, exact).aggregated(), is_named)) {
+    definition.scope = ColumnScope::all;
+    definition.keep = before.keep;
+  }
+  return definition;
+}
+
+// The order decides the columns' ids, which a restore into a table that was created again compares.
+Result<std::string> wished_columns(const Table& source, const std::vector<KeptColumn>& all, const RollupWish& wish) {
+  for (const std::string& name : wish.columns)
+    if (const Column* column = source.find(name); column == nullptr || column->kind < ColumnKind::static_)
+      return invalid(full_name(source) + " has no column " + name + " that is a regular or static column");
+  std::string columns;
+  const auto add = [&](std::string_view aggregate) {
+    for (const KeptColumn& kept : all)
+      if ((kept.aggregate ? kAggregateNames[static_cast<size_t>(*kept.aggregate)] : "") == aggregate &&
+          (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0))
+        append(columns, kept.definition());
+  };
+  for (const std::string& word : wish.keep) add(word);
   if (columns.empty()) return invalid(full_name(source) + " has no column that these aggregates apply to");
+  add("");  // the tags
   return columns;
 }
 
+std::string type_caveat(const KeptColumn& kept) {
+  const bool is_kept = kept.state == KeptColumn::State::present;
+  return kept.caveat +
+         (is_kept ? ", so the values go to "
+                  : ", so it is not filled. Run `ringlet rollup add` again to keep the values in ") +
+         quote_if_needed(kept.name);
+}
+
 // The source's columns that the target has aggregates of, with the cells of those. Returns the names of the target's columns.
-std::string find_inputs(Rollup& rollup, const Table& target) {
-  const Table& source = *rollup.source;
-  std::string names = kSamples;
+std::string find_inputs(Rollup& rollup, const std::vector<KeptColumn>& all) {
+  const bool is_chained = is_rollup_table(*rollup.source);
+  std::string names = kRollupSamples;
   size_t cell = 1;
-  for (const Column& column : source.regulars) {
-    Rollup::Input input{.name = column.name, .type = column.type, .cell = 0, .mean_of = {}, .outputs = {}};
-    for (size_t i = 0; i < std::size(kAggregateNames); ++i) {
-      const auto aggregate = static_cast<Aggregate>(i);
-      const Column kept = kept_column(source, column, aggregate, true), *there = target.find(kept.name);
-      if (!kept.type || there == nullptr || there->kind != ColumnKind::regular) continue;
-      const bool is_double_sum = aggregate == Aggregate::sum && there->type->kind == TypeKind::double_;
-      if (!is_double_sum && !same_type(*there->type, *kept.type)) {
-        rollup.caveat = "its column " + kept.name + " is " + to_cql(*there->type) + " but the source needs " +
-                        to_cql(*kept.type) + ", so it is not filled. Save its rows, drop " + full_name(target) +
-                        " and add the roll-up again";
-        continue;
-      }
-      append(names, quote_if_needed(kept.name));
-      input.outputs.push_back({aggregate, there->type, cell++});
-    }
-    constexpr std::string_view kMean = "_avg";
-    if (is_rollup_table(source) && column.name.ends_with(kMean) && column.type->kind == TypeKind::double_)
-      input.mean_of = column.name.substr(0, column.name.size() - kMean.size());
-    if (!input.outputs.empty()) rollup.inputs.push_back(std::move(input));
+  for (const KeptColumn& kept : all) {
+    if (!kept.caveat.empty() && kept.state != KeptColumn::State::dropped) rollup.caveat = type_caveat(kept);
+    if (!kept.aggregate || kept.state != KeptColumn::State::present) continue;
+    const Column& column = *kept.source;
+    if (rollup.inputs.empty() || rollup.inputs.back().name != column.name)
+      rollup.inputs.push_back({column.name, column.type, 0, is_chained ? averaged_column(column) : std::nullopt, {}});
+    append(names, quote_if_needed(kept.name));
+    rollup.inputs.back().outputs.push_back({*kept.aggregate, kept.type, cell++});
   }
-  if (rollup.has_tally) append(names, kTally);
+  if (rollup.has_tally) append(names, kRollupTally);
   return names;
+}
+
+std::string markers(size_t count) {
+  std::string list;
+  for (size_t i = 0; i < count; ++i) append(list, "?");
+  return list;
+}
+
+struct TagLists {  // each name follows a comma
+  std::string in_source, in_target;
+};
+
+TagLists plan_tags(Rollup& rollup, const Table& target, const std::vector<KeptColumn>& all) {
+  TagLists tags;
+  std::string stored;
+  for (const KeptColumn& kept : all) {
+    if (kept.aggregate || kept.state != KeptColumn::State::present) continue;
+    ++rollup.tags;
+    tags.in_source += ", " + quote_if_needed(kept.source->name);
+    tags.in_target += ", " + quote_if_needed(kept.name);
+    stored += quote_if_needed(kept.name) + ", writetime(" + quote_if_needed(kept.name) + "), ";
+  }
+  if (rollup.tags == 0) return tags;
+  const auto first_row = [](const Table& table) {
+    std::string where;
+    for (const Column& column : table.partition_key)
+      where += (where.empty() ? " WHERE " : " AND ") + quote_if_needed(column.name) + " = ?";
+    return " FROM " + cql_name(table.keyspace, table.name) + where + " LIMIT 1";
+  };
+  std::string partition;
+  for (const Column& column : target.partition_key) append(partition, quote_if_needed(column.name));
+  rollup.select_tags = "SELECT" + tags.in_source.substr(1) + first_row(*rollup.source);
+  rollup.select_stored_tags = "SELECT " + stored + kRollupSamples + first_row(target);
+  rollup.insert_tags = "INSERT INTO " + cql_name(target.keyspace, target.name) + " (" + partition + tags.in_target +
+                       ") VALUES (" + markers(target.partition_key.size() + rollup.tags) + ") USING TIMESTAMP ?";
+  return tags;
+}
+
+// `rollup add` sizes the log for the disk, but only a roll-up of all columns is sure to be repeated by a command that we can name.
+std::string no_change_log(const Table& source, const Table& target) {
+  const RollupDefinition definition = rollup_definition(target);
+  const std::string command = definition.scope == ColumnScope::all
+                                  ? "`" + rollup_add_command(target, definition.keep) + "`"
+                                  : "the roll-up's `ringlet rollup add` command again";
+  return full_name(source) + " has no change log: run " + command + ", or `ALTER TABLE " +
+         cql_name(source.keyspace, source.name) + " WITH cdc = true`";
 }
 
 // The selection of select_rows after its first cell, and the places of those cells.
@@ -197,8 +221,8 @@ std::string place_source_cells(Rollup& rollup) {
   for (size_t i = rollup.series_columns - source.partition_key.size(); i < source.clustering.size(); ++i)
     rollup.key_cells = add(quote_if_needed(source.clustering[i].name));
   if (is_rollup_table(source)) {
-    rollup.source_samples = add(kSamples);
-    if (has_column(source, kTally, TypeKind::blob)) rollup.source_tally = add(kTally);
+    rollup.source_samples = add(kRollupSamples);
+    if (has_regular_column(source, kRollupTally, TypeKind::blob)) rollup.source_tally = add(kRollupTally);
   }
   for (Rollup::Input& input : rollup.inputs) {
     const std::string name = quote_if_needed(input.name);
@@ -219,12 +243,6 @@ std::string change_log_option(uint64_t disk_bytes) {
 
 }  // namespace
 
-bool is_number(const Type& type) {
-  using enum TypeKind;
-  constexpr TypeKind kNumbers[] = {tinyint, smallint, int_, bigint, varint, float_, double_, decimal};
-  return std::ranges::find(kNumbers, type.kind) != std::end(kNumbers);
-}
-
 Bytes number_bytes(int64_t number) {
   Bytes bytes;
   ByteWriter(bytes).big(number);
@@ -233,24 +251,9 @@ Bytes number_bytes(int64_t number) {
 int64_t number_in(const std::optional<Bytes>& bigint) { return bigint ? ByteReader(*bigint).big<int64_t>() : 0; }
 
 std::string RollupWish::target() const { return table + "_" + std::to_string(every_seconds) + "s"; }
-std::string rollup_source(const Table& target) { return target.name.substr(0, target.name.rfind('_')); }
 
-uint32_t rollup_seconds(const Table& target) {
-  const auto found = target.options.extensions.find(kRollupExtension);
-  if (found == target.options.extensions.end()) return 0;
-  // A copy that was restored under another name is an ordinary table.
-  const uint64_t every = ByteReader(found->second).unsigned_vint();
-  return target.name.ends_with("_" + std::to_string(every) + "s") ? static_cast<uint32_t>(every) : 0;
-}
-
-TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per_second) {
-  auto noted = std::make_shared<Table>(target);
-  noted->options.extensions.erase(kRollupExtension);
-  if (every == 0) return noted;
-  ByteWriter out(noted->options.extensions[kRollupExtension]);
-  out.unsigned_vint(every);
-  if (ticks_per_second != kMillisPerSecond) out.unsigned_vint(static_cast<uint64_t>(ticks_per_second));
-  return noted;
+std::string add_columns_statement(const Table& target, const std::string& definitions) {
+  return "ALTER TABLE " + cql_name(target.keyspace, target.name) + " ADD IF NOT EXISTS (" + definitions + ")";
 }
 
 Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact, uint64_t disk_bytes) {
@@ -269,10 +272,13 @@ Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, b
     setup.new_feature = "a roll-up by the column " + key.back().name;
   TRY_STATUS(check_change_log(*source, schema));
   if (target) TRY_STATUS(check_target(*target, key));
-  TRY(const std::string columns, wished_columns(*source, wish, exact));
-  TRY(setup.ticks_per_second, wished_ticks(wish, key.back(), target.get()));
-  setup.statements = {create_target(*source, key, wish, exact),
-                      "ALTER TABLE " + cql_name(wish.keyspace, wish.target()) + " ADD IF NOT EXISTS (" + columns + ")"};
+  TRY(setup.definition, wished_definition(*source, target.get(), key.back(), wish, exact));
+  const Table created{.keyspace = wish.keyspace, .name = wish.target(), .clustering = key};  // only its names matter
+  const Table& into = target ? *target : created;
+  RollupDefinition naming = setup.definition;
+  naming.keep |= *wished_aggregates(wish);
+  TRY(const std::string columns, wished_columns(*source, kept_columns(*source, into, naming, exact), wish));
+  setup.statements = {create_target(*source, key, wish, exact), add_columns_statement(into, columns)};
   if (!schema.table(wish.keyspace, change_log_name(wish.table)))
     setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) +
                                " WITH cdc = " + change_log_option(disk_bytes));
@@ -285,17 +291,17 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
   Rollup rollup;
   rollup.source = source;
   rollup.log = schema.table(source->keyspace, change_log_name(source->name));
-  if (!rollup.log || !is_change_log(rollup.log->id))
-    return invalid(full_name(*source) + " has no change log: enable it with ALTER TABLE ... WITH cdc = true");
+  if (!rollup.log || !is_change_log(rollup.log->id)) return invalid(no_change_log(*source, *target));
   TRY(const std::vector<Column> key, window_key(*source, target.get(), ""));
   TRY_STATUS(check_target(*target, key));
-  const uint32_t every = rollup_seconds(*target), source_every = rollup_seconds(*source);
+  const RollupDefinition definition = rollup_definition(*target);
+  const uint32_t every = definition.every_seconds, source_every = rollup_seconds(*source);
   rollup.every_ms = every * kMillisPerSecond;
   rollup.has_time_unit = is_bigint(key.back());
-  if (rollup.has_time_unit) rollup.ticks_per_second = noted_ticks(*target);
+  if (rollup.has_time_unit) rollup.ticks_per_second = definition.ticks_per_second;
   rollup.series_columns = key.size() - 1;
   rollup.newest_first = key.back().descending;
-  rollup.has_tally = exact && has_column(*target, kTally, TypeKind::blob);
+  rollup.has_tally = exact && has_regular_column(*target, kRollupTally, TypeKind::blob);
   if (source_every != 0 && every % source_every != 0)
     rollup.caveat = "its windows are no multiple of the source's " + std::to_string(source_every) +
                     " s, so samples are counted in the wrong window. Use a multiple, or roll up the raw table";
@@ -309,32 +315,33 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
     series += quote_if_needed(key[i].name) + ", ";
     of_series += quote_if_needed(key[i].name) + " = ? AND ";
   }
-  const std::string results = find_inputs(rollup, *target), read = place_source_cells(rollup);
-  size_t written = key.size() + (rollup.has_tally ? 2 : 1);
-  std::string inputs_set, markers = "?";
+  const std::vector<KeptColumn> kept = kept_columns(*source, *target, definition, exact);
+  const std::string results = find_inputs(rollup, kept), read = place_source_cells(rollup);
+  const TagLists tags = plan_tags(rollup, *target, kept);
+  rollup.coverage = column_coverage(*source, *target, exact);
+  size_t written = key.size() + (rollup.has_tally ? 2 : 1) + rollup.tags;
+  std::string inputs_set;
   for (const Input& input : rollup.inputs) {
     inputs_set += ", writetime(" + quote_if_needed(input.name) + ")";
     written += input.outputs.size();
   }
-  for (size_t i = 1; i < written; ++i) markers += ", ?";
   const std::string time = quote_if_needed(key.back().name);
   const std::string ticks = is_bigint(key.back()) ? time : "toUnixTimestamp(" + time + ")";
   const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
   const std::string of_stream = log + R"( WHERE "cdc$stream_id" = ?)";
   const std::string from = " FROM " + cql_name(source->keyspace, source->name);
   const std::string into = cql_name(target->keyspace, target->name);
-  const std::string keys = "SELECT " + series + ticks;
+  rollup.key_selection = series + ticks;
   const std::string bound = key.back().type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
   rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
   rollup.select_end = R"(SELECT "cdc$position")" + of_stream + R"( ORDER BY "cdc$position" DESC LIMIT 1)";
-  rollup.select_changes = keys + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" + inputs_set + of_stream +
-                          R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
-  rollup.select_keys = keys + from;
-  rollup.select_rows =
-      "SELECT " + ticks + read + from + " WHERE " + of_series + time + " >= " + bound + " AND " + time + " < " + bound;
+  rollup.select_changes = "SELECT " + rollup.key_selection + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" +
+                          inputs_set + of_stream + R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
+  rollup.select_rows = "SELECT " + ticks + read + tags.in_source + from + " WHERE " + of_series + time +
+                       " >= " + bound + " AND " + time + " < " + bound;
   rollup.select_window = "SELECT " + results + ", writetime(samples) FROM " + into + " WHERE " + of_window;
-  rollup.insert_window =
-      "INSERT INTO " + into + " (" + window + results + ") VALUES (" + markers + ") USING TIMESTAMP ?";
+  rollup.insert_window = "INSERT INTO " + into + " (" + window + results + tags.in_target + ") VALUES (" +
+                         markers(written) + ") USING TIMESTAMP ?";
   return rollup;
 }
 
@@ -349,6 +356,14 @@ std::optional<int64_t> Rollup::window_of(int64_t ticks) const {
 std::pair<int64_t, int64_t> Rollup::ticks_of(int64_t beginning_ms) const {
   return {beginning_ms / kMillisPerSecond * ticks_per_second,
           (beginning_ms + every_ms) / kMillisPerSecond * ticks_per_second};
+}
+
+std::string Rollup::select_keys(const ColumnMarks& of_columns) const {
+  std::string selection = key_selection;
+  for (const auto& [column, mark] : coverage.covered)
+    if (column->kind == ColumnKind::regular && of_columns.contains(mark))
+      append(selection, "writetime(" + quote_if_needed(column->name) + ")");
+  return "SELECT " + selection + " FROM " + cql_name(source->keyspace, source->name);
 }
 
 Bytes encode_rollup_cursors(const std::map<TableId, RollupCursors>& by_target) {

@@ -3,8 +3,7 @@
 //   source   PRIMARY KEY (series..., time, ...)    time: a clustering column that is a timestamp, a timeuuid or a bigint
 //   target   PRIMARY KEY (series..., time)         time: the window's beginning; `samples`: rows in it; v_avg, v_sum, v_min, v_max, v_last
 //
-// The target's columns say what is kept, and a note in its extensions how long a window is: so every node of a ring knows of the roll-up,
-// and it goes with DROP TABLE. The note: vint seconds of a window, then vint ticks of a bigint time in a second unless that is 1000.
+// The target's columns say what is kept (rollup_columns.h), and its extensions hold the rest of the definition (rollup_definition.h).
 //
 // A target that is created at format version 2 has exact types for its sums and the column `rollup_tally` (rollup_tally.h). Any target
 // keeps the columns and types that it has.
@@ -15,20 +14,18 @@
 #include <string>
 #include <vector>
 
-#include "core/data/schema.h"
+#include "core/rollup/rollup_columns.h"
 
 namespace ringlet {
 
 inline constexpr uint32_t kRollupSecondsMax = 86400;
 inline constexpr size_t kRollupsMax = 32;
-inline constexpr int64_t kMillisPerSecond = 1000;
 
 struct RollupWish {
   std::string keyspace, table;
   uint64_t every_seconds = 60;
-  std::vector<std::string> keep;  // avg, sum, min, max, last; all but the last are of numbers alone
-  std::vector<std::string>
-      columns;  // none: all that are neither of the key, nor static, nor collections that are not frozen
+  std::vector<std::string> keep;     // avg, sum, min, max, last; all but the last are of numbers alone
+  std::vector<std::string> columns;  // none: all outside the key, also later ones, but no collection that is not frozen
   std::string time =
       {};  // the time column; empty: the target's, else the first timestamp or timeuuid, else the only bigint
   std::string time_unit = {};  // of a bigint: s, ms, us or ns; empty: as before, or ms
@@ -36,26 +33,19 @@ struct RollupWish {
 };
 struct RollupSetup {
   std::vector<std::string> statements;  // create the target or add columns to it, and give the source its change log
-  int64_t ticks_per_second = kMillisPerSecond;
+  RollupDefinition definition;
   std::string new_feature;  // not empty: what needs format version 2
 };
 // `exact`: format version 2 is active. `disk_bytes` limits a change log that is new. Errc::invalid says what is wrong.
 Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact,
                                  uint64_t disk_bytes = UINT64_MAX);
 
-uint32_t rollup_seconds(const Table& target);  // 0: nothing fills this table
-// `every` 0 takes the note away.
-TableRef with_rollup_note(const Table& target, uint32_t every, int64_t ticks_per_second = kMillisPerSecond);
-std::string rollup_source(const Table& target);
+std::string add_columns_statement(const Table& target, const std::string& definitions);
 
 using Cells = std::vector<std::optional<Bytes>>;
 
 Bytes number_bytes(int64_t number);
 int64_t number_in(const std::optional<Bytes>& bigint);  // 0 for null
-
-bool is_number(const Type& type);
-
-enum class Aggregate : uint8_t { avg, sum, min, max, last };
 
 // A roll-up as of one version of the schema: its statements, and where their results have what.
 struct Rollup {
@@ -65,6 +55,8 @@ struct Rollup {
   std::optional<int64_t> window_of(int64_t ticks) const;  // its beginning in ms; none: too far from 1970
   // The bounds of select_rows for the window that begins then.
   std::pair<int64_t, int64_t> ticks_of(int64_t beginning_ms) const;
+  // Answers the series, the ticks, and a cell for each of these columns that is null unless the row has a value in it.
+  std::string select_keys(const ColumnMarks& of_columns) const;
 
   struct Output {  // a column of the target
     Aggregate aggregate;
@@ -87,18 +79,24 @@ struct Rollup {
   bool has_time_unit = false;                          // the time is a bigint
   bool newest_first = false, has_tally = false;
   std::vector<Input> inputs;
-  std::string caveat;  // not empty: why its windows cannot be exact
+  size_t tags = 0;
+  ColumnCoverage coverage;
+  std::string key_selection;  // the series and the ticks
+  std::string caveat;         // not empty: why its windows cannot be exact
 
   // Statements                     markers                         answers
   std::string select_streams;  //                                   stream, its first position
   std::string select_end;      //   stream                          its last position
   std::string
       select_changes;  //   stream, after, through          series, ticks, operation, timestamp, TTL, not null for each input set
-  std::string select_keys;  //                                   series, ticks
-  std::string select_rows;  //   series, from, to                ticks, then the cells above
+  std::string select_rows;  //   series, from, to                ticks, the cells above, the tags
   std::string
       select_window;  //   series, beginning               samples, the outputs, the tally if it has one, the write timestamp
-  std::string insert_window;  //   series, beginning, then those
+  std::string insert_window;  //   series, beginning, then those, with the tags before the timestamp
+  std::string select_tags;    //   partition                       the source's tags
+  std::string
+      select_stored_tags;  //   partition                each tag and its write timestamp, then the first window's samples
+  std::string insert_tags;  //   partition, the tags, the write timestamp
 };
 
 // How far this node has read a source's change log: every window with a change up to there is in the target.

@@ -57,13 +57,24 @@ RollupWindow::RollupWindow(const Rollup& rollup, Cells stored)
       tally_(rollup.has_tally && !stored_.empty() ? tally_in(stored_.end()[-2]) : std::nullopt),
       rows_(counted_before(nullptr)) {
   for (const Rollup::Input& input : rollup.inputs) {
-    Values& values = columns_.emplace_back(Recount(counted_before(&input.name)));
+    Values& values = columns_.emplace_back(Recount(counted_before(&input)));
     if (is_exact(*input.type)) values.exact.emplace();
   }
 }
 
-Counted RollupWindow::counted_before(const std::string* column) const {
-  if (tally_) return column != nullptr ? tally_->of(*column) : tally_->rows;
+bool RollupWindow::has_stored_aggregate(const Rollup::Input& input) const {
+  const auto is_set = [this](const Rollup::Output& output) { return stored_[output.cell].has_value(); };
+  return !stored_.empty() && std::ranges::any_of(input.outputs, is_set);
+}
+
+// A tally leaves out the columns that every row has, but those have aggregates.
+bool RollupWindow::is_new_column(const Rollup::Input& input) const {
+  return tally_ && !tally_->columns.contains(input.name) && !has_stored_aggregate(input);
+}
+
+Counted RollupWindow::counted_before(const Rollup::Input* input) const {
+  if (input != nullptr && is_new_column(*input)) return {};
+  if (tally_) return input != nullptr ? tally_->of(input->name) : tally_->rows;
   return {.newest = stored_.empty() ? 0 : static_cast<uint64_t>(number_in(stored_.back()))};
 }
 
@@ -151,13 +162,15 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
   const bool lost_rows = tally_ && rows_.has_lost();
   if (lost_rows && rows_.has_newer()) outcome.omission = kNotAdded;
   Tally tally{.rows = lost_rows ? tally_->rows : rows, .columns = {}};
+  // The entries of other columns stay: the source may get such a column back, or another node may know it already.
+  if (tally_) tally.columns = tally_->columns;
   bool has_tally = rollup_.has_tally;
   Cells row(1);
   for (size_t i = 0; i < columns_.size(); ++i) {
     const Rollup::Input& input = rollup_.inputs[i];
     const Values& values = columns_[i];
     const auto is_set = [this](const Rollup::Output& output) { return stored_[output.cell].has_value(); };
-    const bool has_history = lost_rows || (is_stored && std::ranges::any_of(input.outputs, is_set));
+    const bool has_history = lost_rows || has_stored_aggregate(input);
     const bool keeps = has_history && (tally_ ? values.recount.has_lost() : seems_lost(input, values));
     bool differs = false;
     for (const Rollup::Output& output : input.outputs) {
@@ -172,6 +185,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
     }
     if (keeps && values.recount.has_newer()) outcome.omission = kNotAdded;
     has_tally &= tally_ || !differs;  // nothing says which values the stored aggregates have
+    if (is_new_column(input) && values.recount.counted().count == 0) continue;  // no reason to rewrite the row
     tally.columns[input.name] = keeps && tally_ ? tally_->of(input.name) : values.recount.counted();
   }
   row.front() = number_bytes(static_cast<int64_t>(has_tally ? tally.rows.weight : tally.rows.count));

@@ -39,7 +39,9 @@ class RollupWindow {
     std::optional<Bytes> min, max, last;
   };
 
-  Counted counted_before(const std::string* column) const;  // null: the rows
+  bool has_stored_aggregate(const Rollup::Input& input) const;
+  bool is_new_column(const Rollup::Input& input) const;      // it joined the roll-up after the stored row was computed
+  Counted counted_before(const Rollup::Input* input) const;  // null: the rows
   void add_value(const Rollup::Input& input, Values& values, BytesView value, uint64_t weight) const;
   static std::optional<Bytes> aggregate(const Rollup::Input& input, const Values& values, const Rollup::Output& output);
   bool seems_lost(const Rollup::Input& input, const Values& values) const;

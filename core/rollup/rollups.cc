@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/must.h"
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
@@ -18,9 +19,11 @@ namespace {
 
 constexpr std::string_view kComponent = "roll-up";
 constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
+constexpr const char* kRecordsSetting = "rollup_records";
 constexpr int64_t kGraceMs = 2000;                  // for rows of a window's last moment
 constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
+constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
 constexpr Duration kStatementWithin = seconds(30), kRestoreCheckEvery = seconds(1);
 constexpr int32_t kPageRows = 500;
 constexpr int kScanPagesAtOnce = 100;
@@ -38,6 +41,19 @@ enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
 int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
 int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
 Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
+
+std::vector<BoundValue> bound_values(const Cells& values) {
+  std::vector<BoundValue> bound;
+  for (const std::optional<Bytes>& value : values)
+    bound.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
+  return bound;
+}
+
+// Of two rows that begin with the source's key.
+bool same_partition(const Rollup& rollup, const Cells& a, const Cells& b) {
+  return std::ranges::equal(std::span(a).first(rollup.source->partition_key.size()),
+                            std::span(b).first(rollup.source->partition_key.size()));
+}
 
 }  // namespace
 
@@ -57,11 +73,10 @@ Task<Status> Rollups::add(RollupWish wish) {
     co_return fail(Errc::invalid,
                    "there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
   for (const std::string& statement : setup.statements) CO_TRY_STATUS(co_await query(statement));
-  CO_TRY_STATUS(
-      co_await note(wish.keyspace, wish.target(), static_cast<uint32_t>(wish.every_seconds), setup.ticks_per_second));
+  CO_TRY_STATUS(co_await define(wish.keyspace, wish.target(), setup.definition));
   if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
     work->second.scans_again = true;
-    work->second.next_pass = {};
+    work->second.next_pass = work->second.next_alter = {};
     task().wake();
   }
   co_return Status{};
@@ -71,14 +86,14 @@ Task<Status> Rollups::remove(std::string keyspace, std::string target) {
   const TableRef table = node_.catalog().schema()->table(keyspace, target);
   if (!table || rollup_seconds(*table) == 0)
     co_return fail(Errc::not_found, "no roll-up writes to the table " + keyspace + "." + target);
-  co_return co_await note(std::move(keyspace), std::move(target), 0, kMillisPerSecond);
+  co_return co_await define(std::move(keyspace), std::move(target), RollupDefinition{});
 }
 
-Task<Status> Rollups::note(std::string keyspace, std::string target, uint32_t every_seconds, int64_t ticks_per_second) {
+Task<Status> Rollups::define(std::string keyspace, std::string target, RollupDefinition definition) {
   CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
     const TableRef table = schema.table(keyspace, target);
     if (!table) return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
-    return CatalogCommand{schema.version, {PutTable{with_rollup_note(*table, every_seconds, ticks_per_second)}}};
+    return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*table, definition)}}};
   };
   CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
   task().wake();
@@ -93,12 +108,21 @@ std::vector<TableRef> Rollups::targets() const {
   return found;
 }
 
+TableRef Rollups::source_of(const Table& target) const {
+  return node_.catalog().schema()->table(target.keyspace, rollup_source(target));
+}
+
+bool Rollups::is_exact() const { return node_.catalog().format() >= kExactFormat; }
+
 std::vector<RollupStatus> Rollups::status() const {
   std::vector<RollupStatus> all;
   for (const TableRef& target : targets()) {
     RollupStatus& one =
         all.emplace_back(target->keyspace, rollup_source(*target), target->name, rollup_seconds(*target), "filling");
     const auto found = work_.find(target->id);
+    report_columns(*target, found == work_.end() ? nullptr : &found->second, one);
+    if (const auto stored = stored_records_.find(target->id); stored != stored_records_.end())
+      one.incomplete_windows = stored->second.incomplete_windows;
     if (found == work_.end()) continue;
     const Work& work = found->second;
     if (work.has_passed && !work.scans && !work.scans_again) one.state = "up to date";
@@ -106,8 +130,9 @@ std::vector<RollupStatus> Rollups::status() const {
     one.written_windows = work.written;
     one.open_windows = work.windows.size();
     one.trouble = work.trouble;
-    one.incomplete_windows = work.incomplete;
-    const bool is_recent = work.incomplete != 0 && node_.env().clock.now() - work.omitted_at < kWarnFor;
+    one.incomplete_windows = work.record.incomplete_windows;
+    one.incomplete_since_start = work.incomplete;
+    const bool is_recent = !work.omission.empty() && node_.env().clock.now() - work.omitted_at < kWarnFor;
     one.warning = is_recent ? work.omission : work.caveat;
     if (one.warning.empty() && work.has_odd_times && !work.has_likely_times)
       one.warning = "all its windows are before 1971 or after 9999. If the time column has another unit, drop " +
@@ -119,11 +144,12 @@ std::vector<RollupStatus> Rollups::status() const {
 Timestamp Rollups::needed_from(const TableId& table) const {
   Timestamp oldest = kNothingNeeded;
   for (const TableRef& target : targets()) {
-    const TableRef source = node_.catalog().schema()->table(target->keyspace, rollup_source(*target));
+    const TableRef source = source_of(*target);
     if (!source || source->id != table) continue;
     const auto found = work_.find(target->id);
     if (found == work_.end()) return kNoTimestamp;
     const Work& work = found->second;
+    if (holds_for_columns(*source, *target, work)) return kNoTimestamp;
     if (node_.env().clock.now() - work.caught_up_at > (work.lacks_space ? kHoldOnFullDiskMost : kHoldForMost)) continue;
     if (work.scans || work.scans_again) return kNoTimestamp;
     oldest = std::min(oldest, work.unread_from);
@@ -146,14 +172,37 @@ Task<void> Rollups::stop() {
   if (has_loaded_) (void)co_await store();  // without it, some work is repeated
 }
 
+// Without cursors all is read again, and nothing is lost.
+Task<void> Rollups::load() {
+  if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
+    if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
+  if (const auto kept = co_await node_.local().setting(kRecordsSetting); kept && *kept)
+    if (auto records = decode_rollup_records(**kept)) stored_records_ = *std::move(records);
+  stored_at_ = node_.env().clock.now();
+}
+
+Rollups::Work& Rollups::work_for(const Table& target) {
+  const auto [at, is_new] = work_.try_emplace(target.id);
+  Work& work = at->second;
+  work.name = target.keyspace + "." + target.name;
+  if (!is_new) return work;
+  work.caught_up_at = work.wait_counted_at = node_.env().clock.now();
+  if (stored_.contains(target.id)) work.done = work.read = stored_[target.id];
+  if (const auto stored = stored_records_.find(target.id); stored != stored_records_.end()) {
+    work.record = stored->second;
+    work.columns = work.record.columns;
+    work.waited = seconds(static_cast<int64_t>(std::min<uint64_t>(work.record.waited_seconds, UINT32_MAX)));
+  } else if (const TableRef source = source_of(target);
+             source && rollup_definition(target).scope == ColumnScope::unrecorded) {
+    work.columns = coverage_of(*source, target).marks();  // the cursors of an earlier release stand for all columns
+  }
+  return work;
+}
+
 Task<void> Rollups::run() {
   const Clock& clock = node_.env().clock;
-  if (!std::exchange(has_loaded_, true)) {
-    // Without cursors all is read again, and nothing is lost.
-    if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
-      if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
-    stored_at_ = clock.now();
-  }
+  if (!std::exchange(has_loaded_, true)) co_await load();
+  watch_majority();
   const std::vector<TableRef> all = targets();
   std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
   bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
@@ -162,14 +211,12 @@ Task<void> Rollups::run() {
       task().run_by(clock.now() + kRestoreCheckEvery);
       continue;
     }
-    const auto [at, is_new] = work_.try_emplace(target->id);
-    Work& work = at->second;
-    work.name = target->keyspace + "." + target->name;
-    if (is_new) work.caught_up_at = clock.now();
-    if (is_new && stored_.contains(target->id)) work.done = work.read = stored_[target->id];
+    Work& work = work_for(*target);
     if (work.next_pass <= clock.now()) {
       const bool was_done = work.done.has_value();
+      co_await add_missing_columns(target, work);
       const Status passed = co_await pass(target, work);
+      count_wait(*target, work);
       const std::string trouble = passed || task().is_stopping() ? "" : passed.error().detail;
       if (work.trouble.empty() && !trouble.empty())
         node_.env().log.warning(kComponent, work.name + " is not being updated: " + trouble);
@@ -182,12 +229,19 @@ Task<void> Rollups::run() {
     }
     task().run_by(work.next_pass);
   }
+  if (has_unstored_count_ && next_count_store_ <= clock.now()) {
+    next_count_store_ = clock.now() + kStoreCountEvery;
+    wants_store = true;
+  }
   if (wants_store) (void)co_await store();
 }
 
 Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   const Clock& clock = node_.env().clock;
-  CO_TRY(const Rollup rollup, Rollup::of(*node_.catalog().schema(), target, node_.catalog().format() >= kExactFormat));
+  const SchemaRef schema = node_.catalog().schema();
+  const TableRef current = schema->table(target->id);  // which may have gained columns
+  if (!current || rollup_seconds(*current) == 0) co_return Status{};
+  CO_TRY(const Rollup rollup, Rollup::of(*schema, current, is_exact()));
   work.caveat = rollup.caveat;
   CO_TRY_STATUS(co_await follow_log(rollup, work));
   const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
@@ -231,6 +285,11 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
         return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert;
       });
       CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
+      // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
+      for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
+        if (!(*row)[rollup.series_columns + kTicks] &&
+            (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
+          CO_TRY_STATUS(co_await copy_tags(rollup, *row));
     } while (changes.next);
   }
   CO_TRY(const Page beginnings, co_await query(rollup.select_streams, {}, first_page, true));
@@ -243,21 +302,48 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
       ends.log == work.read.log && followed == work.read.positions.size() && followed == ends.positions.size();
   const Timestamp unread_from = std::exchange(work.unread_from, began);
   if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
-    count_omission(work, "windows may be missing: retention removed rows of the source before they were read");
-  if (std::exchange(work.scans_again, false) || !is_whole) {
-    if (!work.scans) work.scan_needs_from = unread_from == kNoTimestamp ? kNothingNeeded : unread_from;
-    work.scans = true;
-    work.scanned.reset();
-    work.settling.reset();
-    work.done.reset();
-  }
+    count_omission(work, number_bytes(unread_from.raw),
+                   "windows may be missing: retention removed rows of the source before they were read");
+  ColumnMarks new_columns = rollup.coverage.marks();
+  const ColumnMarks known = std::exchange(work.columns, new_columns);
+  std::erase_if(new_columns, [&known](ColumnMark mark) { return known.contains(mark); });
+  const bool scans_all = std::exchange(work.scans_again, false) || !is_whole;
+  if (scans_all || !new_columns.empty()) begin_scan(work, unread_from, scans_all, new_columns);
   work.read = std::move(ends);
   co_return Status{};
 }
 
+// A scan that is under way starts over, and still looks for what it looked for.
+void Rollups::begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns) {
+  if (of_all || !work.scans) work.scans_for.clear();
+  if (!of_all && (!work.scans || !work.scans_for.empty()))
+    work.scans_for.insert(new_columns.begin(), new_columns.end());
+  if (!work.scans) work.scan_needs_from = unread_from == kNoTimestamp ? kNothingNeeded : unread_from;
+  // max_age has waited for these columns, perhaps for longer than it waits for a roll-up that is behind.
+  if (!new_columns.empty()) work.caught_up_at = node_.env().clock.now();
+  work.scans = true;
+  work.scanned.reset();
+  work.settling.reset();
+  work.done.reset();
+}
+
 Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
+  const std::string statement = rollup.select_keys(work.scans_for);
+  if (std::exchange(work.scan_statement, statement) != statement) work.scanned.reset();
+  const size_t key_cells = rollup.series_columns + 1;
+  const auto lacks_new_columns = [key_cells](const Cells& row) {
+    return std::ranges::none_of(std::span(row).subspan(key_cells), [](const auto& cell) { return cell.has_value(); });
+  };
+  Cells previous;
   for (int pages = 0; work.scans && pages < kScanPagesAtOnce; ++pages) {
-    CO_TRY(Page keys, co_await query(rollup.select_keys, {}, work.scanned));
+    CO_TRY(Page keys, co_await query(statement, {}, work.scanned));
+    for (const Cells& row : keys.rows) {
+      if (rollup.tags == 0 || (!previous.empty() && same_partition(rollup, previous, row))) continue;
+      previous = row;
+      CO_TRY_STATUS(co_await copy_tags(rollup, row));
+    }
+    if (!work.scans_for.empty()) std::erase_if(keys.rows, lacks_new_columns);
+    for (Cells& row : keys.rows) row.resize(key_cells);
     CO_TRY_STATUS(co_await note_windows(rollup, work, keys.rows));
     work.scans = keys.next.has_value();
     work.scanned = std::move(keys.next);
@@ -308,7 +394,9 @@ Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::
     if (cells.size() > kTimestamp) {
       note_change(rollup, work, cells, pending);
     } else {
-      pending.is_from_scan = true;
+      if (work.scans_for.empty())
+        pending.unlogged_from = std::min(pending.unlogged_from,
+                                         work.scan_needs_from == kNothingNeeded ? kNoTimestamp : work.scan_needs_from);
       // A sensor's clock may be ahead, so its rows can be older than their window.
       pending.needed_from =
           std::min({pending.needed_from, timestamp_of(*beginning - rollup.every_ms), work.scan_needs_from});
@@ -354,11 +442,13 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   const Expiring expiring = pending.first_to_expire.value_or(Expiring{});
   const auto input = std::ranges::find(rollup.inputs, expiring.column, &Rollup::Input::name);
   bool has_expiring = false;
+  Cells tags;
   Page page;
   do {
     CO_TRY(page, co_await query(rollup.select_rows, span, page.next));
     for (const Cells& row : page.rows) {
       sum.add(row);
+      if (tags.empty()) tags.assign(row.end() - static_cast<ptrdiff_t>(rollup.tags), row.end());
       has_expiring |= number_in(row.front()) == expiring.ticks && (input == rollup.inputs.end() || row[input->cell]);
     }
   } while (page.next);
@@ -377,30 +467,36 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
     outcome.omission = "values with a TTL of " + std::to_string(expiring.ttl_seconds) +
                        " s expired before they were counted. Use a longer TTL or shorter windows";
   const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
-  if ((is_news && pending.oldest < horizon.raw) || (pending.is_from_scan && !is_stored && spans_horizon))
+  if ((is_news && pending.oldest < horizon.raw) || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
     outcome.omission =
         "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
         "shorter windows";
   if (outcome.row) {
     key.insert(key.end(), outcome.row->begin(), outcome.row->end());
+    key.insert(key.end(), tags.begin(), tags.end());  // with every window, so that they last as long as it does
     key.emplace_back(
         number_bytes(std::max(stamp, std::min(stored_at, INT64_MAX - 1) + 1)));  // by whatever clock that was
-    CO_TRY_STATUS(co_await query(rollup.insert_window, key));
+    CO_TRY_STATUS(co_await write(rollup, rollup.insert_window, key));
     ++work.written;
+  } else if (pending.newest != INT64_MIN) {
+    CO_TRY_STATUS(co_await copy_tags(rollup, key));
   }
   if (!outcome.omission.empty()) count_incomplete(work, window, outcome.omission);
   co_return Status{};
 }
 
 void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
-  count_omission(work, "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) +
-                           " is incomplete: " + why);
+  count_omission(
+      work, window,
+      "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) + " is incomplete: " + why);
 }
 
-void Rollups::count_omission(Work& work, std::string omission) {
+void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
   const Instant now = node_.env().clock.now();
   work.omission = std::move(omission);
   work.omitted_at = now;
+  if (!work.record.count_incomplete(key)) return;
+  has_unstored_count_ = true;
   if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
   work.logged_at = now;
   node_.env().log.warning(kComponent, work.name + ": " + work.omission);
@@ -408,38 +504,63 @@ void Rollups::count_omission(Work& work, std::string omission) {
 
 // --- the node -----------------------------------------------------------------------------------------------------------
 
-// No cursor is on the medium before the windows that it stands for.
+// No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
+// since then is repeated.
 Task<Status> Rollups::store() {
   stored_at_ = node_.env().clock.now();
   std::map<TableId, RollupCursors> done;
-  for (const auto& [target, work] : work_)
+  RollupRecords records;
+  for (const TableRef& target : targets())
+    if (stored_records_.contains(target->id)) records[target->id] = stored_records_[target->id];
+  for (const auto& [target, work] : work_) {
     if (work.done) done[target] = *work.done;
-  if (done == stored_ || (task().is_stopping() && work_.empty())) co_return Status{};
+    RollupRecord& record = records[target] = work.record;
+    record.columns = work.done ? work.columns : ColumnMarks{};
+    record.waited_seconds = static_cast<uint64_t>(work.waited.nanos / seconds(1).nanos);
+  }
+  if ((done == stored_ && records == stored_records_) || (task().is_stopping() && work_.empty())) co_return Status{};
   for (const TableRef& target : targets()) {
     auto flush = [&target](Shard& shard) { return shard.engine.flush(target->id); };
     if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
   }
   CO_TRY_STATUS(co_await node_.log().sync());
-  CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
+  if (done != stored_) CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
   stored_ = std::move(done);
+  if (records != stored_records_)
+    CO_TRY_STATUS(co_await node_.local().set_setting(kRecordsSetting, encode_rollup_records(records)));
+  stored_records_ = std::move(records);
+  has_unstored_count_ = false;
+  co_return Status{};
+}
+
+Task<Status> Rollups::write(const Rollup& rollup, const std::string& text, const Cells& values) {
+  MUST(values.size() > rollup.tags);
+  QueryOptions options;
+  options.values = bound_values(values);
+  for (BoundValue& tag : std::span(options.values).last(rollup.tags + 1))
+    if (tag.kind == BoundValue::Kind::null) tag.kind = BoundValue::Kind::unset;
+  CO_TRY_STATUS(co_await execute(text, std::move(options), false));
   co_return Status{};
 }
 
 Task<Result<Rollups::Page>> Rollups::query(const std::string& text, const Cells& values,
                                            const std::optional<Bytes>& page, bool of_log) {
+  QueryOptions options;
+  options.paging_state = page;
+  options.values = bound_values(values);
+  co_return co_await execute(text, std::move(options), of_log);
+}
+
+Task<Result<Rollups::Page>> Rollups::execute(const std::string& text, QueryOptions options, bool of_log) {
   if (task().is_stopping()) co_return fail(Errc::cancelled, "the node is shutting down");
   const Clock& clock = node_.env().clock;
   ClientState client;
   client.identity = {kNodeItself, "ringlet", {}};
   const RequestContext context{
       .clock = clock, .deadline = clock.now() + kStatementWithin, .priority = Priority::background};
-  QueryOptions options;
   options.consistency = of_log || node_.is_alone() ? Consistency::one : Consistency::local_quorum;
   options.own_record = true;
   options.page_size = kPageRows;
-  options.paging_state = page;
-  for (const std::optional<Bytes>& value : values)
-    options.values.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
   co_await Executor::current()->yield();  // clients first
   CO_TRY(QueryResult answer, co_await node_.processor(ShardId{0}).query(text, options, client, context));
   Page found;

@@ -8,6 +8,7 @@
 //   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
 //   - where the log may have lost changes that were not read, and at first, all of the source is read
 //   - the source's max_age waits for the windows that are not written yet, unless the roll-up has been behind for hours
+//   - a column that joins the roll-up gets the values that the source holds. max_age waits for that, and for missing columns, within limits
 //   - what fails is tried again, and status() says why it failed
 // On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
 #pragma once
@@ -22,10 +23,12 @@
 #include "core/env/periodic_task.h"
 #include "core/retention/retention_hold.h"
 #include "core/rollup/rollup_plan.h"
+#include "core/rollup/rollup_record.h"
 
 namespace ringlet {
 
 class Node;
+struct QueryOptions;
 
 struct RollupStatus {
   std::string keyspace, source, target;
@@ -34,8 +37,12 @@ struct RollupStatus {
   uint64_t written_windows = 0;  // since the start
   uint64_t open_windows = 0;     // that have changes, and are not written yet
   std::string trouble;
-  uint64_t incomplete_windows = 0;  // since the start
-  std::string warning;              // why windows are incomplete; stays for a day after the last one
+  uint64_t incomplete_windows = 0;  // that this node has found, also before a restart
+  uint64_t incomplete_since_start = 0;
+  std::string warning;  // why windows are incomplete; stays for a day after the last one
+  ColumnScope scope = ColumnScope::unrecorded;
+  std::vector<std::string> missing_columns;  // of the source, which the roll-up cannot or may not add by itself
+  std::string gap, gap_advice;               // what follows from those, and the commands that end it
 };
 
 class Rollups final : public RetentionHold {
@@ -54,6 +61,7 @@ class Rollups final : public RetentionHold {
   std::vector<RollupStatus> status() const;
 
   Timestamp needed_from(const TableId& table) const override;
+  bool reads_change_logs() const override { return true; }
 
  private:
   struct Expiring {  // a write with a TTL
@@ -65,7 +73,8 @@ class Rollups final : public RetentionHold {
     int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
     std::optional<Expiring> first_to_expire = {};    // of those changes
     Timestamp needed_from = kNothingNeeded;
-    bool is_from_scan = false;  // so the timestamps of its rows are unknown
+    Timestamp unlogged_from =
+        kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
   };
   struct Work {  // of one roll-up
     RollupCursors read;
@@ -73,10 +82,17 @@ class Rollups final : public RetentionHold {
     Instant settled_at{}, next_pass{};
     bool scans = false, scans_again = false, has_passed = false, lacks_space = false;
     Timestamp scan_needs_from = kNothingNeeded;  // the changes that the log has dropped were written since
-    std::optional<Bytes> scanned;                // the scan's paging state
-    std::map<Bytes, Pending> windows;            // by series and beginning
+    ColumnMarks columns;                         // that are in the target, or that the scan brings there
+    ColumnMarks scans_for;                       // not empty: the scan only looks for rows with these new columns
+    std::string scan_statement;
+    std::optional<Bytes> scanned;      // the scan's paging state
+    std::map<Bytes, Pending> windows;  // by series and beginning
     size_t windows_bytes = 0;
-    uint64_t written = 0, incomplete = 0;
+    uint64_t written = 0, incomplete = 0;  // since the start
+    RollupRecord record;                   // store() fills in its columns and its wait
+    std::string alter_error;               // why the missing columns were not added
+    Instant next_alter{}, wait_counted_at{};
+    Duration waited{};                                     // by max_age, for missing columns
     bool has_odd_times = false, has_likely_times = false;  // among the windows of a bigint time
     std::string name, trouble, caveat, omission;           // omission: of the last incomplete window
     Instant omitted_at{}, logged_at{};
@@ -89,11 +105,16 @@ class Rollups final : public RetentionHold {
   };
 
   std::vector<TableRef> targets() const;
-  Task<Status> note(std::string keyspace, std::string target, uint32_t every_seconds, int64_t ticks_per_second);
+  TableRef source_of(const Table& target) const;  // null: there is none
+  bool is_exact() const;                          // format version 2 is active
+  Task<Status> define(std::string keyspace, std::string target, RollupDefinition definition);
+  Task<void> load();
+  Work& work_for(const Table& target);
   Task<void> run();
   PeriodicTask& task() { return task_; }
   Task<Status> pass(const TableRef& target, Work& work);
   Task<Status> follow_log(const Rollup& rollup, Work& work);
+  void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
   static void note_change(const Rollup& rollup, const Work& work, std::span<const std::optional<Bytes>> cells,
                           Pending& pending);
@@ -101,18 +122,34 @@ class Rollups final : public RetentionHold {
   Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
   Task<Status> write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending);
   void count_incomplete(Work& work, BytesView window, const std::string& why);
-  void count_omission(Work& work, std::string omission);
+  void count_omission(Work& work, BytesView key, std::string omission);
   Task<Status> store();
+  // `values` end with the tags and the write timestamp. A null tag leaves the stored one as it is.
+  Task<Status> write(const Rollup& rollup, const std::string& text, const Cells& values);
   Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
                            bool of_log = false);
+  Task<Result<Page>> execute(const std::string& text, QueryOptions options, bool of_log);
+
+  // rollups_follow.cc
+  ColumnCoverage coverage_of(const Table& source, const Table& target) const;
+  Task<void> add_missing_columns(const TableRef& target, Work& work);
+  Task<Status> copy_tags(const Rollup& rollup, Cells partition);  // cells after the partition key are ignored
+  void watch_majority();
+  bool awaits_columns(const Table& source, const Table& target, const Work& work) const;
+  bool holds_for_columns(const Table& source, const Table& target, const Work& work) const;
+  void count_wait(const Table& target, Work& work);
+  void report_columns(const Table& target, const Work* work, RollupStatus& status) const;
 
   Node& node_;
   PeriodicTask task_;
   std::function<bool()> is_restoring_;
   std::map<TableId, Work> work_;  // by target; run() alone adds and removes
   std::map<TableId, RollupCursors> stored_;
-  Instant stored_at_{};
-  bool has_loaded_ = false;  // stored_
+  RollupRecords stored_records_;
+  Instant stored_at_{}, next_count_store_{};
+  bool has_loaded_ = false;  // stored_ and stored_records_
+  bool has_unstored_count_ = false;
+  std::optional<Instant> schema_known_from_;  // in a ring; none: this node was last seen without a leader
 };
 
 }  // namespace ringlet

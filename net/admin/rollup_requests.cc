@@ -22,6 +22,12 @@ std::string rollups_json(const Rollups& rollups) {
     json["written_windows"] = one.written_windows;
     json["open_windows"] = one.open_windows;
     json["incomplete_windows"] = one.incomplete_windows;
+    json["incomplete_since_start"] = one.incomplete_since_start;
+    if (one.scope != ColumnScope::unrecorded) json["takes_new_columns"] = one.scope == ColumnScope::all;
+    if (!one.missing_columns.empty()) {
+      json["missing_columns"] = one.missing_columns;
+      json["columns_warning"] = one.gap + ". " + one.gap_advice;
+    }
     if (!one.warning.empty()) json["warning"] = one.warning;
     if (!one.trouble.empty()) json["trouble"] = one.trouble;
     all.push_back(std::move(json));
@@ -75,7 +81,9 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
   const auto handler = [&rollups](const Request& request) { return answered(request, rollups); };
   routes.add(RouteSpec("GET", "/api/v1/rollups", Need::login, "Lists the roll-ups.")
                  .returns("`rollups`, each with `keyspace`, `table`, `into`, `every_seconds`, `state` (`filling`, `up "
-                          "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, a "
+                          "to date` or `waiting`), `written_windows`, `open_windows`, `incomplete_windows`, "
+                          "`incomplete_since_start`, `takes_new_columns` if that is recorded, `missing_columns` and a "
+                          "`columns_warning` if it lacks columns of the source, a "
                           "`warning` if windows lack samples and, after an error, `trouble`."),
              handler);
   routes.add(
@@ -84,7 +92,8 @@ void add_rollup_requests(Routes& routes, Rollups& rollups) {
           .field("table", "string", "The source table. Required.")
           .field("every_seconds", "integer", "Window length. Default: 60.")
           .field("keep", "list of strings", "Aggregates out of `avg`, `sum`, `min`, `max` and `last`.")
-          .field("columns", "list of strings", "Columns to aggregate. Default: all that can be.")
+          .field("columns", "list of strings",
+                 "Columns to aggregate, and tags to carry. Default: all, including later ones.")
           .field("time", "string",
                  "The time column. Default: the first `timestamp` or `timeuuid`, or the only `bigint`.")
           .field("time_unit", "string", "Unit of a `bigint` time column: `s`, `ms`, `us` or `ns`. Default: `ms`.")

@@ -25,6 +25,16 @@ struct Plant {
     CHECK_EQ(added ? "" : added.error().detail, "");
     co_await settle();
   }
+  Task<void> add_columns(std::vector<std::string> columns, std::string keep = "max") const {
+    const RollupWish wish{"test", "r", 60, {std::move(keep)}, std::move(columns)};
+    const Status added = co_await rollups.add(wish);
+    CHECK_EQ(added ? "" : added.error().detail, "");
+    co_await settle();
+  }
+  Task<std::string> columns_of(std::string table) const {
+    return shown("SELECT column_name FROM system_schema.columns WHERE keyspace_name = 'test' AND table_name = '" +
+                 table + "'");
+  }
   // Cells joined by blanks, rows by semicolons.
   Task<std::string> shown(std::string select) const {
     std::string text;
@@ -35,8 +45,10 @@ struct Plant {
   RollupStatus status() const { return rollups.status().at(0); }
 };
 
-void with_plant(std::vector<std::string> setup, const std::function<Task<void>(const Plant&)>& work) {
+void with_plant(std::vector<std::string> setup, const std::function<Task<void>(const Plant&)>& work,
+                const Guardrails& guardrails = {}) {
   SceneOptions options;
+  options.guardrails = guardrails;
   options.setup = std::move(setup);
   with_node(options, [&work](NodeScene& scene) -> Task<void> {
     Rollups rollups(scene.node);
@@ -200,6 +212,122 @@ TEST_SUITE("rollups") {
       co_await plant.settle();
       CHECK_EQ(co_await plant.shown("SELECT sensor, toUnixTimestamp(at), v_max FROM two_60s"), "7 120000 3");
     });
+  }
+
+  TEST_CASE("a roll-up and a roll-up of it take a later column and later tags, and rewrite no other window") {
+    const std::vector<std::string> setup = {kReadings, insert(1, 10), insert(60'000, 20),
+                                            "INSERT INTO r (d, ts, temp) VALUES (2, 1, 5)"};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.add("r_60s", 3600);
+      co_await plant.run("ALTER TABLE r ADD (co2 int, hall int STATIC)");
+      co_await plant.run("UPDATE r SET co2 = 400 WHERE d = 1 AND ts = 1");
+      co_await plant.run("UPDATE r SET hall = 7 WHERE d = 2");
+      co_await plant.run("UPDATE r SET hall = 9 WHERE d = 3");  // a series without rows
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT temp_max, co2_avg FROM r_60s WHERE d = 1"), "10 400.0; 20 null");
+      CHECK_EQ(plant.status().written_windows, 4);
+      CHECK_EQ(co_await plant.shown("SELECT co2_avg_avg FROM r_60s_3600s WHERE d = 1"), "400.0");
+      CHECK_EQ(co_await plant.shown("SELECT d, temp_max_max FROM r_60s_3600s WHERE hall = 7 ALLOW FILTERING"), "2 5");
+      CHECK_EQ(co_await plant.shown("SELECT count(*) FROM r_60s"), "3");
+
+      co_await plant.run("UPDATE r SET hall = 8 WHERE d = 2");
+      co_await plant.run("INSERT INTO r (d, ts, temp, hall) VALUES (1, 1, 10, 6)");  // the window stays as it is
+      co_await plant.run("INSERT INTO r (d, ts, temp) VALUES (3, 1, 1)");
+      co_await plant.settle();
+      const char* halls = "SELECT DISTINCT d, hall FROM r_60s WHERE d IN (1, 2, 3)";
+      CHECK_EQ(co_await plant.shown(halls), "1 6; 2 8; 3 9");
+      co_await plant.run("DELETE FROM r WHERE d = 2");
+      co_await plant.run("INSERT INTO r (d, ts, temp) VALUES (2, 60000, 1)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown(halls), "1 6; 2 8; 3 9");
+      CHECK_EQ(plant.status().incomplete_windows, 0);
+    });
+  }
+
+  TEST_CASE("a column that is dropped from the source keeps its history, and one dropped from the roll-up stays away") {
+    with_plant({kReadings, insert(1, 10), set_vib(1, 3, 0)}, [](const Plant& plant) -> Task<void> {
+      co_await plant.add_columns({});
+      co_await plant.run("ALTER TABLE r DROP vib");
+      co_await plant.run(insert(2, 20));
+      co_await plant.settle();
+      co_await plant.run("ALTER TABLE r ADD vib int");
+      co_await plant.run("ALTER TABLE r_60s DROP temp_max");
+      co_await plant.run(set_vib(60'000, 1, 0));
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT samples, vib_max FROM r_60s"), "2 3; 1 1");
+      CHECK_FALSE((co_await plant.columns_of("r_60s")).contains("temp_max"));
+      CHECK_EQ(plant.status().gap, "");
+    });
+  }
+
+  TEST_CASE("tags and aggregates whose names collide get a suffix") {
+    const std::vector<std::string> setup = {
+        "CREATE TABLE r (a_max int, ts timestamp, a int, samples int STATIC, b_max int STATIC, PRIMARY KEY (a_max, "
+        "ts))"};
+    with_plant(setup, [](const Plant& plant) -> Task<void> {
+      co_await plant.add_columns({});
+      co_await plant.run("ALTER TABLE r ADD (b int, c int, c_max int STATIC)");
+      co_await plant.run("INSERT INTO r (a_max, ts, a, samples, b, b_max, c, c_max) VALUES (1, 0, 2, 3, 4, 5, 6, 7)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown(R"(SELECT samples, "a_max::field", "samples::tag", "b_max::field", b_max, c_max, )"
+                                    R"("c_max::tag" FROM r_60s)"),
+               "1 2 3 4 5 6 7");
+    });
+  }
+
+  TEST_CASE("a roll-up takes the columns that a guardrail allows, names the others, and goes on") {
+    Guardrails guardrails;
+    REQUIRE(guardrails.set(Guardrail::columns_per_table, {.fail = 17}).has_value());
+    const auto work = [](const Plant& plant) -> Task<void> {
+      co_await plant.add("r");
+      co_await plant.run("ALTER TABLE r ADD (a int, b int)");
+      co_await plant.run("INSERT INTO r (d, ts, temp, a, b) VALUES (1, 0, 1, 2, 3)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT temp_max, a_max FROM r_60s"), "1 2");
+      CHECK_EQ(plant.status().missing_columns, std::vector<std::string>{"b"});
+      CHECK(plant.status().gap.contains("Guardrail"));
+      co_await plant.run("ALTER TABLE r_60s DROP (vib_avg, vib_sum, vib_min, vib_max)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.shown("SELECT b_max FROM r_60s"), "3");
+      CHECK_EQ(plant.status().gap, "");
+    };
+    with_plant({kReadings}, work, guardrails);
+  }
+
+  TEST_CASE("a roll-up stops taking new columns only when all of its columns are named") {
+    with_plant({kReadings}, [](const Plant& plant) -> Task<void> {
+      co_await plant.add_columns({});
+      co_await plant.add_columns({"temp"}, "sum");
+      co_await plant.run("ALTER TABLE r ADD a int");
+      co_await plant.settle();
+      co_await plant.add_columns({"a", "temp", "vib"});
+      co_await plant.run("ALTER TABLE r ADD (b int, hall int STATIC)");
+      co_await plant.settle();
+      CHECK_EQ(co_await plant.columns_of("r_60s"),
+               "'a_max'; 'd'; 'rollup_tally'; 'samples'; 'temp_max'; 'temp_sum'; 'ts'; 'vib_max'");
+      CHECK_EQ(plant.status().gap, "");
+    });
+  }
+
+  TEST_CASE("a roll-up whose source was created again resumes by either advice, also with another type") {
+    for (const bool alters : {false, true})
+      with_plant({kReadings, insert(1, 10)}, [alters](const Plant& plant) -> Task<void> {
+        co_await plant.add_columns({});
+        co_await plant.run("DROP TABLE r");
+        co_await plant.run("CREATE TABLE r (d int, ts timestamp, temp double, co2 int, PRIMARY KEY (d, ts))");
+        co_await plant.run("INSERT INTO r (d, ts, temp, co2) VALUES (1, 60000, 1.5, 400)");
+        co_await plant.settle();
+        CHECK_EQ(plant.status().trouble,
+                 "test.r has no change log: run `ringlet rollup add test.r --every 60s --keep max`, or `ALTER TABLE "
+                 "test.r WITH cdc = true`");
+        if (alters) co_await plant.run("ALTER TABLE test.r WITH cdc = true");
+        if (!alters) co_await plant.add_columns({});
+        co_await plant.settle();
+        CHECK_EQ(co_await plant.shown(R"(SELECT temp_max, "temp_max::field", co2_max FROM r_60s)"),
+                 "10 null null; null 1.5 400");
+        CHECK_EQ(plant.status().trouble, "");
+      });
   }
 
   TEST_CASE("before format version 2 a new roll-up has only what release 0.1.0 fills") {

@@ -1,8 +1,9 @@
-// Any bytes as a roll-up's tally and as its cursors: what is accepted survives another round trip.
+// Any bytes as a roll-up's tally, cursors, record and definition: what is accepted survives another round trip.
 #include <cstdint>
 
 #include "core/base/must.h"
 #include "core/rollup/rollup_plan.h"
+#include "core/rollup/rollup_record.h"
 #include "core/rollup/rollup_tally.h"
 
 using namespace ringlet;
@@ -16,5 +17,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   if (const auto cursors = decode_rollup_cursors(input))
     MUST(decode_rollup_cursors(encode_rollup_cursors(*cursors)).value() == *cursors);
+  if (const auto records = decode_rollup_records(input))
+    MUST(decode_rollup_records(encode_rollup_records(*records)).value() == *records);
+  const RollupDefinition definition = decode_rollup_definition(input);
+  MUST(decode_rollup_definition(encode_rollup_definition(definition)) == definition);
   return 0;
 }

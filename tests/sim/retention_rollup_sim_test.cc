@@ -1,6 +1,8 @@
 // Roll-ups of a table with retention: max_age waits for them, and what retention removes never changes a stored window.
+#include "core/meta/catalog_retry.h"
 #include "core/rollup/rollups.h"
 #include "tests/sim/retention_scene.h"
+#include "tests/sim/sim_cluster.h"
 #include "tests/sim/site.h"
 
 namespace ringlet::sim::retention {
@@ -12,14 +14,14 @@ struct RolledUpSite : LoneSite {
   using LoneSite::LoneSite;
 
   // Returns at the beginning of a window.
-  Task<void> begin(std::string limits) {
+  Task<void> begin(std::string limits, std::vector<std::string> columns = {"v"}) {
     co_await site.start();
     const std::vector<std::string> tables = {
         "CREATE TABLE k.r (p int, at timestamp, v int, pad blob, PRIMARY KEY (p, at)) WITH retention = {" + limits +
         "}"};
     co_await site.cql.make(tables);
     start_rollups();
-    const RollupWish wish{"k", "r", 60, {"sum"}, {"v"}};
+    const RollupWish wish{"k", "r", 60, {"sum"}, std::move(columns)};
     require_ok(co_await rollups->add(wish));
     co_await site.sleep(millis(2 * kMinuteMs - now_ms() % kMinuteMs));
     first_ms = now_ms();
@@ -27,6 +29,25 @@ struct RolledUpSite : LoneSite {
   void start_rollups() {
     rollups = std::make_unique<Rollups>(site.node.node());
     rollups->start();
+  }
+  Task<void> lose_power(uint64_t survivor) {
+    site.world.disk.crash();
+    co_await rollups->stop();
+    co_await site.lose_power(survivor);
+    start_rollups();
+  }
+  // Leaves the definition that release 0.2.0 writes, and gives the source a column with a value.
+  Task<void> outgrow_old_rollup() {
+    CommandPlan plan = [](const Schema& schema) -> Result<CatalogCommand> {
+      return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*schema.table("k", "r_60s"), {60})}}};
+    };
+    require_ok(co_await propose_with_retry(site.node.node().catalog(), std::move(plan)));
+    CHECK_EQ(status().gap, "");
+    co_await site.cql.must("ALTER TABLE k.r ADD co2 int");
+    co_await write_co2();
+  }
+  Task<void> write_co2() {
+    co_await site.cql.must("INSERT INTO k.r (p, at, v, co2) VALUES (0, " + std::to_string(now_ms()) + ", 1, 400)");
   }
   Task<void> end() {
     co_await rollups->stop();
@@ -97,6 +118,14 @@ TEST_CASE("sim: a roll-up does not recompute a window whose rows retention has r
       co_await s.site.sleep(seconds(70));
       CHECK_EQ(co_await s.sums(), Numbers{12});
       CHECK_EQ(s.status().incomplete_windows, 1);
+
+      // The window counts once, and the count survives a power cut.
+      co_await s.lose_power(1);
+      co_await s.site.sleep(seconds(1));
+      CHECK_EQ(s.status().incomplete_windows, 1);
+      co_await s.write(s.first_ms + 81);
+      co_await s.site.sleep(seconds(70));
+      CHECK_EQ(s.status().incomplete_windows, 1);
     };
     on_rolled_up_site([&](RolledUpSite& s) { return play(s, has_tally); });
   }
@@ -165,6 +194,126 @@ TEST_CASE("sim: neither a writer with old timestamps nor a stopped roll-up holds
     CHECK_EQ(co_await s.source_rows(), 1);
     co_await s.site.sleep(seconds(700));
     CHECK_EQ(co_await s.source_rows(), 0);
+  });
+}
+
+TEST_CASE("sim: max_age waits until a roll-up has a new column's values, whichever write a power cut ends") {
+  bool was_cut = true;
+  for (uint64_t operations = 0; was_cut; ++operations) {
+    CAPTURE(operations);
+    REQUIRE_LT(operations, 1000);
+    on_rolled_up_site([&](RolledUpSite& s) -> Task<void> {
+      co_await s.begin("'max_age': '10s'", {});
+      co_await s.write(s.now_ms());
+      co_await s.site.sleep(seconds(60));
+      co_await s.site.cql.must("ALTER TABLE k.r ADD (co2 int, hall int STATIC)");
+      co_await s.site.cql.must("UPDATE k.r SET hall = 7 WHERE p = 0");
+      co_await s.write_co2();
+      co_await s.site.sleep(seconds(1));
+      s.site.world.disk.plan({.nth = operations + 1});
+      for (int second = 0; second < 65 && !s.site.world.disk.crashed(); ++second) co_await s.site.sleep(seconds(1));
+      was_cut = s.site.world.disk.crashed();
+      s.site.world.disk.clear_faults();
+      co_await s.lose_power(operations);
+      co_await s.site.sleep(seconds(150));
+      CHECK_EQ(co_await s.site.numbers("SELECT hall, co2_sum FROM k.r_60s WHERE p = 0 AND at > " +
+                                       std::to_string(s.first_ms)),
+               Numbers{7, 400});
+      CHECK_EQ(co_await s.source_rows(), 0);
+    });
+  }
+}
+
+TEST_CASE("sim: a window that began before the horizon is complete if its rows came later") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("'max_age': '1s'", {});
+    co_await s.site.sleep(seconds(4));
+    require_ok(
+        co_await s.rollups->add({"k", "r", 60, {"sum"}, {}}));  // a pass, which lets the horizon into this window
+    co_await s.site.sleep(seconds(20));
+    CHECK_GT(
+        s.site.node.node().retention_holds().horizon(s.site.node.node().catalog().schema()->table("k", "r")->id).raw,
+        s.first_ms * 1000);
+    co_await s.site.cql.must("ALTER TABLE k.r ADD co2 int");
+    co_await s.write_co2();
+    co_await s.site.sleep(seconds(100));
+    CHECK_EQ(co_await s.sums(), Numbers{1});
+    CHECK_EQ(s.status().incomplete_windows, 0);
+  });
+}
+
+TEST_CASE("sim: max_age waits for the command that a roll-up of release 0.2.0 names for a missing column") {
+  for (const bool takes_all : {true, false})
+    on_rolled_up_site([takes_all](RolledUpSite& s) -> Task<void> {
+      co_await s.begin("'max_age': '10m'");
+      co_await s.outgrow_old_rollup();
+      co_await s.site.sleep(seconds(7 * 3600));
+      CHECK_EQ(co_await s.source_rows(), 1);
+      CHECK(s.status().gap.starts_with("it lacks the column co2 of k.r. max_age waits for up to 1"));
+      CHECK(s.status().gap_advice.contains("`ringlet rollup add k.r --every 60s --keep sum`"));
+      CHECK(s.status().gap_advice.contains("`ringlet rollup add k.r --every 60s --keep sum --columns v`"));
+      RollupWish wish{"k", "r", 60, {"sum"}, {}};
+      if (!takes_all) wish.columns = {"v"};
+      require_ok(co_await s.rollups->add(wish));
+      CHECK_EQ(s.status().gap, "");
+      co_await s.site.sleep(seconds(200));
+      CHECK_EQ(co_await s.source_rows(), 0);
+      CHECK_EQ((co_await s.site.cql.run("SELECT co2_sum FROM k.r_60s")).has_value(), takes_all);
+      if (takes_all) CHECK_EQ(co_await s.site.numbers("SELECT co2_sum FROM k.r_60s"), Numbers{400});
+    });
+}
+
+TEST_CASE("sim: max_age waits one day for a missing column, and a power cut does not start that day again") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("'max_age': '1h'");
+    co_await s.outgrow_old_rollup();
+    co_await s.site.sleep(seconds(12 * 3600));
+    co_await s.lose_power(1);
+    co_await s.site.sleep(seconds(11 * 3600));
+    CHECK_EQ(co_await s.source_rows(), 1);
+    co_await s.site.sleep(seconds(2 * 3600));
+    CHECK_EQ(co_await s.source_rows(), 0);
+    CHECK(s.status().gap.contains("no longer waits"));
+  });
+}
+
+// The third node misses the new column, and then runs alone: it must not raise the ring's horizon either.
+TEST_CASE("sim: max_age waits for a roll-up's new column on every node while the ring has no majority") {
+  run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
+    const auto pass = [&cluster](int64_t time_s) {
+      return Executor::current()->sleep_until(cluster.scheduler.now() + seconds(time_s));
+    };
+    const auto must = [&cluster](std::string text) -> Task<Numbers> {
+      const auto answer = co_await cluster.query(0, std::move(text), Consistency::quorum);
+      require_ok(answer ? Status{} : fail(answer.error()));
+      co_return std::holds_alternative<RowsResult>(answer->body) ? numbers_in(*answer) : Numbers{};
+    };
+    const std::vector<Table> tables = {table_of(1, "other", native_type(TypeKind::int_))};
+    co_await cluster.found(tables);
+    for (const size_t machine : {1, 2}) {
+      co_await cluster.join(machine);
+      co_await pass(30);
+    }
+    co_await must("CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
+    co_await must(
+        "CREATE TABLE p.r (p int, at timestamp, v int, PRIMARY KEY (p, at)) WITH retention = {'max_age': '20s'}");
+    const auto add = [](Node& node) { return node.service<Rollups>().add({"p", "r", 60, {"sum"}, {}}); };
+    require_ok(co_await cluster.ask(0, add));
+    co_await pass(130);
+    co_await cluster.crash(2);
+    co_await pass(70 - (cluster.world(0).clock.wall().raw / 1'000'000 % 60));  // so that no pass is due
+    co_await must("ALTER TABLE p.r ADD co2 int");
+    co_await must("INSERT INTO p.r (p, at, v, co2) VALUES (0, 0, 1, 400)");
+    co_await cluster.crash(1);
+    co_await pass(120);
+    CHECK_EQ(cluster.node(0).node().service<Rollups>().status().at(0).missing_columns, std::vector<std::string>{"co2"});
+    co_await cluster.crash(0);
+    co_await cluster.wake(2, 1);
+    co_await pass(400);
+    co_await cluster.heal();
+    co_await pass(200);
+    CHECK_EQ(co_await must("SELECT v_sum, co2_sum FROM p.r_60s"), Numbers{1, 400});
+    CHECK_EQ(co_await must("SELECT count(*) FROM p.r"), Numbers{0});
   });
 }
 
