@@ -369,6 +369,17 @@ Found rollups_stopped(Facts facts) {
                                 "remove it with `ringlet rollup remove KEYSPACE.TABLE`."));
 }
 
+Found rollups_lack_columns(Facts facts) {
+  if (facts.rollup_gaps.empty()) return {};
+  std::string means, advice;
+  for (const auto& [gap, commands] : facts.rollup_gaps) {
+    means += gap + ". ";
+    advice += (advice.empty() ? "" : " ") + commands;
+  }
+  return finding(HealthLevel::warn, "A roll-up lacks columns of its source.",
+                 means + "Their history ends when the source's rows are removed.", advice);
+}
+
 Found backups_failing(Facts facts) {
   if (facts.backup_problems.empty()) return {};
   return finding(
@@ -421,6 +432,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
      {"uplink_losses", uplink_losses},
      {"rollups_stopped", rollups_stopped},
+     {"rollups_lack_columns", rollups_lack_columns},
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},

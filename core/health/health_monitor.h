@@ -28,6 +28,9 @@ class HealthMonitor final : public PeriodicService {
 
   // Lists the roll-ups that have stopped, each with its error. Set it before start().
   void watch_rollups(std::function<std::vector<std::string>()> stopped) { stopped_rollups_ = std::move(stopped); }
+  // The same for roll-ups that lack columns, each with its advice.
+  using RollupGaps = std::function<std::vector<std::pair<std::string, std::string>>()>;
+  void watch_rollup_gaps(RollupGaps gaps) { rollup_gaps_ = std::move(gaps); }
   // The same for backup schedules that fail or are overdue.
   void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
 
@@ -60,6 +63,7 @@ class HealthMonitor final : public PeriodicService {
   HostProbe& probe_;
   const CertificateTeller certificate_;
   std::function<std::vector<std::string>()> stopped_rollups_;
+  RollupGaps rollup_gaps_;
   std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
   History history_;
   StatementCounts counted_;

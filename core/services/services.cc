@@ -31,6 +31,14 @@ std::vector<std::string> stopped_rollups(const Rollups& rollups) {
   return stopped;
 }
 
+std::vector<std::pair<std::string, std::string>> rollup_gaps(const Rollups& rollups) {
+  std::vector<std::pair<std::string, std::string>> gaps;
+  for (const RollupStatus& rollup : rollups.status())
+    if (!rollup.gap.empty())
+      gaps.emplace_back(rollup.keyspace + "." + rollup.target + ": " + rollup.gap, rollup.gap_advice);
+  return gaps;
+}
+
 Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
   if (dialer) co_await node.uplinks().begin(std::move(dialer));
   co_return Status{};
@@ -62,6 +70,7 @@ void add_services(Node& node, ServiceOptions options) {
   auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
   health.watch_secrets([&node] { return stored_secrets(*node.catalog().entries()); });
   health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
+  health.watch_rollup_gaps([&node] { return rollup_gaps(node.service<Rollups>()); });
 
   auto rollups = std::make_shared<Rollups>(node);
   rollups->postpone_new_while([&node] { return is_committing_restore(*node.catalog().entries()); });

@@ -77,6 +77,8 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.stuck_uplinks = {"cloud: no route to host"}; }), "uplinks_stuck");
     CHECK_EQ(codes_with([](Facts& f) { f.uplink_losses = {"cloud: 3 rows lost, 0 refused"}; }), "uplink_losses");
     CHECK_EQ(codes_with([](Facts& f) { f.stopped_rollups = {"k.t_60s: no change log"}; }), "rollups_stopped");
+    CHECK_EQ(codes_with([](Facts& f) { f.rollup_gaps = {{"k.t_60s: it lacks v", "Run it."}}; }),
+             "rollups_lack_columns");
     CHECK_EQ(codes_with([](Facts& f) { f.backup_problems = {"The last backup failed"}; }), "backups_failing");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_made = false; }), "backups_gap");
     CHECK_EQ(codes_with([](Facts& f) { f.backups_gap_why = "they were switched off"; }), "backups_gap");
