@@ -141,7 +141,8 @@ class Site {
   }
   uint64_t incomplete_since_start(size_t m) const {
     uint64_t count = 0;
-    for (const RollupStatus& one : cluster_.node(m).node().service<Rollups>().status()) count += one.incomplete_windows;
+    for (const RollupStatus& one : cluster_.node(m).node().service<Rollups>().status())
+      count += one.incomplete_since_start;
     return count;
   }
 

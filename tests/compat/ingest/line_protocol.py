@@ -126,6 +126,18 @@ def retention_and_rollups():
 
 
 @test
+def rollups_follow_fields_and_tags():
+    """A roll-up takes the fields and tags that later writes add, before retention removes them."""
+    with Server() as node:
+        node.write("p,h=a temp=1").has(204)
+        done(node.command("rollup", "add", "plant.p", "--every", "1s"))
+        node.rows("ALTER TABLE plant.p WITH retention = {'max_age': '1s'}")
+        node.write("p,h=a,room=b temp=2,co2=400").has(204)
+        until("the source is empty", lambda: node.values("SELECT count(temp) FROM plant.p") == [(0,)])
+        assert node.values("SELECT h, co2_avg FROM plant.p_1s WHERE room = 'b' ALLOW FILTERING") == [("a", 400.0)]
+
+
+@test
 def guardrails():
     """Guardrails reject the lines that exceed them, and a full disk is a 503."""
     with Folder() as folder:

@@ -84,7 +84,7 @@ class Site:
 
     def note_counts_since_start(self):
         self.counts["sent"] += self.uplink()["sent_rows"]
-        self.counts["incomplete"] += self.gateway.ask("rollup")["rollups"][0]["incomplete_windows"]
+        self.counts["incomplete"] += self.gateway.ask("rollup")["rollups"][0]["incomplete_since_start"]
 
     # --- the sensors ---
 
