@@ -76,6 +76,7 @@ Task<Status> Rollups::add(RollupWish wish) {
   CO_TRY_STATUS(co_await define(wish.keyspace, wish.target(), setup.definition));
   if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
     work->second.scans_again = true;
+    work->second.trouble.clear();  // this may have been the fix
     work->second.next_pass = work->second.next_alter = {};
     task().wake();
   }
@@ -152,7 +153,11 @@ Timestamp Rollups::needed_from(const TableId& table) const {
     if (holds_for_columns(*source, *target, work)) return kNoTimestamp;
     if (node_.env().clock.now() - work.caught_up_at > (work.lacks_space ? kHoldOnFullDiskMost : kHoldForMost)) continue;
     if (work.scans || work.scans_again) return kNoTimestamp;
-    oldest = std::min(oldest, work.unread_from);
+    if (work.unread_from == kNoTimestamp) return kNoTimestamp;
+    // This node's horizon also removes the rows of series that only other nodes hold, whose open windows it does not know.
+    const int64_t open_ms =
+        (rollup_seconds(*target) * kMillisPerSecond) + kGraceMs + (2 * kPassEveryMost.nanos / 1'000'000);
+    oldest = std::min(oldest, Timestamp{work.unread_from.raw - (node_.is_alone() ? 0 : open_ms * 1000)});
     for (const auto& [window, pending] : work.windows) oldest = std::min(oldest, pending.needed_from);
   }
   return oldest;

@@ -86,6 +86,36 @@ void on_rolled_up_site(const RolledUpPlay& play) {
   scene.site.world.run(scene.end());
 }
 
+// Three nodes with the table p.r, whose max_age is 20 s, and a roll-up of all its columns.
+struct RolledUpRing {
+  SimCluster& cluster;
+
+  Task<void> begin(int factor, uint64_t every_seconds) const {
+    const std::vector<Table> tables = {table_of(1, "other", native_type(TypeKind::int_))};
+    co_await cluster.found(tables);
+    for (const size_t machine : {1, 2}) {
+      co_await cluster.join(machine);
+      co_await pass(30);
+    }
+    co_await must("CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
+                  std::to_string(factor) + "}");
+    co_await must(
+        "CREATE TABLE p.r (p int, at timestamp, v int, PRIMARY KEY (p, at)) WITH retention = {'max_age': '20s'}");
+    const RollupWish wish{"p", "r", every_seconds, {"sum"}, {}};
+    const auto add = [&wish](Node& node) { return node.service<Rollups>().add(wish); };
+    require_ok(co_await cluster.ask(0, add));
+    co_await pass(130);
+  }
+  Task<void> pass(int64_t time_s) const {
+    co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(time_s));
+  }
+  Task<Numbers> must(std::string text) const {
+    const auto answer = co_await cluster.query(0, std::move(text), Consistency::quorum);
+    require_ok(answer ? Status{} : fail(answer.error()));
+    co_return std::holds_alternative<RowsResult>(answer->body) ? numbers_in(*answer) : Numbers{};
+  }
+};
+
 }  // namespace
 
 TEST_CASE("sim: retention by age waits for a roll-up's open window, also across a power cut") {
@@ -280,40 +310,36 @@ TEST_CASE("sim: max_age waits one day for a missing column, and a power cut does
 // The third node misses the new column, and then runs alone: it must not raise the ring's horizon either.
 TEST_CASE("sim: max_age waits for a roll-up's new column on every node while the ring has no majority") {
   run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
-    const auto pass = [&cluster](int64_t time_s) {
-      return Executor::current()->sleep_until(cluster.scheduler.now() + seconds(time_s));
-    };
-    const auto must = [&cluster](std::string text) -> Task<Numbers> {
-      const auto answer = co_await cluster.query(0, std::move(text), Consistency::quorum);
-      require_ok(answer ? Status{} : fail(answer.error()));
-      co_return std::holds_alternative<RowsResult>(answer->body) ? numbers_in(*answer) : Numbers{};
-    };
-    const std::vector<Table> tables = {table_of(1, "other", native_type(TypeKind::int_))};
-    co_await cluster.found(tables);
-    for (const size_t machine : {1, 2}) {
-      co_await cluster.join(machine);
-      co_await pass(30);
-    }
-    co_await must("CREATE KEYSPACE p WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 3}");
-    co_await must(
-        "CREATE TABLE p.r (p int, at timestamp, v int, PRIMARY KEY (p, at)) WITH retention = {'max_age': '20s'}");
-    const auto add = [](Node& node) { return node.service<Rollups>().add({"p", "r", 60, {"sum"}, {}}); };
-    require_ok(co_await cluster.ask(0, add));
-    co_await pass(130);
+    const RolledUpRing ring{cluster};
+    co_await ring.begin(3, 60);
     co_await cluster.crash(2);
-    co_await pass(70 - (cluster.world(0).clock.wall().raw / 1'000'000 % 60));  // so that no pass is due
-    co_await must("ALTER TABLE p.r ADD co2 int");
-    co_await must("INSERT INTO p.r (p, at, v, co2) VALUES (0, 0, 1, 400)");
+    co_await ring.pass(70 - (cluster.world(0).clock.wall().raw / 1'000'000 % 60));  // so that no pass is due
+    co_await ring.must("ALTER TABLE p.r ADD co2 int");
+    co_await ring.must("INSERT INTO p.r (p, at, v, co2) VALUES (0, 0, 1, 400)");
     co_await cluster.crash(1);
-    co_await pass(120);
+    co_await ring.pass(120);
     CHECK_EQ(cluster.node(0).node().service<Rollups>().status().at(0).missing_columns, std::vector<std::string>{"co2"});
     co_await cluster.crash(0);
     co_await cluster.wake(2, 1);
-    co_await pass(400);
+    co_await ring.pass(400);
     co_await cluster.heal();
-    co_await pass(200);
-    CHECK_EQ(co_await must("SELECT v_sum, co2_sum FROM p.r_60s"), Numbers{1, 400});
-    CHECK_EQ(co_await must("SELECT count(*) FROM p.r"), Numbers{0});
+    co_await ring.pass(300);
+    CHECK_EQ(co_await ring.must("SELECT v_sum, co2_sum FROM p.r_60s"), Numbers{1, 400});
+    CHECK_EQ(co_await ring.must("SELECT count(*) FROM p.r"), Numbers{0});
+  });
+}
+
+TEST_CASE("sim: max_age on a node that is no replica of a series waits for that series' open window") {
+  run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
+    const RolledUpRing ring{cluster};
+    co_await ring.begin(1, 600);
+    for (int i = 0; i < 30; ++i) {
+      co_await ring.must("INSERT INTO p.r (p, at, v) VALUES (0, toTimestamp(now()), 1)");
+      co_await ring.pass(30);
+    }
+    co_await ring.pass(900);
+    CHECK_EQ(co_await ring.must("SELECT sum(v_sum) FROM p.r_600s"), Numbers{30});
+    CHECK_EQ(co_await ring.must("SELECT count(*) FROM p.r"), Numbers{0});
   });
 }
 
