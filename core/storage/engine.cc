@@ -207,6 +207,7 @@ EngineCounts Engine::counts() const {
   EngineCounts counts = shard_->counts;
   counts.memtable_bytes = memtable_bytes();
   counts.cache = shard_->cache.counts();
+  counts.write_mismatches = shard_->write_mismatches.load(std::memory_order_relaxed);
   const Timestamp soon{shard_->env.clock.wall().raw + 60'000'000};
   for (const auto& [id, store] : shard_->tables) {
     counts.row_cache_hits += store->rows->hits();

@@ -114,6 +114,7 @@ class Engine {
 
   // --- files that others write or link: snapshots, restores, data sets (engine_files.cc) -------------------------------
   Result<std::shared_ptr<SstableReader>> open_file(const TableId& table, FileId id);  // blocks; from any thread
+  SstableOptions output_options(const TableRef& table) const;  // for a new file of this shard; from any thread
   // Flushed first: everything that was visible when this was called is in them. Errc::not_found: there is no such table.
   Task<Result<std::vector<ManifestFile>>> flushed_files(TableId table);
   // Until let_names_go(), sstables that are removed from the manifest are not unlinked, so that a snapshot can link

@@ -44,6 +44,7 @@ void add_up(EngineCounts& sum, const EngineCounts& one) {
   sum.pending_compactions += one.pending_compactions;
   sum.damaged_sstables += one.damaged_sstables;
   sum.lost_sstables += one.lost_sstables;
+  sum.write_mismatches += one.write_mismatches;
   sum.future_sstables += one.future_sstables;
   sum.compactions_held += one.compactions_held;
   sum.compactions_pressed += one.compactions_pressed;

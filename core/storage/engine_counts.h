@@ -34,6 +34,7 @@ struct EngineCounts {
   uint64_t pending_flushes = 0, pending_compactions = 0;
   uint64_t damaged_sstables = 0;  // files that somebody could not read
   uint64_t lost_sstables = 0;     // that somebody has deleted under the node, and that are not there again yet
+  uint64_t write_mismatches = 0;  // new files that did not read back as their rows, and were discarded
   uint64_t future_sstables = 0;   // with timestamps that the clock has not reached; memtables count as files
   // Tables with a merge that waits for the daily budget of flash; merges that did not, for too many files had piled up.
   uint64_t compactions_held = 0, compactions_pressed = 0;

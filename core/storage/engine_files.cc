@@ -9,6 +9,8 @@ Result<std::shared_ptr<SstableReader>> Engine::open_file(const TableId& table, F
   return files_->open(table, id);
 }
 
+SstableOptions Engine::output_options(const TableRef& table) const { return files_->output_options(table); }
+
 Task<Result<std::vector<ManifestFile>>> Engine::flushed_files(TableId table) {
   CO_TRY_STATUS(co_await flush(table));
   const StoreRef store = shard_->find(table);
@@ -64,6 +66,7 @@ void Engine::replace_file(const TableLock& lock, FileId file, std::shared_ptr<Ss
   Files added;
   if (replacement) added.push_back(std::move(replacement));
   store.replace_files({file}, added);
+  store.rows->clear();  // the row cache may hold rows that a salvaged file lacks
   throttle_->files_changed(store, FileChange::imported);
   for (size_t at = 0; shard_->cache.forget(file, at);) continue;
   shard_->request_compaction(store);

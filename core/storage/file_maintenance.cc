@@ -46,14 +46,6 @@ std::vector<FileId> newer_than(const std::set<FileId>& known, const TableStore& 
   return newer;
 }
 
-// known_damage.cc keeps the part before the semicolon, which says how much is lost.
-std::string outcome_of(const SalvageReport& salvage) {
-  return loss_of(salvage) +
-         (salvage.missing ? "; reads of its table continue without it"
-                          : "; the corrupt file was moved to quarantine/") +
-         " (" + salvage.first_damage + ")";
-}
-
 }  // namespace
 
 Task<Result<FileWorkReport>> FileMaintenance::run(TableId table, FileWork what, Owned owned) {
@@ -133,7 +125,7 @@ Task<Status> FileMaintenance::lower_timestamps(StoreRef store, FileWorkReport& r
   co_return Status{};
 }
 
-// Rewrites the table's files one by one. It skips foreign files, which core/recovery/foreign_files.h splits in the background.
+// Rewrites the table's files one by one. It skips foreign files, which core/recovery/foreign_files.h splits and scrubs.
 Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned& owned, FileWorkReport& report) {
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
   for (const PlanFile& file : plan_files(shard_, *store)) {
@@ -162,10 +154,8 @@ Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned
   }
   for (const auto& file : *store->files)
     if (what == FileWork::scrub && shard_.is_foreign(*file) && store->damaged.contains(file->id()))
-      co_return fail(Errc::invalid,
-                     "cannot scrub " + sstable_path(store->table->id, file->id()) +
-                         ", which was written with another number of shards: start the node with --shards " +
-                         std::to_string(file->shard_count()) + " and enough --memory, and scrub again");
+      co_return fail(Errc::invalid, sstable_path(store->table->id, file->id()) +
+                                        " is corrupt, and all shards read it: run `ringlet scrub` again");
   co_return Status{};
 }
 

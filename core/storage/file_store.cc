@@ -5,12 +5,35 @@
 #include "core/env/run_on.h"
 #include "core/storage/engine.h"
 #include "core/storage/index/filter_slices.h"
+#include "core/storage/sstable/write_attempts.h"
 #include "core/storage/stream/merge_stream.h"
 #include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
 
-constexpr uint64_t kFileIdsAtOnce = 64;
+constexpr uint64_t kFileIdsAtOnce = 64, kMismatchesLogged = 100;
+
+static Status write_memtable(Disk& disk, const Memtable& memtable, const TableRef& table,
+                             const SstableOptions& options) {
+  TRY(auto writer, SstableWriter::create(disk, table, options));
+  const ReadRange everything;
+  const auto slices = memtable.filters().empty() ? nullptr : slice_filters(table, memtable.filters());
+  auto stream = memtable.stream(everything, Sequence{UINT64_MAX});
+  if (slices) {
+    std::vector<std::unique_ptr<FragmentStream>> both;
+    both.push_back(std::move(stream));
+    both.push_back(slices->stream(everything, Sequence{UINT64_MAX}));
+    stream = merge_streams(std::move(both), false);
+  }
+  for (Fragment fragment;;) {
+    TRY(const Step step, stream->next(fragment));
+    if (step == Step::end) break;
+    if (step == Step::fragment) TRY_STATUS(writer->add(fragment));
+  }
+  stream.reset();  // it may hold a copy of a large row
+  TRY_STATUS(writer->finish());
+  return {};
+}
 
 ManifestFile manifest_file(const TableId& table, const SstableReader& file) {
   ManifestFile entry;
@@ -43,6 +66,11 @@ SstableOptions FileStore::output_options(const TableRef& table) const {
   // Index entries and change log streams are not users' partitions, so no guardrail watches them.
   if (shard_.options.watch && !table->keyspace.empty() && !is_change_log(table->id))
     options.watch = shard_.options.watch(table);
+  options.on_mismatch = [&shard = shard_](const Error& error) {
+    // A flush that keeps failing is retried every second, so the log has only the first mismatches.
+    if (shard.write_mismatches.fetch_add(1, std::memory_order_relaxed) < kMismatchesLogged)
+      shard.env.log.error("storage", error.detail);
+  };
   return options;
 }
 
@@ -68,22 +96,10 @@ Result<FileStore::File> FileStore::write(const Memtable& memtable, const TableRe
   SstableOptions options = output_options(table);
   options.id = id;
   options.compacted_from = std::move(made_of);
-  TRY(auto writer, SstableWriter::create(shard_.env.disk, table, options));
-  const ReadRange everything;
-  auto stream = memtable.stream(everything, Sequence{UINT64_MAX});
-  const auto slices = memtable.filters().empty() ? nullptr : slice_filters(table, memtable.filters());
-  if (slices) {
-    std::vector<std::unique_ptr<FragmentStream>> both;
-    both.push_back(std::move(stream));
-    both.push_back(slices->stream(everything, Sequence{UINT64_MAX}));
-    stream = merge_streams(std::move(both), false);
-  }
-  for (Fragment fragment;;) {
-    TRY(const Step step, stream->next(fragment));
-    if (step == Step::end) break;
-    if (step == Step::fragment) TRY_STATUS(writer->add(fragment));
-  }
-  TRY_STATUS(writer->finish());
+  WriteAttempts attempts(std::move(options));
+  Status written = write_memtable(shard_.env.disk, memtable, table, attempts.options());
+  if (!written && attempts.retry()) written = write_memtable(shard_.env.disk, memtable, table, attempts.options());
+  TRY_STATUS(written);
   TRY(auto opened, open_written(table->id, {id}));
   return std::move(opened.front());
 }

@@ -62,6 +62,7 @@ struct ShardStore {
   size_t active_bytes = 0, frozen_bytes = 0;
   bool stopping = false;
   EngineCounts counts;
+  std::atomic<uint64_t> write_mismatches{0};                   // counted by the threads that write files
   std::shared_ptr<const std::map<TableId, Seconds>> repaired;  // see Engine::set_repaired(); null: the node is alone
   std::set<TableId> with_large_rows;
   std::atomic<uint64_t> large_rows_bits{0};  // with_large_rows for other threads

@@ -341,10 +341,12 @@ TEST_SUITE("damaged_file_sim") {
       co_await prepare(world, driver, table, false);
       const std::string folder = sstable_folder(table.id);
       const auto before = files_in(world, folder);
-      // Each of three inputs is opened twice; the seventh is what the merge has made of them.
-      world.disk.plan({.kind = FaultKind::io_error, .op = DiskOp::size, .nth = 7, .path_contains = folder});
-      CHECK_FALSE((co_await driver.compact(table)).has_value());
-      CHECK_EQ(files_in(world, folder), before);
+      // Each of three inputs is opened twice. Then the merge's output is opened for its check, and again for reads.
+      for (const uint64_t nth : {7, 8}) {
+        world.disk.plan({.kind = FaultKind::io_error, .op = DiskOp::size, .nth = nth, .path_contains = folder});
+        CHECK_FALSE((co_await driver.compact(table)).has_value());
+        CHECK_EQ(files_in(world, folder), before);
+      }
       world.disk.plan({.kind = FaultKind::io_error, .op = DiskOp::size, .for_good = true, .path_contains = folder});
       Mutation m = row(table, 1, 100, 10);
       require_ok(co_await driver.write(std::move(m)));

@@ -14,9 +14,11 @@
 #include "core/storage/compaction/compaction_input.h"
 #include "core/storage/compaction/compaction_levels.h"
 #include "core/storage/compaction/compaction_pause.h"
+#include "core/storage/compaction/rewrite_outputs.h"
 #include "core/storage/memtable/memtable.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/sstable/write_attempts.h"
 #include "core/storage/stream/merge_stream.h"
 #include "core/storage/stream/row_run.h"
 
@@ -33,17 +35,14 @@ class Merge {
         clock_(clock),
         work_(std::move(work)),
         pause_(clock,
-               {work_.budget, work_.cancelled, work_.threads, work_.small, work_.large_rows, work_.largest_row_bytes}) {
+               {work_.budget, work_.cancelled, work_.threads, work_.small, work_.large_rows, work_.largest_row_bytes}),
+        outputs_(disk, work_.table, work_.output, work_.output_ids) {
     if (work_.budget != nullptr) work_.budget->begin(work_.small);
   }
   Merge(const Merge&) = delete;
 
-  // Unless kept, what was written goes.
   ~Merge() {
     if (work_.budget != nullptr) work_.budget->end(work_.small);
-    if (kept_) return;
-    writer_.reset();
-    for (const CompactionOutput& output : result_.outputs) (void)disk_.remove(sstable_path(work_.table->id, output.id));
   }
 
   Task<Result<CompactionResult>> run() {
@@ -57,21 +56,25 @@ class Merge {
       permit.release();
       // The shadow filter blocks after many removed rows, and a merge asks a blocked source again only after load().
       if (more && work_.shadows != nullptr) CO_TRY_STATUS(co_await merged_->load(context));
-      if (bytes_written() > work_.output_bytes_max)
+      if (outputs_.bytes() > work_.output_bytes_max)
         co_return fail(Errc::no_space,
                        "the disk is full and has no room for the output of a compaction: free some space first");
+      CO_TRY_STATUS(co_await outputs_.finish_closed(pause_));
       co_await pause_.wait(pace());
     }
-    CO_TRY_STATUS(finish_output());
+    merged_.reset();
+    CO_TRY_STATUS(outputs_.close());
+    CO_TRY_STATUS(co_await outputs_.finish_closed(pause_));
     if (work_.only_measure && cost_seen_ > 0)
       result_.kept_share = static_cast<double>(cost_kept_) / static_cast<double>(cost_seen_);
-    kept_ = true;
+    result_.bytes_written = outputs_.bytes();
+    result_.outputs = outputs_.take();
     co_return std::move(result_);
   }
 
  private:
   Status open() {
-    if (work_.salvage != nullptr) return open_salvage();
+    if (work_.salvage != nullptr) return open_damaged();
     TRY(CompactionInputs inputs, open_inputs(disk_, work_.table->id, work_.inputs, everything_, work_.damaged));
     result_.bytes_read = inputs.file_bytes;
     data_bytes_ = inputs.data_bytes;
@@ -97,43 +100,26 @@ class Merge {
     return {};
   }
 
-  Status open_salvage() {
+  Status open_damaged() {
     MUST(work_.inputs.size() == 1);
-    const auto opened = work_.salvage_from.empty() ? SstableReader::open(disk_, work_.table->id, work_.inputs[0],
-                                                                         SstableAccess::background, nullptr)
-                                                   : SstableReader::open_at(disk_, work_.salvage_from, work_.inputs[0]);
-    // A disk that fails now may show the file later: only what is surely damaged, or gone, is given up.
-    const Errc why = opened ? Errc::invalid : opened.error().code;
-    if (why == Errc::corrupt || why == Errc::not_found) {
-      work_.salvage->first_damage = opened.error().detail;
-      work_.salvage->missing = why == Errc::not_found;
-      return open_beginning();
-    }
-    TRY(const auto reader, opened);
-    result_.bytes_read = reader->statistics().file_bytes;
-    data_bytes_ = reader->statistics().data_bytes;
-    if (work_.progress != nullptr) work_.progress->bytes_total = data_bytes_;
-    TRY(auto salvaged, reader->salvage(*work_.salvage));
-    merged_ = apply_own_deletions(std::move(salvaged), false);
-    return {};
-  }
-
-  Status open_beginning() {
     const FileId id = work_.inputs[0];
     const std::string path = work_.salvage_from.empty() ? sstable_path(work_.table->id, id) : work_.salvage_from;
     std::vector<Uuid> made_by = work_.salvage_made_by;
     made_by.push_back(work_.output.manifest);
-    auto beginning = salvage_beginning(disk_, path, id, made_by, *work_.salvage);
-    if (!beginning && beginning.error().code == Errc::io) return fail(beginning.error());
-    work_.salvage->all_lost = !beginning;
-    merged_ = beginning ? apply_own_deletions(*std::move(beginning), false) : merge_streams({}, false);
+    *work_.salvage = {};  // an earlier attempt has counted too
+    TRY(Salvage salvage, open_salvage(disk_, path, id, made_by, *work_.salvage));
+    merged_ = std::move(salvage.stream);
+    if (!salvage.reader) return {};
+    result_.bytes_read = salvage.reader->statistics().file_bytes;
+    data_bytes_ = salvage.reader->statistics().data_bytes;
+    if (work_.progress != nullptr) work_.progress->bytes_total = data_bytes_;
     return {};
   }
 
   // A stretch of fragments. False: that was the last.
   Result<bool> step() {
     Fragment fragment;
-    for (uint64_t bytes = 0; bytes < kStepBytes || fragment.row.size() >= kLargeRowBytes;) {
+    for (uint64_t bytes = 0; (bytes < kStepBytes && !outputs_.has_closed()) || fragment.row.size() >= kLargeRowBytes;) {
       TRY(const Step step, merged_->next(fragment));
       if (step == Step::end) return false;
       if (step == Step::blocked) break;  // others get their turn: background streams never wait for the medium
@@ -167,7 +153,7 @@ class Merge {
 
   Status write_run(const RowRun& run) {
     if (!announced_) TRY_STATUS(announce());
-    Status written = writer_->add_run(run);
+    Status written = outputs_.writer()->add_run(run);
     if (!written && written.error().code == Errc::corrupt && work_.damaged != nullptr)
       work_.damaged->push_back(run.file);
     return written;
@@ -206,7 +192,7 @@ class Merge {
       return {};
     }
     const uint32_t part = part_at(token, work_.parts);
-    if (std::exchange(part_, part) != part) TRY_STATUS(finish_output());
+    if (std::exchange(part_, part) != part) TRY_STATUS(outputs_.close());
     rule_ = {work_.now, work_.gc_before, oldest_elsewhere(fragment.prefix)};
     forget(fragment.deletion);
     prefix_ = fragment.prefix;
@@ -238,7 +224,7 @@ class Merge {
   // Adds the partition itself to the output. Called with the first part of the partition that is kept.
   Status announce() {
     announced_ = true;
-    if (!writer_ && !work_.only_measure) TRY_STATUS(begin_output());
+    if (outputs_.writer() == nullptr && !work_.only_measure) TRY_STATUS(outputs_.open());
     return add({.kind = Fragment::Kind::partition, .prefix = prefix_, .deletion = deletion_});
   }
 
@@ -248,28 +234,8 @@ class Merge {
   }
 
   Status add(const Fragment& fragment) {
-    if (!work_.only_measure) return writer_->add(fragment);
+    if (!work_.only_measure) return outputs_.writer()->add(fragment);
     cost_kept_ += fragment_cost(fragment);
-    return {};
-  }
-
-  uint64_t bytes_written() const { return result_.bytes_written + (writer_ ? writer_->bytes() : 0); }
-
-  Status begin_output() {
-    MUST(next_id_ < work_.output_ids.size());
-    work_.output.id = work_.output_ids[next_id_++];
-    if (work_.salvage_from.empty())
-      work_.output.compacted_from = work_.inputs;  // else its number means another file here
-    TRY(writer_, SstableWriter::create(disk_, work_.table, work_.output));
-    return {};
-  }
-
-  Status finish_output() {
-    if (!writer_) return {};
-    TRY(SstableStatistics statistics, writer_->finish());
-    result_.bytes_written += statistics.file_bytes;
-    result_.outputs.push_back({work_.output.id, std::move(statistics)});
-    writer_.reset();
     return {};
   }
 
@@ -277,7 +243,7 @@ class Merge {
   Instant pace() {
     const double compressed =
         data_bytes_ == 0 ? 1.0 : static_cast<double>(result_.bytes_read) / static_cast<double>(data_bytes_);
-    const uint64_t written = bytes_written();
+    const uint64_t written = outputs_.bytes();
     const auto moved = static_cast<uint64_t>(static_cast<double>(data_done_) * compressed) + written;
     if (work_.progress != nullptr) {
       work_.progress->bytes_done = std::min(data_done_, data_bytes_);
@@ -291,12 +257,11 @@ class Merge {
   const Clock& clock_;
   CompactionWork work_;
   CompactionPause pause_;
+  RewriteOutputs outputs_;
   const ReadRange everything_;
   const std::vector<HiddenColumn> dropped_ = hidden_columns(*work_.table);
   uint32_t rows_until_request_ = 0;
   std::unique_ptr<FragmentStream> merged_;
-  std::unique_ptr<SstableWriter> writer_;
-  size_t next_id_ = 0;
   uint32_t part_ = 0;  // of the ring, that the current output lies in
   PurgeRule rule_{};
   Bytes prefix_, kept_row_;
@@ -305,7 +270,6 @@ class Merge {
   uint64_t data_bytes_ = 0, data_done_ = 0, charged_ = 0;
   uint64_t cost_seen_ = 0, cost_kept_ = 0;  // fragment_cost() before the filter, and of what would be written
   CompactionResult result_;
-  bool kept_ = false;
 };
 
 struct FileCheckWork {
@@ -348,8 +312,17 @@ Task<Result<std::vector<std::pair<FileId, Error>>>> run_verify(Disk& disk, const
 }
 
 Task<Result<CompactionResult>> run_compaction(Disk& disk, const Clock& clock, CompactionWork work) {
-  Merge merge(disk, clock, std::move(work));
-  co_return co_await merge.run();
+  if (work.salvage_from.empty()) work.output.compacted_from = work.inputs;  // else its number means another file here
+  for (WriteAttempts attempts(work.output);;) {
+    work.output = attempts.options();
+    auto merge = std::make_unique<Merge>(disk, clock, work);
+    auto merged = co_await merge->run();
+    merge.reset();
+    if (merged || !attempts.retry()) co_return merged;
+    // Plain files may be many times as large as the inputs that the job was planned by, and must not fill the disk.
+    if (const auto space = disk.space(); space && space->total_bytes > 0)
+      work.output_bytes_max = std::min(work.output_bytes_max, space->free_bytes / 2);
+  }
 }
 
 }  // namespace ringlet

@@ -5,6 +5,7 @@
 // Always holds
 //   - inputs are only read; outputs are synced, and invisible until the caller commits them in the manifest
 //   - on any error, or when cancelled, the outputs written so far are removed
+//   - after a mismatch (sstable.h) the whole merge runs once more, with the plainest encoding
 //   - a deletion is dropped only when it is older than gc_before and nothing outside the inputs may be as old as what it hides
 //   - memory does not grow with the files or with a partition: a block of each file over one token, and what the writer buffers
 //   - partitions outside `keep` are left out

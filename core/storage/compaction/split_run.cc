@@ -5,8 +5,8 @@
 #include "core/data/keys.h"
 #include "core/data/shard_of.h"
 #include "core/env/executor.h"
-#include "core/storage/sstable/sstable_source.h"
-#include "core/storage/stream/table_settings.h"
+#include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/sstable/write_attempts.h"
 
 namespace ringlet {
 namespace {
@@ -26,18 +26,14 @@ class Split {
   }
 
   Task<Result<std::vector<std::optional<FileId>>>> run() {
-    CO_TRY(const auto reader,
-           SstableReader::open(disk_, work_.table->id, work_.input, SstableAccess::background, nullptr));
-    // A node has a file of the newest version only if it may write one.
-    CO_TRY(const Footer footer, read_footer(*reader->file(), sstable_path(work_.table->id, work_.input), work_.input));
-    if (footer.version >= kSstableVersionOfNewCodecs) apply_table_settings(*work_.table, true, work_.output);
-    work_.output.level = reader->statistics().level;
-    work_.output.compacted_from = {work_.input};
-    const auto stream = reader->stream(everything_);
+    CO_TRY(auto stream, open());
     for (Fragment fragment;;) {
       CO_TRY(const Step step, stream->next(fragment));
       if (step == Step::end) break;
-      MUST(step == Step::fragment);  // background streams do not wait
+      if (step == Step::blocked) {  // a salvage has passed over many deleted rows
+        CO_TRY_STATUS(check());
+        continue;
+      }
       if (fragment.kind == Fragment::Kind::partition) {
         CO_TRY_STATUS(check());
         CO_TRY_STATUS(turn_to(fragment));
@@ -46,12 +42,27 @@ class Split {
       }
       CO_TRY_STATUS(writer_->add(fragment));
     }
-    CO_TRY_STATUS(finish());
+    stream.reset();
+    CO_TRY_STATUS(co_await finish());
     kept_ = true;
     co_return outputs_;
   }
 
  private:
+  Result<std::unique_ptr<FragmentStream>> open() {
+    const std::string path = sstable_path(work_.table->id, work_.input);
+    work_.output.compacted_from = {work_.input};
+    if (work_.salvage == nullptr) {
+      TRY(const auto reader, SstableReader::open_at(disk_, path, work_.input));
+      work_.output.level = reader->statistics().level;
+      return reader->stream(everything_);
+    }
+    *work_.salvage = {};  // an earlier attempt has counted too
+    TRY(Salvage salvage, open_salvage(disk_, path, work_.input, {work_.output.manifest}, *work_.salvage));
+    if (salvage.reader) work_.output.level = salvage.reader->statistics().level;
+    return std::move(salvage.stream);
+  }
+
   Status check() const {
     if (work_.cancelled == nullptr || !work_.cancelled->load(std::memory_order_relaxed)) return {};
     return fail(Errc::cancelled, "splitting of sstables cancelled");
@@ -72,14 +83,19 @@ class Split {
     return {};
   }
 
-  Status finish() {
+  Task<Status> finish() {
     for (; finished_ < writers_.size(); ++finished_) {
       outputs_.emplace_back();
       if (!writers_[finished_]) continue;
-      TRY_STATUS(writers_[finished_]->finish());
+      for (bool more = true; more;) {
+        CO_TRY_STATUS(check());
+        CO_TRY(more, writers_[finished_]->prove_some());
+        if (Executor* const executor = Executor::current()) co_await executor->yield_if_due();
+      }
+      CO_TRY_STATUS(writers_[finished_]->finish());
       outputs_.back() = work_.output_ids[finished_];
     }
-    return {};
+    co_return Status{};
   }
 
   Disk& disk_;
@@ -95,8 +111,12 @@ class Split {
 }  // namespace
 
 Task<Result<std::vector<std::optional<FileId>>>> run_split(Disk& disk, SplitWork work) {
-  Split split(disk, std::move(work));
-  co_return co_await split.run();
+  for (WriteAttempts attempts(work.output);;) {
+    work.output = attempts.options();
+    Split split(disk, work);
+    auto outputs = co_await split.run();
+    if (outputs || !attempts.retry()) co_return outputs;
+  }
 }
 
 }  // namespace ringlet

@@ -4,7 +4,8 @@
 // Always holds
 //   - the input is only read; outputs are synced, and invisible until the caller commits them in the manifest
 //   - on any error, or when cancelled, the outputs written so far are removed
-//   - every fragment of the input is in exactly one output: nothing is merged and nothing forgotten
+//   - after a mismatch (sstable.h) the whole split runs once more, with the plainest encoding
+//   - without `salvage`, every fragment of the input is in exactly one output: nothing is merged and nothing forgotten
 #pragma once
 
 #include <atomic>
@@ -16,12 +17,15 @@
 
 namespace ringlet {
 
+struct SalvageReport;
+
 struct SplitWork {
   TableRef table;
   FileId input;
   SstableOptions output;           // `id`, `shard`, `level` and `compacted_from` are filled in; shard_count is today's
   std::vector<FileId> output_ids;  // one for each shard
   const std::atomic<bool>* cancelled = nullptr;
+  SalvageReport* salvage = nullptr;  // the input may be damaged: what can be read of it is enough
 };
 
 // By shard; nullopt where it owns nothing of the input.

@@ -6,6 +6,8 @@
 #include "core/base/must.h"
 #include "core/data/timestamps.h"
 #include "core/storage/compaction/compaction_input.h"
+#include "core/storage/compaction/rewrite_outputs.h"
+#include "core/storage/sstable/write_attempts.h"
 #include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
@@ -17,12 +19,12 @@ constexpr uint64_t kSampleStepFragments = 4096;
 class Cut {
  public:
   Cut(Disk& disk, const Clock& clock, CutWork work)
-      : disk_(disk), clock_(clock), work_(std::move(work)), pause_(clock, work_.pause) {}
+      : disk_(disk),
+        clock_(clock),
+        work_(std::move(work)),
+        pause_(clock, work_.pause),
+        outputs_(disk, work_.table, work_.output, work_.output_ids) {}
   Cut(const Cut&) = delete;
-  ~Cut() {
-    writer_.reset();
-    for (const FileId id : unclaimed_) std::ignore = disk_.remove(sstable_path(work_.table->id, id));
-  }
 
   Task<Result<CutResult>> run() {
     CO_TRY_STATUS(open());
@@ -31,10 +33,15 @@ class Cut {
       CO_TRY(ByteSemaphore::Permit permit, co_await pause_.admit_step());
       CO_TRY(more, step());
       permit.release();
+      CO_TRY_STATUS(co_await outputs_.finish_closed(pause_));
+      if (work_.progress != nullptr) work_.progress->bytes_written = outputs_.bytes();
       co_await pause_.wait(clock_.now());
     }
-    CO_TRY_STATUS(finish_output());
-    result_.outputs = std::exchange(unclaimed_, {});
+    kept_.reset();
+    CO_TRY_STATUS(outputs_.close());
+    CO_TRY_STATUS(co_await outputs_.finish_closed(pause_));
+    result_.bytes_written = outputs_.bytes();
+    for (const CompactionOutput& output : outputs_.take()) result_.outputs.push_back(output.id);
     co_return std::move(result_);
   }
 
@@ -46,7 +53,10 @@ class Cut {
     for (const Memtable* memtable : work_.witness_memtables)
       others.runs.push_back(memtable->stream(everything_, Sequence{UINT64_MAX}));
     result_.bytes_read = inputs.file_bytes;
-    if (work_.progress != nullptr) work_.progress->bytes_total = inputs.data_bytes;
+    if (work_.progress != nullptr) {
+      work_.progress->bytes_total = inputs.data_bytes;
+      work_.progress->bytes_done = 0;  // an earlier attempt has counted too
+    }
     // A tombstone that goes must first have been applied to the rows beside it.
     auto merged = inputs.runs.size() == 1 ? apply_own_deletions(std::move(inputs.runs.front()), false)
                                           : merge_streams(std::move(inputs.runs), false);
@@ -58,7 +68,8 @@ class Cut {
   // Returns false after the last fragment.
   Result<bool> step() {
     Fragment fragment;
-    for (uint64_t bytes = 0; bytes < kCutStepBytes || fragment.row.size() >= kLargeRowBytes;) {
+    for (uint64_t bytes = 0;
+         (bytes < kCutStepBytes && !outputs_.has_closed()) || fragment.row.size() >= kLargeRowBytes;) {
       TRY(const Step step, kept_->next(fragment));
       if (step != Step::fragment) return step == Step::blocked;
       const uint64_t size = fragment.position.size() + fragment.row.size() + 8;
@@ -72,46 +83,27 @@ class Cut {
   Status write(const Fragment& fragment) {
     const bool begins_partition = fragment.kind == Fragment::Kind::partition;
     const bool may_end_file = begins_partition || (fragment.kind == Fragment::Kind::row && !is_in_range_);
-    if (writer_ && may_end_file && writer_->bytes() >= work_.output_bytes && next_id_ < work_.output_ids.size())
-      TRY_STATUS(finish_output());
-    if (!writer_) {
-      TRY_STATUS(begin_output());
-      if (!begins_partition) TRY_STATUS(writer_->add({.kind = Fragment::Kind::partition, .prefix = prefix_}));
+    const SstableWriter* const writer = outputs_.writer();
+    if (writer != nullptr && may_end_file && writer->bytes() >= work_.output_bytes && outputs_.can_open())
+      TRY_STATUS(outputs_.close());
+    if (outputs_.writer() == nullptr) {
+      TRY_STATUS(outputs_.open());
+      if (!begins_partition) TRY_STATUS(outputs_.writer()->add({.kind = Fragment::Kind::partition, .prefix = prefix_}));
     }
     if (begins_partition) prefix_ = fragment.prefix;
     if (fragment.kind == Fragment::Kind::marker) is_in_range_ = !fragment.after.none();
-    if (result_.bytes_written + writer_->bytes() > work_.workspace_bytes) return fail(no_room_for_cut());
-    return writer_->add(fragment);
-  }
-
-  Status begin_output() {
-    MUST(next_id_ < work_.output_ids.size());
-    work_.output.id = work_.output_ids[next_id_++];
-    work_.output.compacted_from = work_.inputs;
-    TRY(writer_, SstableWriter::create(disk_, work_.table, work_.output));
-    return {};
-  }
-
-  Status finish_output() {
-    if (!writer_) return {};
-    TRY(const SstableStatistics statistics, writer_->finish());
-    writer_.reset();
-    unclaimed_.push_back(work_.output.id);
-    result_.bytes_written += statistics.file_bytes;
-    if (work_.progress != nullptr) work_.progress->bytes_written = result_.bytes_written;
-    return {};
+    if (outputs_.bytes() > work_.workspace_bytes) return fail(no_room_for_cut());
+    return outputs_.writer()->add(fragment);
   }
 
   Disk& disk_;
   const Clock& clock_;
   CutWork work_;
   CompactionPause pause_;
+  RewriteOutputs outputs_;
   const ReadRange everything_;
   CutResult result_;
   std::unique_ptr<FragmentStream> kept_;
-  std::unique_ptr<SstableWriter> writer_;
-  std::vector<FileId> unclaimed_;  // finished outputs, until run() hands them over
-  size_t next_id_ = 0;
   Bytes prefix_;
   bool is_in_range_ = false;  // a range tombstone is open
 };
@@ -127,8 +119,13 @@ Timestamp newest_timestamp_of(const Fragment& fragment) {
 Error no_room_for_cut() { return {Errc::no_space, "the disk has too little free space to rewrite the rows that stay"}; }
 
 Task<Result<CutResult>> run_cut(Disk& disk, const Clock& clock, CutWork work) {
-  Cut cut(disk, clock, std::move(work));
-  co_return co_await cut.run();
+  work.output.compacted_from = work.inputs;
+  for (WriteAttempts attempts(work.output);;) {
+    work.output = attempts.options();
+    Cut cut(disk, clock, work);
+    auto result = co_await cut.run();
+    if (result || !attempts.retry()) co_return result;
+  }
 }
 
 // Takes one fragment of each stride. Its place in the stride follows the golden ratio, so that partitions of equal length do not all

@@ -5,6 +5,7 @@
 //   - inputs and witnesses are only read; outputs are synced, and invisible until the caller commits them
 //   - a cut that keeps nothing creates no file, so it needs no free space
 //   - after an error or a cancellation, the outputs are removed
+//   - after a mismatch (sstable.h) the whole cut runs once more, with the plainest encoding
 #pragma once
 
 #include <memory>

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/base/planted.h"
 #include "core/storage/columns/column_block.h"
 
 namespace ringlet {
@@ -86,6 +87,7 @@ Result<size_t> ColumnChooser::emit_some(Rows rows) {
     percent_on_disk_ = std::min<size_t>(100, 100 * encoded_.size() / (row_bytes + count * tail_.bytes()));
     if (encoded_.size() > columns::kBlockBytesMax || !is_worth_it(rows)) break;
     const Bytes first_key(key_of(rows.front()));
+    if (PLANTED(encoder_flips_a_value)) encoded_[encoded_.size() - 2] ^= 1;
     TRY_STATUS(sink_.put_columns({first_key, key_of(rows.back()), encoded_, count, row_bytes}));
     follows_columns_ = true;
     return count;

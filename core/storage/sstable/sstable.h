@@ -2,6 +2,7 @@
 //
 // Always holds
 //   - a file is visible only once the manifest has committed it; the writer syncs the file and its folder before that
+//   - a file gets its name only after the writer has read it back and found the fragments that it was given (sstable_verify.h)
 //   - every part carries a checksum; a part that fails it is Errc::corrupt, never "not there"
 //   - a reader holds a few hundred bytes, and the tops of its trees as far as the cache grants them (sstable_top.h); filters, index
 //     and data blocks are read through the cache, a part at a time
@@ -37,6 +38,7 @@ struct SstableStatistics {
   Seconds last_made{INT64_MIN};
   bool all_expire = false;  // nothing in the file lives past max_expiry
   uint32_t level = 0;
+  bool operator==(const SstableStatistics&) const = default;
 };
 
 // Told what goes into a file, on the thread that writes the file. Either may be null.
@@ -64,6 +66,7 @@ struct SstableOptions {
   double filter_fp_chance = 0.01;  // 1.0: no filter
   size_t block_bytes = 4u << 10;   // of data, before compression: all of it is read for one row
   PartitionWatch watch;
+  std::function<void(const Error&)> on_mismatch;  // called on the writing thread; may be null
 };
 
 std::string sstable_path(const TableId& table, FileId id);  // "sstables/<table id>/<file id, 16 digits>.sst"
@@ -71,7 +74,8 @@ std::string sstable_folder(const TableId& table);
 // A new folder's name must be on the medium before a manifest can name a file in it. That of sstables/ itself the start saw to.
 Status make_sstable_folder(Disk& disk, const TableId& table);
 
-// Blocks its thread on the disk: for the background executor.
+// Blocks its thread on the disk: for the background executor. A file that does not read back as it was given is a mismatch: the writer
+// calls on_mismatch and fails with Errc::io, and the caller tries again (write_attempts.h).
 class SstableWriter {
  public:
   static Result<std::unique_ptr<SstableWriter>> create(Disk& disk, TableRef table, const SstableOptions& options);
@@ -79,7 +83,9 @@ class SstableWriter {
   virtual Status add(const Fragment& fragment) = 0;  // in stream order; MUST ascend
   virtual Status add_run(const RowRun& run) = 0;     // rows of the open partition; a full block is copied as it is
   virtual uint64_t bytes() const = 0;                // written or waiting so far
-  virtual Result<SstableStatistics> finish() = 0;    // everything written, file and folder synced
+  // Ends the file, and reads the next part of it back. False: nothing is left to read. For callers that must not block for long.
+  virtual Result<bool> prove_some() = 0;
+  virtual Result<SstableStatistics> finish() = 0;  // everything written and read back, file and folder synced
 };
 
 enum class SstableAccess : uint8_t {

@@ -3,7 +3,10 @@
 #include "core/storage/sstable/sstable_adopt.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "core/base/checksum.h"
+#include "core/storage/sstable/sstable_verify.h"
 #include "core/storage/sstable/stray_files.h"
 #include "core/storage/stream/table_settings.h"
 
@@ -52,14 +55,13 @@ Status SstableAdoption::open() {
   const bool in_place = name == work_.from;
   TRY(to_, disk_.open(name, in_place ? OpenMode::write : OpenMode::create));
   name_now_ = name;
-  if (in_place) done_ = footer_.properties.offset;
+  if (in_place) done_ = compared_ = footer_.properties.offset;
   return {};
 }
 
 // A source that has the copy's unfinished name is unlinked, and read through its open file.
 Status SstableAdoption::begin_rewrite() {
-  TRY(const auto reader, SstableReader::open_at(disk_, work_.from, footer_.id));
-  rewritten_ = reader->stream(everything_);
+  TRY(source_, SstableReader::open_at(disk_, work_.from, footer_.id));
   if (work_.from == sstable_path(work_.table->id, work_.id) + std::string(kUnfinishedSuffix))
     TRY_STATUS(disk_.remove(work_.from));
   SstableOptions options{.id = work_.id,
@@ -68,36 +70,82 @@ Status SstableAdoption::begin_rewrite() {
                          .shard = properties_.shard,
                          .shard_count = properties_.shard_count};
   apply_table_settings(*work_.table, false, options);
-  TRY(writer_, SstableWriter::create(disk_, work_.table, options));
+  options.on_mismatch = work_.on_mismatch;
+  attempts_.emplace(std::move(options));
+  return begin_attempt();
+}
+
+Status SstableAdoption::begin_attempt() {
+  writer_.reset();
+  rewritten_ = source_->stream(everything_);
+  TRY(writer_, SstableWriter::create(disk_, work_.table, attempts_->options()));
   return {};
 }
 
 Result<bool> SstableAdoption::rewrite_some() {
   Fragment fragment;
-  for (uint64_t bytes = 0; bytes < kCopyBytes; bytes += fragment.prefix.size() + fragment.row.size()) {
+  for (uint64_t bytes = 0; rewritten_ && bytes < kCopyBytes;) {
     TRY(const Step step, rewritten_->next(fragment));
     if (step == Step::end) {
-      TRY_STATUS(writer_->finish());
-      return false;
+      rewritten_.reset();
+    } else {
+      TRY_STATUS(writer_->add(fragment));
+      bytes += fragment.prefix.size() + fragment.row.size();
     }
-    TRY_STATUS(writer_->add(fragment));
   }
   done_ = std::max(done_, writer_->bytes());
-  return true;
+  if (rewritten_) return true;
+  TRY(const bool more, writer_->prove_some());
+  if (!more) TRY_STATUS(writer_->finish());
+  return more;
 }
 
 Result<bool> SstableAdoption::step() {
-  if (writer_) return rewrite_some();
-  if (done_ < footer_.properties.offset) {
-    const uint64_t size = std::min(kCopyBytes, footer_.properties.offset - done_);
-    TRY(const Bytes part, read_at(*from_, done_, size, work_.from));
-    TRY_STATUS(to_->write_now(done_, part));
-    done_ += size;
+  if (attempts_) {
+    if (auto more = rewrite_some(); more || !attempts_->retry()) return more;
+    TRY_STATUS(begin_attempt());
     return true;
   }
-  TRY_STATUS(write_tail());
-  TRY_STATUS(finish());
-  return false;
+  if (done_ < footer_.properties.offset) {
+    TRY_STATUS(copy_some());
+    return true;
+  }
+  if (!std::exchange(has_tail_, true)) TRY_STATUS(write_tail());
+  const Result<bool> more = compare_some();
+  if (!more) return fail(as_mismatch(more.error(), *work_.table, work_.on_mismatch));
+  if (!*more) TRY_STATUS(finish());
+  return more;
+}
+
+Status SstableAdoption::copy_some() {
+  const uint64_t size = std::min(kCopyBytes, footer_.properties.offset - done_);
+  TRY(const Bytes part, read_at(*from_, done_, size, work_.from));
+  copied_hash_ = hash64(part, copied_hash_);
+  TRY_STATUS(to_->write_now(done_, part));
+  done_ += size;
+  return {};
+}
+
+// Equal bytes are equal rows, so the blocks need no decoding.
+Result<bool> SstableAdoption::compare_some() {
+  const uint64_t size = std::min(kCopyBytes, footer_.properties.offset - compared_);
+  if (size == 0) {
+    TRY_STATUS(compare_tail());
+    return false;
+  }
+  TRY(const Bytes part, read_at(*to_, compared_, size, name_now_));
+  compared_hash_ = hash64(part, compared_hash_);
+  compared_ += size;
+  return true;
+}
+
+Status SstableAdoption::compare_tail() {
+  if (compared_hash_ != copied_hash_) return corrupt_sstable(name_now_, 0, "its blocks differ from the source's");
+  TRY(const auto copy, SstableReader::open_at(disk_, name_now_, work_.id));
+  TRY_STATUS(copy->dictionary());
+  properties_.statistics.file_bytes = done_;
+  if (copy->statistics() == properties_.statistics) return {};
+  return corrupt_sstable(name_now_, footer_.properties.offset, "its properties differ from the source's");
 }
 
 Status SstableAdoption::write_block(BlockKind kind, BytesView block, BlockPlace& place) {
@@ -123,11 +171,10 @@ Status SstableAdoption::write_tail() {
   encode_footer(footer_, footer_out);
   TRY_STATUS(to_->write_now(done_, footer));
   done_ += footer.size();
-  return {};
+  return to_->truncate_now(done_);  // in place, the old end may have been longer
 }
 
 Status SstableAdoption::finish() {
-  TRY_STATUS(to_->truncate_now(done_));  // in place, the old end may have been longer
   TRY_STATUS(to_->sync_now());
   const std::string path = sstable_path(work_.table->id, work_.id);
   TRY_STATUS(disk_.rename(name_now_, path));

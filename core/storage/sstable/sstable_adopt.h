@@ -6,14 +6,17 @@
 //
 // Always holds
 //   - the source is only read, and has been verified by the caller
+//   - the copy is read back before it gets its name; a rewrite is done once more, with the plainest encoding, after a mismatch
 //   - the copy is synced, its folder too, and invisible until the caller commits it; unless done it is removed
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/sstable/sstable_format.h"
+#include "core/storage/sstable/write_attempts.h"
 
 namespace ringlet {
 
@@ -24,7 +27,8 @@ class SstableAdoption {
     TableRef table;  // the table that the copy belongs to
     FileId id;       // the copy's
     Uuid manifest;
-    bool newest_version = false;  // as in SstableOptions
+    bool newest_version = false;  // these two as in SstableOptions
+    std::function<void(const Error&)> on_mismatch;
   };
   static Result<std::unique_ptr<SstableAdoption>> begin(Disk& disk, Work work);
   ~SstableAdoption();
@@ -37,7 +41,11 @@ class SstableAdoption {
   SstableAdoption(Disk& disk, Work work) : disk_(disk), work_(std::move(work)) {}
   Status open();
   Status begin_rewrite();
+  Status begin_attempt();
   Result<bool> rewrite_some();
+  Status copy_some();
+  Result<bool> compare_some();
+  Status compare_tail();
   Status write_tail();
   Status write_block(BlockKind kind, BytesView block, BlockPlace& place);
   Status finish();
@@ -48,10 +56,13 @@ class SstableAdoption {
   std::string name_now_;
   Footer footer_;
   Properties properties_;
-  uint64_t done_ = 0;
-  bool finished_ = false;
+  uint64_t done_ = 0, compared_ = 0;
+  uint64_t copied_hash_ = 0, compared_hash_ = 0;  // of the blocks up to there
+  bool has_tail_ = false, finished_ = false;
   const ReadRange everything_;
-  std::unique_ptr<FragmentStream> rewritten_;
+  std::shared_ptr<SstableReader> source_;  // these four are for a rewrite
+  std::optional<WriteAttempts> attempts_;
+  std::unique_ptr<FragmentStream> rewritten_;  // null once it has ended
   std::unique_ptr<SstableWriter> writer_;
 };
 

@@ -48,7 +48,7 @@ void IndexCursor::begin_seek(const TreeRoot& root, BytesView target, TreeTop* to
   root_ = root.place;
   target_ = target;
   mode_ = Mode::seek;
-  depth_ = 0;
+  depth_ = moved_ = 0;
   ended_ = root.place.bytes == 0;
   top_ = top != nullptr && top->ready() ? top : nullptr;
   height_ = top_ != nullptr ? top_->height() : root.height;
@@ -65,7 +65,8 @@ Status IndexCursor::begin_previous() { return begin_step(false); }
 Status IndexCursor::begin_step(bool forward) {
   mode_ = forward ? Mode::first : Mode::last;
   while (depth_ > 0) {
-    Level& level = *levels_[depth_ - 1];
+    moved_ = depth_ - 1;
+    Level& level = *levels_[moved_];
     if (forward ? level.cursor.next() : level.cursor.previous()) return take_entry(level.cursor.value(), level.place);
     if (level.cursor.bad()) return source_.corrupt(level.place, "an index block is corrupt");
     --depth_;
@@ -74,6 +75,14 @@ Status IndexCursor::begin_step(bool forward) {
   if (ended_) return {};
   at_top_ += forward ? 1 : size_t(-1);
   return take_entry(top_->value(at_top_), root_);
+}
+
+std::optional<BytesView> IndexCursor::separator() const {
+  if (depth_ == 0) return BytesView{};
+  const BytesView key = levels_[moved_]->cursor.key();
+  for (size_t level = moved_ + 1; level < depth_; ++level)
+    if (levels_[level]->cursor.key() != key) return std::nullopt;
+  return key;
 }
 
 Status IndexCursor::take_entry(BytesView value, const BlockPlace& from) {

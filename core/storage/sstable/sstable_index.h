@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,9 @@ class IndexCursor {
   Status begin_previous();
   Result<Step> settle();  // fragment: entry() is there; end: past either end
   const IndexEntry& entry() const { return entry_; }
+  // The key from which seeks go to entry(); nullopt if the tree's levels disagree about it. REQUIRES: the cursor has only moved forward
+  // from the first entry, without a TreeTop.
+  std::optional<BytesView> separator() const;
   // The filter block that entry() names. False: blocked. `bytes` are held by `block`, or by the tree's top.
   Result<bool> get_filter(BlockCache::Handle& block, BytesView& bytes);
 
@@ -83,6 +87,7 @@ class IndexCursor {
   std::array<std::unique_ptr<Level>, kIndexHeightMax> levels_;  // made as they are needed
   IndexEntry entry_;  // of the deepest level that is in place; the root's own above all
   size_t depth_ = 0;  // levels in place
+  size_t moved_ = 0;  // the highest level that the last move changed
   Mode mode_ = Mode::seek;
   BytesView target_;
   bool ended_ = true;

@@ -137,10 +137,7 @@ Result<Properties> read_properties(SstableFile& file) {
 }
 
 Result<std::shared_ptr<SstableReader>> open_file(Disk& disk, SstableFile file, FileId id) {
-  TRY(file.file, disk.open(file.path, OpenMode::read));
-  TRY(file.footer, read_footer(*file.file, file.path, id));
-  TRY(Properties properties, read_properties(file));
-  file.filter_probes = properties.filter_probes;
+  TRY(Properties properties, open_sstable(disk, file, id));
   return std::make_shared<Reader>(disk, std::move(file), std::move(properties));
 }
 
@@ -157,6 +154,14 @@ Result<Footer> read_footer(File& file, const std::string& path, FileId id) {
     return fail(Errc::corrupt, path + ": its footer has the wrong file number, " + std::to_string(footer.id.raw));
   }
   return footer;
+}
+
+Result<Properties> open_sstable(Disk& disk, SstableFile& file, FileId id) {
+  TRY(file.file, disk.open(file.path, OpenMode::read));
+  TRY(file.footer, read_footer(*file.file, file.path, id));
+  TRY(Properties properties, read_properties(file));
+  file.filter_probes = properties.filter_probes;
+  return properties;
 }
 
 Status SstableReader::verify() {

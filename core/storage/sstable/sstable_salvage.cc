@@ -11,6 +11,7 @@
 #include "core/data/keys.h"
 #include "core/storage/sstable/block_search.h"
 #include "core/storage/sstable/data_cursor.h"
+#include "core/storage/stream/merge_stream.h"
 
 namespace ringlet {
 namespace {
@@ -293,6 +294,30 @@ Result<std::unique_ptr<FragmentStream>> salvage_beginning(Disk& disk, const std:
     return salvage_stream(std::move(file), report);
   }
   return corrupt_sstable(path, 0, "no intact block was found");
+}
+
+Result<Salvage> open_salvage(Disk& disk, const std::string& path, FileId id, const std::vector<Uuid>& made_by,
+                             SalvageReport& report) {
+  const auto reader = SstableReader::open_at(disk, path, id);
+  if (reader) {
+    TRY(auto stream, (*reader)->salvage(report));
+    return Salvage{*reader, apply_own_deletions(std::move(stream), false)};
+  }
+  const Errc why = reader.error().code;
+  if (why != Errc::corrupt && why != Errc::not_found) return fail(reader.error());
+  report.first_damage = reader.error().detail;
+  report.missing = why == Errc::not_found;
+  auto beginning = salvage_beginning(disk, path, id, made_by, report);
+  if (!beginning && beginning.error().code == Errc::io) return fail(beginning.error());
+  report.all_lost = !beginning;
+  return Salvage{nullptr, beginning ? apply_own_deletions(*std::move(beginning), false) : merge_streams({}, false)};
+}
+
+// known_damage.cc keeps the part before the semicolon, which says how much is lost.
+std::string outcome_of(const SalvageReport& report) {
+  return loss_of(report) +
+         (report.missing ? "; reads of its table continue without it" : "; the corrupt file was moved to quarantine/") +
+         " (" + report.first_damage + ")";
 }
 
 }  // namespace ringlet

@@ -34,4 +34,14 @@ std::unique_ptr<FragmentStream> salvage_stream(SstableFile file, SalvageReport& 
 Result<std::unique_ptr<FragmentStream>> salvage_beginning(Disk& disk, const std::string& path, FileId id,
                                                           const std::vector<Uuid>& made_by, SalvageReport& report);
 
+struct Salvage {
+  std::shared_ptr<SstableReader> reader;  // null: the file cannot be opened
+  std::unique_ptr<FragmentStream> stream;
+};
+// Opens what is left of a file, whatever its damage. Fails if the disk does, because a later attempt may read more.
+Result<Salvage> open_salvage(Disk& disk, const std::string& path, FileId id, const std::vector<Uuid>& made_by,
+                             SalvageReport& report);
+// For the operator: what was lost, and where the file is now.
+std::string outcome_of(const SalvageReport& report);
+
 }  // namespace ringlet

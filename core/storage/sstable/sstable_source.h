@@ -31,6 +31,8 @@ struct SstableFile {
 
 // Of an open file, checked. Blocks its thread.
 Result<Footer> read_footer(File& file, const std::string& path, FileId id);
+// Opens `file.path`, and sets the handle, the footer and the filter's probes in `file`. Blocks its thread.
+Result<Properties> open_sstable(Disk& disk, SstableFile& file, FileId id);
 
 class SstableSource final : public BlockSource {
  public:

@@ -1,9 +1,10 @@
-// Writes fragments as blocks under an unfinished name. finish() syncs the file, renames it and syncs its folder;
-// without finish() the file is removed.
+// The Encoder turns fragments into blocks. The Writer has it write under an unfinished name, reads the file back, and only then syncs it,
+// renames it and syncs its folder. Without finish() the file is removed.
 #include <algorithm>
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/base/planted.h"
 #include "core/compression/zstd_block.h"
 #include "core/data/keys.h"
 #include "core/storage/columns/column_run.h"
@@ -12,6 +13,7 @@
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/sstable/sstable_index.h"
 #include "core/storage/sstable/sstable_statistics.h"
+#include "core/storage/sstable/sstable_verify.h"
 #include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
@@ -20,34 +22,25 @@ namespace {
 // One write to the disk: large for flash, small beside a memtable. Each begins at a multiple of it, and so the page cache keeps the
 // file in few large pieces, in which a read finds its way with less of the kernel's memory to look at.
 constexpr size_t kWriteBytes = 256u << 10;
+constexpr uint64_t kProofStepBytes = 32u << 10;  // of the file; column blocks of that size have some 20,000 rows
 
 // A crash while writing leaves a name that says so, and a start removes it (stray_files.h).
 std::string unfinished(const std::string& path) { return path + std::string(kUnfinishedSuffix); }
 
-class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
+class Encoder final : BlockSink, ColumnChooser::Sink {
  public:
-  // `file` is open under the unfinished name.
-  Writer(Disk& disk, std::string path, std::unique_ptr<File> file, TableRef table, const SstableOptions& options)
-      : disk_(disk),
-        path_(std::move(path)),
-        name_now_(unfinished(path_)),
-        file_(std::move(file)),
-        table_(std::move(table)),
-        options_(options) {
+  // All three outlive it.
+  Encoder(File& file, const Table& table, const SstableOptions& options)
+      : file_(file), table_(table), options_(options) {
     if (options_.filter_fp_chance < 1.0) bloom_.emplace(bloom_shape(options_.filter_fp_chance));
     if (options_.compress && options_.newest_version)
-      columns_.emplace(*table_, options_.block_bytes, static_cast<Sink&>(*this));
+      columns_.emplace(table_, options_.block_bytes, static_cast<Sink&>(*this));
     if (columns_ && !columns_->is_useful()) columns_.reset();
     if (options_.compress && options_.newest_version && options_.zstd_level != 0) zstd_.emplace(options_.zstd_level);
   }
 
-  ~Writer() override {
-    if (finished_) return;
-    file_.reset();
-    (void)disk_.remove(name_now_);  // if this fails, the next start removes the file
-  }
-
-  Status add(const Fragment& fragment) override {
+  Status add(const Fragment& fragment) {
+    given_.digest.add(fragment);
     if (columns_ && fragment.kind != Fragment::Kind::row) TRY_STATUS(columns_->flush());
     if (fragment.kind == Fragment::Kind::partition) return begin_partition(fragment);
     MUST(!prefix_.empty() && fragment.prefix == BytesView(prefix_));
@@ -69,33 +62,42 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     }
   }
 
-  Status add_run(const RowRun& run) override {
+  Status add_run(const RowRun& run) {
     MUST(!prefix_.empty() && run.begin < run.end);
     if (!run_cursor_) run_cursor_ = std::make_unique_for_overwrite<columns::ColumnCursor>();
     columns::ColumnCursor& cursor = *run_cursor_;
     cursor.open(run.block);
     const bool is_copied = columns_ && run.begin == 0 && run.end == cursor.rows() && is_worth_copying(run.block);
     if (is_copied) TRY_STATUS(columns_->flush());
+    const bool is_digested_whole = is_copied && data_blocks_ < GivenContent::kCopiedBlocksMax;
     size_t row_bytes = 0;
     for (uint32_t i = run.begin; i < run.end; ++i) {
       const BytesView row = cursor.row(i), position = cursor.position(i);
       if (cursor.bad()) return columns::corrupt_columns();
       row_bytes += row.size();
+      const Fragment fragment{.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row};
       if (is_copied)
         count_row(position, row);
       else
-        TRY_STATUS(add({.kind = Fragment::Kind::row, .prefix = prefix_, .position = position, .row = row}));
+        TRY_STATUS(add(fragment));
+      if (is_copied && !is_digested_whole) given_.digest.add(fragment);
     }
     if (!is_copied) return {};
-    columns::stored_form(run.block, copied_);
-    return put_columns({cursor.first_key(), cursor.key(run.end - 1), copied_, run.end, row_bytes});
+    if (is_digested_whole) {
+      given_.digest.add_block(run.block);
+      given_.copied.resize(static_cast<size_t>(data_blocks_));
+      given_.copied.push_back(true);
+    }
+    Bytes& copy = PLANTED(encoder_shares_a_buffer) ? trial_ : copied_;
+    columns::stored_form(run.block, copy);
+    return put_columns({cursor.first_key(), cursor.key(run.end - 1), copy, run.end, row_bytes});
   }
 
-  uint64_t bytes() const override {
+  uint64_t bytes() const {
     return written_ + buffer_.size() + data_.bytes() + (columns_ ? columns_->waiting_bytes() : 0);
   }
 
-  Result<SstableStatistics> finish() override {
+  Result<GivenContent> finish() {
     MUST(open_.none());
     if (columns_) TRY_STATUS(columns_->flush());
     end_partition();
@@ -112,14 +114,10 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     ByteWriter out(buffer_);
     encode_footer(footer, out);
     TRY_STATUS(flush_buffer(buffer_.size()));
-    TRY_STATUS(file_->sync_now());
-    TRY_STATUS(disk_.rename(name_now_, path_));
-    name_now_ = path_;
-    TRY_STATUS(disk_.sync_directory(sstable_folder(table_->id)));
-    finished_ = true;
-    SstableStatistics statistics = counts_.result();
-    statistics.file_bytes = footer.file_bytes;
-    return statistics;
+    given_.statistics = counts_.result();
+    given_.statistics.level = options_.level;
+    given_.statistics.file_bytes = footer.file_bytes;
+    return std::move(given_);
   }
 
  private:
@@ -243,7 +241,9 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   // The index entry says what a reader that starts here must know of what came before.
   void begin_block() {
     MUST(last_key_.empty() || BytesView(key_) > BytesView(last_key_));
+    ++data_blocks_;
     separator_ = last_key_.empty() ? Bytes{} : shortest_separator(last_key_, key_);
+    if (PLANTED(encoder_misplaces_a_block) && options_.compress && data_blocks_ == 2) separator_ = key_ + '\xFF';
     block_entry_ = IndexEntry{.inside_partition = begun_};
     if (!begun_) return;
     block_entry_.has_static = has_static_;
@@ -297,7 +297,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   Result<BlockPlace> write_dictionary() {
     Bytes block;
     ByteWriter out(block);
-    encode_table(*table_, out);
+    encode_table(table_, out);
     return write(BlockKind::dictionary, block);
   }
 
@@ -325,7 +325,7 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   }
 
   Status flush_buffer(size_t bytes) {
-    TRY_STATUS(file_->write_now(written_, BytesView(buffer_).substr(0, bytes)));
+    TRY_STATUS(file_.write_now(written_, BytesView(buffer_).substr(0, bytes)));
     written_ += bytes;
     buffer_.erase(0, bytes);
     // After a large block. shrink_to_fit() does nothing in code that is built without exceptions.
@@ -333,16 +333,14 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
     return {};
   }
 
-  Disk& disk_;
-  const std::string path_;
-  std::string name_now_;  // the unfinished one until everything is on the medium
-  std::unique_ptr<File> file_;
-  const TableRef table_;
-  const SstableOptions options_;
+  File& file_;
+  const Table& table_;
+  const SstableOptions& options_;
   const uint64_t seed_ = block_seed(options_.id, options_.manifest);
   Bytes buffer_;  // sealed blocks that follow `written_`
   uint64_t written_ = 0;
-  bool finished_ = false;
+  GivenContent given_;
+  uint64_t data_blocks_ = 0;  // that were begun
 
   BlockBuilder data_{kDataRestartInterval};
   Bytes key_, value_, last_key_;  // last_key_: of the block before
@@ -366,6 +364,87 @@ class Writer final : public SstableWriter, BlockSink, ColumnChooser::Sink {
   Bytes filter_separator_, last_filtered_;
   BlockIndexBuilder filter_index_{*this};
   StatisticsBuilder counts_;
+};
+
+class Writer final : public SstableWriter {
+ public:
+  // `file` is open under the unfinished name.
+  Writer(Disk& disk, std::string path, std::unique_ptr<File> file, TableRef table, SstableOptions options)
+      : disk_(disk),
+        path_(std::move(path)),
+        name_now_(unfinished(path_)),
+        file_(std::move(file)),
+        table_(std::move(table)),
+        options_(std::move(options)),
+        encoder_(std::make_unique<Encoder>(*file_, *table_, options_)) {}
+
+  ~Writer() override {
+    if (stage_ == Stage::finished) return;
+    check_.reset();
+    file_.reset();
+    (void)disk_.remove(name_now_);  // if this fails, the next start removes the file
+  }
+
+  Status add(const Fragment& fragment) override { return encoder().add(fragment); }
+  Status add_run(const RowRun& run) override { return encoder().add_run(run); }
+  uint64_t bytes() const override { return encoder_ ? encoder_->bytes() : statistics_.file_bytes; }
+
+  Result<bool> prove_some() override {
+    if (stage_ == Stage::proven) return false;
+    const Stage before = std::exchange(stage_, Stage::failed);
+    MUST(before == Stage::writing || before == Stage::proving);
+    const Result<bool> more = before == Stage::writing ? begin_check() : continue_check();
+    if (!more) return fail(as_mismatch(more.error(), *table_, options_.on_mismatch));
+    stage_ = *more ? Stage::proving : Stage::proven;
+    if (!*more) check_.reset();
+    return more;
+  }
+
+  Result<SstableStatistics> finish() override {
+    while (stage_ != Stage::proven) TRY_STATUS(prove_some());
+    TRY_STATUS(file_->sync_now());
+    TRY_STATUS(disk_.rename(name_now_, path_));
+    name_now_ = path_;
+    TRY_STATUS(disk_.sync_directory(sstable_folder(table_->id)));
+    stage_ = Stage::finished;
+    return statistics_;
+  }
+
+ private:
+  enum class Stage : uint8_t { writing, proving, proven, finished, failed };
+
+  Encoder& encoder() {
+    MUST(stage_ == Stage::writing);
+    return *encoder_;
+  }
+
+  Result<bool> begin_check() {
+    TRY(GivenContent given, encoder_->finish());
+    encoder_.reset();  // the check takes the place of its buffers
+    statistics_ = given.statistics;
+    TRY(check_, check_written(disk_, name_now_, options_.id, std::move(given)));
+    return continue_check();
+  }
+
+  Result<bool> continue_check() {
+    const uint64_t until = check_->bytes_done() + kProofStepBytes;
+    bool more = true;
+    while (more && check_->bytes_done() < until) {
+      TRY(more, check_->step());
+    }
+    return more;
+  }
+
+  Disk& disk_;
+  const std::string path_;
+  std::string name_now_;  // the unfinished one until everything is on the medium
+  std::unique_ptr<File> file_;
+  const TableRef table_;
+  const SstableOptions options_;
+  Stage stage_ = Stage::writing;
+  std::unique_ptr<Encoder> encoder_;
+  std::unique_ptr<SstableCheck> check_;
+  SstableStatistics statistics_;
 };
 
 }  // namespace

@@ -302,11 +302,12 @@ TEST_SUITE("sstable columns") {
           fragments);
   }
 
-  TEST_CASE("the parts of a split file have column blocks only if it had") {
+  TEST_CASE("the parts of a split file have column blocks only if the node may write them") {
     const Fragments fragments = readings(8, 300);
     for (const bool newest_version : {false, true}) {
-      WrittenFile file(readings_table(), fragments, {.newest_version = newest_version});
+      WrittenFile file(readings_table(), fragments, {.newest_version = true});
       SplitWork work;
+      work.output.newest_version = newest_version;
       work.table = file.table;
       work.input = kFile;
       work.output.shard_count = 2;
