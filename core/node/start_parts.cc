@@ -239,7 +239,7 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_unowned(*node.clock_mark);
   services.add_unowned(*node.retention);
   const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };
-  services.add_steps(background_steps(node, *node.foreign_files, split_files));
+  services.add_steps(*node.foreign_files, background_steps(node, *node.foreign_files, split_files));
   services.add_unowned(*node.auto_snapshots);
   services.add_unowned(*node.backups);
   services.add_unowned(*node.flash);

@@ -6,7 +6,8 @@
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
 #include "core/storage/compaction/split_run.h"
-#include "core/storage/stream/table_settings.h"
+#include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/sstable/stray_files.h"
 
 namespace ringlet {
 
@@ -17,25 +18,50 @@ void ForeignFiles::stop() {
   stopped_.notify_all();
 }
 
+bool ForeignFiles::is_foreign(const ManifestFile& file) const {
+  return file.shard_count != shards_.count() && !is_data_set(file.table);
+}
+
 Task<void> ForeignFiles::split_all(std::vector<ManifestFile> live) {
   co_await one_at_a_time_.acquire();
-  for (const ManifestFile& file : live) {
-    if (file.shard_count == shards_.count() || is_data_set(file.table)) continue;
-    while (!stopping_) {
-      const Status done = co_await split(file);
-      // A full disk, a damaged file: it stays as it is, readable by all, and the next start tries again.
-      if (done || done.error().code != Errc::busy) break;
-      co_await stopped_.wait_until(env_.clock.now() + kLookAgainAfter);
-    }
-  }
+  // A full disk, a damaged file: it stays as it is, readable by all, and the next start tries again.
+  for (const ManifestFile& file : live)
+    if (is_foreign(file)) (void)co_await split(file, nullptr);
   one_at_a_time_.release();
 }
 
-Task<Status> ForeignFiles::split(ManifestFile foreign) {
-  Status done = co_await hold(foreign.table, foreign.id);
-  if (done) done = co_await split_held(foreign);
-  co_await release();
-  co_return done;
+Task<Status> ForeignFiles::scrub(TableId table, FileWorkReport& report) {
+  co_await one_at_a_time_.acquire();
+  const Status scrubbed = co_await scrub_in_turn(table, report);
+  one_at_a_time_.release();
+  co_return scrubbed;
+}
+
+Task<Status> ForeignFiles::scrub_in_turn(TableId table, FileWorkReport& report) {
+  CO_TRY(const ManifestState manifest, co_await local_.manifest());
+  for (const ManifestFile& file : manifest.live) {
+    if (file.table != table || !is_foreign(file)) continue;
+    SalvageReport salvage;
+    const Status done = co_await split(file, &salvage);
+    if (!done && done.error().code == Errc::not_found) continue;  // the table was truncated or dropped
+    CO_TRY_STATUS(done);
+    if (!salvage.damaged()) continue;
+    report.damage.push_back(outcome_of(salvage));
+    if (const TableRef owner = shards_[ShardId{0}].schema->table(table))
+      env_.log.error("storage", "scrub of " + owner->keyspace + "." + owner->name + ": " + report.damage.back());
+  }
+  co_return Status{};
+}
+
+Task<Status> ForeignFiles::split(ManifestFile foreign, SalvageReport* salvage) {
+  while (!stopping_) {
+    Status done = co_await hold(foreign.table, foreign.id);
+    if (done) done = co_await split_held(foreign, salvage);
+    co_await release();
+    if (done || done.error().code != Errc::busy) co_return done;
+    if (!stopping_) co_await stopped_.wait_until(env_.clock.now() + kLookAgainAfter);
+  }
+  co_return fail(Errc::cancelled, "the node is shutting down");
 }
 
 // Hops without Shards::run_on(): a full mailbox must not keep a hold from being released.
@@ -64,9 +90,9 @@ Task<void> ForeignFiles::release() {
   held_.clear();
 }
 
-Task<Status> ForeignFiles::split_held(ManifestFile foreign) {
+Task<Status> ForeignFiles::split_held(ManifestFile foreign, SalvageReport* salvage) {
   std::vector<std::shared_ptr<SstableReader>> parts;
-  CO_TRY_STATUS(co_await write_parts(foreign, parts));
+  CO_TRY_STATUS(co_await write_parts(foreign, salvage, parts));
   ManifestEdit edit;
   edit.removed.push_back(foreign.id);
   for (const auto& part : parts) {
@@ -91,17 +117,17 @@ Task<Status> ForeignFiles::split_held(ManifestFile foreign) {
   co_return Status{};
 }
 
-Task<Status> ForeignFiles::write_parts(const ManifestFile& foreign,
+Task<Status> ForeignFiles::write_parts(const ManifestFile& foreign, SalvageReport* salvage,
                                        std::vector<std::shared_ptr<SstableReader>>& parts) {
   Executor& home = *Executor::current();
   SplitWork work;
   work.table = shards_[ShardId{0}].schema->table(foreign.table);
   if (!work.table) co_return fail(Errc::not_found, "the table was dropped in the meantime");
   work.input = foreign.id;
+  work.output = shards_[ShardId{0}].engine.output_options(work.table);
   work.output.manifest = manifest_;
-  work.output.shard_count = shards_.count();
-  work.output.compress = table_compresses(*work.table);
-  work.output.filter_fp_chance = work.table->options.bloom_filter_fp_chance;
+  work.output.watch = {};  // the guardrails have seen these partitions
+  work.salvage = salvage;
   work.cancelled = &stopping_;
   CO_TRY(const uint64_t first_id, co_await local_.take_ids("sstable", shards_.count()));
   for (uint16_t s = 0; s < shards_.count(); ++s) work.output_ids.push_back(FileId{first_id + s});
@@ -118,6 +144,8 @@ Task<Status> ForeignFiles::write_parts(const ManifestFile& foreign,
     else if (opened)
       opened = fail(part.error());
   }
+  if (outputs && opened && salvage != nullptr && salvage->damaged() && !salvage->missing)
+    opened = quarantine_copy(env_.disk, sstable_path(foreign.table, foreign.id));
   // Removes the parts, which are not committed: the next try writes others.
   for (uint16_t s = 0; !opened && s < shards_.count(); ++s)
     if (const auto id = (*outputs)[s]) (void)env_.disk.remove(sstable_path(foreign.table, *id));

@@ -20,15 +20,21 @@ class ForeignFiles {
 
   // Always on the same shard's executor, where a second call waits for the first; ends early after stop().
   Task<void> split_all(std::vector<ManifestFile> live);
+  // On that executor too. Splits what is left of a table's foreign files, and gives up the rows that cannot be read. A corrupt file moves
+  // to quarantine/, and gets a line in `report`.
+  Task<Status> scrub(TableId table, FileWorkReport& report);
   void stop();  // on that executor
   uint64_t written_bytes() const { return written_bytes_; }
 
  private:
-  Task<Status> split(ManifestFile foreign);
+  bool is_foreign(const ManifestFile& file) const;
+  Task<Status> scrub_in_turn(TableId table, FileWorkReport& report);
+  Task<Status> split(ManifestFile foreign, SalvageReport* salvage);  // null: the file must be intact
   Task<Status> hold(TableId table, FileId file);
   Task<void> release();
-  Task<Status> split_held(ManifestFile foreign);
-  Task<Status> write_parts(const ManifestFile& foreign, std::vector<std::shared_ptr<SstableReader>>& parts);
+  Task<Status> split_held(ManifestFile foreign, SalvageReport* salvage);
+  Task<Status> write_parts(const ManifestFile& foreign, SalvageReport* salvage,
+                           std::vector<std::shared_ptr<SstableReader>>& parts);
 
   Env& env_;
   LocalStore& local_;

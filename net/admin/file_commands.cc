@@ -10,6 +10,7 @@
 #include "core/membership/cleanups.h"
 #include "core/membership/repairs.h"
 #include "core/recovery/clock_mark.h"
+#include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
 #include "net/admin/answers.h"
 #include "net/admin/compaction_report.h"
@@ -270,6 +271,7 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
     co_return Status{};
   };
   Status done;
+  if (what == FileWork::scrub) done = co_await node_.service<ForeignFiles>().scrub(table->id, report);
   for (uint16_t s = 0; done && s < node_.shards().count(); ++s) done = co_await node_.shards().run_on(ShardId{s}, run);
   if (what == FileWork::scrub) co_await node_.known_damage().add_scrub(table->id, report.damage);
   CO_TRY_STATUS(done);

@@ -48,15 +48,14 @@ def damaged_sstable():
 
 @test
 def damaged_sstable_of_other_shards():
-    """Scrub does not report success for a corrupt sstable that was written with another number of shards, and its advice works."""
+    """Scrub recovers the readable rows of a corrupt sstable that was written with another number of shards."""
     with Folder() as folder, Node(folder, shards=1) as node:
         unpack("49c4b78", "killed_after_flush", folder)
         path = largest_sstable_of(node, "readings")
         flipped(path, 100, path)
         node.start().ask("verify", "plant.readings")
-        refused(node.ask("scrub", "plant.readings"), path.name, "--shards 2")
-        node.stop()
-        node.start("--shards", 2).ask("scrub", "plant.readings")
+        node.ask("scrub", "plant.readings")
+        assert any(path.name in kept.name for kept in (node.data / "quarantine").iterdir())
         assert node.connect().execute("SELECT count(*) FROM plant.readings").one()[0] > 140
 
 
