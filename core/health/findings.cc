@@ -122,6 +122,15 @@ Found failed_syncs(Facts facts) {
       "The disk may be failing. Copy a backup to another device, and plan to replace the disk.");
 }
 
+Found write_mismatch(Facts facts) {
+  if (facts.write_mismatches == 0) return {};
+  return finding(HealthLevel::warn, counted(facts.write_mismatches, "new data file") + " did not read back as written.",
+                 "The node discards such a file, keeps its input, and writes the rows again without compression. They "
+                 "then take more space, which counts against a table's `max_bytes`.",
+                 "The cause is faulty memory or a bug in Ringlet. `ringlet log` names the table. Test the machine's "
+                 "memory, and report the log line if the memory is sound. This finding clears at a restart.");
+}
+
 Found damaged_files(Facts facts) {
   if (facts.damaged_files == 0) return {};
   return finding(HealthLevel::bad, counted(facts.damaged_files, "data file") + " cannot be read.",
@@ -414,6 +423,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"certificate_ends", certificate_ends, true},
      {"disk_nearly_full", disk_nearly_full, true},
      {"failed_syncs", failed_syncs, true},
+     {"write_mismatch", write_mismatch},
      {"majority_lost", majority_lost, true, "the ring has a majority again"},
      {"one_current_copy", one_current_copy},
      {"nodes_silent", nodes_silent},

@@ -248,6 +248,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.damaged_files = engine.damaged_sstables;
   facts.lost_files = engine.lost_sstables + node_.log().counts().lost_segments;
   facts.flush_error = engine.flush_error;
+  facts.write_mismatches = engine.write_mismatches;
   facts.future_files = engine.future_sstables;
   const WrittenBytes written = node_.flash().written(engine);
   written_ = written_before_ + written.total();

@@ -29,10 +29,11 @@ struct HealthFacts {
   std::optional<double> disk_seconds_left;  // until it is full at the pace of late
   bool data_gone = false;                   // the data directory, or metadata.db in it
   bool data_moved = false;                  // its place does not lead to the data directory any more
-  uint64_t lost_files = 0;    // that somebody has deleted under the node, and that are not written again yet
-  std::string write_error;    // why nothing can be stored; empty: it can
-  uint64_t failed_syncs = 0;  // since the start; 0 once the last one is kFailedSyncToldDays old
-  std::string flush_error;    // why memtables do not become files; empty: they do
+  uint64_t lost_files = 0;        // that somebody has deleted under the node, and that are not written again yet
+  std::string write_error;        // why nothing can be stored; empty: it can
+  uint64_t failed_syncs = 0;      // since the start; 0 once the last one is kFailedSyncToldDays old
+  uint64_t write_mismatches = 0;  // new sstables that did not read back as written, since the start
+  std::string flush_error;        // why memtables do not become files; empty: they do
 
   uint64_t damaged_files = 0;          // that count, and cannot be read whole
   uint64_t quarantined_files = 0;      // that lie there now

@@ -69,6 +69,7 @@ TEST_SUITE("health verdict") {
     CHECK_EQ(codes_with([](Facts& f) { f.disk_seconds_left = 3 * 86400; }), "disk_nearly_full");
     CHECK_EQ(codes_with([](Facts& f) { f.disk_seconds_left = 300 * 86400; }), "");
     CHECK_EQ(codes_with([](Facts& f) { f.failed_syncs = 2; }), "failed_syncs");
+    CHECK_EQ(codes_with([](Facts& f) { f.write_mismatches = 1; }), "write_mismatch");
     CHECK_EQ(codes_with([](Facts& f) { f.timeouts = 12; }), "requests_timed_out");
     CHECK_EQ(codes_with([](Facts& f) { f.refusals = 1; }), "requests_refused");
     CHECK_EQ(codes_with([](Facts& f) { f.silent_nodes = {"10.0.0.2"}; }), "nodes_silent");
