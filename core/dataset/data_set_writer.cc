@@ -23,22 +23,23 @@ Result<std::string> hash_of_file(Disk& disk, const std::string& path) {
 }
 
 DataSetWriter::DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest,
-                             bool newest_version)
+                             bool newest_version, const WriteAttempts* attempts)
     : disk_(disk),
       folder_(folder),
       folder_name_(std::move(folder_name)),
       manifest_(manifest),
-      newest_version_(newest_version) {}
+      newest_version_(newest_version),
+      attempts_(attempts) {}
 
 Status DataSetWriter::begin(uint32_t bucket) {
   Bytes definition;
   ByteWriter out(definition);
   encode_table(*manifest_.table, out);
-  SstableOptions options;
+  SstableOptions options = attempts_ != nullptr ? attempts_->options() : SstableOptions{};
   options.id = FileId{bucket + 1};
   options.manifest = name_uuid(definition);
   options.shard_count = kShardsOfNobody;
-  apply_table_settings(*manifest_.table, newest_version_, options);
+  if (attempts_ == nullptr || !attempts_->is_plain()) apply_table_settings(*manifest_.table, newest_version_, options);
   TRY(writer_, SstableWriter::create(folder_, manifest_.table, options));
   bucket_ = bucket;
   return {};

@@ -7,7 +7,7 @@
 
 #include "core/dataset/data_set_manifest.h"
 #include "core/env/disk.h"
-#include "core/storage/sstable/sstable.h"
+#include "core/storage/sstable/write_attempts.h"
 
 namespace ringlet {
 
@@ -15,8 +15,9 @@ class DataSetWriter {
  public:
   // Writes in `folder`, which the disk has under that name ("": its root), and moves what is done up into the disk's root. `manifest` says
   // table and bits, and gets the files. Without `newest_version` the files are those that release 0.1.0 reads.
+  // `attempts` learns of a mismatch, after which the caller starts again with a new writer.
   DataSetWriter(Disk& disk, Disk& folder, std::string folder_name, DataSetManifest& manifest,
-                bool newest_version = true);
+                bool newest_version = true, const WriteAttempts* attempts = nullptr);
 
   Status add(BytesView key, BytesView row);  // ascending
   Status finish();                           // of the last file
@@ -28,6 +29,7 @@ class DataSetWriter {
   const std::string folder_name_;
   DataSetManifest& manifest_;
   const bool newest_version_;
+  const WriteAttempts* const attempts_;
   std::unique_ptr<SstableWriter> writer_;  // null: no file is open
   uint32_t bucket_ = 0;
   Bytes prefix_;  // of the partition at hand

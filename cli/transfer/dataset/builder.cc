@@ -234,9 +234,7 @@ uint8_t bits_for(uint64_t input_bytes, uint64_t file_bytes) {
   return bits;
 }
 
-}  // namespace
-
-Result<BuildSummary> build_data_set(const BuildOptions& options) {
+Result<BuildSummary> build_once(const BuildOptions& options, const WriteAttempts& attempts) {
   const auto name = TableName::parse(options.table);
   if (!name) return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   if (options.format_version < kFirstFormat.raw || options.format_version > kNewestFormat.raw)
@@ -271,7 +269,8 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
     build.end();
     TRY_STATUS(read);
     TRY(const auto sorted, sorter.sort());
-    DataSetWriter writer(*out, *folder, work, summary.manifest, options.format_version >= kNewestSstablesFormat);
+    DataSetWriter writer(*out, *folder, work, summary.manifest, options.format_version >= kNewestSstablesFormat,
+                         &attempts);
     while (true) {
       BytesView key, row;
       TRY(const bool more, sorted->next(key, row));
@@ -289,6 +288,14 @@ Result<BuildSummary> build_data_set(const BuildOptions& options) {
   TRY_STATUS(out->remove(work));
   TRY_STATUS(write_list(*out, part + ".json", first_line + encode_data_set(summary.manifest).substr(1)));
   return summary;
+}
+
+}  // namespace
+
+Result<BuildSummary> build_data_set(const BuildOptions& options) {
+  const auto warn = [](const Error& error) { std::fprintf(stderr, "dataset build: %s\n", error.detail.c_str()); };
+  for (WriteAttempts attempts({.on_mismatch = warn});;)
+    if (auto built = build_once(options, attempts); built || !attempts.retry()) return built;
 }
 
 TableId SealedDataSet::id() const {
