@@ -20,17 +20,18 @@ ROOT = pathlib.Path(__file__).parent.parent
 WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SECONDS = int(os.environ.get("RINGLET_PLANTED_SECONDS", 300))
 SEED = re.compile(r"seed (\d+); replay: .*-tc=\"(.*)\"")
+SOME_PASSED = re.compile(r"test cases: +[1-9]")
 TEST = re.compile(r"^TEST CASE: +(.*)$", re.M)
 
 
 def listed():
-    """Name -> filter for doctest, what is wrong."""
+    """Name -> filter for doctest, what is wrong, whether the tests must pass."""
     table = {}
     for line in (ROOT / "tests/sim/planted_bugs.txt").read_text().splitlines():
         if line.startswith("#"):
             continue
         name, tests, wrong = (part.strip() for part in line.split("|"))
-        table[name] = ",".join(f"*{words.strip()}*" for words in tests.split(";")), wrong
+        table[name] = ",".join(f"*{words.strip()}*" for words in tests.removeprefix("survived:").split(";")), wrong, tests.startswith("survived:")
     return table
 
 
@@ -38,11 +39,13 @@ def in_code():
     return {name for path in (ROOT / "core").rglob("*.cc") for name in re.findall(r"\bPLANTED\((\w+)\)", path.read_text())}
 
 
-def noticed(binary, name, tests):
+def noticed(binary, name, tests, is_survived):
     """What caught it, or None."""
     environment = dict(os.environ, RINGLET_PLANTED=name, RINGLET_LONG="1")
     command = ["prlimit", f"--cpu={SECONDS}:", "--core=0", binary, f"--test-case={tests}", "--abort-after=1"]
     run = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace")
+    if is_survived:
+        return "the product, which lost no row" if run.returncode == 0 and SOME_PASSED.search(run.stdout) else None
     if run.returncode in (0, -signal.SIGXCPU):
         return None
     if by_seed := SEED.search(run.stderr + run.stdout):
@@ -65,7 +68,7 @@ def main():
 
     def attempt(name):
         began = time.monotonic()
-        return name, noticed(binary, name, table[name][0]), time.monotonic() - began
+        return name, noticed(binary, name, table[name][0], table[name][2]), time.monotonic() - began
 
     with concurrent.futures.ThreadPoolExecutor(WORKERS) as workers:
         for done in concurrent.futures.as_completed([workers.submit(attempt, name) for name in chosen]):

@@ -63,6 +63,7 @@ Task<Status> NodeDriver::start_services() {
 
 Task<Status> NodeDriver::stop(Instant deadline) {
   const Status stopped = co_await node_->stop(deadline);
+  MUST(allows_mismatches_ || counts().write_mismatches == 0);
   node_.reset();
   co_return stopped;
 }

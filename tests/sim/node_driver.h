@@ -47,6 +47,9 @@ class NodeDriver {
   NodeOptions& options() { return options_; }
   void set_log_segment_bytes(uint64_t bytes) { log_segment_bytes_ = bytes; }  // small, so that tests see many
 
+  // Otherwise stop() fails after a mismatch (sstable.h), because the retry would hide an encoder's bug from the test.
+  void allow_mismatches() { allows_mismatches_ = true; }
+
   // What writes and reads ask for from now on, and how long they wait for it; `factor`: of the keyspaces that are made, too.
   struct Wishes {
     uint32_t factor = 1;
@@ -90,6 +93,7 @@ class NodeDriver {
   Wishes wishes_;
   NodeOptions options_{};
   uint64_t log_segment_bytes_ = 64u << 10;
+  bool allows_mismatches_ = false;
   std::optional<ServiceOptions> services_;
   std::unique_ptr<Env> env_;
   std::unique_ptr<Node> node_;
