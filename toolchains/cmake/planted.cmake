@@ -16,5 +16,7 @@ function(ringlet_planted_tests)
   ringlet_without_exceptions(ringlet_planted)
   add_executable(planted_tests EXCLUDE_FROM_ALL $<TARGET_OBJECTS:sim_tests> $<TARGET_OBJECTS:ringlet_planted>)
   set_target_properties(planted_tests PROPERTIES LINKER_LANGUAGE CXX)
+  # A library's unit (unity.cmake) may hold such a file beside others that are needed. The first definition wins, which is the planted one.
+  target_link_options(planted_tests PRIVATE LINKER:--allow-multiple-definition)
   target_link_libraries(planted_tests PRIVATE ${links} Threads::Threads)
 endfunction()
