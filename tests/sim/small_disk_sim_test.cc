@@ -246,6 +246,20 @@ TEST_SUITE("small_disk_sim") {
     });
   }
 
+  TEST_CASE("sim: under format version 1 a full disk stores no expired cell without its value") {
+    run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+      Gateway gateway(world, 1);
+      gateway.driver().options().versions.supported = kFirstFormat;
+      gateway.set_ttl(600);
+      co_await gateway.start(32 * kMiB, 1);
+      co_await gateway.fill();
+      co_await gateway.wait(700);
+      const Engine& engine = gateway.driver().node().shards()[ShardId{0}].engine;
+      CHECK_GE(engine.table_counts().at(gateway.table().id).sstable_bytes, gateway.stored_bytes() * 3 / 4);
+      require_ok(co_await gateway.driver().stop());
+    });
+  }
+
   TEST_CASE("sim: expiry frees a full disk after an early power cut, although the clock is not trusted") {
     run_sim(1, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
       world.clock.set_synchronized(false);
