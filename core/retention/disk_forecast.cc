@@ -1,4 +1,4 @@
-// Needs no history of its own, so it is right after a restart too.
+// core/storage/recent_writes.h says how fast a table has grown.
 #include "core/retention/disk_forecast.h"
 
 #include <algorithm>
@@ -12,8 +12,7 @@ namespace ringlet {
 TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes, Timestamp oldest, Timestamp now) {
   constexpr double kDaySeconds = 86400, kDaysLeast = 1.0 / 24;  // a load that took a minute does not go on like that
   const double days = (static_cast<double>(now.raw) - static_cast<double>(oldest.raw)) / (kDaySeconds * 1e6);
-  const bool is_clock_behind = days < -kDaysLeast;  // then it says nothing about how long the table took to grow
-  const double rate = static_cast<double>(week_bytes) / (is_clock_behind ? 7.0 : std::clamp(days, kDaysLeast, 7.0));
+  const double rate = static_cast<double>(week_bytes) / std::clamp(days, kDaysLeast, 7.0);
   double most = std::numeric_limits<double>::infinity();
   const auto bound = [&](uint64_t max_bytes, uint64_t max_seconds) {
     if (max_bytes != 0) most = std::min(most, static_cast<double>(max_bytes));
@@ -31,10 +30,11 @@ TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes
 // Until its first flush, a table counts by the size of its memtables.
 TableGrowth table_growth(const Table& table, const TableCounts& counts, Timestamp now) {
   if (counts.oldest_write.raw == INT64_MAX) return {};
-  const double recent_share = static_cast<double>(counts.week_bytes) / static_cast<double>(counts.sstable_bytes + 1);
+  const double recent_share = static_cast<double>(counts.recent_bytes) / static_cast<double>(counts.sstable_bytes + 1);
   const auto recent_index_bytes = static_cast<uint64_t>(recent_share * static_cast<double>(counts.index_bytes));
-  const uint64_t recent = counts.sstables == 0 ? counts.memtable_bytes : counts.week_bytes + recent_index_bytes;
-  return table_growth(table, counts.sstable_bytes + counts.index_bytes, recent, counts.oldest_write, now);
+  const uint64_t recent = counts.sstables == 0 ? counts.memtable_bytes : counts.recent_bytes + recent_index_bytes;
+  const Timestamp since{now.raw - static_cast<int64_t>(counts.recent_seconds * 1e6)};
+  return table_growth(table, counts.sstable_bytes + counts.index_bytes, recent, since, now);
 }
 
 std::optional<double> days_until_full(std::span<const TableGrowth> tables, uint64_t free_bytes) {

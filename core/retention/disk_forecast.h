@@ -14,7 +14,7 @@ struct TableGrowth {
   double bytes_left = 0;  // until its limits or its default TTL stop it; infinity if nothing does
 };
 
-// `week_bytes`: the part of `bytes` that was written in the seven days before `now`. `oldest`: the table's oldest write.
+// `week_bytes`: the part of `bytes` that was written in the seven days before `now`. `oldest`: when those writes began.
 TableGrowth table_growth(const Table& table, uint64_t bytes, uint64_t week_bytes, Timestamp oldest, Timestamp now);
 TableGrowth table_growth(const Table& table, const TableCounts& counts, Timestamp now);  // of all shards
 

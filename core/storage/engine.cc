@@ -246,7 +246,7 @@ std::map<TableId, TableCounts> Engine::table_counts() const {
     counts.memtable_partitions = store->active->partitions();
     counts.sstables = store->files->size();
     counts.damaged_sstables = store->damaged_files().size();
-    store->count_ages(counts, shard_->env.clock.wall());
+    store->count_ages(counts, shard_->env.clock.wall(), shard_->env.clock.now() - shard_->started);
     for (const auto& file : *store->files) {
       counts.sstable_bytes += file->statistics().file_bytes;
       counts.sstable_partitions += file->statistics().partitions;

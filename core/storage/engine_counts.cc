@@ -21,7 +21,8 @@ void add_up(TableCounts& sum, const TableCounts& one) {
   sum.bytes_compacted_in += one.bytes_compacted_in;
   sum.bytes_compacted += one.bytes_compacted;
   sum.index_bytes += one.index_bytes;
-  sum.week_bytes += one.week_bytes;
+  sum.recent_bytes += one.recent_bytes;
+  sum.recent_seconds = std::max(sum.recent_seconds, one.recent_seconds);
   sum.oldest_write = std::min(sum.oldest_write, one.oldest_write);
   sum.rows_cut += one.rows_cut;
   sum.rows_evicted += one.rows_evicted;

@@ -16,7 +16,8 @@ struct TableCounts {
   uint64_t flushes = 0, compactions = 0, bytes_flushed = 0;
   uint64_t bytes_compacted_in = 0, bytes_compacted = 0;  // read and written by compactions
   uint64_t index_bytes = 0;
-  uint64_t week_bytes = 0;                  // of sstable_bytes, about what was written in the last seven days
+  uint64_t recent_bytes = 0;                // of sstable_bytes, about what was written in the last recent_seconds
+  double recent_seconds = 0;                // at most a week (recent_writes.h)
   Timestamp oldest_write{INT64_MAX};        // never below the retention horizon. INT64_MAX: the table is empty
   uint64_t rows_cut = 0, rows_evicted = 0;  // by retention; a row counts in each file that had it
 

@@ -131,6 +131,8 @@ void Engine::run(CommitLog& log, Uuid manifest) {
   shard_->log = &log;
   shard_->manifest = manifest;
   shard_->home = Executor::current();
+  shard_->started = shard_->env.clock.now();
+  for (const auto& [id, store] : shard_->tables) store->note_start();
   flusher_->relieve_memory();
   TaskGroup& background = shard_->background;
   background.spawn(write_loop());

@@ -63,6 +63,7 @@ struct ShardStore {
   bool stopping = false;
   EngineCounts counts;
   std::atomic<uint64_t> write_mismatches{0};                   // counted by the threads that write files
+  Instant started{};                                           // set by Engine::run()
   std::shared_ptr<const std::map<TableId, Seconds>> repaired;  // see Engine::set_repaired(); null: the node is alone
   std::set<TableId> with_large_rows;
   std::atomic<uint64_t> large_rows_bits{0};  // with_large_rows for other threads

@@ -71,23 +71,41 @@ size_t TableStore::memtable_bytes() const {
   return bytes;
 }
 
-// A file's bytes are taken as spread evenly over its timestamps.
-void TableStore::count_ages(TableCounts& into, Timestamp now) const {
-  constexpr double kWeekMicros = 7 * 86400e6;
-  Timestamp oldest = active->min_timestamp();
-  for (const auto& memtable : frozen) oldest = std::min(oldest, memtable->min_timestamp());
-  double week_bytes = 0;
+std::vector<DatedBytes> TableStore::dated_bytes() const {
+  std::vector<DatedBytes> all;
+  const auto add = [&](uint64_t bytes, Timestamp oldest, Timestamp newest) {
+    if (oldest <= newest) all.push_back({bytes, std::max(oldest, retention.horizon), newest});
+  };
+  add(0, active->min_timestamp(), active->max_timestamp());
+  for (const auto& memtable : frozen) add(0, memtable->min_timestamp(), memtable->max_timestamp());
   for (const auto& file : *files) {
     const SstableStatistics& s = file->statistics();
-    if (damaged.contains(file->id())) continue;
-    oldest = std::min(oldest, s.min_timestamp);
-    const auto newest = static_cast<double>(s.max_timestamp.raw);
-    const double span = newest - static_cast<double>(std::max(s.min_timestamp, retention.horizon).raw);
-    const double in_week = newest - (static_cast<double>(now.raw) - kWeekMicros);
-    week_bytes += static_cast<double>(s.file_bytes) * std::clamp(in_week / std::max(span, 1.0), 0.0, 1.0);
+    if (!damaged.contains(file->id())) add(s.file_bytes, s.min_timestamp, s.max_timestamp);
   }
-  into.oldest_write = std::max(oldest, retention.horizon);
-  into.week_bytes = static_cast<uint64_t>(week_bytes);
+  return all;
+}
+
+void TableStore::note_start() {
+  for (const DatedBytes& one : dated_bytes()) {
+    at_start.bytes += one.bytes;
+    at_start.newest = std::max(at_start.newest, one.newest);
+  }
+}
+
+void TableStore::count_ages(TableCounts& into, Timestamp now, Duration uptime) const {
+  const std::vector<DatedBytes> all = dated_bytes();
+  uint64_t bytes = 0;
+  into.oldest_write = Timestamp{INT64_MAX};
+  for (const DatedBytes& one : all) {
+    bytes += one.bytes;
+    into.oldest_write = std::min(into.oldest_write, one.oldest);
+  }
+  // Restored files are no growth.
+  const uint64_t grown_bytes = std::min(bytes - std::min(bytes, at_start.bytes), counts.bytes_flushed);
+  const RecentWrites recent =
+      recent_writes(all, {static_cast<double>(uptime.nanos) / 1e9, grown_bytes, at_start.newest}, now);
+  into.recent_bytes = recent.bytes;
+  into.recent_seconds = recent.seconds;
   into.index_bytes = 0;
   for (const auto& entries : index_files.open) into.index_bytes += entries->file->statistics().file_bytes;
 }

@@ -14,6 +14,7 @@
 #include "core/storage/engine_counts.h"
 #include "core/storage/index/index_files.h"
 #include "core/storage/memtable/memtable.h"
+#include "core/storage/recent_writes.h"
 #include "core/storage/retention/table_retention.h"
 #include "core/storage/row_cache.h"
 #include "core/storage/sstable/files_by_token.h"
@@ -69,7 +70,10 @@ struct TableStore {
     for (const auto& memtable : frozen) bytes = std::max(bytes, memtable->largest_row_bytes());
     return bytes;
   }
-  void count_ages(TableCounts& into, Timestamp now) const;  // sets oldest_write, week_bytes and index_bytes
+  std::vector<DatedBytes> dated_bytes() const;  // of its readable files and its memtables
+  void note_start();                            // after the commit log was replayed
+  // Sets oldest_write, recent_bytes, recent_seconds and index_bytes.
+  void count_ages(TableCounts& into, Timestamp now, Duration uptime) const;
   std::string name() const { return table->keyspace + "." + table->name; }
 
   bool admits_jobs() const { return !dropped && lock.admits_jobs(); }
@@ -105,6 +109,7 @@ struct TableStore {
   size_t unmeasured_bytes = 0;  // written since a row was last measured (engine_large_rows.cc)
   std::vector<Token> full_partitions;  // those in which a row rejected a write, oldest first
   TableCounts counts;
+  DatedBytes at_start{.newest = kNoTimestamp};  // all of dated_bytes() together
 };
 
 // Adds a write of `base`, whose log record ends at `end`, to the memtable of its change log. Returns that memtable's growth.
