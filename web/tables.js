@@ -26,7 +26,8 @@ const columns = [
   ["Oldest data", "age", (t) => ageOf(t) ?? "none"],
 ];
 /** @param {{oldest_write_ms: number | null}} t */
-const ageOf = (t) => (t.oldest_write_ms === null ? null : span(Date.now() - t.oldest_write_ms));
+const ageOf = (t) =>
+  t.oldest_write_ms === null ? null : t.oldest_write_ms < Date.UTC(2000, 0) ? "clock not set" : span(Date.now() - t.oldest_write_ms);
 /** @param {{max_bytes: number, max_age_seconds: number} | null} limits */
 const limitsOf = (limits) =>
   [limits?.max_bytes && bytes(limits.max_bytes), limits?.max_age_seconds && span(limits.max_age_seconds * 1000)]

@@ -8,6 +8,7 @@
 #include "cli/commands/answer.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/data/horizons.h"
 #include "core/data/retention_limits.h"
 #include "core/data/time_text.h"
 
@@ -29,6 +30,7 @@ std::string one_decimal(double number) {
 std::string oldest_text(const Json& table) {
   const auto oldest = table.find("oldest_write_ms");
   if (oldest == table.end() || !oldest->is_number()) return "-";
+  if (oldest->get<int64_t>() < kUnsetClockBelow.raw / 1000) return "clock not set";
   const std::string text = timestamp_text(oldest->get<int64_t>());
   return text.substr(0, text.rfind(':'));
 }
