@@ -1,12 +1,16 @@
 // Searches compare the first key field as an integer, and build a key only on a tie.
 #include "core/storage/columns/column_cursor.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "core/base/must.h"
 
 namespace ringlet::columns {
 namespace {
 
 constexpr SequenceId kFirstField = 1;
+constexpr size_t kLivenessAt = 1;  // in an encoded row, after its flags
 
 bool has_value(uint64_t state) {
   return state == static_cast<uint64_t>(CellState::live) || state == static_cast<uint64_t>(CellState::expiring);
@@ -32,8 +36,9 @@ void ColumnCursor::open(BytesView prepared) {
   sequences_ = reinterpret_cast<const ParsedSequence*>(prepared.data() + head_->sequences_at);
   reader_ = {prepared.data() + head_->bits_at,
              reinterpret_cast<const ParsedGroup*>(prepared.data() + head_->groups_at)};
-  bad_ = reads_groups_ = has_read_row_ = false;
-  first_field_group_ = kNoGroup;
+  bad_ = reads_groups_ = has_read_row_ = is_shape_varying_ = false;
+  first_field_group_ = words_group_ = kNoGroup;
+  timestamp_bytes_ = 0;
   loaded_.clear();
   first_key().copy(key_, head_->key_bytes);
 }
@@ -164,8 +169,16 @@ inline bool ColumnCursor::read_cell(const Slot& slot, uint32_t row, const Clock&
 BytesView ColumnCursor::row(uint32_t row) {
   reads_groups_ = std::exchange(has_read_row_, true);
   const uint64_t followed = head_->clock_factor == 0 ? 0 : head_->clock_factor * first_field(row);
-  const Clock clock{head_->time_base + at(head_->time, row) + followed, at(head_->ttl, row), at(head_->skew, row),
-                    at(head_->boot, row)};
+  const uint64_t timestamp = head_->time_base + at(head_->time, row) + followed;
+  if (timestamp_bytes_ == 0 || !overwrite_row(row, timestamp)) {
+    build_row(row, timestamp);
+    if (reads_groups_ && !is_shape_varying_) note_shape(timestamp);
+  }
+  return bad_ ? BytesView{} : row_;
+}
+
+void ColumnCursor::build_row(uint32_t row, uint64_t timestamp) {
+  const Clock clock{timestamp, at(head_->ttl, row), at(head_->skew, row), at(head_->boot, row)};
   const std::span<const Slot> slots = slots_of(block_);
   row_.clear();
   RowBuilder builder(row_);
@@ -181,7 +194,58 @@ BytesView ColumnCursor::row(uint32_t row) {
   }
   builder.finish();
   bad_ |= row_.empty();
-  return bad_ ? BytesView{} : row_;
+}
+
+// Every row has a liveness and a number of a fixed width in each column, all with the row's timestamp and without a TTL.
+bool ColumnCursor::has_one_shape() const {
+  const auto is_always_live = [this](const Slot& slot) {
+    return is_uniform(slot) && sequences_[slot.state].base == static_cast<uint64_t>(CellState::live) &&
+           slot.timestamp == 0;
+  };
+  const auto has_fixed_width = [](const Slot& slot) {
+    const ValueCoding coding = slot.coding;
+    return (coding.kind == ValueKind::integer || coding.kind == ValueKind::floating) && coding.width != 0;
+  };
+  const std::span<const Slot> slots = slots_of(block_);
+  return std::ranges::all_of(slots, is_always_live) && std::ranges::all_of(slots.subspan(1), has_fixed_width);
+}
+
+// Finds the places in row_ that overwrite_row() changes.
+void ColumnCursor::note_shape(uint64_t timestamp) {
+  timestamp_bytes_ = 0;
+  is_shape_varying_ = bad_ || !has_one_shape();
+  if (is_shape_varying_) return;
+  value_offsets_.clear();
+  RowReader reader(row_);
+  for (CellView cell; reader.next(cell);)
+    value_offsets_.push_back(static_cast<uint32_t>(cell.value.data() - row_.data()));
+  std::array<char, kVintBytesMax> vint{};
+  timestamp_bytes_ = store_unsigned_vint(vint.data(), zigzag(static_cast<int64_t>(timestamp)));
+  MUST(value_offsets_.size() + 1 == head_->slots);
+  MUST(BytesView(row_).substr(kLivenessAt).starts_with(BytesView(vint.data(), timestamp_bytes_)));
+  words_.resize(value_offsets_.size() * kGroupRows);
+}
+
+// Returns false if the timestamp does not fit into the place of the last one.
+bool ColumnCursor::overwrite_row(uint32_t row, uint64_t timestamp) {
+  const Timestamp at{static_cast<int64_t>(timestamp)};
+  std::array<char, kVintBytesMax> vint{};
+  if (at == kNoTimestamp || store_unsigned_vint(vint.data(), zigzag(at.raw)) != timestamp_bytes_) return false;
+  char* const bytes = row_.data();
+  std::copy_n(vint.data(), timestamp_bytes_, bytes + kLivenessAt);
+  const std::span<const Slot> slots = slots_of(block_).subspan(1);
+  if (const uint32_t group = row / kGroupRows; std::exchange(words_group_, static_cast<uint8_t>(group)) != group)
+    for (size_t i = 0; i < slots.size(); ++i)
+      words(slots[i], group * kGroupRows, (group * kGroupRows) + rows_in(group), &words_[i * kGroupRows]);
+  for (size_t i = 0; i < slots.size(); ++i) {
+    const ValueCoding coding = slots[i].coding;
+    const uint64_t word = words_[(i * kGroupRows) + (row % kGroupRows)];
+    if (coding.width == sizeof word)
+      store_big(bytes + value_offsets_[i], word);
+    else
+      coding.bytes_of(word, number_).copy(bytes + value_offsets_[i], coding.width);
+  }
+  return true;
 }
 
 // --- columns ---

@@ -1,6 +1,7 @@
 // Reads the keys, rows and columns of a prepared column block (column_block.h) by row number.
 //
 // The first row that is read decodes only what it needs and allocates no buffers for groups. Later rows decode whole groups, once each.
+// Where rows differ only in their timestamp and in numbers of a fixed width, a row is made by overwriting these in the one before.
 // If residuals are corrupt, bad() becomes true and the results are arbitrary, but the cursor stays inside the block.
 #pragma once
 
@@ -57,6 +58,10 @@ class ColumnCursor : public Pooled {
   uint64_t entry(const Slot& slot, uint64_t index);
   BytesView stored_value(const Slot& slot, uint32_t row);
   bool read_cell(const Slot& slot, uint32_t row, const Clock& clock, CellView& cell);
+  void build_row(uint32_t row, uint64_t timestamp);
+  bool has_one_shape() const;
+  void note_shape(uint64_t timestamp);
+  bool overwrite_row(uint32_t row, uint64_t timestamp);
 
   BytesView block_;
   const Head* head_ = nullptr;
@@ -65,8 +70,13 @@ class ColumnCursor : public Pooled {
   bool bad_ = false, reads_groups_ = false, has_read_row_ = false;
   uint8_t first_field_group_ = kNoGroup;
   Bytes row_;
-  std::vector<uint64_t> groups_;  // one group of each sequence
-  std::vector<uint8_t> loaded_;   // which one
+  std::vector<uint64_t> groups_;   // one group of each sequence
+  std::vector<uint8_t> loaded_;    // which one
+  size_t timestamp_bytes_ = 0;     // in row_; 0: row_ cannot be overwritten
+  bool is_shape_varying_ = false;  // known for this block
+  uint8_t words_group_ = kNoGroup;
+  std::vector<uint32_t> value_offsets_;  // in row_, of each column
+  std::vector<uint64_t> words_;          // one group of each column
   char number_[kNumberBytesMax];
   std::array<uint64_t, kGroupRows> first_fields_;
   char key_[kKeyBytesMax];

@@ -21,8 +21,7 @@ void ContentDigest::add(const Fragment& fragment) {
       mix(hash64(fragment.row, seed));
       break;
     case Fragment::Kind::row:
-      mix(hash64(fragment.position, seed));
-      mix(hash64(fragment.row));
+      add_row(fragment.position, fragment.row);
       break;
     case Fragment::Kind::marker:
       mix(hash64(fragment.position, seed));
@@ -30,6 +29,11 @@ void ContentDigest::add(const Fragment& fragment) {
       mix(fragment.after);
       break;
   }
+}
+
+void ContentDigest::add_row(BytesView position, BytesView row) {
+  mix(hash64(position, partition_ + static_cast<uint64_t>(Fragment::Kind::row)));
+  mix(hash64(row));
 }
 
 void ContentDigest::add_block(BytesView prepared) {

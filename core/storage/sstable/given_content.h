@@ -16,6 +16,7 @@ namespace ringlet {
 class ContentDigest {
  public:
   void add(const Fragment& fragment);
+  void add_row(BytesView position, BytesView row);  // like add() of such a fragment
   // Stands for all rows of a prepared column block: a block describes itself, so equal bytes are equal rows.
   void add_block(BytesView prepared);
   uint64_t value() const { return value_; }

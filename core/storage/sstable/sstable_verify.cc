@@ -138,7 +138,13 @@ class Verifier final : public SstableCheck {
         last_key_ = key;
       }
       if (!is_in_partition(key)) TRY_STATUS(begin_partition(place, key));
-      TRY_STATUS(check_entry(place, key.substr(prefix_.size()), cursor_.value()));
+      const BytesView rest = key.substr(prefix_.size());
+      if (given_ && is_row(rest)) {  // nearly all of the time goes here
+        ++rows_;
+        found_.add_row(position_in(rest), cursor_.value());
+      } else {
+        TRY_STATUS(check_entry(place, rest, cursor_.value()));
+      }
     } while (cursor_.next());
     return {};
   }
@@ -175,13 +181,17 @@ class Verifier final : public SstableCheck {
         return check_row(place, {.kind = Fragment::Kind::static_row, .row = value});
       case KeyTag::rows:
         if (rest.size() < 2) break;
-        if (rest.back() != '\x01') return check_marker(place, rest, value);
+        if (!is_row(rest)) return check_marker(place, rest, value);
         ++rows_;
         return check_row(place, {.kind = Fragment::Kind::row, .position = position_in(rest), .row = value});
     }
     return bad(place, "a key is corrupt");
   }
 
+  // `rest`: a key without its partition's prefix.
+  static bool is_row(BytesView rest) {
+    return rest.size() >= 2 && static_cast<KeyTag>(rest[0]) == KeyTag::rows && rest.back() == '\x01';
+  }
   static BytesView position_in(BytesView rest) { return rest.substr(1, rest.size() - 2); }
 
   Status check_marker(const BlockPlace& place, BytesView rest, BytesView value) {

@@ -132,6 +132,19 @@ TEST_SUITE("column blocks") {
     }
   }
 
+  TEST_CASE("readings of one shape come back byte for byte, also where their timestamps change their length") {
+    using enum TypeKind;
+    const TableRef table = series_table({timestamp}, {double_, int_, float_});
+    for (const int64_t first_timestamp : {int64_t{-100}, int64_t{8100}, int64_t{1'767'312'000'000'000}}) {
+      Rows rows;
+      for (int32_t i = 0; i < 200; ++i)
+        rows[position_at(*table, i)] =
+            inserted_row(first_timestamp + i, {double_value(i * i % 97 / 10.0), big_endian(-i * i),
+                                               big_endian(std::bit_cast<uint32_t>(i % 3 == 0 ? 0.1F : 1e30F))});
+      CHECK((decode(encode(*table, rows).block) == rows));
+    }
+  }
+
   TEST_CASE("a block ends before a row that it cannot hold") {
     const TableRef table = series_table({TypeKind::timestamp}, {TypeKind::text});
     const Bytes long_value(kValueBytesMax + 1, 'x');
