@@ -19,6 +19,7 @@
 #include "core/storage/compaction/compaction_run.h"
 #include "core/storage/sstable/sstable_adopt.h"
 #include "core/storage/sstable/sstable_salvage.h"
+#include "core/storage/sstable/write_attempts.h"
 #include "core/storage/stream/table_settings.h"
 
 namespace ringlet {
@@ -333,8 +334,27 @@ Task<Status> Restore::pace_rewrite(uint64_t bytes, uint64_t bytes_max, uint64_t&
   co_return all_.going_on();
 }
 
+SstableOptions Restore::output_of(const Copy& copy) const {
+  SstableOptions output{.id = copy.id,
+                        .manifest = parts_.manifest,
+                        .shard = ShardId{copy.file->shard},
+                        .shard_count = copy.file->shard_count};
+  apply_table_settings(*copy.target->to, parts_.catalog.format().raw >= kNewestSstablesFormat, output);
+  output.on_mismatch = parts_.shards[ShardId{0}].engine.output_options(copy.target->to).on_mismatch;
+  return output;
+}
+
 // `salvage` is set for a corrupt file. Compaction cannot do this, because it applies a file's deletions to its rows first.
 Task<Status> Restore::rewrite(Copy& copy, SalvageReport* salvage) {
+  uint64_t counted = 0;
+  for (WriteAttempts attempts(output_of(copy));;) {
+    if (salvage != nullptr) *salvage = {};
+    const Status written = co_await rewrite_once(copy, salvage, attempts.options(), counted);
+    if (written || !attempts.retry()) co_return written;
+  }
+}
+
+Task<Status> Restore::rewrite_once(Copy& copy, SalvageReport* salvage, SstableOptions output, uint64_t& counted) {
   Disk& disk = parts_.env.disk;
   const SnapshotFile& file = *copy.file;
   const ReadRange everything;
@@ -353,13 +373,7 @@ Task<Status> Restore::rewrite(Copy& copy, SalvageReport* salvage) {
     if (!beginning) co_return beginning.error().code == Errc::io ? fail(beginning.error()) : Status{};
     source = *std::move(beginning);
   }
-  RewriteWork work{
-      .target = *copy.target,
-      .until = request_.until,
-      .output = {
-          .id = copy.id, .manifest = parts_.manifest, .shard = ShardId{file.shard}, .shard_count = file.shard_count}};
-  apply_table_settings(*copy.target->to, parts_.catalog.format().raw >= kNewestSstablesFormat, work.output);
-  uint64_t counted = 0;
+  RewriteWork work{.target = *copy.target, .until = request_.until, .output = std::move(output)};
   work.between_steps = [&](uint64_t bytes) { return pace_rewrite(bytes, file.bytes, counted); };
   CO_TRY(copy.bytes, co_await rewrite_for_restore(disk, std::move(source), std::move(work)));
   copy.made = copy.bytes > 0;
@@ -373,8 +387,8 @@ Task<Status> Restore::copy(Copy& copy) {
   const SnapshotFile& file = *copy.file;
   const std::string from = path_of(file);
   const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
-  CO_TRY(const auto adoption,
-         SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest, newest_version}));
+  CO_TRY(const auto adoption, SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest,
+                                                                       newest_version, output_of(copy).on_mismatch}));
   uint64_t counted = 0;
   for (bool more = true; more;) {
     CO_TRY_STATUS(all_.going_on());
@@ -421,10 +435,7 @@ Task<Status> Restore::save_rows(Copy& copy, SalvageReport& salvage) {
   work.salvage = &salvage;
   work.salvage_from = path_of(file);
   work.salvage_made_by.assign(made_by_.begin(), made_by_.end());
-  work.output.manifest = parts_.manifest;
-  work.output.shard = ShardId{file.shard};
-  work.output.shard_count = file.shard_count;
-  apply_table_settings(*work.table, parts_.catalog.format().raw >= kNewestSstablesFormat, work.output);
+  work.output = output_of(copy);
   work.output_ids = {copy.id};
   work.now = to_seconds(parts_.env.clock.wall());
   work.gc_before = Seconds{INT64_MIN};

@@ -55,7 +55,9 @@ class Restore {
   Task<Status> copy_all();
   Task<Status> copy(Copy& copy);
   bool needs_rewrite(const Copy& copy) const;
+  SstableOptions output_of(const Copy& copy) const;
   Task<Status> rewrite(Copy& copy, SalvageReport* salvage);
+  Task<Status> rewrite_once(Copy& copy, SalvageReport* salvage, SstableOptions output, uint64_t& counted);
   Task<Status> pace_rewrite(uint64_t bytes, uint64_t bytes_max, uint64_t& counted);
   Task<Status> save(Copy& copy);
   bool is_another(const SnapshotFile& file) const;

@@ -119,6 +119,23 @@ class ProofScene {
     const auto found = co_await numbers("SELECT c FROM k.r WHERE v = 4");
     CHECK_EQ(found.size(), kSeries + 4);  // row 2 of each series, and rows 995 and 999 of the long ones
   }
+  // The increment holds a write from before the time and a deletion from after it, so the restore must rewrite that file.
+  Task<void> restore_before_a_deletion() {
+    require_ok(co_await driver_.stop());
+    driver_.options().incremental_backups = true;
+    require_ok(co_await driver_.start(1));
+    MUST(co_await driver_.node().snapshots().take("base", {}));
+    co_await client_.must("INSERT INTO k.r (p, c, v) VALUES (50, 0, 1)");
+    co_await pass(1);
+    RestoreRequest request{.snapshot = "base", .backups = true, .replace = true, .until = world_.clock.wall()};
+    co_await pass(1);
+    co_await client_.must("DELETE FROM k.r WHERE p = 0");
+    co_await flush();
+    damage_new_files(1);
+    const auto restored = co_await driver_.node().snapshots().restore(std::move(request));
+    CHECK_EQ(restored ? "" : restored.error().detail, "");
+    CHECK_EQ((co_await numbers("SELECT v FROM k.r WHERE p = 50")).size(), 1);
+  }
   Task<void> split() {
     co_await cut_power(2);
     co_await pass(5);
@@ -197,6 +214,18 @@ TEST_SUITE("write_proof_sim") {
       CHECK_EQ(scene.mismatches(), 2);
       CHECK((files_in(world, folder) == inputs));
       co_await scene.cut_power(1);
+      co_await scene.check_rows();
+      co_await scene.end();
+    });
+  }
+
+  TEST_CASE("sim: a restore up to a time writes a wrong sstable again and has it reported") {
+    run_sim(1, kTwoShards, [](SimWorld& world) -> Task<void> {
+      ProofScene scene(world);
+      co_await scene.begin();
+      co_await scene.restore_before_a_deletion();
+      CHECK_EQ(scene.mismatches(), 1);
+      CHECK(co_await scene.has_finding("write_mismatch"));
       co_await scene.check_rows();
       co_await scene.end();
     });
