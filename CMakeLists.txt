@@ -70,7 +70,7 @@ ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/tra
 ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/data core/access core/uplink net/cql net/loop net/transport
                                    thirdparty::llhttp thirdparty::mbedtls)
-ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport)
+ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport thirdparty::llhttp)
 ringlet_folder(net/mqtt      LINKS core/base core/env core/meta core/access core/ring core/query core/node core/ingest net/loop net/transport)
 ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
                                core/storage core/retention core/recovery core/membership core/node core/dataset core/rollup core/health
