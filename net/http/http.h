@@ -1,11 +1,4 @@
-// HTTP/1.1 requests from bytes, and answers as bytes. Pure: no socket, no clock.
-//
-// Always holds
-//   - bytes may arrive cut anywhere; several requests may follow each other
-//   - what is held is bounded: kHttpHeadBytesMax, then kLargeBodyBytesMax, both judged before they are buffered. A streamed body is
-//     handed on in pieces, and has at most kStreamedBodyBytesMax
-//   - what two readers could understand differently is refused: bare line feeds, folded lines, spaces before a colon, two
-//     lengths, two hosts, a length beside chunks, other transfer codings. After a refusal nothing more comes out: answer, then close
+// HTTP/1.1 requests as handlers see them, and responses as bytes. Pure. request_parser.h reads the requests.
 #pragma once
 
 #include <expected>
@@ -65,48 +58,6 @@ struct Response {
 using Handler = std::function<Task<Response>(const Request&)>;  // the request outlives the task
 
 using IsStreamed = std::function<bool(const Request&)>;  // decides by the head alone
-
-class RequestParser {
- public:
-  // streamed: the head is in request(). Call take_body() until that returns `request`, and only then next() again.
-  enum class Next : uint8_t { more_bytes, request, streamed, refused };
-
-  explicit RequestParser(IsStreamed is_streamed = {}) : is_streamed_(std::move(is_streamed)) {}
-  void feed(BytesView bytes) { buffer_.append(bytes); }
-  Next next();
-  Next take_body(Bytes& out);  // appends what has arrived of the body
-  // True at most once per request: the client waits for kContinue before it sends the body.
-  bool take_expectation() { return std::exchange(expects_continue_, false) && in_body_; }
-  Request& request() { return request_; }
-  const Refusal& refusal() const { return refusal_; }
-  size_t body_bytes() const {
-    return in_body_ ? body_bytes_ : 0;
-  }  // announced so far for the request that is being read
-  bool in_body() const { return in_body_; }
-  bool between_requests() const { return buffer_.empty() && !in_body_; }
-
- private:
-  // What follows the data that is left. A body with a Content-Length is one piece of data with nothing after it.
-  enum class Framing : uint8_t { nothing, chunk_size, chunk_end, trailer };
-
-  Next refuse(int status, std::string reason);
-  bool read_head(std::string_view head);
-  bool read_request_line(std::string_view line);
-  bool read_header(std::string_view line);
-  bool judge_headers();
-  bool read_coding();
-  bool read_length();
-  bool read_framing(std::string_view line);
-  bool announce(uint64_t bytes);
-
-  IsStreamed is_streamed_;
-  Bytes buffer_;
-  Request request_;
-  Refusal refusal_;
-  bool in_body_ = false, refused_ = false, minor_zero_ = false, streams_ = false, expects_continue_ = false;
-  Framing framing_ = Framing::nothing;
-  size_t body_bytes_ = 0, data_left_ = 0, trailers_ = 0;
-};
 
 inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 

@@ -12,7 +12,7 @@
 #include <memory>
 
 #include "core/env/task_group.h"
-#include "net/http/http.h"
+#include "net/http/request_parser.h"
 #include "net/transport/tcp.h"
 #include "net/transport/tls_server.h"
 

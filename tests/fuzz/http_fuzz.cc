@@ -5,8 +5,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/must.h"
-#include "net/http/http.h"
 #include "net/http/limits.h"
+#include "net/http/request_parser.h"
 
 using namespace ringlet;
 using namespace ringlet::http;

@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "net/admin/routes.h"
 #include "net/http/limits.h"
+#include "net/http/request_parser.h"
 
 namespace ringlet::http {
 namespace {
@@ -97,6 +98,31 @@ TEST_SUITE("http requests") {
       CHECK_EQ(refusal_of(kChunked + chunks), 400);
     CHECK_EQ(refusal_of("GET / HTTP/2.0\r\nHost: a\r\n\r\n"), 505);
     CHECK_EQ(refusal_of("\r\n\r\n"), 400);
+  }
+  TEST_CASE("what llhttp alone would accept is refused too") {
+    for (const char* line :
+         {"GET /  HTTP/1.1", "GET /", "\r\nGET / HTTP/1.1", "DESCRIBE / RTSP/1.0", "OPTIONS * HTTP/1.1",
+          "GET / HTTP/1.1\nX: y", "GET / HTTP/1.1\r\nX:\r\n y", "GET / HTTP/1.1\r\nX:\nY: z"}) {
+      CAPTURE(line);
+      CHECK_EQ(refusal_of(line + std::string("\r\nHost: a\r\n\r\n")), 400);
+    }
+    CHECK_EQ(refusal_of("GET / HTTP/0.9\r\nHost: a\r\n\r\n"), 505);
+    CHECK_EQ(refusal_of("GET / HTTP/1.1\r\nHost: a\r\nExpect: more\r\n\r\n"), 417);
+    for (const char* coding : {"gzip", "chunked, gzip", ""})
+      CHECK_EQ(refusal_of("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: " + std::string(coding) + "\r\n\r\n"), 501);
+    CHECK_EQ(refusal_of(kChunked + "1;" + std::string(kChunkLineBytesMax, 'x')), 400);
+    std::string trailers = kChunked + "0\r\n";
+    for (size_t i = 0; i < kHttpHeadersMax; ++i) trailers += "X: y\r\n";
+    CHECK_EQ(refusal_of(trailers + "\r\n"), 400);
+  }
+  TEST_CASE("any method reaches the routes, and an offer to switch protocols is ignored") {
+    for (const std::string method : {"POST", "CONNECT", "PRI", "BREW"}) {
+      RequestParser parser = parse(method + " / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n" +
+                                   "Content-Length: 2\r\n\r\nhi" + kGet);
+      REQUIRE(parser.next() == Next::request);
+      CHECK_EQ(parser.request().method + parser.request().body, method + "hi");
+      CHECK(parser.next() == Next::request);
+    }
   }
   TEST_CASE("heads, headers and bodies beyond their bounds are refused before they are buffered") {
     CHECK_EQ(refusal_of("GET /" + std::string(kHttpHeadBytesMax, 'a')), 431);

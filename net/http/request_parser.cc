@@ -1,0 +1,226 @@
+// llhttp gets a whole head at once, and then either data or one whole line between chunks. So each limit is checked before llhttp sees the
+// bytes, and no callback gets a fragment of a name or a value. None of its lenient modes is on.
+#include "net/http/request_parser.h"
+
+#include <llhttp.h>
+
+#include <algorithm>
+
+#include "core/base/ascii.h"
+#include "core/base/limits.h"
+#include "core/base/must.h"
+#include "core/base/numbers.h"
+#include "net/http/limits.h"
+
+namespace ringlet::http {
+namespace {
+
+constexpr std::string_view kLineEnd = "\r\n", kHeadEnd = "\r\n\r\n";
+constexpr size_t kLengthDigitsMax = 18;
+
+Refusal malformed() { return {400, "malformed request"}; }
+Refusal malformed_chunk() { return {400, "malformed chunk in the request body"}; }
+Refusal bad_length() { return {400, "Content-Length is not a number"}; }
+Refusal two_lengths() { return {400, "send only one Content-Length or one Transfer-Encoding"}; }
+Refusal other_coding() { return {501, "the only supported Transfer-Encoding is chunked"}; }
+Refusal other_version() { return {505, "only HTTP/1.1 and HTTP/1.0 are supported"}; }
+
+bool is_token(std::string_view text) {
+  const auto is_token_char = [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           std::string_view("!#$%&'*+-.^_`|~").contains(c);
+  };
+  return !text.empty() && std::ranges::all_of(text, is_token_char);
+}
+
+// llhttp tolerates a bare CR or LF, or a folded line, in a few places.
+bool has_lines(std::string_view text, size_t lines) {
+  const auto count = static_cast<ptrdiff_t>(lines);
+  return std::ranges::count(text, '\n') == count && std::ranges::count(text, '\r') == count;
+}
+
+ptrdiff_t count_of(const Request& request, std::string_view name) {
+  return std::ranges::count(request.headers, name, &std::pair<std::string, std::string>::first);
+}
+
+std::optional<Refusal> check_headers(const Request& request, bool is_version_1_0) {
+  const ptrdiff_t hosts = count_of(request, "host");
+  if (hosts > 1 || (hosts == 0 && !is_version_1_0)) return Refusal{400, "exactly one Host header is required"};
+  if (count_of(request, "content-length") + count_of(request, "transfer-encoding") > 1) return two_lengths();
+  if (!equal_ignoring_case(request.header("expect").value_or("100-continue"), "100-continue"))
+    return Refusal{417, "the only supported expectation is 100-continue"};
+  const auto coding = request.header("transfer-encoding");
+  if (coding && is_version_1_0) return Refusal{400, "HTTP/1.0 has no Transfer-Encoding"};
+  if (coding && !equal_ignoring_case(*coding, "chunked")) return other_coding();
+  if (request.header("content-length").value_or("").size() > kLengthDigitsMax) return bad_length();
+  return std::nullopt;
+}
+
+}  // namespace
+
+// llhttp's state for one request, and what its callbacks have reported.
+class RequestParser::Message {
+ public:
+  void begin() {
+    static const llhttp_settings_t settings = callbacks();
+    *this = {};
+    llhttp_init(&parser_, HTTP_REQUEST, &settings);
+    parser_.data = this;
+  }
+  // `bytes` do not reach beyond the request, and the views below point into them. False: error() says why they are not HTTP.
+  bool parse(std::string_view bytes) { return llhttp_execute(&parser_, bytes.data(), bytes.size()) == HPE_OK; }
+  llhttp_errno_t error() const { return llhttp_get_errno(&parser_); }
+
+  std::string_view target, data;
+  std::vector<std::pair<std::string, std::string>> fields;  // headers, and later trailers
+  uint64_t announced = 0;                                   // by Content-Length or the last chunk's size
+  bool has_head = false, is_complete = false;
+
+ private:
+  static Message& of(llhttp_t* parser) { return *static_cast<Message*>(parser->data); }
+  template <std::string_view Message::* Part>
+  static int keep(llhttp_t* parser, const char* at, size_t bytes) {
+    if (bytes > 0) of(parser).*Part = {at, bytes};
+    return 0;
+  }
+  static llhttp_settings_t callbacks();
+
+  llhttp_t parser_{};
+  std::string_view name_, value_;
+};
+
+llhttp_settings_t RequestParser::Message::callbacks() {
+  llhttp_settings_t on{};
+  on.on_url = keep<&Message::target>;
+  on.on_header_field = keep<&Message::name_>;
+  on.on_header_value = keep<&Message::value_>;
+  on.on_body = keep<&Message::data>;
+  on.on_header_value_complete = [](llhttp_t* parser) {
+    Message& message = of(parser);
+    const std::string_view value = std::exchange(message.value_, {});
+    message.fields.emplace_back(lower_case(std::exchange(message.name_, {})),
+                                value.substr(0, value.find_last_not_of(" \t") + 1));
+    return 0;
+  };
+  on.on_headers_complete = [](llhttp_t* parser) {
+    parser->upgrade = 0;  // the server ignores an offer such as `Upgrade: h2c`
+    of(parser).has_head = true;
+    of(parser).announced = parser->content_length;
+    return 0;
+  };
+  on.on_chunk_header = [](llhttp_t* parser) {
+    of(parser).announced = parser->content_length;
+    return 0;
+  };
+  on.on_message_complete = [](llhttp_t* parser) {
+    of(parser).is_complete = true;
+    return 0;
+  };
+  return on;
+}
+
+RequestParser::RequestParser(IsStreamed is_streamed)
+    : is_streamed_(std::move(is_streamed)), message_(std::make_unique<Message>()) {}
+RequestParser::RequestParser(RequestParser&&) noexcept = default;
+RequestParser::~RequestParser() = default;
+
+RequestParser::Next RequestParser::refuse(Refusal refusal) {
+  refusal_ = std::move(refusal);
+  buffer_.clear();
+  return Next::refused;
+}
+
+RequestParser::Next RequestParser::next() {
+  if (refusal_) return Next::refused;
+  if (in_body_) return take_body(request_.body);
+  const size_t end = buffer_.find(kHeadEnd);
+  if (std::min(end, buffer_.size()) > kHttpHeadBytesMax) return refuse({431, "the request headers are too large"});
+  if (end == Bytes::npos) return Next::more_bytes;
+  request_ = {};
+  body_bytes_ = 0;
+  if (auto refusal = read_head(BytesView(buffer_).substr(0, end + kHeadEnd.size()))) return refuse(*std::move(refusal));
+  buffer_.erase(0, end + kHeadEnd.size());
+  in_body_ = true;
+  return streams_ ? Next::streamed : take_body(request_.body);
+}
+
+std::optional<Refusal> RequestParser::read_head(std::string_view head) {
+  Message& message = *message_;
+  message.begin();
+  // llhttp knows a fixed list of methods, and switches protocols for some. Here the routes decide about the method, so it always sees POST.
+  request_.method = head.substr(0, head.find(' '));
+  head.remove_prefix(request_.method.size());
+  if (!is_token(request_.method) || !head.starts_with(" /")) return malformed();
+  const bool is_parsed = message.parse("POST") && message.parse(head);
+  request_.headers = std::exchange(message.fields, {});
+
+  // llhttp skips further spaces, and accepts a line without a version.
+  const std::string_view after_target = head.substr(1 + message.target.size());
+  const std::string_view protocol = after_target.substr(0, after_target.find(kLineEnd));
+  if (!protocol.starts_with(" HTTP/") || protocol.rfind(' ') != 0) return malformed();
+  const bool is_version_1_0 = protocol == " HTTP/1.0";
+  if (!is_version_1_0 && protocol != " HTTP/1.1") return other_version();
+  if (request_.headers.size() > kHttpHeadersMax) return Refusal{431, "too many headers"};
+  if (!message.has_head) {
+    const llhttp_errno_t error = message.error();
+    const bool has_length = request_.header("content-length") || request_.header("transfer-encoding");
+    if (error == HPE_INVALID_TRANSFER_ENCODING) return has_length ? two_lengths() : other_coding();
+    if (error == HPE_INVALID_CONTENT_LENGTH || error == HPE_UNEXPECTED_CONTENT_LENGTH)
+      return has_length ? two_lengths() : bad_length();
+    return malformed();
+  }
+  if (!has_lines(head, request_.headers.size() + 2)) return malformed();
+  if (auto refusal = check_headers(request_, is_version_1_0)) return refusal;
+  if (!is_parsed) return malformed();
+
+  const size_t question = message.target.find('?');
+  request_.path = message.target.substr(0, question);
+  if (question != std::string_view::npos) request_.query = message.target.substr(question + 1);
+  const std::string connection = lower_case(request_.header("connection").value_or(""));
+  request_.keep_alive = is_version_1_0 ? connection == "keep-alive" : !connection.contains("close");
+  expects_continue_ = request_.header("expect") && !is_version_1_0;
+  streams_ = is_streamed_ && is_streamed_(request_);
+  return announce(std::exchange(message.announced, 0));
+}
+
+RequestParser::Next RequestParser::take_body(Bytes& out) {
+  if (refusal_) return Next::refused;
+  BytesView rest = buffer_;
+  while (in_body_ && !message_->is_complete && !rest.empty()) {
+    if (data_left_ > 0) {
+      const BytesView data = rest.substr(0, data_left_);
+      if (!message_->parse(data)) return refuse(malformed());
+      MUST(message_->data.size() == data.size());
+      out.append(std::exchange(message_->data, {}));
+      rest.remove_prefix(data.size());
+      data_left_ -= data.size();
+      continue;
+    }
+    const size_t end = rest.substr(0, kChunkLineBytesMax).find(kLineEnd);
+    if (end == BytesView::npos && rest.size() < kChunkLineBytesMax) break;
+    if (end == BytesView::npos) return refuse(malformed_chunk());
+    if (auto refusal = read_framing(rest.substr(0, end + kLineEnd.size()))) return refuse(*std::move(refusal));
+    rest.remove_prefix(end + kLineEnd.size());
+  }
+  buffer_.erase(0, buffer_.size() - rest.size());
+  in_body_ = in_body_ && !message_->is_complete;
+  return in_body_ ? Next::more_bytes : Next::request;
+}
+
+// The end of a chunk, the size of the next one, or a trailer. Extensions and trailers are ignored.
+std::optional<Refusal> RequestParser::read_framing(std::string_view line) {
+  if (!has_lines(line, 1) || !message_->parse(line) || message_->fields.size() >= kHttpHeadersMax)
+    return malformed_chunk();
+  return announce(std::exchange(message_->announced, 0));
+}
+
+std::optional<Refusal> RequestParser::announce(uint64_t bytes) {
+  const size_t limit = streams_ ? kStreamedBodyBytesMax : kLargeBodyBytesMax;
+  if (bytes > limit - body_bytes_)
+    return Refusal{413, "the request body is too large: the limit is " + byte_size(limit)};
+  data_left_ = static_cast<size_t>(bytes);
+  body_bytes_ += data_left_;
+  return std::nullopt;
+}
+
+}  // namespace ringlet::http
