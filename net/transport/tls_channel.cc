@@ -1,5 +1,5 @@
 // The TLS library, fed from memory. It allocates two buffers of 17 KB for each connection and keeps them; here a connection has them
-// only while it uses them, which the library's structure allows to whoever knows its pointers (version 3.6, checked below).
+// only while it uses them, which the library's structure allows to whoever knows its pointers (of the one version that is checked below).
 #define MBEDTLS_ALLOW_PRIVATE_ACCESS
 #include "net/transport/tls_channel.h"
 
@@ -22,7 +22,20 @@ extern "C" void mbedtls_ssl_transform_free(mbedtls_ssl_transform* transform);
 namespace ringlet {
 namespace {
 
-static_assert(MBEDTLS_VERSION_MAJOR == 3 && MBEDTLS_VERSION_MINOR == 6);
+static_assert(
+    MBEDTLS_VERSION_NUMBER == 0x03060600,
+    "The lending of TLS buffers uses private fields of mbedTLS 3.6.6. Before you raise this number, compare "
+    "library/ssl_msg.c and library/ssl_tls.c of both versions and check: "
+    "(1) place_input() and place_output() set every pointer into a buffer, as "
+    "mbedtls_ssl_reset_in_out_pointers() does; "
+    "(2) has_nothing_half_read() covers all state that refers to the input buffer; "
+    "(3) between records, only the input's record counter lives in a buffer; "
+    "(4) kBufferBytes is at least MBEDTLS_SSL_IN_BUFFER_LEN and MBEDTLS_SSL_OUT_BUFFER_LEN; "
+    "(5) mbedtls_ssl_free() accepts null buffers, and the two functions declared above keep their signatures. "
+    "Then run the suite `tls channel` under ASan, and tests/compat/tls.");
+#if defined(MBEDTLS_SSL_VARIABLE_BUFFER_LENGTH) || defined(MBEDTLS_PLATFORM_MEMORY)
+#error "The lending of TLS buffers needs buffers of one size that come from malloc()."
+#endif
 constexpr size_t kBufferBytes = MBEDTLS_SSL_IN_CONTENT_LEN + 1024;  // a record, its head and its tail
 constexpr size_t kSparesMax = 8;
 constexpr size_t kCounterBytes = 8,

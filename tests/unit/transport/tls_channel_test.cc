@@ -1,6 +1,10 @@
 #include "net/transport/tls_channel.h"
 
 #include <doctest/doctest.h>
+#include <mbedtls/ssl.h>
+
+#include <cstring>
+#include <set>
 
 #include "tests/unit/transport/tls_pair.h"
 
@@ -21,7 +25,79 @@ std::string read_all(TlsChannel& side, Bytes& in, size_t at_once) {
   return text;
 }
 
+// Overwrites the two buffers that the next connection would get, and returns them.
+std::set<unsigned char*> scribble_on_spares(TlsBuffers& buffers) {
+  const std::set<unsigned char*> spares = {buffers.take(), buffers.take()};
+  for (unsigned char* buffer : spares) {
+    std::memset(buffer, 0xA5, MBEDTLS_SSL_IN_CONTENT_LEN);
+    buffers.give(buffer);
+  }
+  return spares;
+}
+
+// A connection whose client offers only this version and cipher suite.
+TlsPair connect_with(const TlsAuthority& authority, mbedtls_ssl_protocol_version version, const int* suites) {
+  TlsPair pair(authority.for_server(), authority.for_client(), "db.local");
+  const auto context = TlsContext::make(authority.for_client()).value();
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the product has no such setting
+  auto& config = const_cast<mbedtls_ssl_config&>(context->config());
+  mbedtls_ssl_conf_max_tls_version(&config, version);
+  mbedtls_ssl_conf_ciphersuites(&config, suites);
+  pair.client = TlsChannel::make(context, "db.local").value();
+  REQUIRE(pair.shake_hands());
+  return pair;
+}
+
 TEST_SUITE("tls channel") {
+  TEST_CASE("connections of both versions share two buffers, and keep nothing in them between records") {
+    static constexpr int kSuites[][2] = {{MBEDTLS_TLS1_3_AES_128_GCM_SHA256},
+                                         {MBEDTLS_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256},  // has an explicit nonce
+                                         {MBEDTLS_TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256}};
+    const TlsAuthority authority;
+    TlsBuffers buffers;
+    std::vector<TlsPair> pairs;
+    for (const auto& suites : kSuites) {
+      pairs.push_back(
+          connect_with(authority, pairs.empty() ? MBEDTLS_SSL_VERSION_TLS1_3 : MBEDTLS_SSL_VERSION_TLS1_2, suites));
+      pairs.back().server->lend(&buffers);
+      pairs.back().client->lend(&buffers);
+    }
+    CHECK_EQ(pairs.back().server->facts().version, "TLSv1.2");
+    const std::set<unsigned char*> spares = scribble_on_spares(buffers);
+    for (size_t round = 0; round < 300; ++round)  // the record counter outgrows a byte
+      for (TlsPair& pair : pairs) {
+        const std::string said(round % 100 == 0 ? 40000 : round, static_cast<char>('a' + round % 26));
+        REQUIRE(pair.client->write(said, pair.to_server).has_value());
+        REQUIRE(scribble_on_spares(buffers) == spares);
+        REQUIRE(read_all(*pair.server, pair.to_server, 5000) == said);
+        REQUIRE(pair.server->write(said, pair.to_client).has_value());
+        REQUIRE(scribble_on_spares(buffers) == spares);
+        REQUIRE(read_all(*pair.client, pair.to_client, 70000) == said);
+      }
+  }
+
+  TEST_CASE("a connection keeps its buffers while a record is incomplete or unread, and returns them afterwards") {
+    const TlsAuthority authority;
+    TlsBuffers buffers;
+    TlsPair pair(authority.for_server(), authority.for_client(), "db.local");
+    REQUIRE(pair.shake_hands());
+    pair.server->lend(&buffers);
+    const std::set<unsigned char*> lent = scribble_on_spares(buffers);
+    REQUIRE(pair.client->write("SELECT", pair.to_server).has_value());
+    Bytes start = pair.to_server.substr(0, 10);
+    CHECK_EQ(read_all(*pair.server, start, 100), "");
+    REQUIRE(pair.server->write("meanwhile", pair.to_client).has_value());
+    CHECK(scribble_on_spares(buffers) != lent);
+
+    BytesView rest = BytesView(pair.to_server).substr(10);
+    std::string first(2, '\0');
+    REQUIRE(pair.server->read(rest, first, pair.to_client).has_value());
+    CHECK(scribble_on_spares(buffers) != lent);
+    CHECK_EQ(first + read_all(*pair.server, start, 100), "SELECT");
+    CHECK(scribble_on_spares(buffers) == lent);
+    CHECK_EQ(read_all(*pair.client, pair.to_client, 100), "meanwhile");
+  }
+
   TEST_CASE("what one side says the other one reads, in records of any size and pieces of any size") {
     const TlsAuthority authority;
     TlsPair pair(authority.for_server(), authority.for_client(), "127.0.0.1");
