@@ -2,6 +2,7 @@
 //
 // Always holds
 //   - two arrivals get different times, so the second point of a series never overwrites the first
+//   - that also holds across restarts of a node whose clock is behind its data, provided that its writes are stamped at or above newest()
 //   - a time is a whole millisecond where that is free, which compresses better
 #pragma once
 
@@ -17,11 +18,16 @@ inline constexpr int64_t kNanosPerMilli = 1'000'000;
 
 class ArrivalTimes {
  public:
+  // True while the shard's Stamps count on from the newest data instead of following the clock.
+  static bool is_frozen(Timestamp stamp, Timestamp wall) { return stamp.raw > wall.raw + 1000; }
+
   // In nanoseconds. `now` is from the shard's Stamps, which increase unless the clock is set back.
-  int64_t next(Timestamp now) {
-    if (now.raw < last_us_) slots_.clear();
+  int64_t next(Timestamp now, bool is_frozen = false) {
+    if (now < last_now_) *this = {};
+    last_now_ = now;
     const int64_t whole = now.raw - now.raw % 1000;
-    last_us_ = whole > last_us_ ? whole : now.raw;
+    // The newest data may have a row in the millisecond at which frozen stamps begin.
+    last_us_ = std::max(last_us_ + 1, is_frozen ? whole + 1000 : whole > last_us_ ? whole : now.raw);
     return last_us_ * 1000;
   }
 
@@ -30,8 +36,11 @@ class ArrivalTimes {
     slots_.resize(kSlots);
     Slot& slot = slots_[static_cast<size_t>(series_hash % kSlots)];
     if (slot.arrival_ns != arrival_ns) slot = {arrival_ns, std::max(arrival_ns / kNanosPerMilli, slot.ms + 1)};
+    newest_ms_ = std::max(newest_ms_, slot.ms);
     return slot.ms * kNanosPerMilli;
   }
+
+  Timestamp newest() const { return Timestamp{std::max(last_us_, newest_ms_ * 1000)}; }  // of the times returned
 
  private:
   static constexpr size_t kSlots = 4096;  // series that share one only get later times
@@ -39,7 +48,8 @@ class ArrivalTimes {
     int64_t arrival_ns = -1, ms = -1;
   };
 
-  int64_t last_us_ = 0;
+  Timestamp last_now_{0};
+  int64_t last_us_ = 0, newest_ms_ = 0;
   std::vector<Slot> slots_;
 };
 

@@ -19,7 +19,7 @@ namespace {
 constexpr size_t kCopies =
     3;  // of a row: here with a vector's spare capacity, in its mutation, and in the log's buffer
 constexpr size_t kMutationOverheadBytes = 512;  // of a write in flight
-constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256;
+constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256, kContestedBytes = 256;
 constexpr int64_t kMillisPerDay = 86'400'000;
 
 int64_t divide_down(int64_t number, int64_t by) { return number / by - (number % by < 0 ? 1 : 0); }
@@ -29,6 +29,15 @@ std::string full_name(const Table& table) { return table.keyspace + "." + table.
 // A broker may restrict each device to its own topics, so a payload must not override them.
 bool is_set_by_topic(const Destination& to, const Field& field) {
   return !to.table.empty() && std::ranges::find(to.tags, field.name, &Tag::name) != to.tags.end();
+}
+
+// Such hashes are added up, so that the order of tags and members does not matter.
+uint64_t hash_of(std::string_view name, std::string_view value) { return hash64(value, hash64(name)); }
+
+// A broker may restrict each device to its own topics, but a gateway may also publish for several devices on one.
+bool is_hidden_by_topic(const Destination& to, std::string_view name, std::string_view value) {
+  const auto level = std::ranges::find(to.tags, name, &Tag::name);
+  return level != to.tags.end() && level->value != value;
 }
 
 [[gnu::cold]] std::unexpected<Error> missing_key(const Table& table, const Column& column) {
@@ -94,6 +103,7 @@ void Batch::begin(Context context) {
   series_.clear();
   partitions_.clear();
   rows_.clear();
+  contested_.clear();
   cells_.clear();
   keys_.clear();
   bytes_.clear();
@@ -107,6 +117,12 @@ size_t Batch::bytes() const {
   return kCopies * (bytes_.size() + rows_.size() * sizeof(Row) + cells_.size() * sizeof(Cell)) +
          2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) +
          partitions_.size() * kMutationOverheadBytes + other_bytes_;
+}
+
+bool Batch::is_full() const {
+  if (bytes() >= context_.bytes_max) return true;
+  if (contested_.empty() && !context_.reads_all_partitions) return false;
+  return partitions_.size() >= kReadPartitionsMax || contested_.size() >= kContestedPointsMax;
 }
 
 Batch::Slice Batch::keep(BytesView bytes) {
@@ -146,8 +162,14 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   fields_name_key_ = false;
   const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
-  for (size_t i = 0; i < point.fields.size(); ++i)
-    if (!is_set_by_topic(to, point.fields[i])) TRY_STATUS(take(use, to, point.fields[i], i, false));
+  unstored_ = 0;
+  for (size_t i = 0; i < point.fields.size(); ++i) {
+    const Field& field = point.fields[i];
+    if (!is_set_by_topic(to, field))
+      TRY_STATUS(take(use, to, field, i, false));
+    else if (is_hidden_by_topic(to, field.name, field.value.text))
+      unstored_ += hash_of(field.name, field.value.text);
+  }
   if (!missing_.empty()) [[unlikely]]
     return record_needs(use);
   if (regulars_.size() == cells_before && statics_.empty() && bytes_.size() == bytes_before) [[unlikely]]
@@ -158,7 +180,22 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
       if (part.at != kNone) key_hash = hash64(view(part), key_hash);
     arrival_ns = context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
   }
-  return add_row(index, point.time_ns.value_or(arrival_ns), source);
+  TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
+  if (!to.table.empty() || series.regulars.count > 0 || series.has_hidden_tag) note_contested(to, point, series);
+  return {};
+}
+
+// For the point that was just added, whose key may not hold its whole series. A point that sets `nanos` itself keeps its row.
+void Batch::note_contested(const Destination& to, const Point& point, const Series& series) {
+  const Layout& layout = series.table->layout;
+  const uint32_t row = partitions_[last_partition_].rows.last;
+  if (!layout.ends_with_nanos || key_.back().at != kNone || rows_[row].as_written.size > 0) return;
+  if (!point.time_ns && to.is_only_point) return;
+  const Labels labels = point.series.empty()                     ? Labels::members
+                        : to.table.empty() || layout.is_standard ? Labels::own_tags
+                                                                 : Labels::all_tags;
+  contested_.push_back({row, last_partition_, series.regulars.count, labels, series.origin + unstored_});
+  other_bytes_ += kContestedBytes;
 }
 
 Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
@@ -178,6 +215,13 @@ Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
 
 Status Batch::fill_series(const Destination& to, Series& series) {
   TRY_STATUS(series_parser_.parse(series.text));
+  series.origin = hash64(series_parser_.measurement());
+  for (const Tag& tag : series_parser_.tags()) {
+    const bool is_hidden = is_hidden_by_topic(to, tag.name, tag.value);
+    series.has_hidden_tag |= is_hidden;
+    if (is_hidden || std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
+      series.origin += hash_of(tag.name, tag.value);
+  }
   TRY_STATUS(series_parser_.finish(to.tags));
   TableUse& use = table_of(to, series_parser_.measurement());
   if (!use.usable) return use.usable;
@@ -245,6 +289,8 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     kept = keep(BytesView(bytes, sizeof bytes));
   } else if (type == TypeKind::text && (is_tag || value.kind == Value::Kind::string)) {
     kept = keep(value.text);
+  } else if (is_missing_value(value, *column->type)) {
+    return {};
   } else {
     TRY(const Bytes bytes, convert(value, *column, use.layout.is_standard));
     kept = keep(bytes);
@@ -263,7 +309,11 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
 }
 
 [[gnu::cold]] Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
-  if (to.unknown == UnknownNames::ignore) return {};
+  if (to.unknown == UnknownNames::ignore) {
+    const Column unstored{.name = std::string(field.name), .type = native_type(natural_type(field.value))};
+    if (field.value.kind == Value::Kind::json && is_label(unstored)) unstored_ += hash_of(field.name, field.value.text);
+    return {};
+  }
   const Layout& layout = use.layout;
   if (to.unknown == UnknownNames::reject)
     return fail(Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(field.name) +
@@ -349,6 +399,7 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
     TRY(index, partition_of(*series.table, time));
     if (!fields_name_key_ && !layout.has_day) series.partition = index;
   }
+  last_partition_ = index;
   Partition& partition = partitions_[index];
   if (layout.time != nullptr && layout.time->kind == ColumnKind::regular)  // first, so that a field of its name wins
     regulars_.insert(regulars_.begin(), {layout.time->id, keep(time.time())});
@@ -409,6 +460,8 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
 
 bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
   const bool begins_partition = next_row_ == order_.size();
+  while (begins_partition && next_partition_ < partitions_.size() && partitions_[next_partition_].rows.first == kNone)
+    ++next_partition_;  // all its points were rejected
   if (begins_partition && next_partition_ == partitions_.size()) return false;
   part_ = begins_partition ? 0 : part_ + 1;
   const Partition& partition = partitions_[begins_partition ? next_partition_++ : next_partition_ - 1];

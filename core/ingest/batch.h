@@ -1,11 +1,12 @@
 // Batch: points in, mutations out, without CQL text in between. Pure.
 //
-//   begin -> add until is_full() -> needs() is empty: next() until it returns false
+//   begin -> add until is_full() -> needs() is empty: separate() for each of lookups(), then next() until it returns false
 //                                -> otherwise change the schema, and begin again with the same points
 //
 // Always holds
 //   - a point is accepted whole or not at all, and a rejected point changes nothing for the others
-//   - points with the same key are one row, in which the later value of each column wins
+//   - points of the same series and time are one row, in which the later value of each column wins
+//   - points of different series are different rows, if the table's key holds the series or ends with `nanos`
 //   - each partition's first mutation carries its tags, so they outlive its rows under TTLs, retention and deletions
 //   - a point is accepted only for a table that the writer may modify
 #pragma once
@@ -13,11 +14,13 @@
 #include <deque>
 #include <vector>
 
+#include "core/cluster/fragment_page.h"
 #include "core/data/mutation.h"
 #include "core/ingest/arrival_times.h"
 #include "core/ingest/line_protocol.h"
 #include "core/ingest/schema/layout.h"
 #include "core/ingest/schema/schema_needs.h"
+#include "core/ingest/shared_time.h"
 #include "core/ring/guardrails.h"
 
 namespace ringlet::ingest {
@@ -31,6 +34,7 @@ struct Destination {
   std::string_view topic = {};     // points with the same topic have the same destination
   std::span<const Tag> tags = {};  // besides the point's own
   UnknownNames unknown = UnknownNames::add;
+  bool is_only_point = false;  // no other point has its time of arrival
 };
 
 struct Rejection {
@@ -48,6 +52,16 @@ class Batch {
     const SchemaRefusals* refusals = nullptr;
     ArrivalTimes* arrivals = nullptr;
     size_t bytes_max = 0;
+    bool reads_all_partitions = false;  // the caller will, before it writes them
+  };
+  // The stored rows that one partition's contested points must be compared with. A point is contested if another series could have its key.
+  struct Lookup {
+    uint32_t partition;
+    TableId table;
+    Token token;
+    ReadRange range = {};
+    std::vector<uint64_t> keys =
+        {};  // hashes of the slices: batches that share one must not read and write concurrently
   };
   struct TableUse {
     explicit TableUse(TableRef table) : layout(std::move(table)) {}
@@ -72,13 +86,17 @@ class Batch {
   void add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
   void reject(uint32_t source, Error error);
   // Including what its mutations will take while they are written.
-  bool is_full() const { return bytes() >= context_.bytes_max; }
+  bool is_full() const;
   const Schema& schema() const { return *context_.schema; }
 
   std::vector<TableNeeds> needs() const;
   const std::deque<TableUse>& tables() const { return tables_; }
   const std::vector<Rejection>& rejections() const { return rejections_; }
   uint32_t points() const { return points_; }
+
+  std::vector<Lookup> lookups() const;
+  void separate(const Lookup& lookup, const FragmentPage& stored, RecentOrigins& origins);
+  void reject_lookup(const Lookup& lookup, const Error& error);
 
   // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
   bool next(Timestamp at, Seconds now, Mutation& mutation);
@@ -118,8 +136,21 @@ class Batch {
     TableUse* table = nullptr;
     uint32_t first_key = 0;  // of keys_, which has one slice for each key column
     Cells regulars = {}, statics = {};
-    uint32_t partition = kNone;  // known if it is the same for all points
-    bool is_complete = false;    // all its tags have columns
+    uint32_t partition = kNone;   // known if it is the same for all points
+    bool is_complete = false;     // all its tags have columns
+    bool has_hidden_tag = false;  // a level of the topic replaces one of its tags
+    uint64_t origin = 0;          // see PointValues
+  };
+  enum class Labels : uint8_t {
+    own_tags,  // the point's tags
+    all_tags,  // the same, and a stored label that the point lacks is another series' tag
+    members,   // the columns that is_label()
+  };
+  struct Contested {
+    uint32_t row, partition;
+    uint32_t tags;  // so many of the row's cells, which come first
+    Labels labels;
+    uint64_t origin;
   };
   // An open-addressing table of indexes into a vector whose elements have a `hash`.
   class Index {
@@ -150,6 +181,10 @@ class Batch {
   Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
   Result<uint32_t> partition_of(TableUse& use, const RowTime& time);
+  void note_contested(const Destination& to, const Point& point, const Series& series);
+  static uint64_t key_of(const Partition& partition, BytesView millisecond);
+  PointValues values_of(const Contested& point) const;
+  void reject_row(Partition& partition, uint32_t row, Error error);
   void link(RowList& list, Row row);
   void list_rows(RowList list);
   void write_row(std::span<const uint32_t> rows, const Liveness& liveness, bool is_live, Bytes& out);
@@ -161,6 +196,7 @@ class Batch {
   std::vector<Partition> partitions_;
   Index series_index_, partition_index_;
   std::vector<Row> rows_;
+  std::vector<Contested> contested_;
   std::vector<Cell> cells_;
   std::vector<Slice> keys_;
   Bytes bytes_;
@@ -173,6 +209,8 @@ class Batch {
   std::vector<Cell> regulars_, statics_;
   std::vector<Slice> key_;
   bool fields_name_key_ = false;
+  uint64_t unstored_ = 0;        // a hash of the labels among its fields that no column stores
+  uint32_t last_partition_ = 0;  // once it is added
   std::vector<NeededColumn> missing_;
   std::vector<BytesView> components_;
   Bytes scratch_;

@@ -12,6 +12,7 @@ inline constexpr size_t kSeriesBytesMax = 65535;  // measurement and tags
 inline constexpr size_t kNameBytesMax = 200;      // of a database, a measurement, a tag or a field
 inline constexpr size_t kTagsMax = 128;
 inline constexpr size_t kFieldsMax = 1000;
+inline constexpr int64_t kSeriesAtOneTimeMax = 1000;  // with the same key and time (shared_time.h)
 
 // --- what writes create: beyond these the points that need more are rejected. CQL can create more ------------------------
 inline constexpr size_t kCreatedKeyspacesMax = 64;
@@ -25,6 +26,9 @@ inline constexpr size_t kBatchBytesMin = 16u << 10,
                         kBatchBytesMax = 2u << 20;       // a longer input becomes several batches
 inline constexpr size_t kMutationBytesGoal = 32u << 10;  // more rows of one series become several mutations
 inline constexpr int64_t kWriteSecondsMax = 10;          // for one batch, including the wait for memory
+// A batch that reads before it writes is kept small enough for that time.
+inline constexpr size_t kReadPartitionsMax = 256, kContestedPointsMax = 1024;
+inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond it, its points are rejected
 
 // --- MQTT ----------------------------------------------------------------------------------------------------------------
 inline constexpr size_t kRulesMax = 256;

@@ -33,7 +33,11 @@ inline void check_mutation(const Schema& schema, const Mutation& mutation) {
   for (const RowWrite& write : mutation.rows) {
     RowReader row(write.row);
     MUST(split_position(*table, write.position, row.clustering_as_written()).has_value());
-    for (CellView cell; row.next(cell);) MUST(validate(*table->find(cell.column)->type, cell.value).has_value());
+    for (CellView cell; row.next(cell);) {
+      const Type& type = *table->find(cell.column)->type;
+      MUST(validate(type, cell.value).has_value());
+      MUST(!cell.value.empty() || type.kind == TypeKind::text || type.kind == TypeKind::blob);
+    }
   }
 }
 
@@ -41,6 +45,7 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
   const Identity anybody;
   const ingest::SchemaRefusals none;
   ingest::ArrivalTimes arrivals;
+  ingest::RecentOrigins origins;
   ingest::Batch batch;
   while (source.bytes_left() > 0) {
     batch.begin({ingest_schema(), &anybody, nullptr, &none, &arrivals, batch_bytes});
@@ -51,6 +56,7 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
         MUST(changed->star().size() == needs.table->star().size() + needs.columns.size());
         for (const ingest::NeededColumn& column : needs.columns) MUST(changed->find(column.name) != nullptr);
       }
+    for (const ingest::Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
     for (Mutation mutation; batch.next(Timestamp{1}, Seconds{1}, mutation);) check_mutation(batch.schema(), mutation);
     source.commit(batch);
   }

@@ -8,6 +8,7 @@
 #include "core/data/json.h"
 #include "core/data/time_text.h"
 #include "core/ingest/limits.h"
+#include "core/ingest/schema/conversion.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -48,9 +49,11 @@ int64_t fraction_of(std::string_view text) {
   return fraction;
 }
 
-// A count since 1970, which may have a fraction, or a date and time.
+// A count since 1970, which may have a fraction and an exponent, or a date and time.
 std::optional<int64_t> parse_time(std::string_view text, int64_t unit_ns) {
   constexpr int64_t kBillion = 1'000'000'000;
+  const std::string plain = without_exponent(text);
+  text = plain;
   int64_t count = 0, fraction_ns = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), count);
   const std::string_view rest(end, text.end());
@@ -134,6 +137,7 @@ bool MessageSource::add_message(const Message& message, Batch& batch) {
   const PayloadFormat format = format_of(rule, layout_ ? layout_->table.get() : nullptr, payload);
   const Column* column = format == PayloadFormat::value && layout_ ? layout_->table->find(rule.column) : nullptr;
   const bool is_binary = column != nullptr && column->type->kind == TypeKind::blob;
+  to.is_only_point = format != PayloadFormat::line || !payload.contains('\n');
   Status added;
   if (payload.empty() && !is_binary) {
     added = fail(Errc::invalid, "the payload is empty");
@@ -159,7 +163,8 @@ Status MessageSource::add_json(const Message& message, const Destination& to, Ba
   if (object.kind != JsonValue::Kind::object) return fail(Errc::invalid, "the payload is not a JSON object");
   if (object.items.size() > kFieldsMax)
     return fail(Errc::invalid, "the object has more than " + std::to_string(kFieldsMax) + " members");
-  Point point;
+  const JsonValue* time_member = nullptr;
+  bool is_rules_member = false;
   fields_.clear();
   for (size_t i = 0; i < object.items.size(); ++i) {
     const std::string& name = object.names[i];
@@ -171,13 +176,17 @@ Status MessageSource::add_json(const Message& message, const Destination& to, Ba
       fields_.push_back({name, {.kind = Value::Kind::json, .text = member.text, .json = &member}});
       continue;
     }
-    point.time_ns = parse_time(member.text, rule.time_unit_ns);
-    if (!point.time_ns)
-      return fail(Errc::invalid,
-                  "the time " + excerpt(member.text) +
-                      " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
+    // The member that the rule names wins over one that merely has the name of the time column.
+    if (is_rules_member && name != rule.time_member) continue;
+    time_member = &member;
+    is_rules_member = name == rule.time_member && name != MqttRule().time_member;
   }
-  point.fields = fields_;
+  Point point{.fields = fields_};
+  if (time_member != nullptr) point.time_ns = parse_time(time_member->text, rule.time_unit_ns);
+  if (time_member != nullptr && !point.time_ns)
+    return fail(Errc::invalid,
+                "the time " + excerpt(time_member->text) +
+                    " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
   batch.add(to, point, message.arrival_ns, static_cast<uint32_t>(filled_.message));
   return {};
 }

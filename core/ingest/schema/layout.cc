@@ -43,6 +43,7 @@ Layout::Layout(TableRef its_table) : table(std::move(its_table)), time(time_colu
     }
   merges_milliseconds =
       time != nullptr && time->kind == ColumnKind::clustering && time->type->kind == TypeKind::timestamp && !has_nanos;
+  ends_with_nanos = keys.back().source == KeySource::nanos && time->kind == ColumnKind::clustering;
   is_standard = keys.size() == 3 && table->partition_key.size() == 1 && keys[0].source == KeySource::series &&
                 keys[1].source == KeySource::time && keys[2].source == KeySource::nanos;
 }

@@ -41,6 +41,7 @@ struct Layout {
   bool has_day = false;
   bool merges_milliseconds = false;  // two points within one millisecond are one row
   bool has_named_clustering = false;
+  bool ends_with_nanos = false;  // so series that share a key and a time can still get a row each
 };
 
 TableRef standard_table(std::string keyspace, std::string name);  // with only the key columns, and without an ID

@@ -3,22 +3,26 @@
 // Always holds
 //   - when store() succeeds, every point is either rejected for good or as durable as a CQL write at that level
 //   - when it fails, the cause is temporary and some points may be stored. Sending them again is harmless if they have times
+//   - an acknowledged overwrite wins, also over data from the future that this node holds (future_data.h)
 //   - batches wait for a share of one memory budget, and the listeners' buffers are charged to another
 #pragma once
 
 #include <array>
 #include <atomic>
+#include <set>
 
 #include "core/env/byte_semaphore.h"
 #include "core/env/request_context.h"
 #include "core/env/service.h"
+#include "core/ingest/future_data.h"
 #include "core/ingest/point_source.h"
 #include "core/query/disk_usage.h"
 #include "core/ring/consistency.h"
 
 namespace ringlet {
 class Node;
-}
+struct ReadCommand;
+}  // namespace ringlet
 
 namespace ringlet::ingest {
 
@@ -55,7 +59,14 @@ class Ingest final : public Service {
 
  private:
   Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals);
+  Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
+  Task<bool> may_hold_future_data();
+  Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,
+                                                        const RequestContext& context);
+  Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
   Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
   SchemaPlanner planner(const Writer& writer) const;
   const Guardrails* guardrails_for(const Identity& who) const;
@@ -68,6 +79,11 @@ class Ingest final : public Service {
   std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
   Bytes spare_text_;
   ArrivalTimes arrivals_;
+  RecentOrigins origins_;
+  std::set<uint64_t>
+      claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
+  Event released_;
+  FutureWatch future_;
   Timestamp last_timestamp_{0};
   DiskUsage disk_usage_;
   std::array<IngestCounts, 2> counts_;

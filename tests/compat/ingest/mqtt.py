@@ -92,6 +92,23 @@ def payloads():
 
 
 @test
+def no_value_is_invented_or_merged():
+    """An empty member is null, a long integer is exact or rejected, a time may have an exponent, and two series are two rows."""
+    with Server("--shards", 2) as node, Publisher(node, paho.MQTTv5) as publisher:
+        node.mqtt(*RULE, "--time-member", "ts")
+        for payload in ['{"time": 1.7676144e9, "value": 20, "big": 18446744073709551615}',
+                        '{"ts": 1767614401, "time": 86, "value": "", "big": 1}']:
+            assert publisher.publish("plant/a/x", payload) == 0, node.mqtt("rejected")
+        for payload in ['{"value": ""}', '{"value": "NaN"}', "9007199254740993"]:
+            assert publisher.publish("plant/a/x", payload) == BAD_PAYLOAD, payload
+        assert node.values("SELECT toUnixTimestamp(time), value, big FROM plant.readings") == [
+            (1767614400000, 20.0, 2**64 - 1), (1767614401000, None, 1)]
+        assert node.values("SELECT min(value), count(value) FROM plant.readings") == [(20.0, 1)]
+        assert publisher.publish("plant/b/x", "m,room=a t=1\nm,room=b t=2") == 0
+        assert node.values("SELECT room, t FROM plant.readings WHERE site = 'b' AND sensor = 'x'") == [("a", 1.0), ("b", 2.0)]
+
+
+@test
 def own_tables():
     """Topics that share a key overwrite nothing, bytes and sentences stay values, and a payload cannot override its topic."""
     with Server() as node, Publisher(node, paho.MQTTv5) as publisher:

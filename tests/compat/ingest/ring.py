@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import time
 
 from free_port import free_port
 from kit import ADMIN, Publisher, Server, until
@@ -16,18 +17,52 @@ def is_up(node, members):
     return states == ["up"] * members
 
 
+def start_ring(stack, *flags):
+    port = free_port()
+    first = stack.enter_context(Server("--peer-port", port, "--shards", 2, *flags, passwords=True, host=f"{NETWORK}.1"))
+    nodes = [first]
+    for number in (2, 3):
+        joining = ("--join", f"{first.host}:{port}", "--token", done(first.command("invite")).out.strip())
+        nodes.append(stack.enter_context(Server("--peer-port", port, *joining, *flags, passwords=True, host=f"{NETWORK}.{number}")))
+        until("the node has joined", lambda: is_up(first, len(nodes)))
+    return nodes
+
+
+@test
+def overwrites_in_a_ring():
+    """An overwrite wins while future data is repaired node by node, and series that arrive at different nodes stay apart."""
+    with contextlib.ExitStack() as stack:
+        first, second, third = start_ring(stack, "--clock-trusted")
+        first.write("m v=1 1000000", "db=plant&consistency=all").has(204)
+        later = time.time_ns() // 1000 + 7200 * 10**6
+        first.rows(f"CONSISTENCY ALL; UPDATE plant.m USING TIMESTAMP {later} SET v = 9 WHERE series = '-' AND time = 1 AND nanos = 0")
+        time.sleep(1.1)  # a node looks for future data once a second
+        first.write("other v=1").has(204)
+        done(first.command("clock", "repair"))
+        time.sleep(1.1)
+        first.write("m v=2 1000000").has(204)
+        for node in (second, third):
+            until("the overwrite has arrived", lambda node=node: node.values("SELECT v FROM plant.m") == [(2.0,)], 20)
+        for node in (second, third, first):
+            done(node.command("clock", "repair"))
+        assert first.values("CONSISTENCY ALL; SELECT v FROM plant.m") == [(2.0,)]
+
+        first.mqtt("add", "r/{dev}", "--table", "plant.r", "--consistency", "quorum")
+        until("the rule has arrived", lambda: second.mqtt()["rules"])
+        for node, room in ((first, "a"), (second, "b"), (first, "b")):
+            with Publisher(node, login=ADMIN) as publisher:
+                publisher.publish("r/x", {"time": 5, "room": room, "value": 1})
+        assert first.values("CONSISTENCY ALL; SELECT nanos, room FROM plant.r") == [(0, "a"), (1, "b")]
+        third.kill()
+        first.write("m v=3 1000000").has(204)
+        assert first.values("SELECT v FROM plant.m") == [(3.0,)]
+
+
 @test
 def in_a_ring():
     """Rules and tokens hold on every node. Without enough replicas HTTP gets a 503, and MQTT waits to acknowledge."""
     with contextlib.ExitStack() as stack:
-        port = free_port()
-        first = stack.enter_context(Server("--peer-port", port, "--shards", 2, passwords=True, host=f"{NETWORK}.1"))
-        nodes = [first]
-        for number in (2, 3):
-            joining = ("--join", f"{first.host}:{port}", "--token", done(first.command("invite")).out.strip())
-            nodes.append(stack.enter_context(Server("--peer-port", port, *joining, passwords=True, host=f"{NETWORK}.{number}")))
-            until("the node has joined", lambda: is_up(first, len(nodes)))
-        _, second, third = nodes
+        first, second, third = start_ring(stack)
         second.mqtt("add", "plant/{sensor}", "--table", "plant.readings", "--consistency", "all")
         token = done(third.command("token", "create", "all", "--role", ADMIN[0])).out.strip()
         bearer = {"Authorization": f"Token {token}"}

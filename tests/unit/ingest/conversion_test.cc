@@ -19,8 +19,8 @@ std::string stored_as(const std::string& type, const Value& value) {
 }
 
 std::string member_as(const std::string& type, std::string_view member) {
-  const JsonValue json = parse_json(member).value();
-  return stored_as(type, {.kind = Value::Kind::json, .text = json.text, .json = &json});
+  const Result<JsonValue> json = parse_json(member);
+  return json ? stored_as(type, {.kind = Value::Kind::json, .text = json->text, .json = &*json}) : "rejected";
 }
 
 TEST_SUITE("ingest conversions") {

@@ -1,0 +1,202 @@
+// Line protocol and MQTT on a whole node: series that share a key and a time, and clocks that are or were wrong.
+#include <doctest/doctest.h>
+
+#include "core/ingest/service/mqtt_ingest.h"
+#include "tests/sim/row_help.h"
+
+namespace ringlet::sim {
+namespace {
+
+using Lines = std::vector<std::string>;
+
+class IngestNode {
+ public:
+  explicit IngestNode(SimWorld& world) : driver(world), world_(world) { driver.enable_services(); }
+
+  Task<void> start() {
+    require_ok(co_await driver.start(world_.shards.size()));
+    require_ok(co_await points().create_keyspace("k", {}));
+  }
+  Task<void> restart() {
+    co_await cut_power(world_, driver, 1);
+    co_await start();
+  }
+  Task<void> wait(int64_t secs) { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(secs)); }
+
+  Task<void> write(std::string text) {
+    ingest::LineSource lines("k", 1'000'000'000, points().arrival_ns());
+    lines.feed(text, true);
+    require_ok(co_await points().store(lines, {}));
+    CHECK_EQ(lines.rejected(), 0);
+  }
+  Task<void> add_rule(std::string filter, std::string table) {
+    const auto added = co_await mqtt().add_rule({.filter = filter, .keyspace = "k", .table = table}, {}, {});
+    require_ok(added ? Status{} : fail(added.error()));
+  }
+  Task<void> publish(std::string topic, std::string payload) {
+    ingest::Message message{topic, payload, payload.size(), points().arrival_ns()};
+    size_t done = 0;
+    require_ok(co_await mqtt().store({&message, 1}, {}, done));
+    if (message.rejection) rejections.push_back(message.rejection->detail);
+  }
+
+  // The rows of a SELECT JSON.
+  Task<Lines> run(std::string text) {
+    ClientState client;
+    const QueryOptions options;
+    const RequestContext context{world_.clock};
+    const auto done = co_await driver.node().processor(ShardId{0}).query(text, options, client, context);
+    require_ok(done ? Status{} : fail(done.error()));
+    Lines lines;
+    if (const auto* rows = std::get_if<RowsResult>(&done->body))
+      for (ByteReader in(rows->cells); !in.done();) lines.emplace_back(in.bytes(in.big<uint32_t>()));
+    co_return lines;
+  }
+  Task<void> expect(std::string select, std::string expected) {
+    std::string found;
+    for (const std::string& line : co_await run("SELECT JSON " + select)) found += line;
+    std::erase_if(found, [](char c) { return c == '"' || c == ' '; });
+    CHECK_EQ(found, expected);
+  }
+
+  NodeDriver driver;
+  Lines rejections;
+
+ private:
+  ingest::Ingest& points() { return driver.node().service<ingest::Ingest>(); }
+  ingest::MqttIngest& mqtt() { return driver.node().service<ingest::MqttIngest>(); }
+
+  SimWorld& world_;
+};
+
+constexpr int64_t kYearSeconds = 365 * 86400;
+
+TEST_SUITE("ingest") {
+  TEST_CASE("sim: series with the same topic and time get a row each, also when they are sent again after a restart") {
+    run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "t");
+      for (int round = 0; round < 2; ++round) {
+        co_await node.publish("r/tags", "m,room=a t=1 5\nm,room=b t=2 5\nm,room=a h=3 5\nm t=4 5");
+        co_await node.publish("r/measurements", "temp value=1 5\nhum value=2 5");
+        co_await node.publish("r/hidden", "m,dev=a value=1 5\nm,dev=b value=2 5");
+        co_await node.publish("r/json", R"({"time": 5, "room": "a", "t": 1})");
+        co_await node.publish("r/json", R"({"time": 5, "room": "b", "h": 2})");
+        co_await node.publish("r/json", R"({"time": 5, "id": 7, "t": 3})");
+        co_await node.publish("r/json", R"({"time": 5, "id": 8, "t": 4})");
+        co_await node.expect(
+            "nanos, room, t, h FROM k.t WHERE dev = 'tags'",
+            "{nanos:0,room:a,t:1.0,h:3.0}{nanos:1,room:b,t:2.0,h:null}{nanos:2,room:null,t:4.0,h:null}");
+        co_await node.expect("value FROM k.t WHERE dev = 'measurements'", "{value:1.0}{value:2.0}");
+        co_await node.expect("value FROM k.t WHERE dev = 'hidden'", "{value:1.0}{value:2.0}");
+        co_await node.expect("t, h FROM k.t WHERE dev = 'json'",
+                             "{t:1.0,h:null}{t:null,h:2.0}{t:3.0,h:null}{t:4.0,h:null}");
+        co_await node.restart();
+      }
+      co_await node.publish("r/tags", "m,room=b t=9 5");
+      co_await node.expect("t FROM k.t WHERE dev = 'tags'", "{t:1.0}{t:9.0}{t:4.0}");
+      co_await node.publish("r/json", R"({"time": 5, "id": 8, "t": 9})");
+      co_await node.expect("t FROM k.t WHERE dev = 'json'", "{t:1.0}{t:null}{t:3.0}{t:9.0}");
+      co_await node.publish("r/apart", "temp value=1 5");
+      co_await node.publish("r/apart", "hum value=2 5");
+      co_await node.publish("r/apart", "temp value=3 5");
+      co_await node.expect("value FROM k.t WHERE dev = 'apart'", "{value:3.0}{value:2.0}");
+      co_await node.publish("r/untimed", "m,room=a t=1\nm,room=b t=2");
+      co_await node.expect("room FROM k.t WHERE dev = 'untimed'", "{room:a}{room:b}");
+      CHECK(node.rejections.empty());
+
+      // The millisecond has no further nanosecond.
+      co_await node.publish("r/last", R"({"time": "1970-01-01T00:00:05.000999999Z", "room": "a"})");
+      co_await node.publish("r/last", R"({"time": "1970-01-01T00:00:05.000999999Z", "room": "b"})");
+      co_await node.expect("room FROM k.t WHERE dev = 'last'", "{room:a}");
+      CHECK_EQ(node.rejections.size(), 1);
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: concurrent writers of one key and time do not overwrite each other's series") {
+    for (const uint64_t seed : seeds(3))
+      run_sim(seed, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+        IngestNode node(world);
+        co_await node.start();
+        co_await node.run(
+            "CREATE TABLE k.t (dev text, time timestamp, nanos int, room text, value double, "
+            "PRIMARY KEY (dev, time, nanos)) WITH CLUSTERING ORDER BY (time DESC, nanos DESC)");
+        co_await node.add_rule("r/{dev}", "t");
+        TaskGroup writers;
+        for (int i = 0; i < 10; ++i) {
+          writers.spawn(node.publish("r/a", R"({"time": 5, "value": 1, "room": "m)" + std::to_string(i) + "\"}"));
+          writers.spawn(node.write("t,dev=a,room=h" + std::to_string(i) + " value=1 5"));
+        }
+        co_await writers.join();
+        co_await node.expect("count(*) AS n, max(nanos) AS last FROM k.t", "{n:20,last:19}");
+        require_ok(co_await node.driver.stop());
+      });
+  }
+
+  TEST_CASE("sim: an overwrite wins over data from the future, and new readings keep the clock's time") {
+    for (const int64_t ahead : {int64_t{50}, int64_t{1800}, kYearSeconds})
+      for (const bool restarts : {false, true})
+        run_sim(1, {.shards = 2}, [ahead, restarts](SimWorld& world) -> Task<void> {
+          CAPTURE(ahead);
+          CAPTURE(restarts);
+          IngestNode node(world);
+          world.clock.set_synchronized(false);
+          world.clock.jump_wall(seconds(ahead));
+          co_await node.start();
+          co_await node.add_rule("r/{dev}", "t");
+          co_await node.write("m,s=a v=9 1\nm,s=a v=9 2\nm,s=a v=9 3\nm,s=b v=9 1");
+          co_await node.publish("r/a", R"({"time": 1, "value": 9})");
+          co_await node.run("DELETE FROM k.m WHERE series = 's=a' AND time > 1000 AND time < 3000");
+          co_await node.run("DELETE FROM k.m WHERE series = 's=b'");
+          world.clock.jump_wall(seconds(-ahead));
+          world.clock.set_synchronized(true);
+          require_ok(co_await node.driver.node().clock_mark().settle());
+          if (restarts) co_await node.restart();
+          co_await node.wait(2);
+
+          for (const std::string v : {"5", "4"}) {
+            co_await node.write("m,s=a v=" + v + " 1\nm,s=a v=" + v + " 2\nm,s=a v=7 4\nm,s=b v=" + v + " 1");
+            co_await node.publish("r/a", R"({"time": 1, "value": )" + v + "}");
+            co_await node.expect("v FROM k.m WHERE series = 's=a'", "{v:" + v + ".0}{v:" + v + ".0}{v:9.0}{v:7.0}");
+            co_await node.expect("s, v FROM k.m WHERE series = 's=b'", "{s:b,v:" + v + ".0}");
+            co_await node.expect("value FROM k.t", "{value:" + v + ".0}");
+          }
+          const Lines fresh = co_await node.run("SELECT writetime(v) FROM k.m WHERE series = 's=a' AND time = 4000");
+          CHECK_LT(load_big<int64_t>(fresh.at(0).data()), world.clock.wall().raw + 1'000'000);
+
+          const TableRef table = node.driver.node().catalog().schema()->table("k", "m");
+          CHECK(co_await node.driver.work_on_files(*table, FileWork::timestamps));
+          co_await node.expect("v FROM k.m WHERE series = 's=a' AND time = 1000", "{v:4.0}");
+          co_await node.write("m,s=a v=3 1");
+          co_await node.expect("v FROM k.m WHERE series = 's=a' AND time = 1000", "{v:3.0}");
+          require_ok(co_await node.driver.stop());
+        });
+  }
+
+  TEST_CASE("sim: readings without a time survive restarts of a node whose clock is behind its data") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      world.clock.set_synchronized(false);
+      co_await node.start();
+      co_await node.run("CREATE TABLE k.coarse (dev text, ts timestamp, value int, PRIMARY KEY (dev, ts))");
+      co_await node.add_rule("coarse/{dev}", "coarse");
+      co_await node.add_rule("fine/{dev}", "fine");
+      for (int boot = 0; boot < 4; ++boot) {
+        for (int i = 0; i < 5; ++i) {
+          co_await node.publish("fine/a", "1");
+          co_await node.publish("coarse/a", "1");
+        }
+        world.clock.jump_wall(seconds(-kYearSeconds));
+        co_await node.restart();
+      }
+      co_await node.expect("count(*) FROM k.coarse", "{count:20}");
+      co_await node.expect("count(*) FROM k.fine", "{count:20}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::sim
