@@ -121,8 +121,8 @@ size_t Batch::bytes() const {
 
 bool Batch::is_full() const {
   if (bytes() >= context_.bytes_max) return true;
-  if (contested_.empty() && !context_.reads_all_partitions) return false;
-  return partitions_.size() >= kReadPartitionsMax || contested_.size() >= kContestedPointsMax;
+  return needs_reads() &&
+         (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax);
 }
 
 Batch::Slice Batch::keep(BytesView bytes) {

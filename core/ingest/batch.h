@@ -52,7 +52,8 @@ class Batch {
     const SchemaRefusals* refusals = nullptr;
     ArrivalTimes* arrivals = nullptr;
     size_t bytes_max = 0;
-    bool reads_all_partitions = false;  // the caller will, before it writes them
+    bool reads_all_partitions = false;      // the caller will, before it writes them
+    size_t read_partitions_max = SIZE_MAX;  // of a batch that needs reads
   };
   // The stored rows that one partition's contested points must be compared with. A point is contested if another series could have its key.
   struct Lookup {
@@ -87,6 +88,7 @@ class Batch {
   void reject(uint32_t source, Error error);
   // Including what its mutations will take while they are written.
   bool is_full() const;
+  bool needs_reads() const { return !contested_.empty() || context_.reads_all_partitions; }
   const Schema& schema() const { return *context_.schema; }
 
   std::vector<TableNeeds> needs() const;

@@ -27,7 +27,7 @@ inline constexpr size_t kBatchBytesMin = 16u << 10,
 inline constexpr size_t kMutationBytesGoal = 32u << 10;  // more rows of one series become several mutations
 inline constexpr int64_t kWriteSecondsMax = 10;          // for one batch, including the wait for memory
 // A batch that reads before it writes is kept small enough for that time.
-inline constexpr size_t kReadPartitionsMax = 256, kContestedPointsMax = 1024;
+inline constexpr size_t kReadPartitionsMin = 16, kReadPartitionsMax = 2048, kContestedPointsMax = 1024;
 inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond it, its points are rejected
 
 // --- MQTT ----------------------------------------------------------------------------------------------------------------

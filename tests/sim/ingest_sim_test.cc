@@ -72,6 +72,15 @@ class IngestNode {
 constexpr int64_t kYearSeconds = 365 * 86400;
 
 TEST_SUITE("ingest") {
+  TEST_CASE("batches shrink until slow reads finish in time, and grow again when reads are quick") {
+    size_t limit = ingest::kReadPartitionsMax;
+    const auto time_for = [](size_t partitions) { return millis(50 * static_cast<int64_t>(partitions)); };
+    for (int attempt = 0; attempt < 2; ++attempt) limit = ingest::adapted_read_limit(limit, time_for(limit));
+    CHECK(time_for(limit) < seconds(ingest::kWriteSecondsMax));
+    for (int batch = 0; batch < 3000; ++batch) limit = ingest::adapted_read_limit(limit, millis(5));
+    CHECK_EQ(limit, ingest::kReadPartitionsMax);
+  }
+
   TEST_CASE("sim: series with the same topic and time get a row each, also when they are sent again after a restart") {
     run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
       IngestNode node(world);

@@ -50,6 +50,11 @@ ReadCommand rows_of(const Mutation& mutation) {
 
 }  // namespace
 
+size_t adapted_read_limit(size_t limit, Duration last_batch) {
+  if (last_batch > seconds(kWriteSecondsMax / 2)) return std::max(limit / 4, kReadPartitionsMin);
+  return last_batch < seconds(1) ? std::min(limit + 1, kReadPartitionsMax) : limit;
+}
+
 bool is_permanent(const Error& error) {
   return error.code == Errc::invalid || error.code == Errc::syntax || error.code == Errc::config ||
          error.code == Errc::unauthorized;
@@ -113,7 +118,7 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
       co_return fail(Errc::unavailable,
                      "this node takes no writes, because a ring expects another node at its address");
     batch->begin({node_.shards()[kHome].schema, &writer.identity, guardrails_for(writer.identity), &refusals,
-                  &arrivals_, bytes, reads_all});
+                  &arrivals_, bytes, reads_all, read_partitions_max_});
     source.fill(*batch);
     const std::vector<TableNeeds> all_needs = batch->needs();
     if (all_needs.empty()) break;
@@ -126,7 +131,10 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
       refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(changed).error());
     }
   }
-  CO_TRY_STATUS(co_await separate_and_write(*batch, writer, context));
+  const Instant begun = clock.now();
+  Status written = co_await separate_and_write(*batch, writer, context);
+  if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
+  CO_TRY_STATUS(std::move(written));
   source.commit(*batch);
   IngestCounts& counts = counts_[static_cast<size_t>(writer.protocol)];
   counts.stored += batch->points();

@@ -15,6 +15,7 @@
 #include "core/env/request_context.h"
 #include "core/env/service.h"
 #include "core/ingest/future_data.h"
+#include "core/ingest/limits.h"
 #include "core/ingest/point_source.h"
 #include "core/query/disk_usage.h"
 #include "core/ring/consistency.h"
@@ -84,12 +85,16 @@ class Ingest final : public Service {
       claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
   Event released_;
   FutureWatch future_;
+  size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
   DiskUsage disk_usage_;
   std::array<IngestCounts, 2> counts_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;
 };
+
+// Large batches save fsyncs, but a slow disk or network must still finish their reads in time. Returns the next limit on partitions.
+size_t adapted_read_limit(size_t limit, Duration last_batch);
 
 // True if the same write or statement would fail again however long its sender waited.
 bool is_permanent(const Error& error);
