@@ -40,11 +40,12 @@ export async function addUplink() {
     password = textField("Password", { type: "password", autocomplete: "new-password" }),
     tls = checkField("Use TLS", true),
     authority = textField("CA certificate", { type: "file" }, "The target's ca.pem. Not needed if a public CA signed its certificate."),
-    create = checkField("Create missing tables at the target", true),
+    create = checkField("Create missing tables and columns at the target", true),
+    appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days"),
     copy = checkField("Also send the rows that are already stored", true);
   tls.control.addEventListener("change", () => (authority.element.hidden = !tls.control.checked));
   const list = h("fieldset", { class: "marks tables" }, h("legend", {}, "Tables"), tables.map((one) => one.element));
-  form("Add an uplink", [name, sideBySide(host, port), sideBySide(user, password), tls, authority, list, create, copy], "Add uplink", async () => {
+  form("Add an uplink", [name, sideBySide(host, port), sideBySide(user, password), tls, authority, list, create, copy, appendOnly], "Add uplink", async () => {
     const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => ({ keyspace: table.keyspace, table: table.table }));
     if (chosen.length === 0) throw new Error("Choose at least one table.");
     /** @type {{ settings_differ: boolean, checks: { table: string, result: string, detail: string }[] }} */
@@ -57,6 +58,7 @@ export async function addUplink() {
       tls: tls.control.checked,
       authority: tls.control.checked ? await authority.control.files?.[0]?.text() : undefined,
       create_tables: create.control.checked,
+      append_only: appendOnly.control.checked,
     });
     if (settings_differ) throw new Error(`An uplink named ${name.value()} exists with other settings. Choose another name, or remove it first.`);
     if (copy.control.checked) await ask("/api/v1/uplinks", { name: name.value(), copy: true });

@@ -15,7 +15,7 @@ function never(u) {
   const told = [];
   if (u.lost_rows > 0) told.push(`${many(u.lost_rows, "row")} written from ${when(u.lost_from_ms)} to ${when(u.lost_to_ms)} dropped from the backlog${u.expired_rows > 0 ? `, ${u.expired_rows} of them expired` : ""}`);
   if (u.refused_rows > 0) told.push(`${many(u.refused_rows, "row")} rejected by the target`);
-  return told.length > 0 && `${told.join("; ")}. The target lacks them.`;
+  return told.length > 0 && `${told.join("; ")}. The target may lack them.`;
 }
 
 const remove = (u) =>

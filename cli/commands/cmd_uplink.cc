@@ -29,6 +29,7 @@ struct UplinkWork {
   std::string action = "status", name, to, tables, password_file, key_file, consistency, keep_bytes, rate;
   Given columns, where, user, authority_file, certificate_file;
   bool tls = false, no_tls = false, creates_tables = false, copies = false;
+  bool creates_no_tables = false, is_append_only = false, is_not_append_only = false;
   uint32_t keep_days = 0;
 };
 
@@ -98,6 +99,7 @@ Result<Json> settings_json(const UplinkWork& work) {
   if (!work.rate.empty()) {
     TRY(body["bytes_per_second"], parse_rate(work.rate));
   }
+  if (work.is_append_only || work.is_not_append_only) body["append_only"] = work.is_append_only;
   if (work.keep_days > 0) body["keep_seconds"] = uint64_t{work.keep_days} * 86400;
   return body;
 }
@@ -137,12 +139,14 @@ bool operator_agrees(const UplinkWork& work, const std::string& question) {
 Result<std::string> set_up(const UplinkWork& work) {
   TRY(Json body, settings_json(work));
   if (work.action != "add") body[work.action == "set" ? "change" : "check"] = true;
-  if (work.creates_tables) body["create_tables"] = true;
+  if (work.creates_tables || work.creates_no_tables) body["create_tables"] = work.creates_tables;
   TRY(Json response, post_for_json(work, std::move(body)));
   const std::string missing = tables_where(response, "result", "missing", "to_table");
-  if (!work.creates_tables && !missing.empty() &&
+  if (!work.creates_tables && !work.creates_no_tables && !missing.empty() &&
       operator_agrees(work, "The target has no table " + missing + ". Create it?")) {
-    TRY(const Json created, post_for_json(work, {{"check", true}, {"create_tables", true}}));
+    // A new uplink is then like one that was added with --create-table.
+    const char* const action = response.value("existed", Json()) == false ? "change" : "check";
+    TRY(const Json created, post_for_json(work, {{action, true}, {"create_tables", true}}));
     response.update(created);
   }
   const bool is_new = response.value("existed", Json()) == false;
@@ -179,7 +183,13 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
       sentences.push_back("the target was not reached, so rows will wait until it is: " + text("detail"));
       break;
     }
-    if (result == "missing")
+    for (const Json& column : check.value("added_columns", Json::array()))
+      sentences.push_back("the column " + printable(column.get<std::string>()) + " was added to " + table +
+                          " on the target");
+    if (result == "denied")
+      sentences.push_back(table + " cannot be written on the target: " + text("detail") +
+                          ". Rows will wait until the role has the MODIFY permission there");
+    else if (result == "missing")
       sentences.push_back(table + " is missing on the target: " + text("detail") +
                           ". Rows will wait until it exists; `ringlet uplink check " + name +
                           " --create-table` creates it");
@@ -253,11 +263,16 @@ Status check(const UplinkWork& work) {
   if (is_new && (work.to.empty() || work.tables.empty()))
     return fail(Errc::config, "add requires --to HOST:PORT and --table KEYSPACE.TABLE");
   const bool has_destination = !(work.to + work.tables).empty() || work.columns || work.where;
-  const bool has_new_setting = work.certificate_file || !work.consistency.empty() || work.no_tls;
+  const bool has_new_setting = work.certificate_file || !work.consistency.empty() || work.no_tls ||
+                               work.is_append_only || work.is_not_append_only || work.creates_no_tables;
   if (!is_new && work.action != "set" && (has_destination || has_new_setting))
     return fail(Errc::config, "an uplink's settings can only be given with add or set");
   if ((work.creates_tables || work.copies) && !is_new && work.action != "set" && work.action != "check")
     return fail(Errc::config, "--create-table and --copy can only be used with add, set or check");
+  if (work.creates_tables && work.creates_no_tables)
+    return fail(Errc::config, "--create-table cannot be combined with --no-create-table");
+  if (work.is_append_only && work.is_not_append_only)
+    return fail(Errc::config, "--append-only cannot be combined with --no-append-only");
   if (!work.key_file.empty() && !work.certificate_file) return fail(Errc::config, "--to-key requires --to-cert");
   if (work.no_tls && (work.tls || work.authority_file || work.certificate_file))
     return fail(Errc::config, "--to-no-tls cannot be combined with --to-tls, --to-ca or --to-cert");
@@ -273,7 +288,7 @@ int run(const UplinkWork& work) {
   const int code = print_answer(answer, work.admin.json, print);
   if (code != kDone || work.action != "check") return code;
   const Json json = Json::parse(*answer, nullptr, false);
-  for (const char* result : {"missing", "different", "unreachable"})
+  for (const char* result : {"missing", "different", "denied", "unreachable"})
     if (const std::string tables = tables_where(json, "result", result, "to_table"); !tables.empty())
       return print_answer(fail(Errc::invalid, "the check of the target failed for " + tables + ": " + result), false,
                           print);
@@ -336,13 +351,15 @@ void add_uplink(CommandLine& line) {
       ->type_name("LEVEL")
       ->preset("LOCAL_QUORUM");
   command->add_flag("--create-table", work->creates_tables,
-                    "for add, set and check: create the tables that the target lacks");
+                    "for add, set and check: create the tables and columns that the target lacks; after add or set, "
+                    "the uplink adds later columns too");
+  command->add_flag("--no-create-table", work->creates_no_tables, "for set: stop adding columns on the target");
   command->add_flag("--copy", work->copies, "for add, set and check: also send the rows already stored");
   command
-      ->add_option(
-          "--keep-bytes", &work->keep_bytes,
-          "for add and set: size limit of each node's backlog; beyond it the oldest rows are dropped and counted "
-          "as lost (default: 1G, or a quarter of the disk if that is less)")
+      ->add_option("--keep-bytes", &work->keep_bytes,
+                   "for add and set: size limit of each node's backlog, without the files that the tables use anyway; "
+                   "older rows are sent from "
+                   "the tables (default: 1G, or a quarter of the disk if that is less)")
       ->type_name("SIZE");
   command
       ->add_option("--keep-days", &work->keep_days,
@@ -350,6 +367,9 @@ void add_uplink(CommandLine& line) {
                    "counted as lost")
       ->type_name("DAYS")
       ->preset("10");
+  command->add_flag("--append-only", work->is_append_only,
+                    "for add and set: declare that nobody deletes these rows, which lifts the age limit");
+  command->add_flag("--no-append-only", work->is_not_append_only, "for set: apply the age limit again");
   command
       ->add_option("--rate", &work->rate,
                    "for add and set: limit on the bytes that each node sends per second; 0 for none")

@@ -71,7 +71,8 @@ void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
   for (const UplinkTable& wanted : settings_->tables) {
     const auto known = std::ranges::find(before, wanted.name(), [](const TableLane& of) { return of->wanted.name(); });
     if (known == before.end()) {
-      tables_.push_back(std::make_shared<OfTable>(wanted, UplinkLane(near_bytes, progress_.cursors[wanted.name()])));
+      tables_.push_back(std::make_shared<OfTable>(wanted, UplinkLane(near_bytes, progress_.cursors[wanted.name()]),
+                                                  PeriodLedger(std::exchange(progress_.periods[wanted.name()], {}))));
     } else {
       tables_.push_back(*known);
       before.erase(known);
@@ -82,10 +83,21 @@ void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
     of.progress_at = now;
     of.lane.limit_near(near_bytes);
     of.lane.rewind();
+    of.periods.void_pass();
   }
+  progress_.periods.clear();  // the ledgers have them
+  publish_holds();
   for (const TableLane& gone : before)
     for (const auto& [number, part] : gone->lane.parts())
       if (part.is_file()) discarded_.push_back(part.file);
+}
+
+void UplinkBacklog::rewind(OfTable& of) {
+  ++rewinds_;
+  if (reading_.table.get() == &of) reading_ = {};
+  of.lane.rewind();
+  of.periods.void_pass();
+  keeper_.wake();
 }
 
 UplinkBacklog::OfTable* UplinkBacklog::find(const Table& table) const {
@@ -110,9 +122,11 @@ void UplinkBacklog::add(const LeftFile& left) {
   for (const TableLane& of : tables_) {
     if (of->wanted.keyspace != left.keyspace || of->wanted.table != left.table) continue;
     WaitingFile file = left.file;
-    if (file.owed.from.raw == INT64_MIN && file.owed.position == 0 && takes_everything(of->wanted.route))
+    if (file.owed.from.raw == INT64_MIN && file.owed.position == 0 && !file.has_static_rows &&
+        takes_everything(of->wanted.route))
       file.owed.is_counted = true;
-    if (of->lane.is_empty()) of->progress_at = now;
+    if (left.is_recorded) listed_.insert(file.key());
+    if (of->is_idle()) of->progress_at = now;
     of->lane.add(file, now);
     store_by(now);
     return wake_sender();
@@ -131,14 +145,18 @@ void UplinkBacklog::written(const TableRef& table, const Memtable* memtable, Byt
   }
   MutationChanges changes(mutation);
   UplinkLosses rows;
+  bool has_static_row = false, has_row = false;
   if (!of->filter || of->filter->takes_partition(changes.partition_key()))
     while (const std::optional<RowChange> change = changes.next()) {
       if (of->filter && !of->filter->takes_columns_of(*change)) continue;
       const RowTimes times = times_of(*change);
       rows.add({1, times.oldest, times.newest});
+      has_static_row |= change->kind == RowChange::Kind::static_row;
+      has_row |= change->kind == RowChange::Kind::row;
     }
+  rows.rows -= has_static_row && has_row ? 1 : 0;  // shown_rows.h
   const Instant now = here_.env.clock.now();
-  if (of->lane.is_empty()) of->progress_at = now;
+  if (of->is_idle()) of->progress_at = now;
   of->lane.written({table, memtable, mutation, end, changes.token(), rows, now});
   if (rows.rows > 0) wake_sender();
   unchecked_bytes_ += mutation.size();
@@ -189,8 +207,8 @@ void UplinkBacklog::note_settled(const OfTable& of, uint64_t bytes) {
   store_by((unstored_bytes_ += bytes) >= kStoreBytes ? now : now + kStoreEvery);
 }
 
-void UplinkBacklog::note_sent(uint64_t bytes) {
-  ++sent_rows_;
+void UplinkBacklog::note_sent(uint64_t bytes, bool counts) {
+  sent_rows_ += counts ? 1 : 0;
   sent_bytes_ += bytes;
 }
 
@@ -213,10 +231,12 @@ void UplinkBacklog::settle_file(OfTable& of, UplinkLane::Number part) {
   keeper_.wake();
 }
 
-void UplinkBacklog::lose(OfTable& of, UplinkLane::Number part, const std::string& why) {
+UplinkLosses UplinkBacklog::discard(OfTable& of, UplinkLane::Number part) {
   if (reading_.table.get() == &of && reading_.part == part) reading_ = {};
   discarded_.push_back(of.lane.parts().at(part).file);
-  count_loss(of.lane.give_up(part), why);
+  store_by(here_.env.clock.now());
+  wake_sender();
+  return of.lane.give_up(part);
 }
 
 void UplinkBacklog::count_loss(const UplinkLosses& rows, const std::string& why) {
@@ -256,10 +276,29 @@ Task<void> UplinkBacklog::look_after_files() {
     keeper_.run_by(clock.now() + kRoomEvery);
   else if (co_await count_next_file())
     keeper_.wake();
-  keep_within_limits();
-  const std::vector<WaitingFile> gone = std::exchange(discarded_, {});
-  if (!gone.empty() || clock.now() >= store_at_) (void)co_await store();
-  // A file that comes back after a power cut is owed in full, so its rows are sent again or counted as lost again.
+  co_await keep_within_limits();
+  const std::vector<TableLane> tables = tables_;  // they may change meanwhile
+  for (const TableLane& of : tables) std::ignore = co_await review(of);
+  publish_holds();
+  if (!discarded_.empty() || clock.now() >= store_at_) co_await unlink_discarded();
+  if (!files().empty() || std::ranges::any_of(tables_, [](const TableLane& of) { return !of->periods.is_empty(); })) {
+    keeper_.run_by(clock.now() + kFilesLookEvery);
+    store_at_ = std::min(store_at_, clock.now() + kStoreWaitingEvery);
+  }
+  keeper_.run_by(store_at_);
+}
+
+// Stores the record first. If the disk is too full for that, the files that the old record lists still go, because a start notices that they
+// are missing. A file that comes back after a power cut is owed in full, so its rows are sent again or counted as lost again.
+Task<void> UplinkBacklog::unlink_discarded() {
+  std::vector<WaitingFile> gone = std::exchange(unlisted_, {});
+  gone.insert(gone.end(), discarded_.begin(), discarded_.end());
+  discarded_.clear();
+  if (!co_await store()) {
+    const auto is_unlisted = [this](const WaitingFile& file) { return !listed_.contains(file.key()); };
+    std::ranges::copy_if(gone, std::back_inserter(unlisted_), is_unlisted);
+    std::erase_if(gone, is_unlisted);
+  }
   const auto unlink = [&] {
     std::set<std::string> folders;
     for (const WaitingFile& file : gone) {
@@ -269,16 +308,39 @@ Task<void> UplinkBacklog::look_after_files() {
     for (const std::string& folder : folders) std::ignore = here_.env.disk.sync_directory(folder);
   };
   if (!gone.empty()) co_await run_on(here_.env.background, unlink);
-  if (!files().empty()) {
-    keeper_.run_by(clock.now() + kFilesLookEvery);
-    store_at_ = std::min(store_at_, clock.now() + kStoreWaitingEvery);
+}
+
+uint64_t UplinkBacklog::waited_seconds(FileId file) const {
+  const auto known = progress_.waited_seconds.find(file);
+  return known == progress_.waited_seconds.end() ? 0 : known->second;
+}
+
+uint64_t UplinkBacklog::keep_seconds() const {
+  return settings_->is_append_only ? UINT64_MAX : static_cast<uint64_t>(settings_->keep_seconds);
+}
+
+// `take` runs on the background executor.
+Task<Status> UplinkBacklog::read_owed(WaitingFile file, TableLane of, const TakeChange& take) {
+  const UplinkRoute route = of->wanted.route;
+  const TableRef current = definition_of(*of);
+  std::unique_ptr<UplinkFile> opened;
+  const auto read = [&]() -> Result<bool> {
+    if (!opened) {
+      TRY(opened, UplinkFile::open(here_.env.disk, shared_->store, file, route, current));
+    }
+    return opened->read(take);
+  };
+  for (bool more = true; more;) {
+    if (keeper_.is_stopping()) co_return fail(Errc::cancelled, "the uplink is stopping");
+    CO_TRY(more, co_await run_on(here_.env.background, read));
   }
-  keeper_.run_by(store_at_);
+  co_return Status{};
 }
 
 void UplinkBacklog::count_waiting_time() {
   const int64_t elapsed = (here_.env.clock.now() - counted_at_).nanos / seconds(1).nanos;
   counted_at_ = counted_at_ + seconds(elapsed);
+  for (const TableLane& of : tables_) of->periods.pass_time(static_cast<uint64_t>(elapsed));
   const auto before = std::exchange(progress_.waited_seconds, {});
   for (const FilePart& one : files()) {
     const auto known = before.find(one.file.id);
@@ -288,8 +350,8 @@ void UplinkBacklog::count_waiting_time() {
   }
 }
 
-// Compaction and reclaiming fill a disk for a second or two, so only a shortage that lasts costs rows. A link to a file that its table still
-// has takes no space, and giving it up would lose rows for nothing. But a full disk does not rewrite a linked file, so those go, too, that
+// Compaction and reclaiming fill a disk for a second or two, so only a shortage that lasts costs files. A link to a file that its table still
+// has takes no space, and giving it up would gain nothing. But a full disk does not rewrite a linked file, so those go, too, that
 // may hold deleted or expired rows.
 Task<bool> UplinkBacklog::make_room() {
   Disk& disk = here_.env.disk;
@@ -305,7 +367,11 @@ Task<bool> UplinkBacklog::make_room() {
   full_since_ = is_full ? std::min(full_since_, now) : kNever;
   short_since_ = is_short ? std::min(short_since_, now) : kNever;
   if (!is_short) co_return false;
-  const bool has_lasted = now - short_since_ >= kStaysFull || now < gives_way_until_;
+  // The files that the table still uses will take space, too, once it rewrites them. A backlog that is too large with them does not wait.
+  uint64_t bytes = 0;
+  for (const FilePart& one : files()) bytes += one.file.is_copy ? 0 : one.file.bytes;
+  const bool is_large = keeps_periods() && bytes > shared_->keep_bytes / here_.shard_count;
+  const bool has_lasted = now - short_since_ >= kStaysFull || now < gives_way_until_ || is_large;
   if (!has_lasted || is_full) keeper_.run_by(now + kShortLookEvery);
   if (!has_lasted) co_return false;
 
@@ -326,7 +392,7 @@ Task<bool> UplinkBacklog::make_room() {
   };
   const FilePart* const chosen = co_await run_on(here_.env.background, choose);
   if (chosen == nullptr || chosen->table->lane.part(chosen->number) == nullptr) co_return false;
-  lose(*chosen->table, chosen->number, "the disk is nearly full");
+  co_await give_up(*chosen, "the disk is nearly full");
   gives_way_until_ = now + kStaysShort;
   co_return true;
 }
@@ -338,54 +404,55 @@ Task<bool> UplinkBacklog::count_next_file() {
       std::ranges::find_if(all, [](const FilePart& one) { return one.has_spilled && !one.file.owed.is_counted; });
   if (next == all.end()) co_return false;
   const uint64_t rewinds = rewinds_;
-  const UplinkRoute route = next->table->wanted.route;
-  const TableRef current = definition_of(*next->table);
-  std::unique_ptr<UplinkFile> file;
   UplinkLosses rows;
-  const UplinkFile::Take count = [&rows](const RowChange&, const RowTimes& times) {
-    rows.add({1, times.oldest, times.newest});
+  const TakeChange count = [&rows](const OwedChange& owed) {
+    rows.add({owed.counts ? 1U : 0U, owed.times.oldest, owed.times.newest});
     return true;
   };
-  const auto read = [&]() -> Result<bool> {
-    if (!file) {
-      TRY(file, UplinkFile::open(here_.env.disk, shared_->store, next->file, route, current));
-    }
-    return file->read(count);
-  };
-  Result<bool> more = true;
-  while (more.value_or(false)) {
-    if (keeper_.is_stopping()) co_return false;
-    more = co_await run_on(here_.env.background, read);
-  }
+  const Status read = co_await read_owed(next->file, next->table, count);
+  if (keeper_.is_stopping()) co_return false;
   if (UplinkLane::Part* part = next->table->lane.part(next->number); part != nullptr && rewinds == rewinds_) {
-    if (more) part->file.owed.rows = rows;  // the sender deals with a file that cannot be read
+    if (read) part->file.owed.rows = rows;  // the sender deals with a file that cannot be read
     part->file.owed.is_counted = true;
     wake_sender();
   }
   co_return true;
 }
 
-void UplinkBacklog::keep_within_limits() {
-  std::vector<FilePart> limited = files();
-  const auto waited = [this](const FilePart& one) {
-    const auto known = progress_.waited_seconds.find(one.file.id);
-    return known == progress_.waited_seconds.end() ? 0 : known->second;
+Task<void> UplinkBacklog::find_files_that_take_space() {
+  std::vector<FilePart> found = files();
+  std::erase_if(found, [](const FilePart& one) { return one.table->lane.parts().at(one.number).takes_space; });
+  if (found.empty()) co_return;
+  const auto test = [&] {
+    std::erase_if(found, [&](const FilePart& one) { return !takes_space(here_.env.disk, shared_->store, one.file); });
   };
-  std::erase_if(limited, [&](const FilePart& one) {
-    return one.file.is_copy || (!one.has_spilled && waited(one) < kBrieflyPinnedSeconds);
-  });
+  co_await run_on(here_.env.background, test);
+  for (const FilePart& one : found)
+    if (UplinkLane::Part* part = one.table->lane.part(one.number)) part->takes_space = true;
+}
+
+Task<void> UplinkBacklog::keep_within_limits() {
+  co_await find_files_that_take_space();
+  std::vector<FilePart> limited;
   uint64_t bytes = 0;
-  for (const FilePart& one : limited) bytes += one.file.bytes;
+  for (const FilePart& one : files()) {
+    const uint64_t waited = waited_seconds(one.file.id);
+    if (one.file.is_copy || (!one.has_spilled && waited < kBrieflyPinnedSeconds)) continue;
+    if (waited > keep_seconds()) {
+      count_loss(discard(*one.table, one.number), "the maximum age was exceeded");
+    } else if (one.table->lane.parts().at(one.number).takes_space) {
+      limited.push_back(one);
+      bytes += one.file.bytes;
+    }
+  }
   shared_->file_bytes += bytes - std::exchange(file_bytes_, bytes);
   const uint64_t most = shared_->keep_bytes;
   for (const FilePart& one : limited) {
-    const bool is_old = waited(one) > static_cast<uint64_t>(settings_->keep_seconds);
     // One shard may use what the others leave free.
-    const bool is_too_much = shared_->file_bytes > most && file_bytes_ > most / here_.shard_count;
-    if (!is_old && !is_too_much) continue;
-    lose(*one.table, one.number, is_old ? "the maximum age was exceeded" : "the queue exceeded its size limit");
+    if (shared_->file_bytes <= most || file_bytes_ <= most / here_.shard_count) break;
     file_bytes_ -= one.file.bytes;
     shared_->file_bytes -= one.file.bytes;
+    co_await give_up(one, "the queue exceeded its size limit");
   }
 }
 
@@ -403,12 +470,19 @@ Task<Status> UplinkBacklog::store() {
   progress_.files.clear();
   for (const TableLane& of : tables_) progress_.cursors[of->wanted.name()] = of->lane.cursor();
   for (const FilePart& one : files()) progress_.files[one.file.key()] = one.table->lane.progress_of(one.number);
+  for (const TableLane& of : tables_) progress_.periods[of->wanted.name()] = of->periods.stored();
   unstored_bytes_ = 0;
   store_at_ = kNever;
   Bytes record = encode_progress(progress_, here_.catalog.format());
+  progress_.periods.clear();
+  std::set<UplinkFileKey> listed;
+  for (const auto& [key, owed] : progress_.files) listed.insert(key);
   const Status stored =
       co_await here_.local.set_setting(progress_setting(shared_->store, here_.shard.id), std::move(record));
-  if (!stored) store_by(here_.env.clock.now() + kFilesLookEvery);
+  if (stored)
+    listed_ = std::move(listed);
+  else
+    store_by(here_.env.clock.now() + kFilesLookEvery);
   co_return stored;
 }
 
@@ -420,7 +494,9 @@ UplinkReport UplinkBacklog::report() const {
                       .expired_rows = progress_.expired_rows,
                       .keep_bytes = shared_->keep_bytes};
   for (const TableLane& of : tables_) {
-    const UplinkLosses waiting = of->lane.waiting();
+    UplinkLosses waiting = of->lane.waiting();
+    waiting.add(of->periods.waiting());
+    add_periods_to(report, *of);
     const PlacementRef placement = placement_of(*of);
     const uint64_t replicas =
         placement ? std::clamp<uint64_t>(placement->factors().total, 1, placement->ring().nodes().size()) : 1;
@@ -430,6 +506,7 @@ UplinkReport UplinkBacklog::report() const {
     for (const auto& [number, part] : of->lane.parts()) report.waiting_files += part.is_file() ? 1 : 0;
     if (waiting.rows == 0) continue;
     report.oldest = std::min(report.oldest, waiting.first);
+    if (of->is_idle()) continue;  // its rows wait for columns
     const auto idle = static_cast<uint64_t>((here_.env.clock.now() - of->progress_at).nanos / seconds(1).nanos);
     report.stalled_seconds = std::max(report.stalled_seconds, idle);
   }
@@ -437,7 +514,11 @@ UplinkReport UplinkBacklog::report() const {
 }
 
 DutyStatus UplinkBacklog::duty_status(const OfTable& of) const {
-  DutyStatus status{.floor = of.lane.waiting().first, .settled = of.settled};
+  DutyStatus status{.floor = std::min(of.lane.waiting().first, of.periods.waiting().first), .settled = of.settled};
+  // The next pass cannot begin while this one waits for the other replicas, so they must not wait for it.
+  if (!of.has_sent_own_rows)
+    for (const auto state : {UplinkPeriod::State::due, UplinkPeriod::State::in_pass})
+      status.spilled.add(of.periods.rows_in(state));
   for (const auto& [number, part] : of.lane.parts()) {
     if (!part.has_spilled || part.stage >= UplinkLane::Stage::own_rows_sent) continue;
     if (part.file.is_copy)

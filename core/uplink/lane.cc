@@ -75,17 +75,29 @@ std::map<UplinkLane::Number, UplinkLane::Change>::iterator UplinkLane::erase(
   near_bytes_ -= change->second.mutation.size() + kChangeBytes;
   Part& part = parts_.at(change->second.part);
   MUST(part.in_near > 0);
-  if (--part.in_near == 0 && !part.has_spilled && !part.is_flushing && !part.is_file())
+  if (--part.in_near == 0 && !part.has_spilled && !part.is_flushing && !part.needs_link && !part.is_file())
     parts_.erase(change->second.part);
   return near_.erase(change);
 }
 
-void UplinkLane::settle_near(Number change, uint64_t rows) {
+// A static row may be all that is left.
+UplinkLosses UplinkLane::Part::owed() const {
+  UplinkLosses rows = file.owed.rows;
+  if (has_spilled && rows.first <= rows.last) rows.rows = std::max<uint64_t>(rows.rows, 1);
+  return rows;
+}
+
+void UplinkLane::settle_near(Number change, uint64_t rows, uint64_t uncounted) {
   const auto at = near_.find(change);
   if (at == near_.end()) return;  // it was given up meanwhile
-  MUST(rows <= at->second.rows.rows);
+  MUST(rows <= at->second.rows.rows && uncounted <= at->second.uncounted);
   at->second.rows.rows -= rows;
-  if (at->second.rows.rows == 0) erase(at);
+  at->second.uncounted -= uncounted;
+  if (at->second.rows.rows == 0 && at->second.uncounted == 0) erase(at);
+}
+
+void UplinkLane::keep_link_for(Number change) {
+  if (const auto at = near_.find(change); at != near_.end()) parts_.at(at->second.part).needs_link = true;
 }
 
 void UplinkLane::settle_file(Number number) {
@@ -99,6 +111,7 @@ void UplinkLane::rewind() {
   for (auto& [number, change] : near_) change.is_taken = false;
   for (auto& [number, part] : parts_) {
     part.stage = Stage::waiting;
+    part.kept_from = UINT64_MAX;
     part.own_position = part.read_position = part.file.owed.position;
     part.file.owed.is_counted = false;
   }
@@ -106,13 +119,13 @@ void UplinkLane::rewind() {
 
 UplinkLosses UplinkLane::give_up(Number number) {
   MUST(parts_.at(number).is_file());
-  UplinkLosses lost = parts_.at(number).file.owed.rows;
+  UplinkLosses lost = parts_.at(number).owed();
   for (auto at = near_.begin(); at != near_.end();) {
     if (at->second.part != number) {
       ++at;
       continue;
     }
-    lost.add(at->second.rows);
+    lost.add(at->second.owed());
     at = erase(at);
   }
   parts_.erase(number);
@@ -153,12 +166,13 @@ LogPosition UplinkLane::cursor() const {
 UplinkFileProgress UplinkLane::progress_of(Number number) const {
   const Part& part = parts_.at(number);
   UplinkFileProgress owed = part.file.owed;
+  owed.rows = part.owed();
   owed.is_counted = owed.is_counted && part.read_position == 0 && part.in_near == 0;
   if (part.in_near == 0) return owed;
   owed.position = 0;
   for (const auto& [each, change] : near_) {
     if (change.part != number) continue;
-    owed.rows.add(change.rows);
+    owed.rows.add(change.owed());
     owed.from = std::min(owed.from, change.rows.first);
   }
   return owed;
@@ -166,8 +180,8 @@ UplinkFileProgress UplinkLane::progress_of(Number number) const {
 
 UplinkLosses UplinkLane::waiting() const {
   UplinkLosses rows;
-  for (const auto& [number, change] : near_) rows.add(change.rows);
-  for (const auto& [number, part] : parts_) rows.add(part.file.owed.rows);
+  for (const auto& [number, change] : near_) rows.add(change.owed());
+  for (const auto& [number, part] : parts_) rows.add(part.owed());
   return rows;
 }
 

@@ -6,11 +6,12 @@
 // A write that does not fit into near spills: from then on its part is sent from the sstable, and later writes to that memtable spill too.
 //
 // Always holds
-//   - each write since the uplink was added is settled, counted as lost, in near, or in a part that has spilled
+//   - each write since the uplink was added is settled, given up, in near, or in a part that has spilled
 //   - a part with writes in near keeps its file, which is all that a crash leaves of them
 //   - the cursor passes no write that is neither settled nor in a file
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <vector>
@@ -30,6 +31,7 @@ struct WaitingFile {
   UplinkFileProgress owed = {};
   bool is_copy = false;  // it holds rows from before the uplink, and waits for as long as it takes
   Seconds first_expiry{INT64_MAX};
+  bool has_static_rows = false;  // its statistics then overcount the rows
   UplinkFileKey key() const { return {id, is_copy}; }
 };
 
@@ -52,8 +54,10 @@ class UplinkLane {
     UplinkLosses rows;  // that are not settled yet
     Instant arrived;
     Number part = 0;
-    LogPosition before;     // the cursor up to this write
-    bool is_taken = false;  // by the sender
+    LogPosition before;      // the cursor up to this write
+    bool is_taken = false;   // by the sender
+    uint64_t uncounted = 0;  // static rows that are not settled yet, and are part of `rows`
+    UplinkLosses owed() const { return {std::max<uint64_t>(rows.rows, 1), rows.first, rows.last}; }
   };
   // In a ring a file is read twice: first for the rows that this node is to send, and later for all that no node has a receipt for.
   enum class Stage : uint8_t { waiting, own_rows_read, own_rows_sent, all_read };
@@ -62,10 +66,14 @@ class UplinkLane {
     WaitingFile file;                    // before that, only `table`, `bytes` and `owed` of the spilled writes
     size_t in_near = 0;
     bool has_spilled = false, is_flushing = false;
-    LogPosition before;  // the cursor up to the first spilled write
+    bool needs_link = false;  // even if all of its writes are settled
+    LogPosition before;       // the cursor up to the first spilled write
     Instant flushed_at;
     Stage stage = Stage::waiting;
     uint64_t own_position = 0, read_position = 0;  // where the first and the second reading continue
+    uint64_t kept_from = UINT64_MAX;  // the first row that waits here for columns, because the table has removed it
+    bool takes_space = false;         // its table no longer uses the file
+    UplinkLosses owed() const;        // of the spilled writes
     bool is_file() const { return memtable == nullptr; }
     bool is_unneeded() const { return is_file() && !has_spilled && in_near == 0; }
   };
@@ -86,7 +94,9 @@ class UplinkLane {
   const std::map<Number, Change>& near() const { return near_; }
   const std::map<Number, Part>& parts() const { return parts_; }
   Part* part(Number number);  // null: it was given up
-  void settle_near(Number change, uint64_t rows);
+  void settle_near(Number change, uint64_t rows, uint64_t uncounted = 0);
+  // Call it before settling a write for which a period is not stored yet. A flush ends the write's replay, so its file is linked until then.
+  void keep_link_for(Number change);
   void settle_file(Number part);             // all of its spilled rows
   void rewind();                             // a new sender starts with what is not settled
   UplinkLosses give_up(Number part);         // returns its rows, those in near included

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "core/base/ascii.h"
 #include "core/base/must.h"
@@ -64,6 +65,17 @@ size_t UplinkRow::measure() const {
     for (const std::optional<Bytes>& value : statement.values) sum += 4 + (value ? value->size() : 0);
   }
   return sum;
+}
+
+std::vector<bool> counted_among(const std::vector<const UplinkRow*>& rows) {
+  std::set<BytesView> with_rows;
+  for (const UplinkRow* row : rows)
+    if (row->kind == RowChange::Kind::row) with_rows.insert(row->partition_key);
+  std::vector<bool> counts;
+  counts.reserve(rows.size());
+  for (const UplinkRow* row : rows)
+    counts.push_back(row->kind != RowChange::Kind::static_row || !with_rows.contains(row->partition_key));
+  return counts;
 }
 
 void Outbox::Room::use(const UplinkRow& row) {

@@ -37,12 +37,16 @@ struct UplinkRow {
   Token token;
   RowTimes times;
   uint64_t hash = 0;
+  TableId table_id;  // here
+  RowChange::Kind kind = RowChange::Kind::row;
+  bool counts = true;       // as a row (shown_rows.h)
+  bool is_partial = false;  // it lacks columns that the target lacks
 
   // Where the backlog has it (lane.h).
-  uint64_t change = 0;  // 0: in a file
-  uint64_t part = 0, position = 0;
-  Instant arrived;        // of a change
-  bool is_early = false;  // from the first of a file's two readings
+  uint64_t change = 0;              // 0: in a file, or in the table
+  uint64_t part = 0, position = 0;  // in the table: 0, and the page of the pass
+  Instant arrived;                  // of a change
+  bool is_early = false;            // from the first of the two readings of a file or the table
   bool is_copy = false;
 
   // The outbox's own.
@@ -55,8 +59,12 @@ struct UplinkRow {
   bool failed_among_accepted = false;  // the last time
   std::string why;                     // it failed last
 
+  bool is_from_table() const { return change == 0 && part == 0; }
   size_t measure() const;  // its size on the wire, roughly
 };
+
+// For each of these, whether it counts as a row among them: a static row does unless a row of its partition is there, too.
+std::vector<bool> counted_among(const std::vector<const UplinkRow*>& rows);
 
 class Outbox {
  public:

@@ -5,8 +5,12 @@
 //   last, vint rows refused, vint files x (vint id, vint seconds waited). Version 1 ends before the files.
 //   Version 3 appends: vint rows expired, vint files x (vint id, u8 flags (bit 0 copy, bit 1 counted), vint rows, signed vint first, last
 //   and from, vint position).
+//   Version 4 appends: vint tables x (name, vint periods x (16 bytes table ID, vint rows, signed vint first, last, expiry and deletion
+//   time, vint seconds waited, u8 state, u8 flags (bit 0 copy, 1 for columns, 2 spans shards)), the cursor as vint shard, prefix and
+//   position, vint missing columns x name, vint seconds missing, vint segment and offset of the truncation, signed vint doubted through).
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
+//   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
 // Marks, version 1: u8 version, vint n, n x (u64 id, store, vint copies).
 #include "core/uplink/records.h"
 
@@ -15,8 +19,11 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3;
+constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kPeriodsProgressVersion = 4;
+constexpr uint8_t kEntryWithFlagsVersion = 2;
 constexpr uint8_t kOfCopy = 1, kCounted = 2;
+constexpr uint8_t kForColumns = 2, kSpansShards = 4;
+constexpr uint8_t kAddsColumns = 1, kAppendOnly = 2;
 constexpr size_t kNameBytesMax = 48;
 constexpr uint8_t kTls = 1, kPaused = 2;
 
@@ -82,6 +89,63 @@ UplinkSettings decode_one(ByteReader& in) {
   return one;
 }
 
+void encode(const UplinkPeriods& periods, ByteWriter& out) {
+  out.unsigned_vint(periods.all.size());
+  for (const UplinkPeriod& period : periods.all) {
+    out.bytes(period.table.bytes());
+    period.rows.encode(out);
+    out.signed_vint(period.expires.raw);
+    out.signed_vint(period.deleted.raw);
+    out.unsigned_vint(period.waited_seconds);
+    out.u8(static_cast<uint8_t>(period.state));
+    out.u8(static_cast<uint8_t>((period.is_copy ? kOfCopy : 0) | (period.is_for_columns ? kForColumns : 0) |
+                                (period.spans_shards ? kSpansShards : 0)));
+  }
+  out.unsigned_vint(periods.cursor.shard);
+  out.sized_bytes(periods.cursor.prefix);
+  out.sized_bytes(periods.cursor.position);
+  out.unsigned_vint(periods.missing_columns.size());
+  for (const std::string& name : periods.missing_columns) out.sized_bytes(name);
+  out.unsigned_vint(periods.missing_seconds);
+  out.unsigned_vint(periods.truncated_through.segment.raw);
+  out.unsigned_vint(periods.truncated_through.offset);
+  out.signed_vint(periods.doubted_through.raw);
+}
+
+// False: a period has an unknown state.
+bool decode_periods(ByteReader& in, UplinkPeriods& periods) {
+  bool is_valid = true;
+  each(in, [&] {
+    UplinkPeriod& period = periods.all.emplace_back();
+    for (auto& byte : period.table.raw) byte = in.u8();
+    period.rows = UplinkLosses::decode(in);
+    period.expires = Seconds{in.signed_vint()};
+    period.deleted = Seconds{in.signed_vint()};
+    period.waited_seconds = in.unsigned_vint();
+    period.state = static_cast<UplinkPeriod::State>(in.u8());
+    is_valid = is_valid && period.state <= UplinkPeriod::State::awaits_columns;
+    const uint8_t flags = in.u8();
+    period.is_copy = (flags & kOfCopy) != 0;
+    period.is_for_columns = (flags & kForColumns) != 0;
+    period.spans_shards = (flags & kSpansShards) != 0;
+  });
+  periods.cursor = {static_cast<uint16_t>(in.unsigned_vint()), text(in), text(in)};
+  each(in, [&] { periods.missing_columns.push_back(text(in)); });
+  periods.missing_seconds = in.unsigned_vint();
+  periods.truncated_through = {SegmentId{in.unsigned_vint()}, in.unsigned_vint()};
+  periods.doubted_through = Timestamp{in.signed_vint()};
+  return is_valid;
+}
+
+// After a change of the number of shards, any shard may hold a period's rows.
+void reset_for_other_shards(UplinkPeriods& periods) {
+  periods.cursor = {};
+  for (UplinkPeriod& period : periods.all) {
+    period.state = UplinkPeriod::State::due;
+    period.spans_shards = true;
+  }
+}
+
 Status whole(const ByteReader& in, const char* what) {
   if (!in.bad() && in.done()) return {};
   return fail(Errc::corrupt, std::string("metadata.db: the record of ") + what + " is corrupt");
@@ -105,6 +169,15 @@ UplinkLosses UplinkLosses::decode(ByteReader& in) {
   return {in.unsigned_vint(), Timestamp{in.signed_vint()}, Timestamp{in.signed_vint()}};
 }
 
+void UplinkPeriod::add(const UplinkPeriod& more) {
+  rows.add(more.rows);
+  expires = std::min(expires, more.expires);
+  deleted = std::min(deleted, more.deleted);
+  waited_seconds = std::max(waited_seconds, more.waited_seconds);
+  is_for_columns = is_for_columns || more.is_for_columns;
+  spans_shards = spans_shards || more.spans_shards;
+}
+
 void note_key_names(UplinkSettings& settings, const Schema& schema) {
   for (UplinkTable& wanted : settings.tables) {
     const TableRef table = schema.table(wanted.keyspace, wanted.table);
@@ -124,15 +197,30 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   std::map<FileId, uint64_t> waited;  // a file may be any shard's now
   for (const UplinkProgress& one : left)
     for (const auto& [file, seconds] : one.waited_seconds) waited[file] = std::max(waited[file], seconds);
-  for (UplinkProgress& one : left) one.waited_seconds = waited;
+  std::map<std::string, Timestamp> doubted;
+  for (UplinkProgress& one : left) {
+    one.waited_seconds = waited;
+    for (auto& [table, periods] : one.periods) {
+      if (one.shard_count != shards) reset_for_other_shards(periods);
+      Timestamp& through = doubted.try_emplace(table, kNoTimestamp).first->second;
+      through = std::max(through, periods.doubted_through);
+    }
+  }
   if (left.size() == shards) return left;
   std::vector<UplinkProgress> all(shards);
   if (left.empty()) return all;
   std::map<std::string, LogPosition> least = left.front().cursors;
-  for (const UplinkProgress& one : left) {
-    all.front().losses.add(one.losses);
-    all.front().refused_rows += one.refused_rows;
-    all.front().expired_rows += one.expired_rows;
+  for (size_t s = 0; s < left.size(); ++s) {
+    // The shards store their records one by one, and the first record says how many there are. So a power cut between them loses nothing
+    // only if each keeps its own, and the first takes those of the shards that are gone.
+    const UplinkProgress& one = left[s];
+    UplinkProgress& heir = all[s < shards ? s : 0];
+    heir.losses.add(one.losses);
+    heir.refused_rows += one.refused_rows;
+    heir.expired_rows += one.expired_rows;
+    for (const auto& [table, periods] : one.periods)
+      if (const auto [at, is_new] = heir.periods.try_emplace(table, periods); !is_new)
+        at->second.all.insert(at->second.all.end(), periods.all.begin(), periods.all.end());
     for (auto& [table, at] : least) {
       const auto of_one = one.cursors.find(table);
       at = of_one == one.cursors.end() ? LogPosition{} : std::min(at, of_one->second);
@@ -140,6 +228,10 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   }
   for (UplinkProgress& one : all) {
     one.cursors = least;
+    for (const auto& [table, through] : doubted) {
+      one.periods[table].doubted_through = through;
+      reset_for_other_shards(one.periods[table]);
+    }
     one.waited_seconds = waited;
   }
   return all;
@@ -170,7 +262,9 @@ Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes) {
 Bytes encode_uplink_entry(const UplinkSettings& settings) {
   Bytes bytes;
   ByteWriter out(bytes);
-  out.u8(kVersion);
+  const auto flags =
+      static_cast<uint8_t>((settings.adds_columns ? kAddsColumns : 0) | (settings.is_append_only ? kAppendOnly : 0));
+  out.u8(flags == 0 ? kVersion : kEntryWithFlagsVersion);
   encode(settings, out);
   out.big(settings.id);
   out.sized_bytes(settings.certificate);
@@ -182,12 +276,14 @@ Bytes encode_uplink_entry(const UplinkSettings& settings) {
     out.unsigned_vint(table.route.key_names.size());
     for (const std::string& name : table.route.key_names) out.sized_bytes(name);
   }
+  if (flags != 0) out.u8(flags);
   return bytes;
 }
 
 Result<UplinkSettings> decode_uplink_entry(BytesView bytes) {
   ByteReader in(bytes);
-  if (in.u8() != kVersion)
+  const uint8_t version = in.u8();
+  if (version != kVersion && version != kEntryWithFlagsVersion)
     return fail(Errc::invalid, "the uplink's settings were written by another version of Ringlet");
   UplinkSettings settings = decode_one(in);
   settings.id = in.big<uint64_t>();
@@ -197,7 +293,12 @@ Result<UplinkSettings> decode_uplink_entry(BytesView bytes) {
   settings.is_keep_bytes_explicit = in.u8() != 0;
   settings.copies = in.unsigned_vint();
   for (UplinkTable& table : settings.tables) each(in, [&] { table.route.key_names.push_back(text(in)); });
+  const uint8_t flags = version == kEntryWithFlagsVersion ? in.u8() : 0;
+  settings.adds_columns = (flags & kAddsColumns) != 0;
+  settings.is_append_only = (flags & kAppendOnly) != 0;
   TRY_STATUS(whole(in, "an uplink's settings"));
+  if (settings.tables.size() > kUplinkTablesMax)
+    return fail(Errc::corrupt, "the uplink's settings have too many tables");
   if (settings.id == 0 || !is_uplink_name(settings.name) || settings.to.empty() || settings.tables.empty())
     return fail(Errc::corrupt, "the uplink's settings lack an ID, a valid name, a target or a table");
   return settings;
@@ -228,7 +329,8 @@ Result<std::vector<UplinkMark>> decode_marks(BytesView bytes) {
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
   Bytes bytes;
   ByteWriter out(bytes);
-  out.u8(format < kRingUplinksFormat ? kProgressVersion : kRingProgressVersion);
+  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : kPeriodsProgressVersion;
+  out.u8(format < kRingUplinksFormat ? kProgressVersion : ring_version);
   out.unsigned_vint(progress.shard_count);
   out.unsigned_vint(progress.cursors.size());
   for (const auto& [table, at] : progress.cursors) {
@@ -253,6 +355,12 @@ Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
     out.signed_vint(file.from.raw);
     out.unsigned_vint(file.position);
   }
+  if (format < kUplinkPeriodsFormat) return bytes;
+  out.unsigned_vint(progress.periods.size());
+  for (const auto& [table, periods] : progress.periods) {
+    out.sized_bytes(table);
+    encode(periods, out);
+  }
   return bytes;
 }
 
@@ -260,7 +368,7 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
   ByteReader in(bytes);
   UplinkProgress progress;
   const uint8_t version = in.u8();
-  if (version < kVersion || version > kRingProgressVersion)
+  if (version < kVersion || version > kPeriodsProgressVersion)
     return fail(Errc::invalid, "how far uplinks are is told by another version of Ringlet");
   progress.shard_count = static_cast<uint16_t>(in.unsigned_vint());
   each(in, [&] {
@@ -275,7 +383,7 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
       const FileId file{in.unsigned_vint()};
       progress.waited_seconds[file] = in.unsigned_vint();
     });
-  if (version == kRingProgressVersion) {
+  if (version >= kRingProgressVersion) {
     progress.expired_rows = in.unsigned_vint();
     each(in, [&] {
       const FileId file{in.unsigned_vint()};
@@ -284,6 +392,10 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
                                                         in.unsigned_vint(), (flags & kCounted) != 0};
     });
   }
+  bool is_valid = true;
+  if (version >= kPeriodsProgressVersion)
+    each(in, [&] { is_valid = decode_periods(in, progress.periods[text(in)]) && is_valid; });
+  if (!is_valid) return fail(Errc::corrupt, "metadata.db: a period in an uplink's progress has an unknown state");
   TRY_STATUS(whole(in, "an uplink's progress"));
   return progress;
 }

@@ -13,6 +13,8 @@
 namespace ringlet {
 
 inline constexpr FormatVersion kRingUplinksFormat{2};
+inline constexpr FormatVersion kUplinkPeriodsFormat{3};
+inline constexpr size_t kUplinkTablesMax = 64;
 inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
 inline constexpr uint16_t kUplinkConsistency = 6;  // LOCAL_QUORUM in the CQL protocol
 
@@ -37,8 +39,8 @@ struct UplinkSettings {
   bool tls = false;
   std::string authority;  // PEM of who may have signed the target's certificate; none: whoever it is
   std::vector<UplinkTable> tables;
-  uint64_t keep_bytes = kUplinkKeepBytes;      // of files that wait: the oldest of more are lost
-  int64_t keep_seconds = int64_t{10} * 86400;  // those that have waited for longer are
+  uint64_t keep_bytes = kUplinkKeepBytes;      // of files that only the uplink uses: the oldest of more go
+  int64_t keep_seconds = int64_t{10} * 86400;  // what has waited for longer is lost
   uint64_t bytes_per_second = 0;               // to the target; 0: no bound
   bool paused = false;
 
@@ -48,6 +50,9 @@ struct UplinkSettings {
   uint16_t consistency = kUplinkConsistency;
   bool is_keep_bytes_explicit = false;  // matters only if it equals the default
   uint64_t copies = 0;                  // how often `uplink copy` was requested
+  // From format version 3 on.
+  bool adds_columns = false;    // to the target's tables
+  bool is_append_only = false;  // nobody deletes these rows, so keep_seconds does not apply
 
   bool has_default_keep_bytes() const { return keep_bytes == kUplinkKeepBytes && !is_keep_bytes_explicit; }
   friend bool operator==(const UplinkSettings&, const UplinkSettings&) = default;
@@ -73,7 +78,42 @@ struct UplinkFileProgress {
 };
 using UplinkFileKey = std::pair<FileId, bool>;  // true: the file is part of a copy
 
-// Of one shard. All that it has logged of a table up to the cursor has been acknowledged, or is in a file that waits.
+// Write timestamps for which a table's current state has to be sent (periods.h).
+struct UplinkPeriod {
+  enum class State : uint8_t { due, in_pass, awaits_columns };  // frozen values
+  TableId table;
+  UplinkLosses rows;            // its range, and the rows that are not counted as lost yet
+  Seconds expires = kNoExpiry;  // when the first of its rows expires
+  Seconds deleted = kNoExpiry;  // when the first of its tombstones was made
+  uint64_t waited_seconds = 0;
+  State state = State::due;
+  bool is_copy = false;         // it waits for as long as it takes
+  bool is_for_columns = false;  // its rows were sent without some columns
+  bool spans_shards = false;    // other shards hold some of its rows
+  void add(const UplinkPeriod& more);
+  friend bool operator==(const UplinkPeriod&, const UplinkPeriod&) = default;
+};
+
+// Where a pass over a table continues.
+struct TableCursor {
+  uint16_t shard = 0;
+  Bytes prefix = {};    // of a partition
+  Bytes position = {};  // in it; empty: at its start, with its tombstone and its static row
+  friend bool operator==(const TableCursor&, const TableCursor&) = default;
+};
+
+// What a shard has to send of one table from the table itself.
+struct UplinkPeriods {
+  std::vector<UplinkPeriod> all;
+  TableCursor cursor;                        // the pass has settled everything before it
+  std::vector<std::string> missing_columns;  // on the target
+  uint64_t missing_seconds = 0;              // since the last of them was found missing
+  LogPosition truncated_through;             // the last TRUNCATE that is accounted for
+  Timestamp doubted_through = kNoTimestamp;  // the table may have lost any write up to here
+  friend bool operator==(const UplinkPeriods&, const UplinkPeriods&) = default;
+};
+
+// Of one shard. All that it has logged of a table up to the cursor has been acknowledged, is in a file that waits, or is in a period.
 struct UplinkProgress {
   uint16_t shard_count = 1;
   std::map<std::string, LogPosition> cursors;  // by the table's name here, "keyspace.table"
@@ -83,6 +123,8 @@ struct UplinkProgress {
   // Stored from format version 2 on.
   uint64_t expired_rows = 0;  // among the losses
   std::map<UplinkFileKey, UplinkFileProgress> files;
+  // Stored from format version 3 on.
+  std::map<std::string, UplinkPeriods> periods = {};  // by the table's name here
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 

@@ -29,6 +29,9 @@ void UplinkReport::add(const UplinkReport& more) {
   trouble_since = std::min(trouble_since, more.trouble_since);
   needs_operator = needs_operator || more.needs_operator;
   stalled_seconds = std::max(stalled_seconds, more.stalled_seconds);
+  for (const MissingColumns& missing : more.missing_columns)
+    if (std::ranges::count(missing_columns, missing.table, &MissingColumns::table) == 0)
+      missing_columns.push_back(missing);
 }
 
 std::string UplinkReport::trouble_with_row() const {
@@ -37,7 +40,7 @@ std::string UplinkReport::trouble_with_row() const {
 
 const char* UplinkReport::state(bool is_paused) const {
   if (is_paused) return "paused";
-  if (!trouble.empty() || stalled_seconds >= kUplinkStalledSeconds) return "waiting";
+  if (!trouble.empty() || !missing_columns.empty() || stalled_seconds >= kUplinkStalledSeconds) return "waiting";
   return waiting_rows == 0 && is_checked ? "up to date" : "sending";
 }
 

@@ -3,12 +3,21 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/uplink/records.h"
 
 namespace ringlet {
 
 inline constexpr uint64_t kUplinkStalledSeconds = 900;  // shorter outages are normal on a mobile network
+
+struct MissingColumns {
+  std::string table;  // on the target
+  std::vector<std::string> columns;
+  std::string statement;  // that adds them
+  std::string advice;     // a sentence with all of that
+  friend bool operator==(const MissingColumns&, const MissingColumns&) = default;
+};
 
 struct UplinkReport {
   uint64_t waiting_rows = 0, waiting_bytes = 0, waiting_files = 0;
@@ -27,6 +36,7 @@ struct UplinkReport {
   Timestamp trouble_since{INT64_MAX};
   bool needs_operator = false;   // the trouble will not pass by itself
   uint64_t stalled_seconds = 0;  // how long the trouble has lasted, or rows have waited without any being delivered
+  std::vector<MissingColumns> missing_columns = {};  // not sent to peers, because each node finds them itself
 
   void add(const UplinkReport& more);
   std::string trouble_with_row() const;

@@ -30,7 +30,7 @@ Status check_route(const Table& table, const UplinkRoute& route) {
   return {};
 }
 
-Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route) {
+Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route, std::span<const std::string> withheld) {
   TRY_STATUS(check_table(*table));
   TRY(KeyFilter filter, KeyFilter::make(*table, route.where, route.key_names));
   auto there = std::make_shared<Table>(*table);
@@ -39,9 +39,17 @@ Result<RouteTeller> RouteTeller::make(TableRef table, const UplinkRoute& route) 
   const auto is_left_out = [&route](const Column& column) {
     return !route.columns.empty() && std::ranges::find(route.columns, column.name) == route.columns.end();
   };
-  std::erase_if(there->statics, is_left_out);
-  std::erase_if(there->regulars, is_left_out);
-  return RouteTeller(std::move(table), std::move(there), std::move(filter));
+  const auto is_withheld = [&withheld](const Column& column) { return std::ranges::count(withheld, column.name) > 0; };
+  std::vector<ColumnId> withheld_ids;
+  for (std::vector<Column>* columns : {&there->statics, &there->regulars}) {
+    std::erase_if(*columns, is_left_out);
+    for (const Column& column : *columns)
+      if (is_withheld(column)) withheld_ids.push_back(column.id);
+    std::erase_if(*columns, is_withheld);
+  }
+  RouteTeller teller(std::move(table), std::move(there), std::move(filter));
+  teller.withheld_ = std::move(withheld_ids);
+  return teller;
 }
 
 RouteTeller::RouteTeller(TableRef here, TableRef there, KeyFilter filter)
@@ -61,6 +69,16 @@ bool RouteTeller::takes_columns_of(const RowChange& change) const {
     if (there.find(emptied.column) != nullptr) return true;
   for (CellView cell; row.next(cell);)
     if (there.find(cell.column) != nullptr) return true;
+  return withholds_part_of(change);
+}
+
+bool RouteTeller::withholds_part_of(const RowChange& change) const {
+  if (withheld_.empty() || change.row.empty()) return false;
+  RowReader row(change.row);
+  for (const ComplexDeletion& emptied : row.complex_deletions())
+    if (std::ranges::count(withheld_, emptied.column) > 0) return true;
+  for (CellView cell; row.next(cell);)
+    if (std::ranges::count(withheld_, cell.column) > 0) return true;
   return false;
 }
 

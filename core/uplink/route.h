@@ -27,13 +27,15 @@ Status check_route(const Table& table, const UplinkRoute& route);
 class RouteTeller {
  public:
   // Columns that the table has lost since the route was made are passed over. Errc::invalid: nothing of it can be told any more.
-  static Result<RouteTeller> make(TableRef table, const UplinkRoute& route);
+  // `withheld`: columns of the route that the target lacks. They count as taken, but no statement names them.
+  static Result<RouteTeller> make(TableRef table, const UplinkRoute& route, std::span<const std::string> withheld = {});
 
   const TableRef& table() const { return here_; }
   const TableRef& table_there() const { return statements_.table(); }
 
   bool takes_partition(BytesView partition_key) const { return filter_.takes(*here_, partition_key); }
   bool takes_columns_of(const RowChange& change) const;  // false if it only touches columns that are not sent
+  bool withholds_part_of(const RowChange& change) const;
   // Appends the statements of one change. REQUIRES: takes_partition().
   Status add(const RowChange& change, Seconds now, std::vector<cassandra::Statement>& out);
 
@@ -43,6 +45,7 @@ class RouteTeller {
   TableRef here_;
   KeyFilter filter_;
   std::vector<HiddenColumn> hidden_;  // of columns that were dropped
+  std::vector<ColumnId> withheld_;
   cassandra::Statements statements_;
 };
 

@@ -20,18 +20,25 @@ RowTimes times_of(const RowChange& change) {
   // An expiry that was set before the clock was trusted says nothing yet.
   const auto note_value = [&times](Seconds expires, uint32_t boot) {
     const Seconds end = boot == 0 ? expires : kNoExpiry;
+    times.deleted = std::min(times.deleted, end);
     times.expires = std::exchange(times.has_values, true) ? std::max(times.expires, end) : end;
   };
-  note(change.deletion.at);
+  const auto note_deletion = [&](const Deletion& deletion) {
+    note(deletion.at);
+    if (!deletion.none()) times.deleted = std::min(times.deleted, deletion.local);
+  };
+  note_deletion(change.deletion);
   if (change.row.empty()) return times;
   RowReader row(change.row);
   note(row.liveness().at);
-  note(row.deletion().at);
+  note_deletion(row.deletion());
   if (!row.liveness().none()) note_value(row.liveness().expires, row.liveness().boot);
-  for (const ComplexDeletion& emptied : row.complex_deletions()) note(emptied.deletion.at);
+  for (const ComplexDeletion& emptied : row.complex_deletions()) note_deletion(emptied.deletion);
   for (CellView cell; row.next(cell);) {
     note(cell.at);
-    if (cell.kind != CellKind::tombstone)
+    if (cell.kind == CellKind::tombstone)
+      times.deleted = std::min(times.deleted, cell.local);
+    else
       note_value(cell.kind == CellKind::expiring ? cell.local : kNoExpiry, cell.boot);
   }
   return times;

@@ -25,6 +25,7 @@ struct RowTimes {
   Timestamp oldest{INT64_MAX}, newest{INT64_MIN};
   bool has_values = false;      // otherwise it only deletes
   Seconds expires = kNoExpiry;  // when the last of its values expires
+  Seconds deleted = kNoExpiry;  // when the first of its tombstones was made, or the first of its values expires
 };
 RowTimes times_of(const RowChange& change);
 

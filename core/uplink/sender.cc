@@ -29,6 +29,13 @@ Outbox::Selection all_rows_of(const Outbox& outbox) {
   return all;
 }
 
+size_t failing_rows_of(const Outbox& outbox) {
+  std::vector<const UplinkRow*> failed;
+  for (const UplinkRow& row : outbox.rows())
+    if (row.state == UplinkRow::State::failed) failed.push_back(&row);
+  return static_cast<size_t>(std::ranges::count(counted_among(failed), true));
+}
+
 // The reason comes from the target, and must stay inside the comment.
 std::string as_statements(const UplinkRow& row, const char* remark) {
   std::string why = row.why, text;
@@ -89,7 +96,8 @@ void UplinkSender::stop() {
 void UplinkSender::retry_now() {
   dial_at_ = {};
   for (const auto& lane : lanes_) {
-    lane->blocked_until = lane->check_at = lane->poll_at = lane->read_at = {};
+    lane->blocked_until = lane->check_at = lane->poll_at = lane->read_at = lane->pass_at = {};
+    lane->match_at = {};
     lane->outbox.retry_now();
   }
   wake();
@@ -141,12 +149,18 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   }
   if (settings().paused) co_return kNever;
   if (is_checked(lane)) lane.mismatch = {};
-  const Instant check_at = is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at);
+  follow_missing_columns(lane);
+  const Instant match_at = std::max(dial_at_, match_due_at(lane));
+  if (now >= match_at) {
+    co_await match_columns(lane);
+    co_return now;
+  }
+  const Instant check_at = std::min(match_at, is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at));
   if (now >= check_at) {
     co_await check(lane);
     co_return now;
   }
-  if (lane.of->lane.is_empty()) {
+  if (lane.of->is_idle()) {
     lane.blocked = {};
     co_return check_at;
   }
@@ -163,7 +177,9 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   const Instant cover_at =
       can_send && link_.why.empty() && lane.blocked.why.empty() ? backlog_->cover(lane.of) : kNever;
   take_near(lane, placement.get());
-  const bool has_read = co_await read_file(lane, placement);
+  bool has_read = co_await resend(lane, placement);
+  if (is_stopping_) co_return now;
+  has_read |= co_await read_file(lane, placement);
   if (is_stopping_) co_return now;
 
   Outbox::Selection selection = can_send ? lane.outbox.select(now) : Outbox::Selection{};
@@ -171,7 +187,8 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   if (selection.empty()) {
     const Instant due =
         can_send && now >= lane.blocked_until ? lane.outbox.retry_at() : std::max(send_at, lane.blocked_until);
-    co_return std::min({due, check_at, cover_at, placement ? lane.poll_at : kNever});
+    const Instant pass_at = lane.pass_at > now ? lane.pass_at : kNever;
+    co_return std::min({due, check_at, cover_at, pass_at, placement ? lane.poll_at : kNever});
   }
   if (placement) {
     std::set<uint64_t> asked;
@@ -209,14 +226,14 @@ Task<void> UplinkSender::check(Lane& lane) {
   if (!co_await connect()) co_return;
   Status fits;
   if (const TableRef table = backlog_->definition_of(*lane.of)) {
-    const auto teller = RouteTeller::make(table, lane.of->wanted.route);
+    const auto teller = RouteTeller::make(table, lane.of->wanted.route, lane.of->periods.stored().missing_columns);
     if (teller)
       fits = co_await target_->check(teller->table_there());
     else
       fits = fail(Errc::config, teller.error().detail);
   }
   if (is_stopping_) co_return;
-  if (!fits && fits.error().code != Errc::not_found && fits.error().code != Errc::config) {
+  if (!fits && fits.error().code != Errc::not_found && blame_for(fits.error()) != Blame::table) {
     note_link_failure(fits.error());
     co_return;
   }
@@ -254,10 +271,12 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
   }
   if (!link && !outcome.has_row_broken_link) note_link_failure(link.error());
   if (!outcome.sent.empty()) backlog_->shared().accepted_tables |= lane.bit;
-  if (outcome.table_error)
+  if (outcome.table_error) {
     block(lane, outcome.table_error->detail);
-  else if (answered_bytes > 0)
+    lane.match_at = {};  // the target may have lost a column
+  } else if (answered_bytes > 0) {
     lane.blocked = {};
+  }
   co_await finish(lane, std::move(outcome));
   if (const uint64_t rate = settings().bytes_per_second; rate > 0 && !is_stopping_)
     co_await stopped_.wait_until(
@@ -280,8 +299,8 @@ Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
   const Seconds now = to_seconds(clock().wall());
   for (const UplinkRow& row : outcome.sent) {
     if (row.times.expires > now)
-      backlog_->note_sent(row.bytes);
-    else if (!row.is_copy)
+      backlog_->note_sent(row.bytes, row.counts);
+    else if (!row.is_copy && row.counts)
       backlog_->note_expired(row.times);
   }
   co_await backlog_->shared().receipts.add(std::move(receipts), bounds);
@@ -295,9 +314,13 @@ Task<void> UplinkSender::finish(Lane& lane, Outbox::Outcome outcome) {
 // Rows that the target will never take are kept for people to look at, as statements that can be run again.
 Task<void> UplinkSender::set_aside(const std::vector<UplinkRow>& rows) {
   Env& env = backlog_->here().env;
-  for (const UplinkRow& row : rows)
-    if (backlog_->note_refused())
-      env.log.warning("uplink", settings().name + ": the target rejected a row, and may reject others: " + row.why +
+  std::vector<const UplinkRow*> refused;
+  refused.reserve(rows.size());
+  for (const UplinkRow& row : rows) refused.push_back(&row);
+  const std::vector<bool> counts = counted_among(refused);
+  for (size_t i = 0; i < rows.size(); ++i)
+    if (counts[i] && backlog_->note_refused())
+      env.log.warning("uplink", settings().name + ": the target rejected a row, and may reject others: " + rows[i].why +
                                     ". `ringlet uplink refused " + settings().name + "` shows them");
   const auto keep = [&] {
     std::vector<std::string> lines;
@@ -366,7 +389,7 @@ DutyStatus UplinkSender::duty_status(const UplinkBacklog::OfTable& of) const {
   const Lane& lane = **found;
   const Instant now = clock().now();
   DutyStatus status = backlog_->duty_status(of);
-  status.is_failing = is_failing(lane) || (!of.lane.is_empty() && now - of.progress_at > kIdleIsFailing);
+  status.is_failing = is_failing(lane) || (!of.is_idle() && now - of.progress_at > kIdleIsFailing);
   // A row that fails while others pass is left to the other replicas, too, or it would hold up all of their rows.
   Instant oldest = std::min(now, finishing_since_);
   for (const UplinkRow& row : lane.outbox.rows())
@@ -393,9 +416,11 @@ void UplinkSender::add_to(UplinkReport& report) const {
   if (!link_.why.empty()) add(link_, link_.why, false);
   for (const auto& lane : lanes_) {
     const std::string table = lane->of->wanted.name() + ": ";
-    const size_t failed = lane->outbox.failed_rows();
+    const size_t failed = failing_rows_of(lane->outbox);
     report.is_checked = report.is_checked && is_checked(*lane);
     report.failing_rows += failed;
+    if (!lane->unreadable.why.empty() && lane->of->periods.has_work())
+      add(lane->unreadable, table + "its rows cannot be read: " + lane->unreadable.why, false);
     if (!link_.why.empty()) continue;  // the rest may be out of date
     const Trouble& of_table = lane->blocked.why.empty() && !is_checked(*lane) ? lane->mismatch : lane->blocked;
     if (!of_table.why.empty()) {

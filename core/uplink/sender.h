@@ -1,15 +1,17 @@
 // UplinkSender: takes one shard's backlog to the uplink's target, table by table, until each row is settled.
 //
-//   backlog: near, files -> outbox -> receipts of the ring's nodes -> target -> receipt, and settled in the backlog
+//   backlog: near, files, periods -> outbox -> receipts of the ring's nodes -> target -> receipt, and settled in the backlog
 //
 // Always holds
 //   - a row is settled only when the target has acknowledged it, a node has a receipt for it, or it was set aside and counted
+//   - a row that was sent without some columns is settled only together with a period for it, and has another receipt than the whole row
 //   - an exchange holds rows of one table, so a table that fails does not stop the others
 //   - the target is dialed again after 1 s, doubling to 60 s; the first success ends that
 //   - after stop() it does not touch the backlog, so the next sender can start while this one still waits for its connection
 // Everything runs on the shard's executor, except that files are read and written on the background executor.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -39,6 +41,16 @@ class UplinkSender {
     Timestamp since_wall;
     bool set(std::string text, const Clock& clock);  // true if it is news
   };
+  // The pass over the table for the backlog's periods. In a ring it reads the table twice, as a file is read twice (lane.h).
+  struct Pass {
+    enum class Stage : uint8_t { reads_own_rows, sends_own_rows, awaits_peers, reads_all, sends_all };
+    uint64_t number = 0;  // PeriodLedger::pass_number()
+    Stage stage = Stage::reads_own_rows;
+    Instant began{};
+    TableCursor next{};
+    uint64_t last_page = 0;
+    std::map<uint64_t, TableCursor> pages{};  // where those of the second reading begin that have rows in the outbox
+  };
   struct Lane {
     UplinkBacklog::TableLane of;
     uint64_t bit;  // in UplinkShared::accepted_tables
@@ -48,6 +60,12 @@ class UplinkSender {
     Trouble blocked{}, mismatch{}, failing{};
     Instant blocked_until{}, check_at{}, poll_at{}, read_at{}, others_at{};
     bool wants_skip = false;
+    Pass pass{};
+    Trouble unreadable{};  // the table
+    Instant pass_at{};
+    TableRef matched{};  // the definition whose columns were last compared with the target's
+    Instant match_at = kNever;
+    std::vector<std::string> withheld{};  // the columns that the outbox's rows lack
   };
 
   const Clock& clock() const { return backlog_->here().env.clock; }
@@ -71,8 +89,19 @@ class UplinkSender {
   Status take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room);
   UplinkBacklog::Reading next_reading(const Lane& lane, const Placement* placement) const;
   Task<bool> read_file(Lane& lane, PlacementRef placement);
+  static Result<UplinkRow> row_of(RouteTeller& teller, const OwedChange& owed, Seconds now, uint64_t copy);
+  void admit(Lane& lane, std::vector<UplinkRow> rows);
   void settle(Lane& lane, const std::vector<UplinkRow>& rows);
   void follow_outbox(Lane& lane);
+
+  // sender_periods.cc
+  Instant match_due_at(const Lane& lane) const;
+  Task<void> match_columns(Lane& lane);
+  void follow_missing_columns(Lane& lane);
+  void retake_rows(Lane& lane);
+  Task<bool> resend(Lane& lane, PlacementRef placement);
+  Task<Status> read_page(Lane& lane, PlacementRef placement, Outbox::Room room);
+  void follow_pass(Lane& lane);
 
   const std::shared_ptr<UplinkBacklog> backlog_;
   const std::unique_ptr<UplinkTarget> target_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/base/checksum.h"
 #include "core/env/run_on.h"
 #include "core/uplink/sender.h"
 
@@ -12,26 +13,45 @@ using Stage = UplinkLane::Stage;
 
 constexpr Duration kOthersEvery = millis(100);  // other replicas' rows are gathered, so that one question covers many
 
-// Without statements if all of the change is hidden, for example by a dropped column.
-Result<UplinkRow> row_of(RouteTeller& teller, const RowChange& change, const RowTimes& times, Seconds now,
-                         uint64_t copy) {
+}  // namespace
+
+// Without statements if all of the change is withheld or hidden, for example by a dropped column.
+Result<UplinkRow> UplinkSender::row_of(RouteTeller& teller, const OwedChange& owed, Seconds now, uint64_t copy) {
+  const RowChange& change = owed.change;
   UplinkRow row{.table = teller.table_there(),
                 .partition_key = Bytes(change.partition_key),
                 .token = change.token,
-                .times = times,
+                .times = owed.times,
                 .hash = hash_of(change, teller.table()->id, copy),
+                .table_id = teller.table()->id,
+                .kind = change.kind,
+                .counts = owed.counts,
+                .is_partial = teller.withholds_part_of(change),
+                .position = owed.position,
                 .is_copy = copy != 0};
+  if (row.is_partial)  // a replica that withholds fewer columns must not take the receipt for its own
+    for (const Column* column : row.table->star()) row.hash = hash64(column->name, row.hash);
   TRY_STATUS(teller.add(change, now, row.statements));
   row.bytes = row.measure();
   return row;
 }
 
-}  // namespace
+// Rows without statements have nothing to send, and are settled at once.
+void UplinkSender::admit(Lane& lane, std::vector<UplinkRow> rows) {
+  std::vector<UplinkRow> empty;
+  for (UplinkRow& row : rows) {
+    if (row.statements.empty())
+      empty.push_back(std::move(row));
+    else
+      lane.outbox.add(std::move(row));
+  }
+  settle(lane, empty);
+}
 
 // The newest writes come first, and leave room for old ones, so that neither waits for all of the other.
 void UplinkSender::take_near(Lane& lane, const Placement* placement) {
   Outbox::Room room = lane.outbox.room();
-  if (backlog_->reading().table == lane.of) room = {room.rows / 2, room.bytes / 2};
+  if (backlog_->reading().table == lane.of || lane.of->periods.has_work()) room = {room.rows / 2, room.bytes / 2};
   const bool takes_others = clock().now() >= lane.others_at;
   auto& near = lane.of->lane.near();
   for (auto at = near.begin(); at != near.end() && room.any();) {
@@ -50,7 +70,8 @@ Status UplinkSender::take_change(Lane& lane, UplinkLane::Number number, Outbox::
   const TableRef current = backlog_->definition_of(*lane.of);
   const TableRef& table = current && current->id == write.table->id ? current : write.table;
   if (!lane.teller || lane.teller->table() != table) {
-    TRY(RouteTeller made, RouteTeller::make(table, lane.of->wanted.route));
+    TRY(RouteTeller made,
+        RouteTeller::make(table, lane.of->wanted.route, table == current ? lane.withheld : std::vector<std::string>{}));
     lane.teller.emplace(std::move(made));
   }
   RouteTeller& teller = *lane.teller;
@@ -58,17 +79,20 @@ Status UplinkSender::take_change(Lane& lane, UplinkLane::Number number, Outbox::
   MutationChanges changes(write.mutation);
   if (teller.takes_partition(changes.partition_key()))
     while (const std::optional<RowChange> change = changes.next()) {
-      TRY(UplinkRow row, row_of(teller, *change, times_of(*change), to_seconds(clock().wall()), 0));
-      if (!row.statements.empty()) rows.push_back(std::move(row));
+      TRY(UplinkRow row, row_of(teller, {*change, times_of(*change)}, to_seconds(clock().wall()), 0));
+      if (!row.statements.empty() || row.is_partial) rows.push_back(std::move(row));
     }
+  const bool has_row = std::ranges::count(rows, RowChange::Kind::row, &UplinkRow::kind) > 0;
   write.is_taken = true;
-  write.rows.rows = rows.size();
+  write.rows.rows = write.uncounted = 0;
   for (UplinkRow& row : rows) {
     row.change = number;
     row.arrived = write.arrived;
+    row.counts = row.kind != RowChange::Kind::static_row || !has_row;
+    ++(row.counts ? write.rows.rows : write.uncounted);
     room.use(row);
-    lane.outbox.add(std::move(row));
   }
+  admit(lane, std::move(rows));
   lane.of->lane.settle_near(number, 0);
   return {};
 }
@@ -117,16 +141,13 @@ Task<bool> UplinkSender::read_file(Lane& lane, PlacementRef placement) {
   Env& env = backlog_->here().env;
 
   std::vector<UplinkRow> rows;
-  uint64_t hidden = 0;
   Status converted;
-  const UplinkFile::Take take = [&](const RowChange& change, const RowTimes& times) {
-    if (reading.is_early && placement && lane.duties.sender_of(*placement, change.token)) return true;
-    auto row = row_of(reading.file->teller(), change, times, now, copy);
+  const TakeChange take = [&](const OwedChange& owed) {
+    if (reading.is_early && placement && lane.duties.sender_of(*placement, owed.change.token)) return true;
+    auto row = row_of(reading.file->teller(), owed, now, copy);
     if (!row) converted = fail(row.error());
-    hidden += row && row->statements.empty() ? 1 : 0;
-    if (!row || row->statements.empty()) return row.has_value();
+    if (!row) return false;
     row->part = reading.part;
-    row->position = reading.file->position();
     row->is_early = reading.is_early;
     room.use(*row);
     rows.push_back(*std::move(row));
@@ -134,7 +155,7 @@ Task<bool> UplinkSender::read_file(Lane& lane, PlacementRef placement) {
   };
   const auto read = [&]() -> Result<bool> {
     if (!reading.file) {
-      TRY(reading.file, UplinkFile::open(env.disk, backlog_->shared().store, file, route, current));
+      TRY(reading.file, UplinkFile::open(env.disk, backlog_->shared().store, file, route, current, lane.withheld));
     }
     TRY(const bool more, reading.file->read(take));
     TRY_STATUS(converted);
@@ -150,7 +171,7 @@ Task<bool> UplinkSender::read_file(Lane& lane, PlacementRef placement) {
     const Errc code = more.error().code;
     if (code == Errc::corrupt || code == Errc::not_found ||
         (code == Errc::invalid && !(current && current->id == file.table))) {
-      backlog_->lose(*lane.of, reading.part, more.error().detail);
+      backlog_->give_up_unreadable(*lane.of, reading.part, more.error());
       co_return true;
     }
     block(lane, more.error().detail);
@@ -159,26 +180,41 @@ Task<bool> UplinkSender::read_file(Lane& lane, PlacementRef placement) {
   }
   uint64_t& position = reading.is_early ? part->own_position : part->read_position;
   position = std::max(position, reading.file->position());
-  if (!reading.is_early) part->file.owed.rows.rows -= std::min(hidden, part->file.owed.rows.rows);
   if (!*more) part->stage = reading.is_early ? Stage::own_rows_read : Stage::all_read;
   if (rows.empty()) lane.of->progress_at = clock().now();
-  for (UplinkRow& row : rows) lane.outbox.add(std::move(row));
+  admit(lane, std::move(rows));
   follow_outbox(lane);
   co_return true;
 }
 
-// A row of the first reading stays owed: the second reading finds its receipt.
+// A row of the first reading stays owed: the second reading finds its receipt. So does a partial row that the table has removed, until
+// retake_rows() finds it again.
 void UplinkSender::settle(Lane& lane, const std::vector<UplinkRow>& rows) {
   if (rows.empty()) return;
   UplinkBacklog::OfTable& of = *lane.of;
+  std::vector<const UplinkRow*> partial;
+  for (const UplinkRow& row : rows)
+    if (row.is_partial && !row.is_early) partial.push_back(&row);
+  const std::vector<bool> partial_counts = counted_among(partial);
+  auto counts_as_partial = partial_counts.begin();
   uint64_t bytes = 0;
   for (const UplinkRow& row : rows) {
     bytes += row.bytes;
-    if (row.change != 0)
-      of.lane.settle_near(row.change, 1);
-    else if (UplinkLane::Part* part = of.lane.part(row.part);
-             part != nullptr && !row.is_early && part->file.owed.rows.rows > 0)
-      --part->file.owed.rows.rows;
+    if (row.is_early) continue;
+    UplinkLane::Part* const part = of.lane.part(row.part);
+    const uint64_t counted = row.counts ? 1 : 0;
+    if (row.is_partial &&
+        !backlog_->withhold(of, period_of_row(row.table_id, row.times, *counts_as_partial++), row.token,
+                            row.change != 0 ? of.lane.near().contains(row.change) : part != nullptr)) {
+      if (part != nullptr) part->kept_from = std::min(part->kept_from, row.position);
+    } else if (row.change != 0) {
+      if (row.is_partial) of.lane.keep_link_for(row.change);
+      of.lane.settle_near(row.change, counted, 1 - counted);
+    } else if (part != nullptr) {
+      part->file.owed.rows.rows -= std::min(counted, part->file.owed.rows.rows);
+    } else if (row.is_from_table()) {
+      of.periods.note_settled(counted);
+    }
   }
   of.settled += rows.size();
   of.progress_at = clock().now();
@@ -187,19 +223,22 @@ void UplinkSender::settle(Lane& lane, const std::vector<UplinkRow>& rows) {
 
 // Drops rows that the backlog has given up or is reading again, and advances each file up to its first row that is still in the outbox.
 void UplinkSender::follow_outbox(Lane& lane) {
+  follow_pass(lane);
   UplinkLane& books = lane.of->lane;
   Outbox::Selection obsolete;
   std::map<UplinkLane::Number, uint64_t> first_open;
   std::set<UplinkLane::Number> sending_own;
   for (size_t i = 0; i < lane.outbox.rows().size(); ++i) {
     const UplinkRow& row = lane.outbox.rows()[i];
+    if (row.is_from_table()) continue;
     const UplinkLane::Part* part = row.change == 0 ? books.part(row.part) : nullptr;
     if (row.change != 0) {
       if (!books.near().contains(row.change)) obsolete.push_back(i);
     } else if (part == nullptr || (row.is_early && row.position < part->read_position)) {
       obsolete.push_back(i);
     } else if (!row.is_early) {
-      first_open.try_emplace(row.part, row.position);  // the outbox keeps the order
+      uint64_t& first = first_open.try_emplace(row.part, row.position).first->second;
+      first = std::min(first, row.position);
     } else if (!lane.outbox.is_passed(row)) {
       sending_own.insert(row.part);
     }
@@ -210,8 +249,11 @@ void UplinkSender::follow_outbox(Lane& lane) {
     if (!part.is_file() || !part.has_spilled) continue;
     if (part.stage == Stage::own_rows_read && !sending_own.contains(number)) part.stage = Stage::own_rows_sent;
     const auto open = first_open.find(number);
-    part.file.owed.position = open == first_open.end() ? part.read_position : open->second;
-    if (part.stage == Stage::all_read && open == first_open.end()) backlog_->settle_file(*lane.of, number);
+    part.file.owed.position = std::min(part.kept_from, part.read_position);
+    if (open != first_open.end())
+      part.file.owed.position = std::min(part.file.owed.position, open->second);
+    else if (part.stage == Stage::all_read && part.kept_from == UINT64_MAX)
+      backlog_->settle_file(*lane.of, number);
   }
   if (lane.outbox.failed_rows() == 0)
     lane.failing = {};

@@ -25,6 +25,10 @@ std::string listed(const Columns& columns, const char* separator, std::string (*
 
 std::string quoted_name(const Column& column) { return quote_if_needed(column.name); }
 
+std::string definition(const Column& column) {
+  return quoted_name(column) + " " + to_cql(*column.type) + (column.kind == ColumnKind::static_ ? " STATIC" : "");
+}
+
 std::string qualified(const Table& table, const std::string& name) {
   return quote_if_needed(table.keyspace) + "." + quote_if_needed(name);
 }
@@ -68,9 +72,6 @@ std::vector<std::string> create_table_statements(const Table& table) {
   std::vector<std::string> statements;
   const Columns all = table.star(), clustering = columns_in({&table.clustering});
   for (const Column* column : all) add_types(table, *column->type, statements);
-  const auto definition = [](const Column& column) {
-    return quoted_name(column) + " " + to_cql(*column.type) + (column.kind == ColumnKind::static_ ? " STATIC" : "");
-  };
   const auto order = [](const Column& column) { return quoted_name(column) + (column.descending ? " DESC" : " ASC"); };
   std::string text = "CREATE TABLE IF NOT EXISTS " + qualified(table, table.name) + " (" +
                      listed(all, ", ", definition) + ", PRIMARY KEY ((" +
@@ -79,6 +80,17 @@ std::vector<std::string> create_table_statements(const Table& table) {
                              : ", " + listed(clustering, ", ", quoted_name) + ")) WITH CLUSTERING ORDER BY (" +
                                    listed(clustering, ", ", order) + ")";
   statements.push_back(std::move(text));
+  return statements;
+}
+
+std::vector<std::string> add_column_statements(const Table& table, const std::vector<std::string>& names) {
+  std::vector<std::string> statements;
+  for (const std::string& name : names) {
+    const Column* const column = table.find(name);
+    if (column == nullptr) continue;
+    add_types(table, *column->type, statements);
+    statements.push_back("ALTER TABLE " + qualified(table, table.name) + " ADD " + definition(*column));
+  }
   return statements;
 }
 

@@ -32,7 +32,8 @@ WaitingFile waiting_file(const TableId& table, const SstableReader& file) {
           statistics.file_bytes,
           {.rows = {rows, statistics.min_timestamp, statistics.max_timestamp}},
           false,
-          statistics.min_expiry};
+          statistics.min_expiry,
+          statistics.static_rows > 0};
 }
 
 static Result<LeftFile> read_left_file(Disk& disk, const std::string& uplink, WaitingFile file) {
@@ -41,7 +42,7 @@ static Result<LeftFile> read_left_file(Disk& disk, const std::string& uplink, Wa
   const bool is_copy = file.is_copy;
   file = waiting_file(file.table, *reader);
   file.is_copy = is_copy;
-  return LeftFile{file, definition->keyspace, definition->name};
+  return LeftFile{file, definition->keyspace, definition->name, reader->shard().raw, reader->shard_count()};
 }
 
 Result<std::vector<LeftFile>> find_left_files(Disk& disk, const std::string& uplink,
@@ -128,28 +129,35 @@ Status remove_refused(Disk& disk, const std::string& uplink) {
 // --- reading ----------------------------------------------------------------------------------------------------------
 
 Result<std::unique_ptr<UplinkFile>> UplinkFile::open(Disk& disk, const std::string& uplink, const WaitingFile& file,
-                                                     const UplinkRoute& route, const TableRef& current) {
+                                                     const UplinkRoute& route, const TableRef& current,
+                                                     std::span<const std::string> withheld) {
   TRY(auto reader, SstableReader::open_at(disk, uplink_file_path(uplink, file), file.id));
-  TRY(TableRef table, current && current->id == file.table ? Result<TableRef>(current) : reader->dictionary());
-  TRY(RouteTeller teller, RouteTeller::make(std::move(table), route));
+  const bool is_current = current && current->id == file.table;
+  TRY(TableRef table, is_current ? Result<TableRef>(current) : reader->dictionary());
+  TRY(RouteTeller teller, RouteTeller::make(std::move(table), route, is_current ? withheld : withheld.first(0)));
   return std::unique_ptr<UplinkFile>(new UplinkFile(std::move(reader), std::move(teller), file.owed));
 }
 
-Result<bool> UplinkFile::read(const Take& take) {
+Result<bool> UplinkFile::read(const TakeChange& take) {
   constexpr size_t kFragmentsMax = 10'000;  // others need the executor, too
   for (size_t i = 0; i < kFragmentsMax; ++i) {
     Fragment fragment;
     TRY(const Step step, stream_->next(fragment));
-    if (step == Step::end) return false;
+    if (step == Step::end) {
+      shown_.end_partition(take);
+      return false;
+    }
     MUST(step == Step::fragment);  // only readers of shards are ever blocked
     TRY(const std::optional<RowChange> change, changes_.add(fragment));
-    if (fragment.kind == Fragment::Kind::partition)
-      takes_partition_ = teller_.takes_partition(changes_.partition_key());
-    if (!change) continue;
     bool wants_more = true;
-    if (position_ >= owed_.position && takes_partition_ && teller_.takes_columns_of(*change))
-      if (const RowTimes times = times_of(*change); times.newest >= owed_.from) wants_more = take(*change, times);
-    ++position_;
+    if (fragment.kind == Fragment::Kind::partition) {
+      wants_more = shown_.end_partition(take);
+      takes_partition_ = teller_.takes_partition(changes_.partition_key());
+    }
+    if (change && position_ >= owed_.position && takes_partition_ && teller_.takes_columns_of(*change))
+      if (const RowTimes times = times_of(*change); times.newest >= owed_.from)
+        wants_more &= shown_.add({*change, times, position_}, take);
+    position_ += change ? 1 : 0;
     if (!wants_more) break;
   }
   return true;

@@ -10,6 +10,7 @@
 #include "core/storage/sstable/sstable.h"
 #include "core/uplink/lane.h"
 #include "core/uplink/route.h"
+#include "core/uplink/shown_rows.h"
 
 namespace ringlet {
 
@@ -26,6 +27,8 @@ WaitingFile waiting_file(const TableId& table, const SstableReader& file);
 struct LeftFile {
   WaitingFile file;
   std::string keyspace, table;
+  uint16_t shard = 0, shard_count = 0;  // under which it was written
+  bool is_recorded = false;             // a stored record of progress lists it
 };
 Result<std::vector<LeftFile>> find_left_files(Disk& disk, const std::string& uplink, std::vector<std::string>& damaged);
 Status remove_uplink_folder(Disk& disk, const std::string& uplink);
@@ -42,13 +45,14 @@ Status remove_refused(Disk& disk, const std::string& uplink);
 class UplinkFile {
  public:
   // `current`: the table's present definition, which is used if the file belongs to it, so that renamed columns have their new names.
+  // Only then is anything `withheld` (route.h).
   static Result<std::unique_ptr<UplinkFile>> open(Disk& disk, const std::string& uplink, const WaitingFile& file,
-                                                  const UplinkRoute& route, const TableRef& current);
+                                                  const UplinkRoute& route, const TableRef& current,
+                                                  std::span<const std::string> withheld = {});
 
   // Passes owed changes to `take` until that returns false or a bounded part of the file was read. Returns false at the end of the file.
-  using Take = std::function<bool(const RowChange& change, const RowTimes& times)>;
-  Result<bool> read(const Take& take);
-  uint64_t position() const { return position_; }  // changes before the current one, owed or not
+  Result<bool> read(const TakeChange& take);
+  uint64_t position() const { return shown_.held_position().value_or(position_); }  // changes passed, owed or not
   RouteTeller& teller() { return teller_; }
 
  private:
@@ -61,6 +65,7 @@ class UplinkFile {
   const ReadRange everything_;
   const std::unique_ptr<FragmentStream> stream_;
   FragmentChanges changes_;
+  ShownRows shown_;
   bool takes_partition_ = false;
   uint64_t position_ = 0;
 };

@@ -25,25 +25,45 @@ bool keeps_sender(UplinkSettings before, const UplinkSettings& after) {
   before.keep_bytes = after.keep_bytes;
   before.is_keep_bytes_explicit = after.is_keep_bytes_explicit;
   before.keep_seconds = after.keep_seconds;
+  before.adds_columns = after.adds_columns;
+  before.is_append_only = after.is_append_only;
   return before == after;
 }
 
 }  // namespace
 
-Uplinks::Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const NodeId& self, size_t memory_bytes)
+Uplinks::Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, RetentionHolds& holds,
+                 const NodeId& self, size_t memory_bytes)
     : env_(env),
       local_(local),
       catalog_(catalog),
       shards_(shards),
+      holds_(holds),
       self_(self),
       background_(env.clock, PeriodicTask::kOnDemand, [this] { return work_in_background(); }) {
   const size_t near_bytes = std::clamp(memory_bytes / 256, kNearBytesLeast, kNearBytesMost);
   for (uint16_t s = 0; s < shards.count(); ++s)
     of_shards_.push_back(std::make_unique<OfShard>(
-        UplinkShard{env, local, catalog, shards[ShardId{s}], shards.count(), near_bytes, self}));
+        UplinkShard{env, local, catalog, shards, shards[ShardId{s}], shards.count(), near_bytes, self}));
+  holds_.add(*this);
 }
 
-Uplinks::~Uplinks() = default;
+Uplinks::~Uplinks() { holds_.remove(*this); }
+
+Timestamp Uplinks::needed_from(const TableId& table) const {
+  Timestamp oldest = kNothingNeeded;
+  const TableRef definition = shards_[ShardId{0}].schema->table(table);
+  if (!definition) return oldest;
+  for (const RunningRef& uplink : all_) {
+    const std::vector<UplinkTable>& tables = uplink->settings->tables;
+    for (size_t i = 0; i < tables.size() && i < kUplinkTablesMax; ++i) {
+      if (tables[i].keyspace != definition->keyspace || tables[i].table != definition->name) continue;
+      for (const auto& of_shard : uplink->shared->needed_from)
+        oldest = std::min(oldest, Timestamp{of_shard[i].timestamp});
+    }
+  }
+  return oldest;
+}
 
 // --- start and stop -----------------------------------------------------------------------------------------------------
 
@@ -151,6 +171,11 @@ Task<void> Uplinks::table_made(Shard& shard, TableRef table) {
 // --- following the catalog ----------------------------------------------------------------------------------------------
 
 Task<void> Uplinks::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  ShardVisit wake = [this](Shard& shard) -> Task<void> {  // a table may have new columns
+    for (const OfShard::One& one : of_shards_[shard.id.raw]->all) one.backlog->wake_sender();
+    co_return;
+  };
+  if (!all_.empty()) co_await shards_.visit_all(wake);
   if (before.entries == after.entries && before.ring == after.ring && before.format == after.format) co_return;
   (void)co_await follow_catalog();
   background_.wake();  // which also tries again what has failed
@@ -295,7 +320,10 @@ Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs
   for (const std::string& why : damaged)
     env_.log.error("uplink", "a queue file of " + uplink->settings->name + " is unusable: " + why);
   for (LeftFile& file : files) {
-    if (auto known = recorded.extract(file.file.key())) file.file.owed = known.mapped();
+    if (auto known = recorded.extract(file.file.key())) {
+      file.file.owed = known.mapped();
+      file.is_recorded = true;
+    }
     if (const TableRef table = catalog_.schema()->table(file.file.table)) {
       file.keyspace = table->keyspace;
       file.table = table->name;
@@ -313,7 +341,12 @@ Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs
   for (uint16_t s = 0; s < shards_.count(); ++s)
     backlogs.push_back(
         std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, uplink->settings, progress[s]));
-  for (const LeftFile& file : files) backlogs[file.file.id.raw % backlogs.size()]->add(file);
+  for (const LeftFile& file : files) {
+    // The shard that has a file's rows in its table can send their period without reading the other shards.
+    const uint64_t owner = file.shard_count == backlogs.size() ? file.shard : file.file.id.raw;
+    backlogs[static_cast<size_t>(owner % backlogs.size())]->add(file);
+  }
+  for (const auto& [key, owed] : recorded) backlogs.front()->add_missing_file(owed.rows, key);
   co_return backlogs;
 }
 

@@ -16,6 +16,7 @@
 #include "core/meta/node_service.h"
 #include "core/meta/ring.h"
 #include "core/query/system/system_tables.h"
+#include "core/retention/retention_hold.h"
 #include "core/uplink/report.h"
 #include "core/uplink/target.h"
 
@@ -30,13 +31,14 @@ struct UplinkAnswer;
 struct UplinkQuestion;
 struct UplinkShared;
 
-inline constexpr size_t kUplinksMax = 8, kUplinkTablesMax = 64;  // Invalid
+inline constexpr size_t kUplinksMax = 8;  // Invalid
 
-class Uplinks final : public NodeService {
+class Uplinks final : public NodeService, private RetentionHold {
  public:
   using SettingsRef = std::shared_ptr<const UplinkSettings>;
 
-  Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const NodeId& self, size_t memory_bytes);
+  Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, RetentionHolds& holds, const NodeId& self,
+          size_t memory_bytes);
   ~Uplinks() override;
 
   // --- start and stop (uplinks.cc) ------------------------------------------------------------------------------------
@@ -62,13 +64,14 @@ class Uplinks final : public NodeService {
   Task<Status> remove(std::string name);  // with all that waits for it
 
   struct TableCheck {
-    enum class Finding : uint8_t { ok, created, missing, different, unreachable };
+    enum class Finding : uint8_t { ok, created, missing, different, unreachable, denied };
     UplinkTable table;
     Finding finding = Finding::ok;
     std::string detail;
     bool has_rows = false;  // on this node
+    std::vector<std::string> added_columns = {};
   };
-  // Connects to the target and compares the tables. `creates`: those that are missing.
+  // Connects to the target and compares the tables. `creates`: the tables and columns that are missing.
   Task<Result<std::vector<TableCheck>>> check(std::string name, bool creates);
 
   // --- with the ring's other nodes (uplinks_ring.cc) ------------------------------------------------------------------
@@ -107,6 +110,7 @@ class Uplinks final : public NodeService {
   using RunningRef = std::shared_ptr<Running>;
   class OfShard;
 
+  Timestamp needed_from(const TableId& table) const override;
   Result<RunningRef> find(const std::string& name) const;
   RunningRef find(uint64_t id) const;
   std::vector<UplinkSettings> entries() const;
@@ -129,7 +133,7 @@ class Uplinks final : public NodeService {
   Task<Status> remove_locked(std::string name);
   using Plan = std::function<Result<std::optional<UplinkSettings>>(const std::vector<UplinkSettings>& entries)>;
   Task<Status> propose(std::string name, Plan plan);
-  Task<Status> check_table(UplinkTarget& target, TableCheck& check, bool creates);
+  Task<Status> check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check, bool creates);
 
   Task<Result<UplinkAnswer>> answer_here(RunningRef uplink, UplinkQuestion question, NodeId asker);
   std::vector<RingNode> peers_of(const Running& uplink) const;
@@ -140,6 +144,7 @@ class Uplinks final : public NodeService {
   LocalStore& local_;
   Catalog& catalog_;
   Shards& shards_;
+  RetentionHolds& holds_;
   const NodeId self_;
   RingRef ring_;
   UplinkDialer dialer_;                              // empty: there is no network

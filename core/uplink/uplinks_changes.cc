@@ -3,6 +3,8 @@
 
 #include "core/env/run_on.h"
 #include "core/uplink/migration.h"
+#include "core/uplink/outbox.h"
+#include "core/uplink/target_columns.h"
 #include "core/uplink/uplinks_shard.h"
 
 namespace ringlet {
@@ -30,8 +32,17 @@ Status check_settings(const UplinkSettings& settings, const Schema& schema,
   return {};
 }
 
+// --create-table is older than the record of it, and still acts once where it cannot be recorded.
+Status fit_to_format(UplinkSettings& settings, FormatVersion format) {
+  if (format >= kUplinkPeriodsFormat) return {};
+  settings.adds_columns = false;
+  return settings.is_append_only ? require_format(format, kUplinkPeriodsFormat, "an append-only uplink") : Status{};
+}
+
 Status check_fits_node_record(const UplinkSettings& settings, FormatVersion format) {
-  if (settings.certificate.empty() && settings.consistency == kUplinkConsistency) return {};
+  if (settings.certificate.empty() && settings.consistency == kUplinkConsistency && !settings.adds_columns &&
+      !settings.is_append_only)
+    return {};
   TRY_STATUS(require_format(format, kRingUplinksFormat, "a client certificate or a consistency level for an uplink"));
   return fail(Errc::busy, "the uplink " + settings.name +
                               " is still becoming an uplink of the ring: try again when a majority of the nodes is up");
@@ -48,6 +59,7 @@ Result<Uplinks::Added> compare_with_existing(const UplinkSettings& existing, Upl
   wanted.id = existing.id;
   wanted.paused = existing.paused;
   wanted.copies = existing.copies;
+  wanted.adds_columns = existing.adds_columns;
   wanted.is_keep_bytes_explicit = existing.is_keep_bytes_explicit;
   return wanted == existing ? Uplinks::Added::exists : Uplinks::Added::exists_with_other_settings;
 }
@@ -133,6 +145,7 @@ Task<Result<Uplinks::Added>> Uplinks::add(UplinkSettings settings) {
 
 Task<Result<Uplinks::Added>> Uplinks::add_locked(UplinkSettings settings) {
   CO_TRY_STATUS(check_settings(settings, *catalog_.schema()));
+  CO_TRY_STATUS(fit_to_format(settings, catalog_.format()));
   note_key_names(settings, *catalog_.schema());
   if (const auto known = find(settings.name); known && (*known)->settings->id == 0)
     co_return compare_with_existing(*(*known)->settings, settings);
@@ -180,6 +193,7 @@ Task<Status> Uplinks::change_locked(std::string name, Edit edit) {
   const auto edited = [&](const UplinkSettings& before) -> Result<UplinkSettings> {
     UplinkSettings after = before;
     TRY_STATUS(edit(after));
+    TRY_STATUS(fit_to_format(after, catalog_.format()));
     TRY_STATUS(check_settings(after, *catalog_.schema(), before.tables));
     note_key_names(after, *catalog_.schema());
     return after;
@@ -287,7 +301,8 @@ Task<Status> Uplinks::queue_copies() {
 // --- the target's tables ------------------------------------------------------------------------------------------------
 
 // An error is the connection's.
-Task<Status> Uplinks::check_table(UplinkTarget& target, TableCheck& check, bool creates) {
+Task<Status> Uplinks::check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check,
+                                  bool creates) {
   using Finding = TableCheck::Finding;
   const TableRef table = catalog_.schema()->table(check.table.keyspace, check.table.table);
   const auto teller = table ? RouteTeller::make(table, check.table.route)
@@ -298,6 +313,19 @@ Task<Status> Uplinks::check_table(UplinkTarget& target, TableCheck& check, bool 
     co_return Status{};
   }
   CO_TRY_STATUS(co_await target.connect());
+  CO_TRY(const ColumnMatch columns,
+         co_await match_target_columns(target, teller->table_there(), creates || settings.adds_columns));
+  check.added_columns = columns.added;
+  if (!columns.missing.empty()) {
+    CO_TRY(const RouteTeller reduced, RouteTeller::make(table, check.table.route, columns.missing));
+    const Status rest = co_await target.check(reduced.table_there());
+    check.finding = Finding::different;
+    check.detail = describe_missing_columns(settings.name, *teller->table_there(), columns).advice;
+    if (rest) co_return Status{};
+    if (blame_for(rest.error()) != Blame::table) co_return rest;
+    check.detail = rest.error().detail + "; " + check.detail;
+    co_return Status{};
+  }
   Status fits = co_await target.check(teller->table_there());
   if (!fits && fits.error().code == Errc::not_found && creates) {
     if (const Status created = co_await target.create(teller->table_there()); !created) {
@@ -309,8 +337,10 @@ Task<Status> Uplinks::check_table(UplinkTarget& target, TableCheck& check, bool 
     fits = co_await target.check(teller->table_there());
   }
   if (fits) co_return Status{};
-  if (fits.error().code != Errc::not_found && fits.error().code != Errc::config) co_return fits;
-  check.finding = fits.error().code == Errc::not_found ? Finding::missing : Finding::different;
+  const Errc code = fits.error().code;
+  if (code != Errc::not_found && blame_for(fits.error()) != Blame::table) co_return fits;
+  check.finding = code == Errc::unauthorized ? Finding::denied : Finding::different;
+  if (code == Errc::not_found) check.finding = Finding::missing;
   check.detail = fits.error().detail;
   co_return Status{};
 }
@@ -334,7 +364,7 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
   checking_.push_back(target.get());
   Status link;
   for (TableCheck& one : checks) {
-    if (link) link = co_await check_table(*target, one, creates);
+    if (link) link = co_await check_table(*target, *settings, one, creates);
     if (link) continue;
     one.finding = TableCheck::Finding::unreachable;
     one.detail = link.error().detail;

@@ -79,7 +79,7 @@ Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestio
       }
     } else if (question.kind == Kind::report) {
       UplinkReport report = backlog->report();
-      report.is_checked = sender != nullptr && !is_copy_due;
+      report.is_checked = report.is_checked && sender != nullptr && !is_copy_due;
       if (sender != nullptr) sender->add_to(report);
       answer.report.add(report);
     } else if (question.kind == Kind::noted) {

@@ -24,7 +24,7 @@ struct Level {
 // ANY is missing because the target would acknowledge a row that only a hint holds.
 constexpr Level kLevels[] = {{"ONE", 1}, {"TWO", 2},          {"THREE", 3},       {"QUORUM", 4},
                              {"ALL", 5}, {"LOCAL_QUORUM", 6}, {"EACH_QUORUM", 7}, {"LOCAL_ONE", 10}};
-constexpr const char* kFindings[] = {"ok", "created", "missing", "different", "unreachable"};
+constexpr const char* kFindings[] = {"ok", "created", "missing", "different", "unreachable", "denied"};
 
 void add_counts(const UplinkReport& report, Json& json) {
   json["waiting_rows"] = report.waiting_rows;
@@ -68,9 +68,20 @@ Json uplink_json(const Uplinks::Line& line) {
                {"tables", std::move(tables)},
                {"keep_bytes", line.report.keep_bytes},
                {"keep_seconds", settings.keep_seconds},
-               {"bytes_per_second", settings.bytes_per_second}};
+               {"append_only", settings.is_append_only},
+               {"adds_columns", settings.adds_columns},
+               {"bytes_per_second", settings.bytes_per_second},
+               {"missing_columns", Json::array()}};
   add_counts(line.report, json);
   if (settings.paused && line.report.trouble.empty()) json.erase("trouble");  // waiting is no stall then
+  std::string advice;
+  for (const MissingColumns& missing : line.report.missing_columns) {
+    json["missing_columns"].push_back(
+        {{"to_table", missing.table}, {"columns", missing.columns}, {"statement", missing.statement}});
+    advice += (advice.empty() ? "" : "; ") + missing.advice;
+  }
+  if (!advice.empty())
+    json["trouble"] = json.contains("trouble") ? json["trouble"].get<std::string>() + "; " + advice : advice;
   for (const Uplinks::NodeLine& node : line.nodes) {
     Json one = {{"address", node.address}, {"responds", node.report.has_value()}};
     if (node.report) add_counts(*node.report, one);
@@ -181,6 +192,10 @@ Status read_settings(const Json& json, UplinkSettings& settings) {
   for (UplinkTable& table : settings.tables) TRY_STATUS(read_filters(json, table.route));
   TRY(const auto keep_bytes, count_of(json, "keep_bytes"));
   TRY(const auto keep_seconds, count_of(json, "keep_seconds"));
+  TRY(const auto is_append_only, flag_of(json, "append_only"));
+  TRY(const auto creates, flag_of(json, "create_tables"));
+  settings.is_append_only = is_append_only.value_or(settings.is_append_only);
+  settings.adds_columns = creates.value_or(settings.adds_columns);
   TRY(const auto rate, count_of(json, "bytes_per_second"));
   settings.keep_bytes = keep_bytes.value_or(settings.keep_bytes);
   settings.is_keep_bytes_explicit |= keep_bytes.has_value();
@@ -208,6 +223,7 @@ Task<Result<Json>> check_target(Uplinks& uplinks, std::string name, bool creates
                    {"to_table", check.table.name_there()},
                    {"result", kFindings[static_cast<size_t>(check.finding)]},
                    {"detail", check.detail},
+                   {"added_columns", check.added_columns},
                    {"has_rows", check.has_rows}});
   co_return all;
 }
@@ -276,7 +292,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
       RouteSpec("GET", "/api/v1/uplinks", Need::login, "Lists the uplinks. Passwords and keys are not shown.")
           .returns("`in_ring` and `uplinks`, each with its settings, `scope` (`ring` or `node`), `state` (`up to "
                    "date`, `sending`, `waiting` or `paused`), `waiting_rows`, `waiting_bytes`, `failing_rows`, "
-                   "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows` and, after an error, "
+                   "`sent_rows`, `sent_bytes`, `refused_rows`, `lost_rows`, `expired_rows`, `missing_columns` (each "
+                   "with `to_table`, `columns` and `statement`) and, after an error, "
                    "`trouble`. In a ring these are totals, and `nodes` has each node's own."),
       [&node](const Request&, const Identity& who) {
         // A partition key is data, which not every role may read.
@@ -301,7 +318,10 @@ void add_uplink_requests(Routes& routes, Node& node) {
           .field("consistency", "string", "Consistency level of the writes to the target. Default: `LOCAL_QUORUM`.")
           .field("columns", "list of strings", "Replaces `columns` of every table.")
           .field("where", "string", "Replaces `where` of every table.")
-          .field("create_tables", "boolean", "When the target is checked, create the tables that it lacks.")
+          .field("create_tables", "boolean",
+                 "When the target is checked, create the tables and columns that it lacks. A new or changed uplink "
+                 "stores this as `adds_columns`, and adds later columns too.")
+          .field("append_only", "boolean", "Nobody deletes these rows, so `keep_seconds` does not apply.")
           .field("keep_bytes", "integer",
                  "Size limit of each node's backlog. Default: 1 GiB, or a quarter of the disk if that is less.")
           .field("keep_seconds", "integer", "Age limit of the backlog. Default: 10 days.")
@@ -315,7 +335,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
           .example(
               R"({"name": "cloud", "to": [{"host": "db.example.com"}], "tables": [{"keyspace": "plant", "table": "readings"}]})")
           .returns("The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
-                   "`different` or `unreachable`), `detail` and `has_rows`. A request to create an uplink adds "
+                   "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
+                   "create an uplink adds "
                    "`existed` and `settings_differ`."),
       [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
   routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")

@@ -136,7 +136,7 @@ Task<Status> CqlUplink::check(TableRef table) {
     co_return asked;
   }
   const std::string* const refused = first_unprepared(probes.front());
-  if (refused == nullptr) co_return Status{};
+  if (refused == nullptr) co_return co_await check_permission(probes.front().statements.front());
   Error error = refusals.at(*refused);
   if (error.code != Errc::config) co_return fail(error);
   if (refused->starts_with("DELETE")) co_return fail(Errc::config, "the primary key differs: " + error.detail);
@@ -146,6 +146,39 @@ Task<Status> CqlUplink::check(TableRef table) {
   if (const auto* rows = std::get_if<CqlRows>(&listed.body); rows != nullptr && rows->rows.empty())
     error.code = Errc::not_found;
   co_return fail(error);
+}
+
+// A target authorizes a statement before it looks at the values. The key is null, so the INSERT is rejected either way and writes nothing.
+Task<Status> CqlUplink::check_permission(const cassandra::Statement& insert) {
+  Bytes request;
+  append_execute(0, prepared_.at(insert.text), insert.values, {.consistency = settings_.consistency}, request);
+  std::optional<CqlAnswer> answer;
+  if (const Status asked = co_await link_->ask(request, {&answer, 1}, means_.loop.clock().now() + kSchemaWithin);
+      !asked) {
+    hang_up();
+    co_return asked;
+  }
+  const auto* error = std::get_if<CqlError>(&answer->body);
+  if (error == nullptr || error->code != kCqlUnauthorized) co_return Status{};
+  co_return fail(Errc::unauthorized, kTargetReports + error->message);
+}
+
+Task<Result<std::vector<TargetColumn>>> CqlUplink::columns(TableRef table) {
+  CO_TRY(const CqlAnswer answer,
+         co_await query("SELECT column_name, kind FROM system_schema.columns WHERE keyspace_name = " +
+                        text_literal(table->keyspace) + " AND table_name = " + text_literal(table->name)));
+  if (const Status listed = meaning_of(answer); !listed && listed.error().code == Errc::overloaded)
+    co_return fail(listed.error());
+  std::vector<TargetColumn> all;
+  if (const auto* rows = std::get_if<CqlRows>(&answer.body))
+    for (const CqlValues& row : rows->rows)
+      if (row.size() == 2 && row[0]) all.push_back({*row[0], row[1] == "partition_key" || row[1] == "clustering"});
+  co_return all;
+}
+
+Task<Status> CqlUplink::alter(std::string statement) {
+  CO_TRY(const CqlAnswer answer, co_await query(std::move(statement)));
+  co_return meaning_of(answer);
 }
 
 // The keyspace is only created if it is missing, because a role that may create tables may not be allowed to create keyspaces.
@@ -168,10 +201,7 @@ Task<Status> CqlUplink::create(TableRef table) {
     statements.insert(statements.begin(),
                       create_keyspace_statement(*table, own.front().front().value_or(""), others + 1));
   }
-  for (const std::string& statement : statements) {
-    CO_TRY(const CqlAnswer answer, co_await query(statement));
-    CO_TRY_STATUS(meaning_of(answer));
-  }
+  for (const std::string& statement : statements) CO_TRY_STATUS(co_await alter(statement));
   co_return Status{};
 }
 

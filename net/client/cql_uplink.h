@@ -31,6 +31,8 @@ class CqlUplink final : public UplinkTarget {
   Task<Status> connect() override;
   Task<Status> check(TableRef table) override;
   Task<Status> create(TableRef table) override;
+  Task<Result<std::vector<TargetColumn>>> columns(TableRef table) override;
+  Task<Status> alter(std::string statement) override;
   Task<Status> send(std::vector<UplinkBatch>& batches, Instant deadline) override;
   void stop() override;
   std::optional<Uuid> host_id() const override { return target_id_; }
@@ -39,6 +41,7 @@ class CqlUplink final : public UplinkTarget {
   Task<Status> connect_to(const UplinkHost& host);
   void hang_up();
   Task<Result<CqlAnswer>> query(std::string text);  // an error is the connection's
+  Task<Status> check_permission(const cassandra::Statement& insert);
   Task<Status> look_for_circle(Instant deadline);
   Task<Result<std::unique_ptr<Stream>>> dial(const UplinkHost& host, Instant deadline);
   using Refusals = std::map<std::string, Error>;  // by text of a statement

@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_uplink_entry(encode_uplink_entry(*entry)) == entry.value());
   if (const auto marks = decode_marks(input)) MUST(decode_marks(encode_marks(*marks)) == marks.value());
   if (const auto progress = decode_progress(input))
-    MUST(decode_progress(encode_progress(*progress, kRingUplinksFormat)) == progress.value());
+    MUST(decode_progress(encode_progress(*progress, kNewestFormat)) == progress.value());
 
   Bytes message;
   ByteWriter(message).little(checksum32(input, static_cast<uint8_t>(ServiceTag::uplinks)));

@@ -1,347 +1,484 @@
-// Writers that are faster than merges: how many files they may leave behind, what they are told, and that they are never held
-// for what merges cannot mend. And reads over very many files.
-#include <doctest/doctest.h>
-
+// An uplink sends every row that its table still holds: after its backlog had to go, and after its target lacked a column.
 #include <algorithm>
 
-#include "core/base/limits.h"
-#include "core/env/task_group.h"
-#include "core/storage/read_admission.h"
-#include "tests/sim/row_help.h"
+#include "core/health/health_monitor.h"
+#include "core/rollup/rollups.h"
+#include "tests/sim/uplink_scene.h"
 
-namespace ringlet::sim {
+namespace ringlet::sim::uplink {
 namespace {
 
-constexpr uint64_t kSlow = 20000, kStopped = 1;  // bytes a second that all merges may move
+Task<UplinkReport> report_of(Scene& scene) { co_return (co_await scene.uplink()).report; }
 
-// A file for each row, of a few hundred bytes that do not compress.
-class Filler {
- public:
-  Filler(SimWorld& world, std::map<std::string, std::string> compaction)
-      : world_(world), driver_(world), dice_(world.env.rng.stream("filler")) {
-    table_.options.compaction = std::move(compaction);
-    driver_.options().compaction_bytes_per_second = kSlow;
+// The table replaces its files, so the backlog's links take space, and the backlog notices.
+Task<void> replace_files(Scene& scene) {
+  co_await flush(scene.gateway);
+  co_await compact(scene.gateway);
+  co_await scene.gateway.sleep(seconds(90));
+}
+
+// REQUIRES: the uplink's keep_bytes is 1.
+Task<void> write_period(Scene& scene, int first, int end) {
+  scene.weather.is_down = true;
+  co_await write_rows(scene, first, (first + end) / 2);
+  co_await flush(scene.gateway);
+  co_await write_rows(scene, (first + end) / 2, end);
+  co_await replace_files(scene);
+  CHECK_EQ((co_await report_of(scene)).waiting_files, 0);
+}
+
+Task<void> check_all_arrives(Scene& scene) {
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  const Content here = co_await content_of(scene.gateway), there = co_await content_of(scene.target);
+  CHECK_FALSE(here.empty());
+  CHECK_EQ(difference(here, there), "");
+  const UplinkReport report = co_await report_of(scene);
+  CHECK_EQ(report.losses.rows, report.expired_rows);
+  CHECK_EQ(report.refused_rows, 0);
+}
+
+Task<void> restart(Scene& scene, uint64_t survivor) {
+  co_await scene.gateway.lose_power(survivor);
+  co_await scene.dial();
+}
+
+Task<void> shared_files_are_free(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  scene.weather.is_down = true;
+  co_await write_rows(scene, 0, 40);
+  co_await flush(scene.gateway);
+  co_await scene.gateway.sleep(seconds(200));
+  CHECK_EQ((co_await report_of(scene)).waiting_files, 2);
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
+
+Task<void> period_is_sent_with_tombstones(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  co_await write_rows(scene, 0, 10);
+  CHECK(co_await scene.gets_through());
+  scene.weather.is_down = true;
+  for (const char* what :
+       {"FROM k.t WHERE p = 1", "FROM k.t WHERE p = 2 AND c >= 0", "a FROM k.t WHERE p = 3 AND c = 0 AND d = 0"})
+    co_await scene.gateway.cql.must(std::string("DELETE ") + what);
+  co_await write_period(scene, 10, 50);
+  co_await restart(scene, 1);
+  CHECK_EQ((co_await report_of(scene)).waiting_rows, 43);
+  co_await check_all_arrives(scene);
+  CHECK_EQ((co_await report_of(scene)).sent_rows, 43);
+  co_await scene.end();
+}
+
+// The range tombstone covers more rows than a page has.
+Task<void> range_spans_pages(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  const auto write = [&scene](int first, int step) -> Task<void> {
+    for (int c = first; c < 60; c += step) {
+      std::string batch = "BEGIN UNLOGGED BATCH ";
+      for (int d = 0; d < 50; ++d)
+        batch += "INSERT INTO k.t (p, c, d, a) VALUES (0, " + std::to_string(c) + ", " + std::to_string(d) + ", 'x');";
+      co_await scene.gateway.cql.must(batch + " APPLY BATCH");
+    }
+  };
+  co_await write(0, 1);
+  CHECK(co_await scene.gets_through());
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("DELETE FROM k.t WHERE p = 0 AND c > 3 AND c < 57");
+  co_await write(1, 2);
+  co_await write_period(scene, 1, 20);
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
+
+Task<void> shard_count_changes(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  co_await write_period(scene, 0, 40);
+  scene.gateway.shards = 1;
+  co_await restart(scene, 0);
+  co_await write_period(scene, 40, 80);
+  scene.gateway.shards = 2;
+  co_await restart(scene, 0);
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
+
+Task<void> periods_age(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1, .keep_seconds = 3 * 3600});
+  co_await write_period(scene, 0, 20);
+  for (const uint64_t lost : {0, 20}) {
+    co_await scene.gateway.sleep(seconds(2 * 3600 + 60));
+    CHECK_EQ((co_await report_of(scene)).losses.rows, lost);
+    co_await restart(scene, 0);
   }
-  NodeDriver& driver() { return driver_; }
-  const Table& table() const { return table_; }
-  size_t most_files() const { return most_; }
-  size_t refused() const { return refused_; }
-  size_t rows() const { return static_cast<size_t>(acknowledged_); }
-  Instant now() const { return world_.clock.now(); }
+  const Uplinks::Edit declare = [](UplinkSettings& settings) {
+    settings.is_append_only = true;
+    return Status{};
+  };
+  require_ok(co_await scene.uplinks().change("cloud", declare));
+  co_await write_period(scene, 20, 40);
+  co_await write_rows(scene, 40, 50);
+  co_await flush(scene.gateway);
+  co_await scene.gateway.sleep(seconds(4 * 3600));
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 30);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 20);
+  co_await scene.end();
+}
 
-  Task<void> start() {
-    require_ok(co_await driver_.start(1));
-    const std::vector<Table> tables = {table_};
-    require_ok(co_await driver_.make(tables));
+Task<void> retention_cuts_period(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {'max_age': '1h'}");
+  scene.weather.is_down = true;
+  co_await write_rows(scene, 0, 30);
+  co_await scene.gateway.sleep(seconds(3000));
+  co_await write_period(scene, 30, 50);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.gateway.sleep(seconds(1500));
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 20);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 30);
+  co_await scene.end();
+}
+
+Task<void> table_is_emptied(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  co_await write_period(scene, 0, 20);
+  co_await write_rows(scene, 20, 30);
+  co_await flush(scene.gateway);
+  co_await scene.gateway.cql.must("TRUNCATE k.t");
+  co_await restart(scene, 0);
+  co_await scene.gateway.sleep(seconds(30));
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 30);
+  co_await write_period(scene, 30, 50);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 30);
+  co_await scene.gateway.cql.must("DROP TABLE k.t");
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 50);
+  co_await scene.end();
+}
+
+Task<void> tombstone_is_purged(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH gc_grace_seconds = 600");
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("DELETE FROM k.t WHERE p = -1");
+  co_await write_period(scene, 0, 20);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.gateway.sleep(seconds(700));
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 1);
+  co_await scene.end();
+}
+
+Task<void> static_rows_do_not_count(Scene& scene) {
+  co_await scene.begin({.keep_bytes = 1});
+  const auto write = [&scene](int first, size_t bytes) -> Task<void> {
+    for (int c = first; c < first + 40; ++c)
+      co_await scene.gateway.cql.must("INSERT INTO k.t (p, c, d, s, a) VALUES (" + std::to_string(c % 4) + ", " +
+                                      std::to_string(c) + ", 0, 'tag', '" + Bytes(bytes, 'x') + "')");
+  };
+  co_await write(0, 1);
+  co_await scene.gateway.cql.must("UPDATE k.t SET s = 'alone' WHERE p = 9");
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await report_of(scene)).sent_rows, 41);
+  scene.weather.is_down = true;
+  co_await write(40, 20'000);
+  CHECK_EQ((co_await report_of(scene)).waiting_rows, 40);
+  co_await flush(scene.gateway);
+  co_await scene.gateway.sleep(seconds(30));
+  co_await restart(scene, 0);
+  co_await scene.gateway.sleep(seconds(30));
+  CHECK_EQ((co_await report_of(scene)).waiting_rows, 40);
+  co_await write(80, 1);
+  co_await replace_files(scene);
+  CHECK_EQ((co_await report_of(scene)).waiting_rows, 80);
+  co_await check_all_arrives(scene);
+  CHECK_EQ((co_await report_of(scene)).sent_rows, 80);
+  co_await scene.end();
+}
+
+// --- columns ------------------------------------------------------------------------------------------------------------
+
+Task<void> write_new_column(Scene& scene, int first, int end) {
+  for (int p = first; p < end; ++p) {
+    const std::string key = std::to_string(p);
+    co_await scene.gateway.cql.must(p % 2 == 0 ? "INSERT INTO k.t (p, c, d, a, z) VALUES (" + key + ", 0, 0, 'a', 1)"
+                                               : "UPDATE k.t SET z = 1 WHERE c = 0 AND d = 0 AND p = " + key);
   }
+}
 
-  // Each write is one row and, once acknowledged, one file. Refused ones are tried again until `until`.
-  Task<void> fill(int files, Instant until = kNever) {
-    for (int n = 0; n < files && now() < until; ++n) {
-      Status done = co_await put();
-      while (!done && now() < until) {
-        CHECK_EQ(done.error().code, Errc::overloaded);
-        CHECK_NE(done.error().detail.find("cannot keep up with writes"), std::string::npos);
-        ++refused_;
-        done = co_await put();
-      }
-      if (!done) break;
-      ++acknowledged_;
-      require_ok(co_await driver_.flush(table_));
-      most_ = std::max<size_t>(most_, driver_.sstables(table_));
+Task<int64_t> values_at_target(Scene& scene) {
+  co_return (co_await scene.target.numbers("SELECT count(z) FROM k.t")).at(0);
+}
+
+Task<std::string> columns_finding(Site& site) {
+  const auto verdict = co_await site.node.node().service<HealthMonitor>().look();
+  require_ok(verdict ? Status{} : fail(verdict.error()));
+  const auto found = std::ranges::find(verdict->findings, "uplinks_lack_columns", &Finding::code);
+  co_return found == verdict->findings.end() ? "" : found->means;
+}
+
+Task<void> columns_are_added(Scene& scene) {
+  co_await scene.begin({.adds_columns = true});
+  CHECK(co_await scene.gets_through());
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  CHECK(co_await scene.gets_through(seconds(10)));
+  CHECK_EQ(co_await values_at_target(scene), 10);
+  co_await scene.end();
+}
+
+Task<void> columns_may_not_be_added(Scene& scene) {
+  scene.gateway.node.enable_services();
+  co_await scene.begin({.adds_columns = true});
+  scene.weather.denies_alter = true;
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  CHECK_FALSE(co_await scene.gets_through(seconds(400)));
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 5);
+  CHECK((co_await columns_finding(scene.gateway)).contains("no ALTER permission): run `ALTER TABLE k.t ADD z int`"));
+  co_await flush(scene.gateway);
+  co_await scene.gateway.sleep(seconds(1));  // a file that is not recorded yet would be owed in full
+  co_await restart(scene, 1);
+  CHECK_EQ((co_await report_of(scene)).waiting_rows, 10);
+  co_await scene.target.cql.must("ALTER TABLE k.t ADD z int");
+  co_await check_all_arrives(scene);
+  CHECK_EQ(co_await columns_finding(scene.gateway), "");
+  co_await scene.end();
+}
+
+// The flush ends the replay of the writes, and the power goes before the uplink would store its progress.
+Task<void> withheld_rows_are_flushed(Scene& scene) {
+  co_await scene.begin();
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  co_await scene.gateway.sleep(seconds(2));
+  co_await write_new_column(scene, 10, 20);
+  co_await scene.gateway.sleep(seconds(2));
+  co_await flush(scene.gateway);
+  co_await restart(scene, 1);
+  co_await scene.target.cql.must("ALTER TABLE k.t ADD z int");
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
+
+Task<void> max_age_waits_a_day(Scene& scene) {
+  scene.gateway.node.enable_services();
+  co_await scene.begin();
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {'max_age': '10m'}");
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  co_await scene.gateway.sleep(seconds(1500));
+  co_await restart(scene, 0);
+  co_await scene.gateway.sleep(seconds(100));
+  CHECK((co_await columns_finding(scene.gateway)).contains("`ringlet uplink set cloud --create-table`"));
+  const auto checks = co_await scene.uplinks().check("cloud", true);
+  CHECK(checks.value().at(0).added_columns == std::vector<std::string>{"z"});
+  CHECK(co_await scene.gets_through(seconds(10)));
+  CHECK_EQ(co_await values_at_target(scene), 10);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.end();
+}
+
+Task<void> max_age_waits_no_longer(Scene& scene) {
+  co_await scene.begin();
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {'max_age': '1h'}");
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  for (const int64_t kept : {10, 0}) {
+    co_await scene.gateway.sleep(seconds(kept > 0 ? 23 * 3600 : 2 * 3600));
+    CHECK_EQ((co_await scene.gateway.numbers("SELECT count(*) FROM k.t")).at(0), kept);
+    CHECK_EQ((co_await report_of(scene)).losses.rows, 10 - kept);
+  }
+  co_await scene.end();
+}
+
+// The uplink learns of the missing column only when retention has removed the rows. Some are in memory, and the large ones in files.
+Task<void> backlog_has_the_only_copy(Scene& scene) {
+  co_await scene.begin();
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {'max_age': '10m'}");
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  co_await write_rows(scene, 100, 108, Bytes(200'000, 'x'));
+  co_await write_new_column(scene, 10, 20);
+  co_await scene.gateway.sleep(seconds(1500));
+  scene.weather = {};
+  CHECK_FALSE(co_await scene.gets_through(seconds(200)));
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 18);
+  co_await scene.target.cql.must("ALTER TABLE k.t ADD z int");
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await values_at_target(scene), 20);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.end();
+}
+
+Task<void> format_is_not_finalized(Scene& scene) {
+  scene.gateway.node.options().versions.supported = kRingUplinksFormat;
+  co_await scene.begin({.adds_columns = true});
+  CHECK_FALSE((co_await scene.uplink()).settings->adds_columns);
+  const Uplinks::Edit declare = [](UplinkSettings& settings) {
+    settings.is_append_only = true;
+    return Status{};
+  };
+  CHECK_FALSE((co_await scene.uplinks().change("cloud", declare)).has_value());
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  co_await write_new_column(scene, 0, 10);
+  CHECK_FALSE(co_await scene.gets_through(seconds(100)));
+  CHECK_EQ((co_await report_of(scene)).missing_columns.size(), 1);
+  CHECK_EQ(co_await scene.cloud.rows("k.t"), 0);
+  co_await scene.target.cql.must("ALTER TABLE k.t ADD z int");
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
+
+Task<void> windows_of_a_rollup(Scene& scene) {
+  Site& gateway = scene.gateway;
+  gateway.node.enable_services();
+  co_await scene.begin({.keep_bytes = 1});
+  co_await gateway.cql.must("CREATE TABLE k.r (p int, at timestamp, v int, PRIMARY KEY (p, at))");
+  const RollupWish rollup{"k", "r", 1, {"sum"}, {"v"}};
+  require_ok(co_await gateway.node.node().service<Rollups>().add(rollup));
+  const Uplinks::Edit forward = [](UplinkSettings& settings) {
+    settings.tables = {{"k", "r_1s", {"k", "r_1s", {}}}};
+    return Status{};
+  };
+  require_ok(co_await scene.uplinks().change("cloud", forward));
+  CHECK((co_await scene.uplinks().check("cloud", true)).has_value());
+  scene.weather.is_down = true;
+  const TableRef windows = gateway.node.node().catalog().schema()->table("k", "r_1s");
+  for (int late = 0; late < 2; ++late) {
+    for (int i = 0; i < 20; ++i)
+      co_await gateway.cql.must("INSERT INTO k.r (p, at, v) VALUES (" + std::to_string(i) + ", " +
+                                std::to_string(5000 + late) + ", 3)");
+    co_await gateway.sleep(seconds(30));
+    require_ok(co_await gateway.node.flush(*windows));
+  }
+  require_ok(co_await gateway.node.compact(*windows));
+  co_await gateway.sleep(seconds(90));
+  CHECK_EQ((co_await report_of(scene)).waiting_files, 0);
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await scene.target.numbers("SELECT sum(v_sum) FROM k.r_1s")).at(0), 120);
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.end();
+}
+
+// --- faults -------------------------------------------------------------------------------------------------------------
+
+// The fault strikes while files become periods, rows are sent without a column, or either is sent again.
+Task<void> fault_at_one_step(Scene& scene, Fault fault, bool& has_struck) {
+  SimDisk& disk = scene.gateway.world.disk;
+  co_await scene.begin({.keep_bytes = 1});
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("ALTER TABLE k.t ADD z int");
+  for (const int first : {0, 10}) {
+    co_await write_new_column(scene, first, first + 10);
+    co_await flush(scene.gateway);
+  }
+  co_await compact(scene.gateway);
+  co_await write_new_column(scene, 20, 30);
+  disk.plan(fault);
+  co_await scene.gateway.sleep(seconds(90));
+  scene.weather = {};
+  co_await scene.gateway.sleep(seconds(100));
+  co_await scene.target.cql.must("ALTER TABLE k.t ADD z int");
+  co_await scene.gateway.sleep(seconds(70));
+  has_struck = disk.faults_fired() > 0;
+  disk.clear_faults();
+  co_await restart(scene, fault.nth);
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ(co_await values_at_target(scene), 30);
+  if (fault.kind == FaultKind::crash) CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
+  co_await scene.end();
+}
+
+Task<void> everything_happens(Scene& scene) {
+  Site& gateway = scene.gateway;
+  co_await scene.begin({.keep_bytes = 1, .adds_columns = true});
+  scene.weather = {.cut_percent = 3, .deaf_percent = 3, .twice_percent = 10, .is_down = true, .denies_alter = true};
+  for (int i = 0; i < 400; ++i) {
+    co_await gateway.run(random_statement(scene.dice, gateway.world.clock.wall().raw));
+    if (i == 150) co_await gateway.cql.must("ALTER TABLE k.t ADD z int");
+    const uint64_t event = roll(scene.dice, 100);
+    if (event == 0) {
+      co_await restart(scene, roll(scene.dice, 5));
+    } else if (event < 3) {
+      scene.weather.is_down = !scene.weather.is_down;
+    } else if (event < 8) {
+      co_await replace_files(scene);
+    } else if (event < 25 && i > 150) {
+      const auto p = static_cast<int>(roll(scene.dice, 4));
+      co_await write_new_column(scene, p, p + 1);
     }
   }
-
-  Task<Status> put() {
-    Mutation m = reading();
-    co_return co_await driver_.write(std::move(m));
-  }
-
-  Mutation reading() {
-    Bytes value(300, '\0');
-    for (char& c : value) c = static_cast<char>(dice_->next());
-    ++at_;
-    return text_row(table_, "p", at_, at_, value);  // of one token
-  }
-
-  Task<void> check_rows() {
-    const size_t found = co_await rows_in(driver_, table_);
-    CHECK_GE(found, rows());  // nothing acknowledged is lost
-    CHECK_LE(found, static_cast<size_t>(at_));
-  }
-
- private:
-  SimWorld& world_;
-  NodeDriver driver_;
-  Table table_ = model_table(1, "ks", true);
-  std::unique_ptr<Rng> dice_;
-  int32_t at_ = 0, acknowledged_ = 0;
-  size_t most_ = 0, refused_ = 0;
-};
-
-const std::map<std::string, std::string> kTiered = {{"class", "SizeTieredCompactionStrategy"}};
-const std::map<std::string, std::string> kOff = {{"class", "SizeTieredCompactionStrategy"}, {"enabled", "false"}};
+  co_await check_all_arrives(scene);
+  co_await scene.end();
+}
 
 }  // namespace
 
 TEST_SUITE("backlog_sim") {
-  TEST_CASE("sim: small merges leave alone what a major compaction has still before it, window by window") {
-    run_sim(1, [](SimWorld& world) -> Task<void> {
-      constexpr int64_t kHour = 3600'000'000;
-      Table table = model_table(1, "ks", true);
-      table.options.compaction = {{"class", "TimeWindowCompactionStrategy"},
-                                  {"compaction_window_unit", "HOURS"},
-                                  {"compaction_window_size", "1"}};
-      NodeDriver driver(world);
-      driver.options().compaction = false;
-      require_ok(co_await driver.start(1));
-      const std::vector<Table> tables = {table};
-      require_ok(co_await driver.make(tables));
-      int32_t rows = 0;
-      const auto fill = [&](int64_t window) -> Task<void> {
-        for (int n = 0; n < 100; ++n, ++rows)
-          require_ok(co_await driver.write(noise_row(table, "p", rows, window * kHour + rows, 300)));
-        require_ok(co_await driver.flush(table));
-      };
-      for (int64_t window = 1; window <= 6; ++window)
-        for (int file = 0; file < 2; ++file) co_await fill(window);
-      require_ok(co_await driver.stop());
-      driver.options().compaction = true;
-      driver.options().compaction_bytes_per_second = 20000;
-      require_ok(co_await driver.start(1));
-      TaskGroup behind;
-      const auto compact = [](NodeDriver& on, const Table& what) -> Task<void> {
-        require_ok(co_await on.compact(what));
-      };
-      behind.spawn(compact(driver, table));
-      for (int n = 0; n < 12; ++n) {  // each flush has the small merges look
-        co_await Executor::current()->sleep_until(world.clock.now() + seconds(3));
-        co_await fill(9);
+  TEST_CASE("sim: files that the table uses anyway do not count against an uplink's size limit") {
+    play(1, shared_files_are_free);
+  }
+  TEST_CASE("sim: an uplink sends the period of a backlog that had to go from the table, with its tombstones") {
+    play(1, period_is_sent_with_tombstones);
+  }
+  TEST_CASE("sim: an uplink sends a range tombstone that spans many pages of the table") { play(1, range_spans_pages); }
+  TEST_CASE("sim: an uplink's periods outlast a change of the number of shards") { play(1, shard_count_changes); }
+  TEST_CASE("sim: the age limit ends an uplink's periods, unless the uplink is append-only") { play(1, periods_age); }
+  TEST_CASE("sim: rows of an uplink's period that retention removes are counted, and the others arrive") {
+    play(1, retention_cuts_period);
+  }
+  TEST_CASE("sim: rows of an uplink's period are counted as lost after TRUNCATE and DROP") {
+    play(1, table_is_emptied);
+  }
+  TEST_CASE("sim: a tombstone of an uplink's period is counted as lost when it may be purged") {
+    play(1, tombstone_is_purged);
+  }
+  TEST_CASE("sim: an uplink counts a static row only if its partition has no other row") {
+    play(1, static_rows_do_not_count);
+  }
+  TEST_CASE("sim: an uplink adds a new column on its target") { play(1, columns_are_added); }
+  TEST_CASE("sim: an uplink that may not add a column sends the others, and those rows again later") {
+    play(1, columns_may_not_be_added);
+  }
+  TEST_CASE("sim: rows that an uplink sent without a column are sent again after a flush and a power cut") {
+    play(1, withheld_rows_are_flushed);
+  }
+  TEST_CASE("sim: an uplink that was not told to add columns names the command, and max_age waits") {
+    play(1, max_age_waits_a_day);
+  }
+  TEST_CASE("sim: max_age waits no longer than a day for the columns of an uplink's target") {
+    play(1, max_age_waits_no_longer);
+  }
+  TEST_CASE("sim: an uplink keeps rows that lack a column on the target if the table has removed them") {
+    play(1, backlog_has_the_only_copy);
+  }
+  TEST_CASE("sim: before format version 3, an uplink's rows wait whole for a missing column") {
+    play(1, format_is_not_finalized);
+  }
+  TEST_CASE("sim: an uplink sends the period of a roll-up's table") { play(1, windows_of_a_rollup); }
+
+  TEST_CASE("sim: an uplink's periods outlast a power cut or a full disk at any step") {
+    const Fault faults[] = {
+        {.kind = FaultKind::crash, .op = DiskOp::sync},
+        {.kind = FaultKind::crash, .op = DiskOp::remove},
+        {.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true, .path_contains = "metadata"}};
+    for (Fault fault : faults)
+      for (bool has_struck = true; has_struck; fault.nth += fault.for_good ? 3 : 1) {
+        INFO("fault ", static_cast<int>(fault.kind), " at operation ", fault.nth);
+        Scene scene(1);
+        scene.gateway.world.run(fault_at_one_step(scene, fault, has_struck));
       }
-      co_await behind.join();
-      CHECK_EQ(co_await rows_in(driver, table), static_cast<size_t>(rows));
-      require_ok(co_await driver.stop());
-    });
   }
-
-  TEST_CASE("sim: writers that are faster than merges are slowed, and the files over a token stay near their bound") {
-    for (const uint64_t seed : seeds(4))
-      run_sim(seed, [](SimWorld& world) -> Task<void> {
-        Filler filler(world, kTiered);
-        co_await filler.start();
-        co_await filler.fill(400);
-        CHECK_EQ(filler.rows(), 400);
-        CHECK_LE(filler.most_files(), kBacklogMost + 8);  // some of them are of higher levels
-        CHECK_GT(filler.most_files(), kBacklogSlow);
-        CHECK_GT(filler.driver().counts().writes_slowed + filler.refused(), 0);
-        co_await filler.check_rows();
-        filler.driver().node().compaction_budget().set(0);
-        co_await Executor::current()->sleep_until(world.clock.now() + seconds(130));
-        CHECK_LE(filler.driver().sstables(filler.table()), 9);
-        CHECK_EQ(filler.driver().counts().pending_compactions, 0);
-        co_await filler.check_rows();
-        require_ok(co_await filler.driver().stop());
-      });
-  }
-
-  TEST_CASE(
-      "sim: on a host whose processors others keep busy, merges keep pace with writers, and a person's work is done") {
-    run_sim(1, [](SimWorld& world) -> Task<void> {
-      world.merges.starve(seconds(20));
-      Filler filler(world, kTiered);
-      filler.driver().options().compaction_bytes_per_second = 0;
-      co_await filler.start();
-      for (int second = 0; second < 300; ++second) {
-        co_await filler.fill(1);
-        co_await Executor::current()->sleep_until(world.clock.now() + seconds(1));
-      }
-      CHECK_EQ(filler.refused(), 0);
-      CHECK_EQ(filler.driver().counts().writes_slowed, 0);
-      CHECK_LT(filler.most_files(), kBacklogSlow);
-      const Instant begun = world.clock.now();
-      require_ok(co_await filler.driver().compact(filler.table()));
-      CHECK_EQ(filler.driver().sstables(filler.table()), 1);
-      CHECK_LT((world.clock.now() - begun).nanos, seconds(20).nanos);  // not one step on the idle thread
-      co_await filler.check_rows();
-      require_ok(co_await filler.driver().stop());
-    });
-  }
-
-  TEST_CASE("sim: at the bound a write waits for a merge, is refused with a clear error, and nothing is lost") {
-    run_sim(1, [](SimWorld& world) -> Task<void> {
-      Filler filler(world, kTiered);
-      filler.driver().options().compaction_bytes_per_second = kStopped;
-      co_await filler.start();
-      const Instant began = world.clock.now();
-      co_await filler.fill(200, began + seconds(kNoMergeSecondsMax - 10));
-      CHECK_GE(filler.rows(), kBacklogMost);
-      CHECK_LE(filler.rows(), kBacklogMost + 1);
-      CHECK_GT(filler.refused(), 0);
-      CHECK_EQ(filler.driver().counts().writes_refused_behind, filler.refused() + 1);
-      CHECK_GT(filler.driver().counts().pending_compactions, 0);  // one runs
-      const auto batch = std::vector{filler.reading()};
-      const Status refused_batch = co_await filler.driver().write_batch(batch);
-      REQUIRE_FALSE(refused_batch);
-      CHECK_EQ(refused_batch.error().code, Errc::overloaded);
-      // Whatever merges do, nobody is held for good.
-      co_await Executor::current()->sleep_until(began + seconds(2 * kNoMergeSecondsMax));
-      const size_t refused = filler.refused();
-      co_await filler.fill(30);
-      CHECK_EQ(filler.refused(), refused);
-      co_await filler.check_rows();
-      filler.driver().node().compaction_budget().set(0);
-      co_await Executor::current()->sleep_until(world.clock.now() + seconds(5));
-      CHECK_LE(filler.driver().sstables(filler.table()), 9);
-      require_ok(co_await filler.driver().stop());
-    });
-  }
-
-  TEST_CASE("sim: stopping a node, flushing and dropping a table whose writers wait for merges ends") {
-    for (const bool drops : {false, true})
-      run_sim(2, [&](SimWorld& world) -> Task<void> {
-        Filler filler(world, kTiered);
-        filler.driver().options().compaction_bytes_per_second = kStopped;
-        co_await filler.start();
-        co_await filler.fill(200, world.clock.now() + seconds(20));
-        Status waited;
-        const auto writer = [&]() -> Task<void> { waited = co_await filler.put(); };
-        TaskGroup writers;
-        writers.spawn(writer());
-        co_await Executor::current()->sleep_until(world.clock.now() + millis(100));
-        require_ok(co_await filler.driver().flush(filler.table()));
-        if (drops) require_ok(co_await filler.driver().drop(filler.table()));
-        co_await writers.join();
-        CHECK_FALSE(waited);
-        require_ok(co_await filler.driver().stop());
-      });
-  }
-
-  TEST_CASE("sim: where compaction is off for a table nobody waits for it, and everything can be read") {
-    run_sim(3, [](SimWorld& world) -> Task<void> {
-      Filler filler(world, kOff);
-      co_await filler.start();
-      co_await filler.fill(3 * kBacklogMost);
-      CHECK_EQ(filler.most_files(), 3 * kBacklogMost);
-      CHECK_EQ(filler.driver().counts().writes_slowed, 0);
-      co_await Executor::current()->sleep_until(world.clock.now() + seconds(1));
-      CHECK_EQ(filler.driver().counts().pending_compactions, 0);
-      co_await filler.check_rows();
-      require_ok(co_await filler.driver().stop());
-    });
-  }
-
-  TEST_CASE("sim: writers are not held for merges that fail, nor for those that the day's flash has no bytes for") {
-    run_sim(4, [](SimWorld& world) -> Task<void> {
-      Filler filler(world, kTiered);
-      co_await filler.start();
-      co_await filler.fill(3);
-      world.disk.plan(
-          {.kind = FaultKind::io_error, .op = DiskOp::read, .for_good = true, .path_contains = "0000000000000001.sst"});
-      co_await filler.fill(2 * kBacklogMost);
-      CHECK_EQ(filler.rows(), 3 + 2 * kBacklogMost);
-      CHECK_EQ(filler.driver().counts().compactions, 0);
-      CHECK_EQ(filler.refused(), 0);
-      world.disk.clear_faults();
-      co_await Executor::current()->sleep_until(world.clock.now() + seconds(130));
-      CHECK_LE(filler.driver().sstables(filler.table()), 9);
-      co_await filler.check_rows();
-      require_ok(co_await filler.driver().stop());
-    });
-    run_sim(5, [](SimWorld& world) -> Task<void> {
-      Filler filler(world, kTiered);
-      filler.driver().options().flash_write_budget = 1000;
-      filler.driver().options().compaction_bytes_per_second = 0;
-      co_await filler.start();
-      co_await filler.fill(5 * kBacklogMost);
-      CHECK_EQ(filler.rows(), 5 * kBacklogMost);
-      CHECK_EQ(filler.refused(), 0);
-      CHECK_LE(filler.most_files(), kBacklogMost);
-      CHECK_GT(filler.driver().counts().compactions_pressed, 0);
-      co_await filler.check_rows();
-      require_ok(co_await filler.driver().stop());
-    });
-  }
-
-  TEST_CASE("sim: a start with very many files holds no writer for them; merges begin at once, a major one in passes") {
-    run_sim(6, [](SimWorld& world) -> Task<void> {
-      Filler filler(world, kTiered);
-      filler.driver().options().compaction = false;
-      co_await filler.start();
-      co_await filler.fill(3 * kBacklogMost);
-      CHECK_EQ(filler.most_files(), 3 * kBacklogMost);
-      require_ok(co_await filler.driver().stop());
-      filler.driver().options().compaction = true;
-      filler.driver().options().compaction_bytes_per_second = kStopped;
-      co_await filler.start();
-      co_await Executor::current()->sleep_until(world.clock.now() + seconds(1));
-      CHECK_GT(filler.driver().counts().pending_compactions, 0);
-      co_await filler.fill(kBacklogSlow);
-      CHECK_EQ(filler.driver().counts().writes_slowed, 0);
-      CHECK_EQ(filler.refused(), 0);
-      size_t widest = 0, jobs = 0;
-      bool done = false;
-      const auto watch = [&]() -> Task<void> {
-        while (!done) {
-          for (const StorageTask& task : filler.driver().node().shards()[ShardId{0}].engine.tasks())
-            widest = std::max<size_t>(widest, task.sstables);
-          co_await Executor::current()->sleep_until(world.clock.now() + millis(50));
-        }
-      };
-      TaskGroup watchers;
-      watchers.spawn(watch());
-      filler.driver().node().compaction_budget().set(kSlow * 10);
-      jobs = filler.driver().counts().compactions;
-      require_ok(co_await filler.driver().compact(filler.table()));
-      done = true;
-      co_await watchers.join();
-      CHECK_EQ(filler.driver().sstables(filler.table()), 1);
-      CHECK_GT(filler.driver().counts().compactions, jobs + 1);
-      CHECK_LE(widest, kMergeFilesMax);
-      co_await filler.check_rows();
-      require_ok(co_await filler.driver().stop());
-    });
-  }
-
-  TEST_CASE("sim: reads over very many files take turns, none waits for ever, and too many files are told") {
-    for (const uint64_t seed : seeds(4))
-      run_sim(seed, [](SimWorld& world) -> Task<void> {
-        ByteSemaphore memory(*Executor::current(), 1000);
-        uint64_t rejected = 0;
-        const RequestContext patient{world.clock};
-        const auto dice = world.env.rng.stream("readers");
-        size_t reading = 0, most = 0, ended = 0;
-        const auto reader = [&](size_t bytes) -> Task<void> {
-          const auto permit = co_await admit_read(memory, bytes, 1, patient, rejected);
-          REQUIRE(permit);
-          reading += bytes;
-          most = std::max(most, reading);
-          co_await Executor::current()->sleep_until(world.clock.now() + millis(1 + static_cast<int64_t>(bytes % 7)));
-          reading -= bytes;
-          ++ended;
-        };
-        TaskGroup readers;
-        for (int n = 0; n < 200; ++n) readers.spawn(reader(1 + dice->next() % 900));
-        readers.spawn(reader(3000));  // alone
-        co_await readers.join();
-        CHECK_EQ(ended, 201);
-        CHECK_EQ(most, 3000);
-        CHECK(memory.try_acquire({memory.capacity() + 1}));  // nothing is held, and nobody waits
-        // One that finds no room until its deadline is told so, and holds up nobody behind it.
-        const auto held = co_await admit_read(memory, 900, 1, patient, rejected);
-        REQUIRE(held);
-        RequestContext hasty{world.clock};
-        hasty.deadline = world.clock.now() + millis(10);
-        const auto late = co_await admit_read(memory, 900, 1, hasty, rejected);
-        REQUIRE_FALSE(late);
-        CHECK_EQ(late.error().code, Errc::overloaded);
-        REQUIRE(co_await admit_read(memory, 100, 1, patient, rejected));
-        const auto wide = co_await admit_read(memory, 1000 * kReadAloneTimes + 1, 7777, patient, rejected);
-        REQUIRE_FALSE(wide);
-        CHECK_EQ(wide.error().code, Errc::overloaded);
-        CHECK_NE(wide.error().detail.find("7777 files"), std::string::npos);
-        CHECK_EQ(rejected, 2);
-      });
+  TEST_CASE("sim: an uplink without room for a backlog ends with the table's state, whatever failed on the way") {
+    for (const uint64_t seed : seeds(10)) play(seed, everything_happens);
   }
 }
 
-}  // namespace ringlet::sim
+}  // namespace ringlet::sim::uplink

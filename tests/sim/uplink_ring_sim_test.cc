@@ -77,6 +77,35 @@ struct UplinkRing {
     };
     require_ok(co_await cluster.ask(machine, work));
   }
+  Task<void> compact(size_t machine) {
+    const auto work = [this, machine](Node& node) {
+      return cluster.node(machine).compact(*node.catalog().schema()->table("k", "t"));
+    };
+    require_ok(co_await cluster.ask(machine, work));
+  }
+  // Every node gives up its files. They end at other rows on each node, and so do the periods.
+  Task<void> write_periods(size_t nodes) {
+    const auto shrink = [](Uplinks& uplinks) {
+      return uplinks.change("cloud", [](UplinkSettings& settings) {
+        settings.keep_bytes = 1;
+        return Status{};
+      });
+    };
+    co_await with(0, shrink);
+    cloud.weather.is_down = true;
+    for (size_t round = 0; round < 2 * nodes; ++round) {
+      co_await write(40, 10, Consistency::all);
+      co_await flush(round % nodes);
+    }
+    for (size_t machine = 0; machine < nodes; ++machine) {
+      co_await flush(machine);
+      co_await compact(machine);
+    }
+    co_await cloud.site.sleep(seconds(90));
+    const UplinkReport report = (co_await lines()).at(0).report;
+    CHECK_EQ(report.waiting_files, 0);
+    CHECK_EQ(report.waiting_rows, written);
+  }
   Task<void> restart(size_t machine, uint64_t survivor) {
     if (cluster.is_up(machine)) co_await cluster.crash(machine);
     co_await cluster.wake(machine, survivor);
@@ -251,7 +280,55 @@ Task<void> ring_copies_older_rows(UplinkRing& ring) {
   co_await ring.check_arrived(2);
 }
 
+Task<void> ring_sends_periods(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.add(0);
+  co_await ring.write_periods(3);
+  co_await ring.restart(1, 3);
+  ring.cloud.weather = {};
+  co_await ring.check_arrived(5);
+}
+
+Task<void> period_moves_to_another_node(UplinkRing& ring) {
+  co_await ring.begin(2);
+  co_await ring.add(0);
+  co_await ring.write_periods(2);
+  co_await ring.join(2);
+  require_ok(co_await ring.cluster.let_go(1, ""));
+  co_await settle(ring.cluster, 2);
+  co_await ring.cluster.crash(1);
+  ring.cloud.weather = {};
+  co_await ring.check_arrived(100);
+}
+
+// The node that has sent a third of the rows without their column is dead when the target gets it.
+Task<void> ring_waits_for_a_column(UplinkRing& ring) {
+  co_await ring.begin();
+  co_await ring.cloud.site.cql.must("CREATE TABLE k.narrow (k int PRIMARY KEY)");
+  co_await ring.add(0, "narrow");
+  co_await ring.write(90, 10, Consistency::all);
+  co_await ring.cloud.site.sleep(seconds(30));
+  CHECK_EQ(co_await ring.cloud.rows("k.narrow"), 90);
+  co_await ring.cluster.crash(1);
+  co_await ring.cloud.site.cql.must("ALTER TABLE k.narrow ADD v text");
+  CHECK(co_await ring.gets_through());
+  CHECK_EQ((co_await ring.cloud.site.numbers("SELECT count(v) FROM k.narrow")).at(0), 90);
+  CHECK_LE(ring.cloud.accepted_statements, 2 * 90 + 10);
+}
+
 }  // namespace
+
+TEST_CASE("sim: a ring sends the periods of an uplink's backlog about once") {
+  play_ring(1, {.shards = 2}, ring_sends_periods);
+}
+
+TEST_CASE("sim: streaming hands over the rows of an uplink's periods") {
+  play_ring(1, {.factor = 1}, period_moves_to_another_node);
+}
+
+TEST_CASE("sim: every replica remembers the rows that an uplink has sent without a column") {
+  play_ring(1, {}, ring_waits_for_a_column);
+}
 
 TEST_CASE("sim: a ring adds an uplink once, and sends each row once") {
   for (const uint64_t seed : seeds(2)) play_ring(seed, {.shards = 2}, ring_is_healthy);

@@ -25,6 +25,7 @@ struct Weather {
   Error refusal{Errc::invalid, "no such value"};
   bool refusal_breaks_link = false;
   std::set<int> cut_off = {};  // callers that cannot reach the target, by their argument of dialer()
+  bool denies_alter = false;   // the uplink's role may not change the schema
 };
 
 class SimTarget {
@@ -73,7 +74,23 @@ class SimTarget {
     }
     Task<Status> check(TableRef table) override {
       if (!is_reachable()) co_return broken("the link is cut");
-      co_return has(*table) ? Status{} : fail(Errc::not_found, "table " + table->name + " does not exist");
+      if (!has(*table)) co_return fail(Errc::not_found, "table " + table->name + " does not exist");
+      if (lacks_column_of(*table)) co_return fail(Errc::config, "table " + table->name + " lacks a column");
+      const std::optional<Error>& rejection = target_.weather.rejection;
+      co_return rejection && rejection->code == Errc::unauthorized ? fail(*rejection) : Status{};
+    }
+    Task<Result<std::vector<TargetColumn>>> columns(TableRef table) override {
+      if (!is_reachable()) co_return fail(broken("the link is cut").error());
+      std::vector<TargetColumn> all;
+      if (const TableRef there = find(*table))
+        for (const Column* column : there->star())
+          all.push_back({column->name, column->kind <= ColumnKind::clustering});
+      co_return all;
+    }
+    Task<Status> alter(std::string statement) override {
+      if (!is_reachable()) co_return broken("the link is cut");
+      if (target_.weather.denies_alter) co_return fail(Errc::config, "no ALTER permission");
+      co_return co_await site_.run(statement) ? Status{} : fail(Errc::invalid, "the target rejected " + statement);
     }
     Task<Status> create(TableRef table) override {
       std::vector<std::string> statements = create_table_statements(*table);
@@ -88,8 +105,15 @@ class SimTarget {
     bool is_reachable() const {
       return !is_stopped_ && site_.up && !target_.weather.is_down && !target_.weather.cut_off.contains(caller_);
     }
-    bool has(const Table& table) const {
-      return site_.node.node().catalog().schema()->table(table.keyspace, table.name) != nullptr;
+    TableRef find(const Table& table) const {
+      return site_.node.node().catalog().schema()->table(table.keyspace, table.name);
+    }
+    bool has(const Table& table) const { return find(table) != nullptr; }
+    bool lacks_column_of(const Table& table) const {
+      const TableRef there = find(table);
+      for (const Column* column : table.star())
+        if (!there || there->find(column->name) == nullptr) return true;
+      return false;
     }
     Status broken(const char* why) {
       is_connected_ = false;
@@ -121,7 +145,10 @@ class SimTarget {
       const RequestContext context{site_.world.clock};
       const auto done = co_await site_.node.node().processor(ShardId{0}).batch(request, client, context);
       co_await home.hop();
+      // A real target cannot prepare such a statement.
+      const bool is_unknown_column = !done && done.error().code == Errc::invalid && lacks_column_of(*batch.table);
       site_.clients.leave();
+      if (is_unknown_column) co_return fail(Errc::config, done.error().detail);
       if (!done) co_return fail(done.error());
       target_.accepted_statements += batch.statements.size();
       co_return Status{};

@@ -167,6 +167,45 @@ def uplink_hides_keys():
             assert "rejects 1 row" in said and "7654321" not in said, said
 
 
+@test
+def uplink_follows_columns():
+    """An uplink adds new columns on the target. Where it may not, it sends the others first, and `check` finds a missing permission."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "2") as a:
+        secret = folder / "password"
+        secret.write_text("correct horse battery")
+        secret.chmod(0o600)
+        admin, login = ["--http-port", a.http_port], ["--user", "admin", "--password-file", secret]
+        with Node(folder / "b", "--telemetry=false", "--admin-password-file", secret) as b:
+            def there(column):
+                return [row[column] for row in done(b.cql("SELECT * FROM k.t", "--json", *login)).rows() if column in row]
+
+            done(a.cql(SCHEMA))
+            done(b.cql(SCHEMA + "CREATE ROLE app WITH LOGIN = true AND PASSWORD = 'correct horse battery'", *login))
+            done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--to-user", "app", "--to-password-file", secret,
+                         "--table", "k.t", "--create-table", "--append-only", *admin))
+            assert uplink_of(a)["adds_columns"] and uplink_of(a)["append_only"]
+            checked = ringlet("uplink", "check", "there", *admin)
+            assert checked.code == 1 and "no MODIFY permission" in " ".join(checked.out.split()), checked.out
+            done(b.cql("GRANT MODIFY ON k.t TO app", *login))
+            done(ringlet("uplink", "check", "there", *admin))
+            assert there("p") == []
+
+            done(a.cql("ALTER TABLE k.t ADD x int; INSERT INTO k.t (p, c, v, s, x) VALUES (1, 1, 'v', 5, 7)"))
+            until("the other columns have arrived", lambda: there("v") == ["v"])
+            until("the row is counted once", lambda: (uplink_of(a)["sent_rows"], uplink_of(a)["waiting_rows"]) == (1, 1))
+            assert uplink_of(a)["missing_columns"] == [{"to_table": "k.t", "columns": ["x"], "statement": "ALTER TABLE k.t ADD x int"}]
+            assert "ALTER permission" in one_line(ringlet("uplink", *admin))
+            done(b.cql("GRANT ALTER ON k.t TO app; GRANT CREATE ON KEYSPACE k TO app", *login))
+            assert "the column x was added" in one_line(ringlet("uplink", "check", "there", *admin))
+            until("the row was sent again", lambda: there("x") == [7])
+
+            done(a.cql("CREATE TYPE k.place (n int); ALTER TABLE k.t ADD y frozen<place> STATIC; UPDATE k.t SET y = {n: 1} WHERE p = 1"))
+            until("the next column has arrived by itself", lambda: any(there("y")))
+            until("nothing waits", lambda: uplink_of(a)["state"] == "up to date")
+            done(ringlet("uplink", "set", "there", "--no-create-table", "--no-append-only", *admin))
+            assert not uplink_of(a)["adds_columns"] and not uplink_of(a)["append_only"] and uplink_of(a)["lost_rows"] == 0
+
+
 def certificate_for(name, *options):
     """With its key, as one text."""
     return subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "-",

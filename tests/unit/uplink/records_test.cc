@@ -72,6 +72,37 @@ TEST_SUITE("uplink records") {
     CHECK(decode_marks(encode_marks(marks)).value() == marks);
   }
 
+  TEST_CASE("from format version 3 on, progress has periods") {
+    UplinkProgress progress;
+    progress.periods["t"] = {.all = {{.rows = {3, Timestamp{1}, Timestamp{2}},
+                                      .expires = Seconds{4},
+                                      .deleted = Seconds{5},
+                                      .waited_seconds = 6,
+                                      .state = UplinkPeriod::State::awaits_columns,
+                                      .is_for_columns = true,
+                                      .spans_shards = true}},
+                             .cursor = {1, "p", "c"},
+                             .missing_columns = {"z"},
+                             .missing_seconds = 7,
+                             .truncated_through = {SegmentId{8}, 9},
+                             .doubted_through = Timestamp{2}};
+    progress.losses = {5, Timestamp{1}, Timestamp{2}};
+    const Bytes stored = encode_progress(progress, kUplinkPeriodsFormat);
+    CHECK_EQ(to_hex(stored),
+             "040100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904");
+    CHECK(decode_progress(stored).value() == progress);
+    for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
+    CHECK_EQ(to_hex(encode_progress(progress, kRingUplinksFormat)), "03010005020400000000");
+  }
+
+  TEST_CASE("an entry has version 2 only if it adds columns or is append-only") {
+    UplinkSettings one{.name = "c", .to = {{"h", 1}}, .tables = {{"k", "t", {"k", "t", {}}}}, .id = 1};
+    const Bytes plain = encode_uplink_entry(one);
+    one.adds_columns = one.is_append_only = true;
+    CHECK_EQ(to_hex(encode_uplink_entry(one)), "02" + to_hex(plain).substr(2) + "03");
+    CHECK(decode_uplink_entry(encode_uplink_entry(one)).value() == one);
+  }
+
   TEST_CASE("an entry whose name could leave the uplinks' folder is corrupt") {
     const UplinkSettings one{.name = "../x", .to = {{"h", 1}}, .tables = {{"k", "t", {"k", "t", {}}}}, .id = 1};
     CHECK_FALSE(decode_uplink_entry(encode_uplink_entry(one)).has_value());
