@@ -39,7 +39,8 @@ ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
 ringlet_folder(core/cluster LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/shard core/ring)
 ringlet_folder(core/query LINKS core/base core/env core/data core/timestamp core/cql core/local core/storage core/meta core/access core/shard core/ring
                                 core/cluster)
-ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query)
+ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query
+                                 core/retention)
 ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
 ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
                                  core/recovery)

@@ -200,8 +200,8 @@ Status open_tables(NodeParts& node, const ManifestState& manifest) {
 // These parts must see the writes and flushes of the replay, so they are opened before it.
 Task<Status> open_observers(NodeParts& node, const ManifestState& manifest) {
   const SchemaRef schema = node.catalog->schema();
-  node.uplinks = std::make_unique<Uplinks>(node.env, *node.local, *node.catalog, *node.shards, node.info.host_id,
-                                           node.options.memory_bytes);
+  node.uplinks = std::make_unique<Uplinks>(node.env, *node.local, *node.catalog, *node.shards, node.retention_holds,
+                                           node.info.host_id, node.options.memory_bytes);
   CO_TRY_STATUS(co_await node.uplinks->open());
   node.known_damage = std::make_unique<KnownDamage>(node.env, *node.local);
   CO_TRY_STATUS(co_await node.known_damage->load(*node.shards));
