@@ -352,10 +352,17 @@ Found uplinks_stuck(Facts facts) {
   if (facts.stuck_uplinks.empty()) return {};
   return finding(
       HealthLevel::warn, "An uplink is stalled.",
-      in_a_row(facts.stuck_uplinks) + ". New rows wait in the backlog; beyond its limits the oldest are never sent.",
+      in_a_row(facts.stuck_uplinks) + ". New rows wait; those that exceed the backlog's age limit are never sent.",
       "`ringlet uplink check NAME` tests the target. The uplink resumes by itself once the connection, table or "
       "permission is there. `ringlet uplink set NAME` corrects its address, login or CA and keeps the backlog. "
       "`ringlet uplink refused NAME` lists rows that keep failing.");
+}
+
+Found uplinks_lack_columns(Facts facts) {
+  if (facts.uplink_columns.empty()) return {};
+  return finding(HealthLevel::warn, "An uplink's target lacks columns.", in_a_row(facts.uplink_columns) + ".",
+                 "Add the columns. The uplink then sends the values that the table still holds. Retention by "
+                 "`max_age` waits up to a day for that. `ringlet uplink set NAME --columns` leaves columns out.");
 }
 
 Found uplink_losses(Facts facts) {
@@ -363,7 +370,7 @@ Found uplink_losses(Facts facts) {
   return finding(
       HealthLevel::warn, "An uplink did not deliver some rows.",
       in_a_row(facts.uplink_losses) +
-          ". The target lacks these rows. `ringlet uplink copy NAME` sends those that the tables still hold.",
+          ". The target may lack these rows. `ringlet uplink copy NAME` sends those that the tables still hold.",
       "`ringlet uplink` shows the period of the lost rows, and `ringlet uplink refused NAME` lists the "
       "rejected ones. Clear this finding with `ringlet uplink noted NAME`.");
 }
@@ -440,6 +447,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"backups_gap", backups_gap},
      {"backups_failing", backups_failing},
      {"uplinks_stuck", uplinks_stuck, true, "all uplinks have resumed"},
+     {"uplinks_lack_columns", uplinks_lack_columns},
      {"uplink_losses", uplink_losses},
      {"rollups_stopped", rollups_stopped},
      {"rollups_lack_columns", rollups_lack_columns},

@@ -67,6 +67,8 @@ void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, HealthFacts& facts
     const std::string& name = line.settings->name;
     if (const std::string why = report.stall(line.settings->paused); !why.empty())
       facts.stuck_uplinks.push_back(name + ": " + why);
+    for (const MissingColumns& missing : report.missing_columns)
+      facts.uplink_columns.push_back(name + ": " + missing.advice);
     if (report.losses.rows + report.refused_rows > 0)
       facts.uplink_losses.push_back(name + ": " + counted(report.losses.rows, "row") + " lost, " +
                                     grouped(report.refused_rows) + " rejected");

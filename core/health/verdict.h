@@ -81,10 +81,11 @@ struct HealthFacts {
   std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
   DataSafety ring;                        // empty on a standalone node
 
-  std::vector<std::string> backup_problems;                      // of schedules, each a sentence
-  std::vector<std::string> stuck_uplinks;                        // each with why nothing gets through
-  std::vector<std::string> uplink_losses;                        // the same, with how many rows never will
-  std::vector<std::string> stopped_rollups;                      // each with its error
+  std::vector<std::string> backup_problems;  // of schedules, each a sentence
+  std::vector<std::string> stuck_uplinks;    // each with why nothing gets through
+  std::vector<std::string> uplink_losses;    // the same, with how many rows never will
+  std::vector<std::string> uplink_columns;   // the same, with the columns that its target lacks and the command
+  std::vector<std::string> stopped_rollups;  // each with its error
   std::vector<std::pair<std::string, std::string>> rollup_gaps;  // which columns a roll-up lacks, and what to do
 
   // In the last kRefusalSeconds.
