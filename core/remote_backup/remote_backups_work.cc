@@ -290,7 +290,7 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   std::vector<std::string> notes;
   const Plan settings = [&](const Schema& schema, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     notes.clear();
-    return plan_settings_restore(manifest, job, schema, entries, notes).changes;
+    return plan_settings_restore(manifest, job, schema, entries, node_.catalog().format(), notes).changes;
   };
   if (const Status done = co_await propose(settings); !done)
     co_return fail(done.error().code,

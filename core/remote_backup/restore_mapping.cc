@@ -94,8 +94,8 @@ void plan_mqtt_rules(const CatalogEntries& backup, CatalogEntries now, std::vect
   }
 }
 
-void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, std::vector<CatalogChange>& changes,
-                  std::vector<std::string>& notes) {
+void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, FormatVersion active,
+                  std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
   const CatalogEntries existing = entries_under(now, kUplinkEntryPrefix);
   size_t count = existing.size();
   for (const auto& [name, bytes] : entries_under(backup, kUplinkEntryPrefix)) {
@@ -110,6 +110,12 @@ void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, std::
     } else {
       ++count;
       uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
+      if (active < kUplinkPeriodsFormat && (uplink->adds_columns || uplink->is_append_only)) {
+        uplink->adds_columns = uplink->is_append_only = false;
+        notes.push_back("the uplink " + name + " lost --create-table and --append-only, which need format version " +
+                        to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " +
+                        name + "` with them");
+      }
       changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
       notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
                       ". It forwards only new writes; if its target may lack restored rows, run `ringlet uplink copy " +
@@ -200,7 +206,8 @@ bool is_backed_up_entry(std::string_view name) {
 }
 
 CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
-                                     const CatalogEntries& entries, std::vector<std::string>& notes) {
+                                     const CatalogEntries& entries, FormatVersion active,
+                                     std::vector<std::string>& notes) {
   CatalogCommand command{schema.version, {}};
   const bool is_full = backup.head.whole && job.request.keyspace.empty();
   if (is_full && job.with_roles && backup.access) {
@@ -213,7 +220,7 @@ CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJ
     notes.push_back(std::string("no roles or grants were restored, because ") + why +
                     (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
   }
-  if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, command.changes, notes);
+  if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, active, command.changes, notes);
   if (is_full) plan_mqtt_rules(backup.entries, entries, command.changes, notes);
   return command;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "core/meta/catalog_command.h"
+#include "core/meta/format_version.h"
 #include "core/remote_backup/backup_job.h"
 
 namespace ringlet {
@@ -24,6 +25,7 @@ bool is_backed_up_entry(std::string_view name);  // of the catalog
 // ring has stays unchanged.
 // Sentences that say what was and was not restored are appended to `notes`.
 CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
-                                     const CatalogEntries& entries, std::vector<std::string>& notes);
+                                     const CatalogEntries& entries, FormatVersion active,
+                                     std::vector<std::string>& notes);
 
 }  // namespace ringlet

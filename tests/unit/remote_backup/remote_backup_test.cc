@@ -144,8 +144,9 @@ TEST_SUITE("remote_backup") {
     const Role admin{.id = RoleId{1}, .name = "admin", .login = true, .superuser = true, .password = "new"};
     state = apply(state, {state.schema->version, {PutRole{admin}}}).value();
     std::vector<std::string> notes;
-    state =
-        apply(state, plan_settings_restore(manifest_with_roles(), {}, *state.schema, *state.entries, notes)).value();
+    state = apply(state,
+                  plan_settings_restore(manifest_with_roles(), {}, *state.schema, *state.entries, kNewestFormat, notes))
+                .value();
     const Access& access = *state.schema->access;
     CHECK_EQ(access.find("admin")->password, "new");
     CHECK(access.may(access.find("app")->id, Permission::select, "data/k/t"));
@@ -154,8 +155,23 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(notes.size(), 3);
 
     notes.clear();
-    CHECK(plan_settings_restore(manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {}, notes).changes.empty());
+    CHECK(plan_settings_restore(manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {}, kNewestFormat, notes)
+              .changes.empty());
     CHECK(notes.front().contains("asks for no password"));
+  }
+
+  TEST_CASE("a restored uplink keeps its newer flags only in a ring whose nodes can all read them") {
+    UplinkSettings uplink = decode_uplink_entry(uplink_entry("cloud", 0)).value();
+    uplink.is_append_only = true;
+    const BackupManifest backup{.head = {.whole = true}, .entries = {{"uplink/cloud", encode_uplink_entry(uplink)}}};
+    for (const FormatVersion active : {kRingUplinksFormat, kUplinkPeriodsFormat}) {
+      std::vector<std::string> notes;
+      const CatalogCommand command = plan_settings_restore(backup, {}, {}, {}, active, notes);
+      REQUIRE_EQ(command.changes.size(), 1);
+      const bool can_read = active == kUplinkPeriodsFormat;
+      CHECK_EQ(decode_uplink_entry(*std::get<SetEntry>(command.changes[0]).value).value().is_append_only, can_read);
+      CHECK_EQ(notes[1].contains("lost --create-table and --append-only"), !can_read);
+    }
   }
 
   TEST_CASE("a restore names each uplink that it leaves out") {
@@ -165,7 +181,7 @@ TEST_SUITE("remote_backup") {
         .head = {.whole = true},
         .entries = {{"uplink/0", uplink_entry("0", 0)}, {"uplink/a", "?"}, {"uplink/b", uplink_entry("b", 0)}}};
     std::vector<std::string> notes;
-    CHECK(plan_settings_restore(backup, {}, {}, full, notes).changes.empty());
+    CHECK(plan_settings_restore(backup, {}, {}, full, kNewestFormat, notes).changes.empty());
     REQUIRE_EQ(notes.size(), 4);
     CHECK(notes[1].contains("existing uplink 0"));
     CHECK(notes[2].contains("uplink a was not restored"));
