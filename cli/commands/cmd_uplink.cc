@@ -160,11 +160,27 @@ Result<std::string> set_up(const UplinkWork& work) {
   return response.dump();
 }
 
+// Warns of the rows that were still waiting, because nothing else records that the target lacks them.
+Result<std::string> remove_uplink(const UplinkWork& work) {
+  TRY(const std::string before, ask_admin(work.admin.address, "GET", "/api/v1/uplinks"));
+  TRY(std::string after, ask_admin(work.admin.address, "DELETE", "/api/v1/uplinks", Json{{"name", work.name}}.dump()));
+  const Json listed = Json::parse(before, nullptr, false);
+  for (const Json& one : listed.is_object() ? listed.value("uplinks", Json::array()) : Json::array()) {
+    const auto waiting = one.value("waiting_rows", uint64_t{0});
+    if (one.value("name", "") != work.name || waiting == 0) continue;
+    std::fprintf(stderr,
+                 "warning: %s had %s waiting, which the target will not get. To send what the tables still hold, add "
+                 "the uplink again with --copy.\n",
+                 printable(work.name).c_str(), counted(waiting, "row").c_str());
+  }
+  return after;
+}
+
 Result<std::string> ask(const UplinkWork& work) {
   const auto& to = work.admin.address;
   if (work.action == "status") return ask_admin(to, "GET", "/api/v1/uplinks");
   if (work.action == "refused") return ask_admin(to, "GET", "/api/v1/uplinks/refused?name=" + work.name);
-  if (work.action == "remove") return ask_admin(to, "DELETE", "/api/v1/uplinks", Json{{"name", work.name}}.dump());
+  if (work.action == "remove") return remove_uplink(work);
   if (work.action == "add" || work.action == "set" || work.action == "check") return set_up(work);
   if (work.action == "pause" || work.action == "resume") return post(work, {{"paused", work.action == "pause"}});
   return post(work, {{work.action, true}});

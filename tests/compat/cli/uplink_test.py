@@ -400,6 +400,9 @@ def uplink():
                 arrives(gateway, target, *login)
                 assert done(gateway.cql("SELECT name, lost_rows, refused_rows FROM system_views.uplinks", "--json")).rows() == [
                     {"name": "cloud", "lost_rows": 0, "refused_rows": 0}]
-                done(ringlet("uplink", "remove", "cloud", *admin))
+                done(ringlet("uplink", "pause", "cloud", *admin))
+                done(gateway.cql("INSERT INTO k.t (p, c, v) VALUES (10, 0, 'never sent')"))
+                until("the row waits", lambda: json.loads(done(ringlet("uplink", "--json", *admin)).out)["uplinks"][0]["waiting_rows"] > 0)
+                assert "waiting, which the target will not get" in done(ringlet("uplink", "remove", "cloud", *admin)).err
                 assert json.loads(done(ringlet("uplink", "--json", *admin)).out)["uplinks"] == []
                 assert not (folder / "gateway" / "uplinks" / "cloud").exists()
