@@ -156,7 +156,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
   const bool is_stored = !stored_.empty();
   if (rows.count == 0) return {};
   if (is_stored && !tally_ && (may_be_cut || static_cast<int64_t>(rows.count) < number_in(stored_.front())))
-    return {std::nullopt, rows_.has_newer() ? kNotAdded : ""};
+    return {.omission = rows_.has_newer() ? kNotAdded : ""};
 
   Outcome outcome;
   const bool lost_rows = tally_ && rows_.has_lost();
@@ -190,6 +190,8 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
   }
   row.front() = number_bytes(static_cast<int64_t>(has_tally ? tally.rows.weight : tally.rows.count));
   if (rollup_.has_tally) row.push_back(has_tally ? std::optional(encode_tally(tally)) : std::nullopt);
+  for (size_t i = 0; is_stored && i < row.size(); ++i)
+    if (!row[i] && stored_[i]) outcome.erased.push_back(i);
   if (!is_stored || !std::equal(row.begin(), row.end(), stored_.begin())) outcome.row = std::move(row);
   return outcome;
 }

@@ -19,8 +19,9 @@ class RollupWindow {
   void add(const Cells& row);  // of Rollup::select_rows, in the source's order
 
   struct Outcome {
-    std::optional<Cells> row;  // for Rollup::insert_window; none: the stored row stays
-    std::string omission;      // not empty: why the row lacks something that the source has
+    std::optional<Cells> row;    // for Rollup::insert_window; none: the stored row stays
+    std::vector<size_t> erased;  // the nulls of `row` that replace a stored value
+    std::string omission;        // not empty: why the row lacks something that the source has
   };
   // `may_be_cut`: retention may have removed rows that the stored row counts.
   Outcome finish(bool may_be_cut) const;

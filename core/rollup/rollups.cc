@@ -477,11 +477,12 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
         "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
         "shorter windows";
   if (outcome.row) {
+    for (size_t& cell : outcome.erased) cell += key.size();
     key.insert(key.end(), outcome.row->begin(), outcome.row->end());
     key.insert(key.end(), tags.begin(), tags.end());  // with every window, so that they last as long as it does
     key.emplace_back(
         number_bytes(std::max(stamp, std::min(stored_at, INT64_MAX - 1) + 1)));  // by whatever clock that was
-    CO_TRY_STATUS(co_await write(rollup, rollup.insert_window, key));
+    CO_TRY_STATUS(co_await write(rollup.insert_window, key, outcome.erased));
     ++work.written;
   } else if (pending.newest != INT64_MIN) {
     CO_TRY_STATUS(co_await copy_tags(rollup, key));
@@ -538,12 +539,11 @@ Task<Status> Rollups::store() {
   co_return Status{};
 }
 
-Task<Status> Rollups::write(const Rollup& rollup, const std::string& text, const Cells& values) {
-  MUST(values.size() > rollup.tags);
+Task<Status> Rollups::write(const std::string& text, const Cells& values, const std::vector<size_t>& erased) {
   QueryOptions options;
   options.values = bound_values(values);
-  for (BoundValue& tag : std::span(options.values).last(rollup.tags + 1))
-    if (tag.kind == BoundValue::Kind::null) tag.kind = BoundValue::Kind::unset;
+  for (size_t i = 0; i < values.size(); ++i)
+    if (!values[i] && std::ranges::find(erased, i) == erased.end()) options.values[i].kind = BoundValue::Kind::unset;
   CO_TRY_STATUS(co_await execute(text, std::move(options), false));
   co_return Status{};
 }

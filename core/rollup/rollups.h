@@ -124,8 +124,9 @@ class Rollups final : public RetentionHold {
   void count_incomplete(Work& work, BytesView window, const std::string& why);
   void count_omission(Work& work, BytesView key, std::string omission);
   Task<Status> store();
-  // `values` end with the tags and the write timestamp. A null tag leaves the stored one as it is.
-  Task<Status> write(const Rollup& rollup, const std::string& text, const Cells& values);
+  // `values` end with the tags and the write timestamp. A null leaves the stored cell as it is and writes no tombstone, except at the
+  // indexes in `erased`.
+  Task<Status> write(const std::string& text, const Cells& values, const std::vector<size_t>& erased = {});
   Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
                            bool of_log = false);
   Task<Result<Page>> execute(const std::string& text, QueryOptions options, bool of_log);

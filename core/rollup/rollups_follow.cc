@@ -83,7 +83,7 @@ Task<Status> Rollups::copy_tags(const Rollup& rollup, Cells partition) {
     partition.push_back(tag);
   }
   partition.emplace_back(number_bytes(stamp));
-  if (differs) CO_TRY_STATUS(co_await write(rollup, rollup.insert_tags, partition));
+  if (differs) CO_TRY_STATUS(co_await write(rollup.insert_tags, partition));
   co_return Status{};
 }
 

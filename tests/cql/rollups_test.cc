@@ -94,6 +94,20 @@ TEST_SUITE("rollups") {
     }
   }
 
+  TEST_CASE("a series that never sends a field leaves no tombstones, so its windows stay readable") {
+    SceneOptions options{.setup = {kReadings}, .tombstones = {.warn = 10, .fail = 20}};
+    constexpr int kWindows = 30;
+    for (int window = 0; window < kWindows; ++window) options.setup.push_back(insert(window * 60'000, window));
+    with_node(options, [](NodeScene& scene) -> Task<void> {
+      Rollups rollups(scene.node);
+      rollups.start();
+      const Plant plant{scene, rollups};
+      co_await plant.add("r");
+      CHECK_EQ(co_await plant.shown("SELECT count(temp_max), count(vib_max) FROM r_60s WHERE d = 1"), "30 0");
+      co_await rollups.stop();
+    });
+  }
+
   TEST_CASE("late rows do not replace history that was deleted, however many they are, and are reported") {
     for (const char* loss :
          {"TRUNCATE r", "DELETE FROM r WHERE d = 1 AND ts = 2", "DELETE temp FROM r WHERE d = 1 AND ts = 2"})
