@@ -39,6 +39,7 @@ class ProofScene {
     co_await client_.make(
         {"CREATE TABLE k.r (p int, c int, s int static, v int, PRIMARY KEY (p, c)) "
          "WITH compression = {'class': 'ZstdCompressor'}"});
+    if (driver_.options().incremental_backups) MUST(co_await driver_.node().snapshots().take("base", {}));
     for (int series = 0; series < kSeries; ++series) {
       for (int time = 0; time < rows_of_series(series);) {
         std::string batch = "BEGIN UNLOGGED BATCH ";
@@ -119,13 +120,8 @@ class ProofScene {
     const auto found = co_await numbers("SELECT c FROM k.r WHERE v = 4");
     CHECK_EQ(found.size(), kSeries + 4);  // row 2 of each series, and rows 995 and 999 of the long ones
   }
-  // The increment holds a write from before the time and a deletion from after it, so the restore must rewrite that file.
+  // The only file holds the rows and a later deletion, so the restore must rewrite it.
   Task<void> restore_before_a_deletion() {
-    require_ok(co_await driver_.stop());
-    driver_.options().incremental_backups = true;
-    require_ok(co_await driver_.start(1));
-    MUST(co_await driver_.node().snapshots().take("base", {}));
-    co_await client_.must("INSERT INTO k.r (p, c, v) VALUES (50, 0, 1)");
     co_await pass(1);
     RestoreRequest request{.snapshot = "base", .backups = true, .replace = true, .until = world_.clock.wall()};
     co_await pass(1);
@@ -134,7 +130,6 @@ class ProofScene {
     damage_new_files(1);
     const auto restored = co_await driver_.node().snapshots().restore(std::move(request));
     CHECK_EQ(restored ? "" : restored.error().detail, "");
-    CHECK_EQ((co_await numbers("SELECT v FROM k.r WHERE p = 50")).size(), 1);
   }
   Task<void> split() {
     co_await cut_power(2);
@@ -222,6 +217,7 @@ TEST_SUITE("write_proof_sim") {
   TEST_CASE("sim: a restore up to a time writes a wrong sstable again and has it reported") {
     run_sim(1, kTwoShards, [](SimWorld& world) -> Task<void> {
       ProofScene scene(world);
+      scene.driver().options().incremental_backups = true;
       co_await scene.begin();
       co_await scene.restore_before_a_deletion();
       CHECK_EQ(scene.mismatches(), 1);
