@@ -169,6 +169,7 @@ class Plan {
     const KeyspaceRef home = seen != seen_.end() ? seen->second.second : snapshot_.schema->keyspace(table->keyspace);
     const bool taken = schema.table(table->keyspace, table->name) != nullptr;
     if (is_gone && (!undo_losses_ || taken)) {
+      if (undo_losses_) plan_.not_undone.push_back(table);
       plan_.left_out.push_back(table->keyspace + "." + table->name + " was dropped" +
                                (dropped_at_.contains(id) ? " before " + utc_text(dropped_at_[id]) : ""));
       return;

@@ -22,6 +22,8 @@ struct BackupPlan {
   Timestamp through{0};               // the last thing that the runs tell of
   uint64_t runs = 0;
   std::set<TableId> dropped;  // by DROP, since the snapshot
+  std::vector<TableRef>
+      not_undone;  // dropped tables that `undo_losses` cannot restore, because a later table has their name
 };
 
 // `undo_losses`: what TRUNCATE and DROP took away since is restored as well. `until`: later TRUNCATE and DROP statements,

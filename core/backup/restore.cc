@@ -209,6 +209,15 @@ Status Restore::read_backups() {
       if (!runs.at(last).tells_of(id)) damage.push_back("the record of " + path + ": its backup log is truncated");
   }
   BackupPlan plan = plan_backups(snapshot_, runs, request_.undo_losses, request_.until);
+  for (const TableRef& table : plan.not_undone) {
+    const bool is_requested = (request_.keyspace.empty() || request_.keyspace == table->keyspace) &&
+                              (request_.table.empty() || request_.table == table->name);
+    if (is_requested && !request_.incomplete)
+      return fail(Errc::invalid,
+                  "--undo-losses cannot restore the dropped " + table->keyspace + "." + table->name +
+                      ", because a later table has its name. Nothing was restored: use --until with a time before "
+                      "the DROP and --as, or --incomplete to restore only the later table");
+  }
   dropped_.merge(plan.dropped);
   snapshot_ = std::move(plan.merged);
   told_.missing = std::move(plan.missing);

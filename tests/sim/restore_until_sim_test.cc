@@ -176,6 +176,25 @@ Task<void> undo_drop(SimWorld& world, bool from_earlier_snapshot) {
   require_ok(co_await node.driver.stop());
 }
 
+Task<void> refuse_to_skip_dropped_rows(SimWorld& world) {
+  UndoNode node(world);
+  co_await node.begin(kUndoTable);
+  co_await node.snapshot("base");
+  co_await node.insert(0, 14);
+  const Bytes wanted = co_await node.rows("t");
+  const Timestamp until = co_await node.mark_time();
+  co_await node.client.must("DROP TABLE k.t");
+  co_await node.client.must(kUndoTable);
+  co_await node.insert(20, 21);
+  co_await node.flush();
+  const RestoreRequest request{.snapshot = "base", .backups = true, .undo_losses = true};
+  const auto refused = co_await node.restore(request);
+  CHECK((!refused && refused.error().detail.contains("use --until with a time before the DROP and --as")));
+  CHECK(co_await node.restore(copy_until(until)));
+  CHECK_EQ(co_await node.rows("copy"), wanted);
+  require_ok(co_await node.driver.stop());
+}
+
 Task<void> keep_altered_options(SimWorld& world) {
   UndoNode node(world);
   co_await node.begin(std::string(kUndoTable) + " WITH default_time_to_live = 600");
@@ -265,6 +284,10 @@ TEST_SUITE("restore_until_sim") {
 
   TEST_CASE("sim: a restore until a time brings back a column that was dropped later") {
     run_sim(1, [](SimWorld& world) { return undo_mistakes(world, {"ALTER TABLE k.t DROP v"}, false); });
+  }
+
+  TEST_CASE("sim: a restore that cannot undo a DROP fails, and names a way that does") {
+    run_sim(1, refuse_to_skip_dropped_rows);
   }
 
   TEST_CASE("sim: a restore until a time refuses a merge, a later snapshot, and to empty a table") {
