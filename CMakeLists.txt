@@ -49,7 +49,8 @@ ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)
-ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/ring core/cluster core/query core/membership core/node)
+ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/timestamp core/storage core/shard core/ring core/cluster
+                                 core/query core/membership core/node)
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
                                         core/cluster core/uplink core/backup core/node core/ingest thirdparty::sodium)
 ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
