@@ -95,6 +95,10 @@ class Batch {
   const std::deque<TableUse>& tables() const { return tables_; }
   const std::vector<Rejection>& rejections() const { return rejections_; }
   uint32_t points() const { return points_; }
+  template <class Visit>
+  void visit_partitions(Visit visit) const {
+    for (const Partition& one : partitions_) visit(one.table->layout.table->id, Token{static_cast<int64_t>(one.hash)});
+  }
 
   std::vector<Lookup> lookups() const;
   void separate(const Lookup& lookup, const FragmentPage& stored, RecentOrigins& origins);

@@ -5,6 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/data/timestamps.h"
+#include "core/timestamp/stamps.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -56,6 +57,11 @@ std::vector<Timestamp> rivals_of(const Mutation& mutation, const FragmentPage& s
 }
 
 }  // namespace
+
+// Clocks that differ a little must not cause reads. Beyond that, `ordered` may belong to another partition than `newest`.
+bool HeldWrites::may_hide(Timestamp at) const {
+  return newest >= at && (newest > ordered || newest.raw - kClockStepMicros > at.raw);
+}
 
 FutureWatch::FutureWatch(Instant now, Timestamp wall, bool has_data)
     : offset_us_(offset_of(now, wall)), count_at_(now), on_until_(has_data ? kNever : now), all_until_(now) {}

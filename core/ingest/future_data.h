@@ -1,4 +1,4 @@
-// Overwrites of data whose write timestamps are in the future, as a clock that ran ahead leaves them until `ringlet clock repair`. Pure.
+// Overwrites of data whose write timestamps are in the future, from USING TIMESTAMP or from a clock that ran ahead. Pure.
 //
 // Always holds
 //   - a row that a stored value or tombstone would hide is written just above it
@@ -13,8 +13,18 @@
 
 namespace ringlet::ingest {
 
-// Decides whether writes must first read the rows that they replace. The engines count data only while it is more than a minute ahead,
-// so the reads continue for a minute after that count was last in doubt.
+// What one shard holds of a table, just before a batch is written to it.
+struct HeldWrites {
+  // True if a write at `at` must first read the rows that it replaces.
+  bool may_hide(Timestamp at) const;
+
+  TableId table;
+  Timestamp newest = kNoTimestamp;
+  Timestamp ordered = kNoTimestamp;  // the newest timestamp, of any table, above which the shard places later writes
+};
+
+// Decides whether all writes read first, also for data that only other replicas hold, and so whether batches must be small. The engines
+// count data only while it is more than a minute ahead, so the reads continue for a minute after that count was last in doubt.
 class FutureWatch {
  public:
   FutureWatch(Instant now, Timestamp wall, bool has_data);

@@ -184,6 +184,52 @@ TEST_SUITE("ingest") {
         });
   }
 
+  TEST_CASE("sim: an overwrite wins at once over a statement with a future timestamp, however near that is") {
+    for (const int64_t ahead : {int64_t{1}, int64_t{30}, int64_t{7200}, kYearSeconds})
+      run_sim(1, {.shards = 2}, [ahead](SimWorld& world) -> Task<void> {
+        CAPTURE(ahead);
+        IngestNode node(world);
+        world.clock.set_synchronized(false);
+        co_await node.start();
+        co_await node.add_rule("r/{dev}", "t");
+        co_await node.write("m,s=a v=1 1\nm,s=b v=1 1\nm,s=c v=1 1");
+        const std::string future = " USING TIMESTAMP " + std::to_string(world.clock.wall().raw + ahead * 1'000'000);
+        co_await node.run("UPDATE k.m" + future + " SET v = 2 WHERE series = 's=a' AND time = 1000 AND nanos = 0");
+        co_await node.run("DELETE FROM k.m" + future + " WHERE series IN ('s=b', 's=c')");
+        co_await node.run("INSERT INTO k.t (dev, time, nanos, value) VALUES ('a', 1000, 0, 2)" + future);
+        for (const std::string v : {"4", "3"}) {
+          co_await node.write("m,s=a v=" + v + " 1\nm,s=b v=" + v + " 1\nm,s=c v=" + v + " 1");
+          co_await node.publish("r/a", R"({"time": 1, "value": )" + v + "}");
+          co_await node.expect("count(v) AS n, max(v) AS v FROM k.m", "{n:3,v:" + v + ".0}");
+          co_await node.expect("value FROM k.t", "{value:" + v + ".0}");
+        }
+        require_ok(co_await node.driver.stop());
+      });
+  }
+
+  TEST_CASE("sim: ordinary points are written without a read, also between CQL writes") {
+    run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "t");
+      co_await node.run("CREATE TABLE k.coarse (dev text, ts timestamp, value int, PRIMARY KEY (dev, ts))");
+      co_await node.run(
+          "CREATE TABLE k.own (s text, time timestamp, nanos int, note text, PRIMARY KEY (s, time, nanos))");
+      co_await node.add_rule("coarse/{dev}", "coarse");
+      co_await node.write("m,s=a v=1 1");
+      const uint64_t reads = node.driver.counts().reads;
+      for (int i = 0; i < 20; ++i) {
+        co_await node.run("UPDATE k.m SET v = 2 WHERE series = 's=a' AND time = 1000 AND nanos = 0");
+        co_await node.write("m,s=a v=3 1\nm,s=b v=3\nown,s=a note=\"x\" 1");
+        co_await node.publish("r/a", "1");
+        co_await node.publish("coarse/a", "1");
+      }
+      CHECK_EQ(node.driver.counts().reads, reads);
+      co_await node.expect("v FROM k.m WHERE series = 's=a'", "{v:3.0}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: readings without a time survive restarts of a node whose clock is behind its data") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       IngestNode node(world);

@@ -64,7 +64,8 @@ Ingest::Ingest(Node& node)
     : node_(node),
       buffers_(budget_bytes(node)),
       batches_(node.shards()[kHome].executor, budget_bytes(node)),
-      future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0) {}
+      future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
+      newest_writes_(node.shards().count()) {}
 
 Task<void> Ingest::stop() {
   stopping_ = true;
@@ -201,6 +202,23 @@ Task<bool> Ingest::may_hold_future_data() {
   co_return future_.is_on(now);
 }
 
+// Asks only the shards that own a partition of the batch.
+Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
+  Shards& shards = node_.shards();
+  std::map<ShardId, std::set<TableId>> tables;
+  batch.visit_partitions([&](const TableId& table, Token token) { tables[shards.owner_of(token)].insert(table); });
+  std::vector<HeldWrites> all;
+  auto ask = [&](Shard& shard) -> Task<Status> {
+    for (const TableId& table : tables.at(shard.id)) {
+      const Timestamp newest = co_await newest_writes_.of(shard, table);
+      all.push_back({table, newest, shard.stamps.newest_ahead()});
+    }
+    co_return Status{};
+  };
+  for (const auto& owned : tables) CO_TRY_STATUS(co_await shards.run_on(owned.first, ask));
+  co_return all;
+}
+
 // Until `all_until` it tries to read all replicas. The write does not depend on those beyond its level.
 Task<Result<std::optional<Outranked>>> Ingest::find_outranked(Mutation& mutation, Consistency level, Instant all_until,
                                                               const RequestContext& context) {
@@ -244,10 +262,12 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   if (guardrails != nullptr && !guardrails->bounds(Guardrail::data_disk_usage_percentage)) guardrails = nullptr;
   if (guardrails != nullptr && disk_usage_.is_old(context.clock.now())) co_await disk_usage_.look(node_.env());
 
-  const bool reads_first = co_await may_hold_future_data();
+  const bool reads_all = co_await may_hold_future_data();
+  CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));
   const Instant begun = context.clock.now();
   const Instant all_until = future_.asks_all_replicas(begun) ? begun + kForAllReplicas : begun;
   const Timestamp at = timestamp_for(batch);
+  std::erase_if(rivals, [at](const HeldWrites& held) { return !held.may_hide(at); });
   // While the clock is behind the data, a TTL starts at the data's time. Otherwise setting the clock would expire the row.
   const Seconds now =
       to_seconds(shard.stamps.behind() ? std::max(shard.stamps.newest(), context.clock.wall()) : context.clock.wall());
@@ -261,6 +281,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
+    const bool reads_first = reads_all || std::ranges::find(rivals, mutation.table, &HeldWrites::table) != rivals.end();
     if (admitted && reads_first) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
       if (!outranked)

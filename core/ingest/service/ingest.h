@@ -17,6 +17,7 @@
 #include "core/ingest/future_data.h"
 #include "core/ingest/limits.h"
 #include "core/ingest/point_source.h"
+#include "core/ingest/service/newest_writes.h"
 #include "core/query/disk_usage.h"
 #include "core/ring/consistency.h"
 
@@ -65,6 +66,7 @@ class Ingest final : public Service {
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
   Task<bool> may_hold_future_data();
+  Task<Result<std::vector<HeldWrites>>> held_writes(const Batch& batch);
   Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,
                                                         const RequestContext& context);
   Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
@@ -85,6 +87,7 @@ class Ingest final : public Service {
       claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
   Event released_;
   FutureWatch future_;
+  NewestWrites newest_writes_;
   size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
   DiskUsage disk_usage_;
