@@ -181,8 +181,18 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
     arrival_ns = context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
   }
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
-  if (!to.table.empty() || series.regulars.count > 0 || series.has_hidden_tag) note_contested(to, point, series);
+  if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
   return {};
+}
+
+// For the point that was just added. A text column that it leaves empty may hold a tag of another series.
+bool Batch::may_share_key(const Series& series) const {
+  if (series.regulars.count > 0 || series.has_hidden_tag) return true;
+  if (series.is_in_key) return false;
+  const Cells cells = rows_[partitions_[last_partition_].rows.last].cells;
+  const auto filled = std::span(cells_).subspan(cells.first, cells.count);
+  const auto is_empty = [&](ColumnId id) { return std::ranges::find(filled, id, &Cell::column) == filled.end(); };
+  return series.statics.count > 0 || std::ranges::any_of(series.table->layout.texts, is_empty);
 }
 
 // For the point that was just added, whose key may not hold its whole series. A point that sets `nanos` itself keeps its row.
@@ -194,7 +204,8 @@ void Batch::note_contested(const Destination& to, const Point& point, const Seri
   const Labels labels = point.series.empty()                     ? Labels::members
                         : to.table.empty() || layout.is_standard ? Labels::own_tags
                                                                  : Labels::all_tags;
-  contested_.push_back({row, last_partition_, series.regulars.count, labels, series.origin + unstored_});
+  const Cells static_tags = series.is_in_key ? Cells{} : series.statics;
+  contested_.push_back({row, last_partition_, series.regulars.count, static_tags, labels, series.origin + unstored_});
   other_bytes_ += kContestedBytes;
 }
 
@@ -233,6 +244,7 @@ Status Batch::fill_series(const Destination& to, Series& series) {
     if (layout.keys[i].source != KeySource::series || key_[i].at != kNone) continue;
     key_[i].at = static_cast<uint32_t>(bytes_.size());
     append_series_key(tags, bytes_);
+    series.is_in_key = true;
     key_[i].size = static_cast<uint32_t>(bytes_.size()) - key_[i].at;
   }
   series.table = &use;

@@ -145,6 +145,7 @@ class Batch {
     uint32_t partition = kNone;   // known if it is the same for all points
     bool is_complete = false;     // all its tags have columns
     bool has_hidden_tag = false;  // a level of the topic replaces one of its tags
+    bool is_in_key = false;       // a key column holds all its tags
     uint64_t origin = 0;          // see PointValues
   };
   enum class Labels : uint8_t {
@@ -155,6 +156,7 @@ class Batch {
   struct Contested {
     uint32_t row, partition;
     uint32_t tags;  // so many of the row's cells, which come first
+    Cells static_tags;
     Labels labels;
     uint64_t origin;
   };
@@ -187,9 +189,10 @@ class Batch {
   Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
   Result<uint32_t> partition_of(TableUse& use, const RowTime& time);
+  bool may_share_key(const Series& series) const;
   void note_contested(const Destination& to, const Point& point, const Series& series);
   static uint64_t key_of(const Partition& partition, BytesView millisecond);
-  PointValues values_of(const Contested& point) const;
+  PointValues values_of(const Contested& point, BytesView stored_statics) const;
   void reject_row(Partition& partition, uint32_t row, Error error);
   void link(RowList& list, Row row);
   void list_rows(RowList list);

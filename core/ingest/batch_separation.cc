@@ -34,6 +34,14 @@ std::optional<int32_t> nanos_of(const Table& table, BytesView position) {
   return load_big<int32_t>(bytes->data());
 }
 
+bool holds_value(BytesView row, ColumnId column, BytesView value) {
+  if (row.empty()) return false;
+  RowReader reader(row);
+  for (CellView cell; reader.next(cell);)
+    if (cell.column == column) return cell.kind != CellKind::tombstone && cell.value == value;
+  return false;
+}
+
 }  // namespace
 
 std::vector<Batch::Lookup> Batch::lookups() const {
@@ -48,7 +56,7 @@ std::vector<Batch::Lookup> Batch::lookups() const {
         all.emplace_back(index, partition.table->layout.table->id, Token{static_cast<int64_t>(partition.hash)});
     append_partition_prefix(lookup.token, view(partition.key), lookup.range.first_prefix);
     lookup.range.one_partition = true;
-    lookup.range.static_row = false;
+    lookup.range.static_row = partition.statics.first != kNone;
     lookup.range.slices.clear();
     for (const BytesView millisecond : milliseconds) {
       lookup.range.slices.push_back({Bytes(millisecond), Bytes(millisecond) + kPositionEnd});
@@ -62,7 +70,7 @@ uint64_t Batch::key_of(const Partition& partition, BytesView millisecond) {
   return hash64(millisecond, hash64(partition.table->layout.table->id.bytes(), partition.hash));
 }
 
-PointValues Batch::values_of(const Contested& point) const {
+PointValues Batch::values_of(const Contested& point, BytesView stored_statics) const {
   const Layout& layout = partitions_[point.partition].table->layout;
   const bool is_json = point.labels == Labels::members;
   PointValues values{.origin = point.origin, .names_all_labels = point.labels != Labels::own_tags};
@@ -72,6 +80,8 @@ PointValues Batch::values_of(const Contested& point) const {
     values.columns[cell.column] = {view(cell.value),
                                    i < point.tags || (is_json && is_label(*layout.table->find(cell.column)))};
   }
+  for (const Cell& tag : std::span(cells_).subspan(point.static_tags.first, point.static_tags.count))
+    values.changes_static_tag |= !holds_value(stored_statics, tag.column, view(tag.value));
   return values;
 }
 
@@ -84,10 +94,12 @@ void Batch::separate(const Lookup& lookup, const FragmentPage& stored, RecentOri
     return times.try_emplace(Bytes(millisecond), table, key_of(partition, millisecond), origins).first->second;
   };
   Deletion deletion;
+  BytesView statics;
   Fragment fragment;
   for (PageReader page(stored); !page.at_end();) {
     page.next(fragment);
     if (fragment.kind == Fragment::Kind::partition) deletion = fragment.deletion;
+    if (fragment.kind == Fragment::Kind::static_row) statics = fragment.row;
     if (fragment.kind != Fragment::Kind::row) continue;
     if (const auto nanos = nanos_of(table, fragment.position))
       time_of(fragment.position).add_stored(*nanos, fragment.row, deletion);
@@ -100,7 +112,7 @@ void Batch::separate(const Lookup& lookup, const FragmentPage& stored, RecentOri
     const BytesView position = view(rows_[point.row].position);
     const std::optional<int32_t> sent = nanos_of(table, position);
     MUST(sent.has_value());
-    if (const auto placed = time_of(position).place(*sent, values_of(point)); placed != sent)
+    if (const auto placed = time_of(position).place(*sent, values_of(point, statics)); placed != sent)
       moves.emplace_back(point.row, placed);
   }
   for (const auto& [row, nanos] : moves) {

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "core/base/ascii.h"
+#include "core/base/must.h"
 #include "core/ingest/arrival_times.h"
 #include "core/ingest/limits.h"
 
@@ -47,8 +48,7 @@ void SharedTime::add_stored(int32_t nanos, BytesView row, const Deletion& of_par
   if (!stored.columns.empty()) rows_.emplace(nanos, std::move(stored));
 }
 
-bool SharedTime::is_of_series(const Row& row, const PointValues& point) const {
-  if (row.origin && *row.origin != point.origin) return false;
+bool SharedTime::has_labels_of(const Row& row, const PointValues& point) const {
   for (const auto& [id, value] : point.columns) {
     if (!value.is_label) continue;
     const auto stored = row.columns.find(id);
@@ -61,16 +61,48 @@ bool SharedTime::is_of_series(const Row& row, const PointValues& point) const {
   return !point.names_all_labels || std::ranges::none_of(row.columns, is_further_label);
 }
 
+// A row whose origin is forgotten is recognized by its values, so a point that is sent again never replaces another series' reading.
+SharedTime::Match SharedTime::match(const Row& row, const PointValues& point) const {
+  if (!has_labels_of(row, point)) return Match::none;
+  if (row.origin) return *row.origin == point.origin ? Match::certain : Match::none;
+  const auto is_stored = [&](const auto& cell) {
+    const auto stored = row.columns.find(cell.first);
+    return stored != row.columns.end() && stored->second == cell.second.bytes;
+  };
+  if (std::ranges::all_of(point.columns, is_stored)) return Match::certain;
+  return point.changes_static_tag ? Match::none : Match::possible;
+}
+
+std::optional<int32_t> SharedTime::choose(int32_t nanos, const PointValues& point) const {
+  static_assert(kSeriesAtOneTimeMax * kNanosPerMilli <= INT32_MAX);
+  std::optional<int32_t> possible, unused;
+  for (int64_t place = 0; place < kSeriesAtOneTimeMax; ++place) {
+    const auto at = static_cast<int32_t>(nanos + place * kNanosPerMilli);
+    const auto row = rows_.lower_bound(at);
+    const bool is_used = row != rows_.end() && row->first == at;
+    if (!is_used && !unused) unused = at;
+    if (row == rows_.end()) break;
+    const Match found = is_used ? match(row->second, point) : Match::none;
+    if (found == Match::certain) return at;
+    if (found == Match::possible && !possible) possible = at;
+  }
+  return possible ? possible : unused;
+}
+
+// The rows of one time differ by an odd step, so that they use different slots of RecentOrigins.
+uint64_t SharedTime::hash_of(int32_t nanos) const {
+  return key_hash_ + static_cast<uint64_t>(nanos + nanos / kNanosPerMilli);
+}
+
 std::optional<int32_t> SharedTime::place(int32_t nanos, const PointValues& point) {
-  const auto end = static_cast<int32_t>(std::min(nanos + kSeriesAtOneTimeMax, kNanosPerMilli));
-  for (auto row = rows_.lower_bound(nanos); nanos < end; ++row, ++nanos)
-    if (row == rows_.end() || row->first != nanos || is_of_series(row->second, point)) break;
-  if (nanos == end) return std::nullopt;
-  Row& row = rows_[nanos];
+  MUST(nanos >= 0 && nanos < kNanosPerMilli);
+  const std::optional<int32_t> at = choose(nanos, point);
+  if (!at) return std::nullopt;
+  Row& row = rows_[*at];
   row.origin = point.origin;
   for (const auto& [id, value] : point.columns) row.columns[id] = value.bytes;
-  origins_.remember(hash_of(nanos), point.origin);
-  return nanos;
+  origins_.remember(hash_of(*at), point.origin);
+  return at;
 }
 
 }  // namespace ringlet::ingest

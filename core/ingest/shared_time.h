@@ -1,10 +1,12 @@
 // SharedTime: gives different series a row each where they have the same key and time. Pure.
 //
 // A table's key need not hold a whole series. One that an MQTT rule creates has only the topic, so a point's tags and text members are
-// regular columns, and its measurement is not stored at all. A point of another series then takes the next free value of `nanos`.
+// regular columns, and its measurement is not stored at all. A point of another series then adds the first free multiple of a million to
+// its `nanos`. No point's own time has such a value, and the remainder is still the time that was sent.
 //
 // Always holds
-//   - a point joins the first row of its own series at or after its time, so sending it again adds no row
+//   - points with different times never share a row
+//   - a point joins a row of its own series and time, so sending it again adds no row
 //   - a row never gets values of two series that differ in a label, or in an origin that is still remembered
 #pragma once
 
@@ -28,6 +30,7 @@ struct PointValues {
   std::map<ColumnId, Value> columns;
   uint64_t origin = 0;           // a hash of the series as it was sent, including the parts that no column stores
   bool names_all_labels = true;  // a row with a further column that is_label() belongs to another series
+  bool changes_static_tag = false;  // so the stored rows may belong to the series with the former value
 };
 
 // The origins of recently written rows, by a hash of their keys. A newer row may displace an older one.
@@ -50,7 +53,7 @@ class SharedTime {
       : table_(table), key_hash_(key_hash), origins_(origins) {}
 
   void add_stored(int32_t nanos, BytesView row, const Deletion& of_partition);
-  // The `nanos` of the point's row. nullopt: kSeriesAtOneTimeMax other series are in the way, or the millisecond ends.
+  // The `nanos` of the point's row. nullopt: kSeriesAtOneTimeMax other series are in the way.
   std::optional<int32_t> place(int32_t nanos, const PointValues& point);
 
  private:
@@ -58,8 +61,11 @@ class SharedTime {
     std::map<ColumnId, BytesView> columns;
     std::optional<uint64_t> origin;
   };
-  bool is_of_series(const Row& row, const PointValues& point) const;
-  uint64_t hash_of(int32_t nanos) const { return key_hash_ + static_cast<uint64_t>(nanos); }
+  enum class Match : uint8_t { none, possible, certain };
+  bool has_labels_of(const Row& row, const PointValues& point) const;
+  Match match(const Row& row, const PointValues& point) const;
+  std::optional<int32_t> choose(int32_t nanos, const PointValues& point) const;
+  uint64_t hash_of(int32_t nanos) const;
 
   const Table& table_;
   const uint64_t key_hash_;

@@ -96,7 +96,7 @@ TEST_SUITE("ingest") {
         co_await node.publish("r/json", R"({"time": 5, "id": 8, "t": 4})");
         co_await node.expect(
             "nanos, room, t, h FROM k.t WHERE dev = 'tags'",
-            "{nanos:0,room:a,t:1.0,h:3.0}{nanos:1,room:b,t:2.0,h:null}{nanos:2,room:null,t:4.0,h:null}");
+            "{nanos:0,room:a,t:1.0,h:3.0}{nanos:1000000,room:b,t:2.0,h:null}{nanos:2000000,room:null,t:4.0,h:null}");
         co_await node.expect("value FROM k.t WHERE dev = 'measurements'", "{value:1.0}{value:2.0}");
         co_await node.expect("value FROM k.t WHERE dev = 'hidden'", "{value:1.0}{value:2.0}");
         co_await node.expect("t, h FROM k.t WHERE dev = 'json'",
@@ -115,11 +115,54 @@ TEST_SUITE("ingest") {
       co_await node.expect("room FROM k.t WHERE dev = 'untimed'", "{room:a}{room:b}");
       CHECK(node.rejections.empty());
 
-      // The millisecond has no further nanosecond.
-      co_await node.publish("r/last", R"({"time": "1970-01-01T00:00:05.000999999Z", "room": "a"})");
-      co_await node.publish("r/last", R"({"time": "1970-01-01T00:00:05.000999999Z", "room": "b"})");
-      co_await node.expect("room FROM k.t WHERE dev = 'last'", "{room:a}");
+      std::string crowd;
+      for (int i = 0; i <= ingest::kSeriesAtOneTimeMax; ++i) crowd += "m,room=" + std::to_string(i) + " t=1 5999999\n";
+      co_await node.publish("r/crowd", crowd);
+      co_await node.expect("count(*) FROM k.t WHERE dev = 'crowd'", "{count:1000}");
       CHECK_EQ(node.rejections.size(), 1);
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: a point that gave way to another series never shares a row with a later time of its own") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "t");
+      const Lines points = {"m,t=1 v=1 1767571200000000000", "m,t=2 v=2 1767571200000000000",
+                            "m,t=2 v=3 1767571200000000001"};
+      co_await node.publish("r/together", points[0] + "\n" + points[1] + "\n" + points[2]);
+      for (size_t i = 0; i < points.size(); ++i) {
+        co_await node.publish("r/forward", points[i]);
+        co_await node.publish("r/backward", points[(i + 2) % points.size()]);
+        co_await node.restart();
+      }
+      for (const std::string dev : {"together", "forward", "backward"})
+        co_await node.expect("nanos, v FROM k.t WHERE dev = '" + dev + "'",
+                             "{nanos:0,v:1.0}{nanos:1,v:3.0}{nanos:1000000,v:2.0}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: series that differ in a static tag, or in a tag that one lacks, get a row each") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.run(
+          "CREATE TABLE k.w (s text, time timestamp, nanos int, t text STATIC, u text, v double, "
+          "PRIMARY KEY (s, time, nanos))");
+      co_await node.write("w,s=a,t=1 v=1 5\nw,s=a,t=2 v=2 5\nw,s=b,t=1 v=1 5\nw,s=c v=1 5\nw,s=c,u=1 v=2 5");
+      co_await node.write("w,s=d,u=1 v=1 5");
+      co_await node.write("w,s=d v=2 5");
+      co_await node.restart();
+      co_await node.write("w,s=a,t=2 v=2 5\nw,s=b,t=2 v=2 5");
+      for (const std::string s : {"a", "b", "c", "d"})
+        co_await node.expect("v FROM k.w WHERE s = '" + s + "'", "{v:1.0}{v:2.0}");
+
+      co_await node.write("w,s=e,t=1 v=1 5");
+      co_await node.restart();
+      co_await node.write("w,s=e,t=1 v=9 5");
+      co_await node.expect("v FROM k.w WHERE s = 'e'", "{v:9.0}");
       require_ok(co_await node.driver.stop());
     });
   }
@@ -139,7 +182,7 @@ TEST_SUITE("ingest") {
           writers.spawn(node.write("t,dev=a,room=h" + std::to_string(i) + " value=1 5"));
         }
         co_await writers.join();
-        co_await node.expect("count(*) AS n, max(nanos) AS last FROM k.t", "{n:20,last:19}");
+        co_await node.expect("count(*) AS n, max(nanos) AS last FROM k.t", "{n:20,last:19000000}");
         require_ok(co_await node.driver.stop());
       });
   }

@@ -46,6 +46,9 @@ Layout::Layout(TableRef its_table) : table(std::move(its_table)), time(time_colu
   ends_with_nanos = keys.back().source == KeySource::nanos && time->kind == ColumnKind::clustering;
   is_standard = keys.size() == 3 && table->partition_key.size() == 1 && keys[0].source == KeySource::series &&
                 keys[1].source == KeySource::time && keys[2].source == KeySource::nanos;
+  for (const auto* columns : {&table->statics, &table->regulars})
+    for (const Column& column : *columns)
+      if (column.type->kind == TypeKind::text || column.type->kind == TypeKind::ascii) texts.push_back(column.id);
 }
 
 std::string Layout::column_name(std::string_view name, bool is_tag) const {

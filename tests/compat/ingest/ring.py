@@ -52,7 +52,7 @@ def overwrites_in_a_ring():
         for node, room in ((first, "a"), (second, "b"), (first, "b")):
             with Publisher(node, login=ADMIN) as publisher:
                 publisher.publish("r/x", {"time": 5, "room": room, "value": 1})
-        assert first.values("CONSISTENCY ALL; SELECT nanos, room FROM plant.r") == [(0, "a"), (1, "b")]
+        assert first.values("CONSISTENCY ALL; SELECT nanos, room FROM plant.r") == [(0, "a"), (1_000_000, "b")]
         third.kill()
         first.write("m v=3 1000000").has(204)
         assert first.values("SELECT v FROM plant.m") == [(3.0,)]
