@@ -273,6 +273,26 @@ TEST_SUITE("ingest") {
     });
   }
 
+  TEST_CASE("sim: a double column rounds a floating-point number, and rejects an integer that it would round") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "t");
+      co_await node.write("n a=9007199254740993,b=9007199254740993i 1");
+      co_await node.expect("a, b FROM k.n", "{a:9.007199254740992E15,b:9007199254740993}");
+      for (const std::string rounded : {R"({"value": 9007199254740993.0})", R"({"value": 9007199254740993e0})",
+                                        "9007199254740993.0", "m value=9007199254740993"})
+        co_await node.publish("r/a", rounded);
+      CHECK(node.rejections.empty());
+      for (const std::string integer : {R"({"value": 9007199254740993})", "9007199254740993",
+                                        "m value=9007199254740993i", "m value=9007199254740993u"})
+        co_await node.publish("r/a", integer);
+      CHECK_EQ(node.rejections.size(), 4);
+      co_await node.expect("count(*) AS n, max(value) AS v FROM k.t", "{n:4,v:9.007199254740992E15}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
   TEST_CASE("sim: readings without a time survive restarts of a node whose clock is behind its data") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       IngestNode node(world);

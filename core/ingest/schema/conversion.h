@@ -3,7 +3,8 @@
 // Always holds, also for the elements of a collection
 //   - only text and blobs are ever empty, and no number is NaN or infinite
 //   - a number is never rounded to an integer or to zero, and never wraps around
-//   - an integer in a double reads back as it was sent. Fractions, and all numbers in a float, round to the type's precision
+//   - an integer in a double reads back as it was sent. Numbers with a point or an exponent, and all numbers in a float, round to the
+//     type's precision. So does a line's field without a suffix, which batch.cc stores without a conversion
 #pragma once
 
 #include "core/base/result.h"
