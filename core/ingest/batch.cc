@@ -195,6 +195,15 @@ bool Batch::may_share_key(const Series& series) const {
   return series.statics.count > 0 || std::ranges::any_of(series.table->layout.texts, is_empty);
 }
 
+Batch::Cells Batch::keep_static_tags(const Point& point, const Series& series) {
+  std::vector<Cell> tags;
+  for (uint32_t i = 0; !series.is_in_key && i < series.statics.count; ++i)
+    tags.push_back(cells_[series.statics.first + i]);
+  for (const Cell& member : std::span(cells_).subspan(static_fields_.first, static_fields_.count))
+    if (point.series.empty() && is_label(*series.table->layout.table->find(member.column))) tags.push_back(member);
+  return keep(tags);
+}
+
 // For the point that was just added, whose key may not hold its whole series. A point that sets `nanos` itself keeps its row.
 void Batch::note_contested(const Destination& to, const Point& point, const Series& series) {
   const Layout& layout = series.table->layout;
@@ -204,8 +213,11 @@ void Batch::note_contested(const Destination& to, const Point& point, const Seri
   const Labels labels = point.series.empty()                     ? Labels::members
                         : to.table.empty() || layout.is_standard ? Labels::own_tags
                                                                  : Labels::all_tags;
-  const Cells static_tags = series.is_in_key ? Cells{} : series.statics;
-  contested_.push_back({row, last_partition_, series.regulars.count, static_tags, labels, series.origin + unstored_});
+  const Cells static_tags = keep_static_tags(point, series);
+  uint64_t origin = series.origin + unstored_;
+  for (const Cell& tag : std::span(cells_).subspan(static_tags.first, static_tags.count))
+    origin += hash64(view(tag.value), tag.column.raw);
+  contested_.push_back({row, last_partition_, series.regulars.count, static_tags, labels, origin});
   other_bytes_ += kContestedBytes;
 }
 
@@ -421,7 +433,8 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
   link(partition.rows, row);
   if (std::exchange(partition.tagged_by, series_index) != series_index && series.statics.count > 0)
     link(partition.statics, {.cells = series.statics});
-  if (!statics_.empty()) link(partition.statics, {.cells = keep(statics_)});
+  static_fields_ = keep(statics_);
+  if (static_fields_.count > 0) link(partition.statics, {.cells = static_fields_});
   if (table.options.cdc) other_bytes_ += partition.key.size;  // each row of a change log repeats the key
   ++series.table->points;
   ++points_;

@@ -155,8 +155,8 @@ class Batch {
   };
   struct Contested {
     uint32_t row, partition;
-    uint32_t tags;  // so many of the row's cells, which come first
-    Cells static_tags;
+    uint32_t tags;      // so many of the row's cells, which come first
+    Cells static_tags;  // its tags and labels in static columns, which no row stores
     Labels labels;
     uint64_t origin;
   };
@@ -190,6 +190,7 @@ class Batch {
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
   Result<uint32_t> partition_of(TableUse& use, const RowTime& time);
   bool may_share_key(const Series& series) const;
+  Cells keep_static_tags(const Point& point, const Series& series);
   void note_contested(const Destination& to, const Point& point, const Series& series);
   static uint64_t key_of(const Partition& partition, BytesView millisecond);
   PointValues values_of(const Contested& point, BytesView stored_statics) const;
@@ -220,6 +221,7 @@ class Batch {
   bool fields_name_key_ = false;
   uint64_t unstored_ = 0;        // a hash of the labels among its fields that no column stores
   uint32_t last_partition_ = 0;  // once it is added
+  Cells static_fields_;          // likewise
   std::vector<NeededColumn> missing_;
   std::vector<BytesView> components_;
   Bytes scratch_;

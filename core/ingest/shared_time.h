@@ -28,8 +28,8 @@ struct PointValues {
     bool is_label = false;  // it belongs to the series
   };
   std::map<ColumnId, Value> columns;
-  uint64_t origin = 0;           // a hash of the series as it was sent, including the parts that no column stores
-  bool names_all_labels = true;  // a row with a further column that is_label() belongs to another series
+  uint64_t origin = 0;              // a hash of the series as it was sent, including the parts that no column stores
+  bool names_all_labels = true;     // a row with a further column that is_label() belongs to another series
   bool changes_static_tag = false;  // so the stored rows may belong to the series with the former value
 };
 

@@ -154,9 +154,15 @@ TEST_SUITE("ingest") {
       co_await node.write("w,s=a,t=1 v=1 5\nw,s=a,t=2 v=2 5\nw,s=b,t=1 v=1 5\nw,s=c v=1 5\nw,s=c,u=1 v=2 5");
       co_await node.write("w,s=d,u=1 v=1 5");
       co_await node.write("w,s=d v=2 5");
+      co_await node.add_rule("level/{s}/{t}", "w");
+      co_await node.add_rule("member/{s}", "w");
+      co_await node.publish("level/f/1", R"({"time": 5, "v": 1})");
+      co_await node.publish("level/f/2", R"({"time": 5, "v": 2})");
+      co_await node.publish("member/g", R"({"time": 5, "t": "1", "v": 1})");
+      co_await node.publish("member/g", R"({"time": 5, "t": "2", "v": 2})");
       co_await node.restart();
       co_await node.write("w,s=a,t=2 v=2 5\nw,s=b,t=2 v=2 5");
-      for (const std::string s : {"a", "b", "c", "d"})
+      for (const std::string s : {"a", "b", "c", "d", "f", "g"})
         co_await node.expect("v FROM k.w WHERE s = '" + s + "'", "{v:1.0}{v:2.0}");
 
       co_await node.write("w,s=e,t=1 v=1 5");

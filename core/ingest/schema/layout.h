@@ -36,7 +36,7 @@ struct Layout {
 
   TableRef table;
   std::vector<Key> keys;         // the partition key, then the clustering columns
-  std::vector<ColumnId> texts;  // the text columns outside the key, any of which may hold a tag
+  std::vector<ColumnId> texts;   // the text columns outside the key, any of which may hold a tag
   const Column* time = nullptr;  // a key column, or else a regular timestamp column `time`; null: times are not stored
   bool is_standard = false;
   bool has_day = false;
