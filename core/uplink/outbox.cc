@@ -103,6 +103,10 @@ void Outbox::add(UplinkRow row) {
   rows_.push_back(std::move(row));
 }
 
+void Outbox::note_current_table(const Table* table) {
+  for (UplinkRow& row : rows_) row.is_of_dropped_table = table == nullptr || row.table_id != table->id;
+}
+
 size_t Outbox::failed_rows() const {
   return static_cast<size_t>(std::ranges::count(rows_, State::failed, &UplinkRow::state));
 }
@@ -189,6 +193,7 @@ void Outbox::reject(const Selection& rows, const Error& error, Tally& tally) {
     }
     tally.has_new_failure |= std::exchange(row.state, State::failed) != State::failed;
     row.why = error.detail;
+    row.is_misfit = blame == Blame::table;
     row.unanswered = 0;
     ++row.failures;
     row.strikes = row.was_invalid && tally.has_evidence ? row.strikes + 1 : 0;
@@ -216,7 +221,7 @@ void Outbox::note_unanswered(const Exchange& exchange, const Error& error, Tally
   tally.has_row_broken_link = true;
   row.state = State::failed;
   row.why = error.detail;
-  row.was_invalid = false;
+  row.was_invalid = row.is_misfit = false;
   row.strikes = 0;
   ++row.failures;
 }
@@ -249,10 +254,13 @@ Outbox::Outcome Outbox::settle(const Exchange& exchange, const Status& link, Ins
     if (!answer || *answer) continue;
     tally.has_new_failure |= exchange.rows[b].empty();
     if (exchange.rows[b].empty()) continue;
-    if (blame_for(answer->error()) == Blame::table)
+    const bool is_about_table = blame_for(answer->error()) == Blame::table;
+    if (is_about_table && !rows_[exchange.rows[b].front()].is_of_dropped_table) {
       outcome.table_error = answer->error();
-    else
-      reject(exchange.rows[b], answer->error(), tally);
+      continue;
+    }
+    outcome.has_misfits |= is_about_table;
+    reject(exchange.rows[b], answer->error(), tally);
   }
   if (!link) note_unanswered(exchange, link.error(), tally);
   adapt(tally, now);

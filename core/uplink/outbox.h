@@ -8,6 +8,7 @@
 //   - a row leaves unsent only if the target called it invalid twice in a row, and each time accepted other values for the same table in
 //     the same exchange. If no other row is due, the last accepted one is sent again for that purpose
 //   - a rejection that names the state of the target, such as its disk, never counts against a row
+//   - a row of a dropped table that does not fit the target's table fails by itself, because the rows of its successor may fit
 //   - fresh and failed rows are each limited; when either limit is reached, the rest waits in the backlog
 #pragma once
 
@@ -56,6 +57,9 @@ struct UplinkRow {
   uint32_t failures = 0;
   uint8_t strikes = 0, unanswered = 0;
   bool was_invalid = false;
+  bool is_of_dropped_table = false;
+  bool is_misfit =
+      false;  // it is of a dropped table, and last failed because the target's table is missing or different
   bool failed_among_accepted = false;  // the last time
   std::string why;                     // it failed last
 
@@ -76,6 +80,7 @@ class Outbox {
   struct Outcome {
     std::vector<UplinkRow> sent, refused;
     std::optional<Error> table_error;
+    bool has_misfits = false;
     bool has_row_broken_link = false;  // it has done so repeatedly, so the network is not to blame
   };
 
@@ -88,6 +93,7 @@ class Outbox {
   };
   Room room() const;
   void add(UplinkRow row);
+  void note_current_table(const Table* table);  // all other rows are of dropped tables. Null: there is none
 
   Selection select(Instant now) const;  // what is due
   Instant retry_at() const { return failed_rows() == 0 ? kNever : retry_at_; }

@@ -11,6 +11,7 @@
 #include "core/data/value.h"
 #include "core/env/run_on.h"
 #include "core/uplink/messages.h"
+#include "core/uplink/target_columns.h"
 
 namespace ringlet {
 namespace {
@@ -140,10 +141,7 @@ Task<Instant> UplinkSender::step() {
 Task<Instant> UplinkSender::serve(Lane& lane) {
   const Instant now = clock().now();
   follow_outbox(lane);
-  if (std::exchange(lane.wants_skip, false)) {
-    Outbox::Selection failed = all_rows_of(lane.outbox);
-    std::erase_if(failed, [&lane](size_t i) { return lane.outbox.rows()[i].state != UplinkRow::State::failed; });
-    Outbox::Outcome skipped{.refused = lane.outbox.take(failed)};
+  if (Outbox::Outcome skipped{.refused = take_skipped(lane)}; !skipped.refused.empty()) {
     co_await finish(lane, std::move(skipped));
     co_return now;
   }
@@ -153,6 +151,10 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   const Instant match_at = std::max(dial_at_, match_due_at(lane));
   if (now >= match_at) {
     co_await match_columns(lane);
+    co_return now;
+  }
+  if (lane.wants_misfit_match && now >= dial_at_) {
+    co_await match_misfits(lane);
     co_return now;
   }
   const Instant check_at = std::min(match_at, is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at));
@@ -199,6 +201,20 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   }
   if (!is_stopping_ && !selection.empty()) co_await deliver(lane, std::move(selection));
   co_return now;
+}
+
+// One `skip` covers all misfits of a dropped table, since the outbox holds only the first of them.
+std::vector<UplinkRow> UplinkSender::take_skipped(Lane& lane) {
+  const bool skips_all = std::exchange(lane.wants_skip, false);
+  if (!skips_all && lane.skipped.empty()) return {};
+  Outbox::Selection skipped;
+  for (size_t i = 0; i < lane.outbox.rows().size(); ++i) {
+    const UplinkRow& row = lane.outbox.rows()[i];
+    if (row.state != UplinkRow::State::failed) continue;
+    if (skips_all && row.is_misfit) lane.skipped.insert(row.table_id);
+    if (skips_all || (row.is_misfit && lane.skipped.contains(row.table_id))) skipped.push_back(i);
+  }
+  return lane.outbox.take(skipped);
 }
 
 // --- the target -------------------------------------------------------------------------------------------------------
@@ -263,7 +279,9 @@ Task<void> UplinkSender::deliver(Lane& lane, Outbox::Selection selection) {
   for (const UplinkBatch& batch : exchange.batches) answered_bytes += batch.answer ? batch.bytes : 0;
   if (answered_bytes == 0 && link) link = fail(Errc::io, "the target answered none of the requests");
 
+  lane.outbox.note_current_table(backlog_->definition_of(*lane.of).get());
   Outbox::Outcome outcome = lane.outbox.settle(exchange, link, clock().now());
+  lane.wants_misfit_match |= outcome.has_misfits;
   // Such a row has its own backoff. If the link had one, too, the row would always be due first and no other would be sent.
   if (answered_bytes > 0 || outcome.has_row_broken_link) {
     link_ = {};
@@ -425,6 +443,10 @@ void UplinkSender::add_to(UplinkReport& report) const {
     const Trouble& of_table = lane->blocked.why.empty() && !is_checked(*lane) ? lane->mismatch : lane->blocked;
     if (!of_table.why.empty()) {
       add(of_table, table + of_table.why + " (retried every minute)", true);
+    } else if (const auto misfit = std::ranges::find(lane->outbox.rows(), true, &UplinkRow::is_misfit);
+               misfit != lane->outbox.rows().end() && !lane->failing.why.empty()) {
+      add(lane->failing, table + describe_misfits(lane->misfit_advice.empty() ? misfit->why : lane->misfit_advice),
+          true);
     } else if (const UplinkRow* row = lane->outbox.worst_row(); row != nullptr && !lane->failing.why.empty()) {
       const bool is_passing = lane->outbox.is_passing_failed_rows();
       add(lane->failing,

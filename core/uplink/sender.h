@@ -13,6 +13,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,10 @@ class UplinkSender {
     TableRef matched{};  // the definition whose columns were last compared with the target's
     Instant match_at = kNever;
     std::vector<std::string> withheld{};  // the columns that the outbox's rows lack
+    bool has_outdated_rows = false;       // they were taken before `matched`
+    bool wants_misfit_match = false;
+    std::string misfit_advice{};  // how to add the columns that the misfits need
+    std::set<TableId> skipped{};  // dropped tables whose misfits an operator has given up
   };
 
   const Clock& clock() const { return backlog_->here().env.clock; }
@@ -81,6 +86,7 @@ class UplinkSender {
   void block(Lane& lane, const std::string& why);
   Task<void> deliver(Lane& lane, Outbox::Selection selection);
   Task<void> ask_peers(Lane& lane, PlacementRef placement, Outbox::Selection selection);
+  static std::vector<UplinkRow> take_skipped(Lane& lane);
   Task<void> finish(Lane& lane, Outbox::Outcome outcome);
   Task<void> set_aside(const std::vector<UplinkRow>& rows);
 
@@ -97,6 +103,8 @@ class UplinkSender {
   // sender_periods.cc
   Instant match_due_at(const Lane& lane) const;
   Task<void> match_columns(Lane& lane);
+  Task<void> match_misfits(Lane& lane);
+  void log_added_columns(const Lane& lane, const std::vector<std::string>& added);
   void follow_missing_columns(Lane& lane);
   void retake_rows(Lane& lane);
   Task<bool> resend(Lane& lane, PlacementRef placement);

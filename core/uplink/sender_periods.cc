@@ -41,17 +41,47 @@ Task<void> UplinkSender::match_columns(Lane& lane) {
     note_link_failure(match.error());
     co_return;
   }
-  if (!match->added.empty())
-    backlog_->here().env.log.info("uplink", settings().name + " added " + named_columns(match->added) + " to " +
-                                                lane.of->wanted.name_there() + " on its target");
+  log_added_columns(lane, match->added);
   const bool has_changed = std::exchange(lane.matched, table) != table || !match->added.empty();
   lane.match_at = match->missing.empty() ? kNever : clock().now() + kMatchEvery;
   lane.of->alter_refusal = match->refusal;
   backlog_->set_missing_columns(*lane.of, std::move(match->missing));
   follow_missing_columns(lane);
-  if (!has_changed) co_return;
-  lane.check_at = {};
-  if (!lane.blocked.why.empty()) retake_rows(lane);  // they may name a column that was added, dropped or renamed
+  if (has_changed) {
+    lane.check_at = {};
+    lane.has_outdated_rows |=
+        !lane.blocked.why.empty() || !lane.outbox.rows().empty() || backlog_->reading().table == lane.of;
+  }
+  // They may name a column that was added, dropped or renamed.
+  if (lane.has_outdated_rows && !lane.blocked.why.empty()) retake_rows(lane);
+}
+
+// No table holds the rows of a dropped one, so they cannot be sent in parts. They wait whole until the target has their columns.
+Task<void> UplinkSender::match_misfits(Lane& lane) {
+  if (!co_await connect()) co_return;
+  std::vector<TableRef> tables;
+  for (const UplinkRow& row : lane.outbox.rows())
+    if (row.is_misfit) add_distinct_table(tables, row.table);
+  std::string advice;
+  for (const TableRef& table : tables) {
+    const Result<ColumnMatch> match = co_await match_target_columns(*target_, table, settings().adds_columns);
+    if (is_stopping_) co_return;
+    if (!match) {
+      note_link_failure(match.error());
+      co_return;
+    }
+    log_added_columns(lane, match->added);
+    if (!match->added.empty()) lane.outbox.retry_now();
+    if (!match->missing.empty()) advice = describe_missing_columns(settings().name, *table, *match).advice;
+  }
+  lane.misfit_advice = std::move(advice);
+  lane.wants_misfit_match = false;
+}
+
+void UplinkSender::log_added_columns(const Lane& lane, const std::vector<std::string>& added) {
+  if (added.empty()) return;
+  backlog_->here().env.log.info("uplink", settings().name + " added " + named_columns(added) + " to " +
+                                              lane.of->wanted.name_there() + " on its target");
 }
 
 // Before format version 3 no period can be stored, so rows wait whole for their columns.
@@ -68,6 +98,7 @@ void UplinkSender::retake_rows(Lane& lane) {
   std::iota(all.begin(), all.end(), size_t{0});
   lane.outbox.take(all);
   lane.teller.reset();
+  lane.has_outdated_rows = false;
   lane.blocked = {};
   lane.blocked_until = {};
   backlog_->rewind(*lane.of);

@@ -49,6 +49,17 @@ Task<Result<ColumnMatch>> match_target_columns(UplinkTarget& target, TableRef ta
   co_return match;
 }
 
+void add_distinct_table(std::vector<TableRef>& tables, TableRef table) {
+  if (std::ranges::count(tables, table) > 0) return;
+  const std::vector<std::string> definition = create_table_statements(*table);
+  const auto is_alike = [&definition](const TableRef& other) { return create_table_statements(*other) == definition; };
+  if (std::ranges::none_of(tables, is_alike)) tables.push_back(std::move(table));
+}
+
+std::string describe_misfits(const std::string& why) {
+  return "rows that were written before the table was dropped here do not fit the target: " + why;
+}
+
 std::string named_columns(const std::vector<std::string>& names) {
   return (names.size() == 1 ? "the column " : "the columns ") + joined_with(names, ", ");
 }

@@ -20,6 +20,11 @@ struct ColumnMatch {
 // `table` is RouteTeller::table_there(). The target is connected, and stays so unless this fails. An error is the connection's.
 Task<Result<ColumnMatch>> match_target_columns(UplinkTarget& target, TableRef table, bool adds);
 
+// Appends the table unless the list has one with the same key and columns.
+void add_distinct_table(std::vector<TableRef>& tables, TableRef table);
+
+// Says that waiting rows of a dropped table do not fit the target's table, and why.
+std::string describe_misfits(const std::string& why);
 // "the column a" or "the columns a, b"
 std::string named_columns(const std::vector<std::string>& names);
 MissingColumns describe_missing_columns(const std::string& uplink, const Table& table, const ColumnMatch& match);

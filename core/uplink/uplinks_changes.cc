@@ -89,6 +89,53 @@ Task<Status> copy_table(UplinkBacklog& backlog, TableRef table) {
   co_return co_await backlog.store();
 }
 
+// Appends the definitions, as the target would need them, of dropped tables that had this name and still have rows in the backlog.
+// The sender reports a file that cannot be read.
+Task<void> find_dropped_tables(UplinkBacklog& backlog, const UplinkTable& wanted, std::vector<TableRef>& found) {
+  const auto of = std::ranges::find(backlog.tables(), wanted, [](const auto& one) { return one->wanted; });
+  if (of == backlog.tables().end()) co_return;
+  const TableRef current = backlog.definition_of(**of);
+  const auto is_dropped = [&current](const TableId& table) { return !current || current->id != table; };
+  std::vector<TableRef> in_memory;
+  for (const auto& [number, change] : (*of)->lane.near())
+    if (is_dropped(change.table->id) && std::ranges::count(in_memory, change.table) == 0)
+      in_memory.push_back(change.table);
+  for (const TableRef& table : in_memory)
+    if (const auto teller = RouteTeller::make(table, wanted.route)) add_distinct_table(found, teller->table_there());
+  std::vector<WaitingFile> files;
+  for (const auto& [number, part] : (*of)->lane.parts())
+    if (part.is_file() && part.has_spilled && is_dropped(part.file.table)) files.push_back(part.file);
+  if (files.empty()) co_return;
+  Env& env = backlog.here().env;
+  const auto read = [&] {
+    for (const WaitingFile& file : files)
+      if (const auto opened = UplinkFile::open(env.disk, backlog.shared().store, file, wanted.route, nullptr))
+        add_distinct_table(found, (*opened)->teller().table_there());
+  };
+  co_await run_on(env.background, read);
+}
+
+// Compares the target's table with those that find_dropped_tables() has found. An error is the connection's.
+Task<Status> check_dropped_tables(UplinkTarget& target, const std::string& uplink, const std::vector<TableRef>& dropped,
+                                  Uplinks::TableCheck& check, bool adds) {
+  using Finding = Uplinks::TableCheck::Finding;
+  if (check.finding != Finding::ok && check.finding != Finding::created) co_return Status{};
+  for (const TableRef& table : dropped) {
+    CO_TRY(const ColumnMatch columns, co_await match_target_columns(target, table, adds));
+    check.added_columns.insert(check.added_columns.end(), columns.added.begin(), columns.added.end());
+    Status fits;
+    if (columns.missing.empty())
+      fits = co_await target.check(table);
+    else
+      fits = fail(Errc::config, describe_missing_columns(uplink, *table, columns).advice);
+    if (fits) continue;
+    if (fits.error().code != Errc::not_found && blame_for(fits.error()) != Blame::table) co_return fits;
+    check.finding = Finding::different;
+    check.detail = describe_misfits(fits.error().detail);
+  }
+  co_return Status{};
+}
+
 }  // namespace
 
 // `plan` returns the entry as it shall be, or nullopt to remove it.
@@ -350,12 +397,16 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
   const SettingsRef settings = uplink->settings;
   std::vector<TableCheck> checks;
   for (const UplinkTable& table : settings->tables) checks.push_back({.table = table});
+  std::vector<std::vector<TableRef>> dropped(checks.size());
   ShardVisit count = [&](Shard& shard) -> Task<void> {
     auto counts = shard.engine.table_counts();
     for (TableCheck& one : checks)
       if (const TableRef table = shard.schema->table(one.table.keyspace, one.table.table))
         one.has_rows |= counts[table->id].sstables + counts[table->id].memtable_partitions > 0;
-    co_return;
+    const OfShard::One* const running = of_shards_[shard.id.raw]->find(*uplink);
+    const std::shared_ptr<UplinkBacklog> backlog = running != nullptr ? running->backlog : nullptr;
+    for (size_t i = 0; backlog && i < checks.size(); ++i)
+      co_await find_dropped_tables(*backlog, checks[i].table, dropped[i]);
   };
   co_await shards_.visit_all(count);
 
@@ -363,8 +414,11 @@ Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, 
   const std::unique_ptr<UplinkTarget> target = dialer_(*settings, ShardId{0});
   checking_.push_back(target.get());
   Status link;
-  for (TableCheck& one : checks) {
+  for (size_t i = 0; i < checks.size(); ++i) {
+    TableCheck& one = checks[i];
     if (link) link = co_await check_table(*target, *settings, one, creates);
+    if (link)
+      link = co_await check_dropped_tables(*target, settings->name, dropped[i], one, creates || settings->adds_columns);
     if (link) continue;
     one.finding = TableCheck::Finding::unreachable;
     one.detail = link.error().detail;

@@ -206,6 +206,81 @@ def uplink_follows_columns():
             assert not uplink_of(a)["adds_columns"] and not uplink_of(a)["append_only"] and uplink_of(a)["lost_rows"] == 0
 
 
+KEYSPACE = "CREATE KEYSPACE k WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}; "
+
+
+def values(node, columns="p, v"):
+    return sorted(list(row.values()) for row in done(node.cql(f"SELECT {columns} FROM k.t", "--json")).rows())
+
+
+@test
+def uplink_of_dropped_table():
+    """Waiting rows of a dropped table get their columns on the target. Those that cannot fit fail the check, and one `skip` gives them up."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "1") as a, Node(folder / "b", "--telemetry=false") as b:
+        def uplink(*words):
+            return ringlet("uplink", words[0], "there", *words[1:], "--http-port", a.http_port)
+
+        def write_and_drop(column, value, keys, new_table="p int PRIMARY KEY, v int"):
+            done(uplink("pause"))
+            inserts = "".join(f"INSERT INTO k.t (p, v, {column.split()[0]}) VALUES ({p}, 0, {value}); " for p in keys)
+            script = folder / "script.cql"
+            script.write_text(f"ALTER TABLE k.t ADD {column}; {inserts} DROP TABLE k.t; CREATE TABLE k.t ({new_table});")
+            done(ringlet("cql", *a.cql_flags(), "-f", script))
+
+        def check_fails(*words):
+            checked = uplink("check")
+            said = " ".join(checked.out.split())
+            assert checked.code == 1 and "matches" not in said and all(word in said for word in words), said
+
+        done(a.cql(KEYSPACE + "CREATE TABLE k.t (p int PRIMARY KEY, v int)"))
+        done(uplink("add", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--create-table"))
+        write_and_drop("x int", 7, [1])
+        done(uplink("resume"))
+        until("the row has arrived", lambda: uplink_of(a)["state"] == "up to date")
+        assert values(b, "p, x") == [[1, 7]]
+
+        done(uplink("set", "--no-create-table"))
+        write_and_drop("y text", "'old'", [2])
+        a.stop()
+        a.start()
+        check_fails("ALTER TABLE k.t ADD y text")
+        done(uplink("resume"))
+        until("the statement is named", lambda: "ALTER TABLE k.t ADD y text" in uplink_of(a).get("trouble", ""))
+        assert "'old'" in done(uplink("refused")).out
+        assert "the column y was added" in one_line(uplink("check", "--create-table"))
+        until("the row has arrived", lambda: uplink_of(a)["state"] == "up to date")
+        assert values(b, "p, y") == [[1, None], [2, "old"]]
+
+        write_and_drop("x text", "'seven'", range(100, 2600), "p int PRIMARY KEY, v int, x int")
+        done(a.cql("INSERT INTO k.t (p, x) VALUES (3, 8)"))
+        check_fails("x is text here and int on the target")
+        done(uplink("resume"))
+        until("rows fail", lambda: uplink_of(a)["failing_rows"] > 0)
+        done(uplink("skip"))
+        until("nothing waits", lambda: uplink_of(a)["state"] == "up to date")
+        assert uplink_of(a)["refused_rows"] == 2500 and values(b, "p, x") == [[1, 7], [2, None], [3, 8]]
+        assert "k.t matches" in one_line(uplink("check"))
+
+
+@test
+def uplink_of_dropped_column():
+    """A row that was on its way arrives without a column that both sides have dropped since."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "1") as a, Node(folder / "b", "--telemetry=false") as b:
+        done(a.cql(KEYSPACE + "CREATE TABLE k.t (p int PRIMARY KEY, v int, x int)"))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--create-table", "--http-port", a.http_port))
+        done(a.cql("INSERT INTO k.t (p, v, x) VALUES (1, 1, 1)"))
+        until("the first row has arrived", lambda: uplink_of(a)["sent_rows"] == 1)
+        b.stop()
+        done(a.cql("INSERT INTO k.t (p, v, x) VALUES (2, 2, 2)"))
+        until("the second row has failed", lambda: "trouble" in uplink_of(a))
+        with Node(folder / "b", "--telemetry=false") as unreachable:
+            for node in (a, unreachable):
+                done(node.cql("ALTER TABLE k.t DROP x"))
+        b.start()
+        done(ringlet("uplink", "resume", "there", "--http-port", a.http_port))
+        until("the second row has arrived", lambda: values(b) == [[1, 1], [2, 2]])
+
+
 def certificate_for(name, *options):
     """With its key, as one text."""
     return subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", "-",
