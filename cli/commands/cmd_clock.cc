@@ -1,6 +1,10 @@
 // ringlet clock: what the node knows of the time, an operator's word for it, and data from a future that was none.
+#include <unistd.h>
+
+#include <array>
 #include <cstdio>
 
+#include "cli/client/text_table.h"
 #include "cli/commands/answer.h"
 #include "cli/commands/snapshot_watch.h"
 #include "cli/commands/table_work.h"
@@ -38,8 +42,50 @@ void print_clock(const Json& json) {
         counted(files, "sstable").c_str());
 }
 
+// Returns whether there was anything to warn of.
+bool warn_of_uplinks(const Json& clock) {
+  const Json uplinks = clock.value("future_uplinks", Json::array());
+  if (uplinks.empty() || !clock.value("trusted", false)) return false;  // without trust, the node rejects the repair
+  for (const Json& uplink : uplinks) {
+    std::string tables;
+    for (const Json& table : uplink.at("tables")) tables += (tables.empty() ? "" : ", ") + table.get<std::string>();
+    std::fprintf(stderr, "warning: the uplink %s forwards the future timestamps of %s.\n",
+                 printable(uplink.at("name").get<std::string>()).c_str(), printable(tables).c_str());
+  }
+  std::fputs(
+      "This command repairs neither an uplink's backlog nor its target, where later\n"
+      "overwrites would lose without notice. This order ends with equal tables:\n"
+      "  1. Stop all writers of these tables, including line protocol and MQTT.\n"
+      "  2. Wait until `ringlet uplink` shows no waiting rows.\n"
+      "  3. Run `ringlet clock trust` and `ringlet clock repair` on the target.\n"
+      "  4. Run `ringlet clock repair` here.\n"
+      "  5. Run `ringlet uplink copy NAME`, and check with `ringlet compare`.\n"
+      "If step 4 came first, do steps 1 to 3, then export the tables here and import\n"
+      "them again. See `ringlet manual timestamps`.\n",
+      stderr);
+  return true;
+}
+
+// True without asking unless a person is at the terminal.
+bool operator_continues(const ClockWork& work) {
+  if (work.admin.json || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return true;
+  std::fputs("Are steps 1 to 3 done? [y/N] ", stderr);
+  std::array<char, 64> line{};
+  return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
+}
+
+int repair(const ClockWork& work) {
+  bool has_warned = false;
+  const auto clock = ask_admin(work.admin.address, "GET", "/api/v1/clock?uplinks=true");
+  const int code = print_answer(clock, false, [&has_warned](const Json& json) { has_warned = warn_of_uplinks(json); });
+  if (code != kDone) return code;
+  if (has_warned && !operator_continues(work))
+    return fail_with({Errc::cancelled, "nothing was repaired: run this command again after step 3", {}});
+  return work_on_tables(work.admin, {"timestamps", "checked for future timestamps in"});
+}
+
 int run(const ClockWork& work) {
-  if (work.action == "repair") return work_on_tables(work.admin, {"timestamps", "checked for future timestamps in"});
+  if (work.action == "repair") return repair(work);
   const auto& to = work.admin.address;
   const auto answer = work.action.empty()
                           ? ask_admin(to, "GET", "/api/v1/clock")

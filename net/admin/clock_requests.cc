@@ -3,6 +3,8 @@
 
 #include "core/base/json.h"
 #include "core/recovery/clock_mark.h"
+#include "core/storage/table_store.h"
+#include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {
@@ -33,10 +35,53 @@ Task<Status> vouch_for_clock(std::string body, Node& node) {
   co_return co_await node.clock_mark().settle();
 }
 
-Task<Response> show_clock(Reporter& reporter) {
+// Uses the same margin as EngineCounts::future_sstables.
+Task<Result<bool>> has_future_data(Node& node, TableId table) {
+  constexpr int64_t kMarginMicros = 60'000'000;
+  const Timestamp soon{node.env().clock.wall().raw + kMarginMicros};
+  bool found = false;
+  auto look = [&](Shard& shard) -> Task<Status> {
+    const Result<TableLock> lock = co_await shard.engine.lock_table(table);
+    if (!lock) co_return lock.error().code == Errc::not_found ? Status{} : fail(lock.error());
+    const TableStore& store = *lock->store();
+    found |= store.active->max_timestamp() > soon;
+    for (const auto& memtable : store.frozen) found |= memtable->max_timestamp() > soon;
+    for (const auto& file : *store.files)
+      found |= !store.damaged.contains(file->id()) && file->statistics().max_timestamp > soon;
+    co_return Status{};
+  };
+  for (uint16_t s = 0; !found && s < node.shards().count(); ++s)
+    CO_TRY_STATUS(co_await node.shards().run_on(ShardId{s}, look));
+  co_return found;
+}
+
+Task<Result<Json>> uplinks_with_future_data(Node& node) {
+  CO_TRY(const auto lines, co_await node.uplinks().report());
+  Json all = Json::array();
+  for (const Uplinks::Line& line : lines) {
+    Json tables = Json::array();
+    for (const UplinkTable& wanted : line.settings->tables) {
+      const TableRef table = node.catalog().schema()->table(wanted.keyspace, wanted.table);
+      if (!table) continue;
+      CO_TRY(const bool is_ahead, co_await has_future_data(node, table->id));
+      if (is_ahead) tables.push_back(wanted.name());
+    }
+    if (!tables.empty()) all.push_back({{"name", line.settings->name}, {"tables", std::move(tables)}});
+  }
+  co_return all;
+}
+
+// The uplinks are listed only on request, because that waits for the tables' locks.
+Task<Response> show_clock(Reporter& reporter, bool lists_uplinks = false) {
   const auto report = co_await reporter.report();
   if (!report) co_return refuse(report.error());
-  co_return Response{.body = clock_text(*report, reporter.node())};
+  std::string text = clock_text(*report, reporter.node());
+  if (!lists_uplinks) co_return Response{.body = std::move(text)};
+  Result<Json> uplinks = co_await uplinks_with_future_data(reporter.node());
+  if (!uplinks) co_return refuse(uplinks.error());
+  Json json = parse_json(text);
+  json["future_uplinks"] = *std::move(uplinks);
+  co_return Response{.body = json.dump(2) + "\n"};
 }
 
 Task<Response> change_clock(const Request& request, Reporter& reporter) {
@@ -48,11 +93,15 @@ Task<Response> change_clock(const Request& request, Reporter& reporter) {
 }  // namespace
 
 void add_clock_requests(Routes& routes, Reporter& reporter) {
-  routes.add(RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
-                 .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
-                          "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
-                          "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),
-             [&reporter](const Request&) { return show_clock(reporter); });
+  routes.add(
+      RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
+          .parameter("uplinks", "boolean",
+                     "Add `future_uplinks`: the `name` of each uplink that forwards tables with future timestamps, and "
+                     "those `tables`.")
+          .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
+                   "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
+                   "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),
+      [&reporter](const Request& request) { return show_clock(reporter, request.parameter("uplinks") == "true"); });
   routes.add(RouteSpec("POST", "/api/v1/clock", Need::administrator,
                        "Confirms that the clock is correct, until the node stops, or revokes that.")
                  .field("trusted", "boolean", "Whether the clock is correct. Required.")

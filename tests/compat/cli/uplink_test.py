@@ -9,6 +9,7 @@ import struct
 import subprocess
 import sys
 import threading
+import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
@@ -279,6 +280,51 @@ def uplink_of_dropped_column():
         b.start()
         done(ringlet("uplink", "resume", "there", "--http-port", a.http_port))
         until("the second row has arrived", lambda: values(b) == [[1, 1], [2, 2]])
+
+
+@test
+def uplink_and_clock_repair():
+    """`clock repair` warns of an uplink that forwards future timestamps and asks on a terminal. The steps that it names end with equal tables."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "2") as a, Node(folder / "b", "--telemetry=false") as b:
+        def clock(node, action):
+            return done(ringlet("clock", action, "--http-port", node.http_port))
+
+        def drain():
+            until("nothing waits", lambda: uplink_of(a)["state"] == "up to date")
+
+        admin, ahead = ["--http-port", a.http_port], f"USING TIMESTAMP {int((time.time() + 7200) * 1e6)}"
+        done(a.cql(KEYSPACE + "CREATE TABLE k.t (p int PRIMARY KEY, v int); CREATE TABLE k.local (p int PRIMARY KEY)"))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t", "--create-table", *admin))
+        done(a.cql(f"INSERT INTO k.local (p) VALUES (1) {ahead}"))
+        for node in (a, b):
+            clock(node, "trust")
+        assert clock(a, "repair").err == ""
+
+        done(a.cql(f"INSERT INTO k.t (p, v) VALUES (1, 1) {ahead}; DELETE FROM k.t {ahead} WHERE p = 2"))
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, b"n\n")
+        asked = subprocess.run([BINARY, "clock", "repair", *map(str, admin)], stdin=terminal, stdout=terminal, stderr=terminal, timeout=60)
+        os.close(terminal)
+        os.close(keyboard)
+        assert asked.returncode == 1 and "in the future" in done(ringlet("clock", *admin)).out
+        drain()
+        clock(b, "repair")
+        warning = clock(a, "repair").err
+        assert "the uplink there forwards the future timestamps of k.t." in warning and "on the target" in warning, warning
+        done(ringlet("uplink", "copy", "there", *admin))
+        done(a.cql("INSERT INTO k.t (p, v) VALUES (1, 10); INSERT INTO k.t (p, v) VALUES (2, 20)"))
+        drain()
+        assert values(a) == values(b) == [[1, 10], [2, 20]]
+
+        done(a.cql(f"INSERT INTO k.t (p, v) VALUES (3, 3) {ahead}"))
+        clock(a, "repair")  # too early
+        done(a.cql("INSERT INTO k.t (p, v) VALUES (3, 30)"))
+        drain()
+        clock(b, "repair")
+        for verb in ("export", "import"):
+            done(ringlet(verb, "k.t", folder / "t.csv", *a.cql_flags()))
+        drain()
+        assert values(a) == values(b) == [[1, 10], [2, 20], [3, 30]]
 
 
 def certificate_for(name, *options):
