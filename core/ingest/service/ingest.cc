@@ -210,7 +210,7 @@ Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
   std::vector<HeldWrites> all;
   auto ask = [&](Shard& shard) -> Task<Status> {
     for (const TableId& table : tables.at(shard.id)) {
-      const Timestamp newest = co_await newest_writes_.of(shard, table);
+      const Timestamp newest = co_await newest_writes_[shard.id.raw].of(shard.engine, table);
       all.push_back({table, newest, shard.stamps.newest_ahead()});
     }
     co_return Status{};

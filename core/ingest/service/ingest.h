@@ -17,9 +17,9 @@
 #include "core/ingest/future_data.h"
 #include "core/ingest/limits.h"
 #include "core/ingest/point_source.h"
-#include "core/ingest/service/newest_writes.h"
 #include "core/query/disk_usage.h"
 #include "core/ring/consistency.h"
+#include "core/storage/newest_writes.h"
 
 namespace ringlet {
 class Node;
@@ -87,7 +87,7 @@ class Ingest final : public Service {
       claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
   Event released_;
   FutureWatch future_;
-  NewestWrites newest_writes_;
+  std::vector<NewestWrites> newest_writes_;  // one for each shard
   size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
   DiskUsage disk_usage_;
