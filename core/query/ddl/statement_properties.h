@@ -27,6 +27,8 @@ class StatementProperties {
   Result<std::optional<Map>> map(const std::string& name);
   bool ignore(const std::string& name);  // was it written? taken as known
 
+  const std::set<std::string>& known() const { return known_; }  // every name that was asked for
+
   Status nothing_left() const;  // Errc::syntax: Unknown property 'x'
 
  private:

@@ -154,7 +154,7 @@ Status take_cdc_option(const std::string& key, const std::string& value, ChangeL
 
 // Cassandra's cdc is true or false, Scylla's a map.
 Status take_cdc(StatementProperties& properties, TableOptions& options, std::vector<std::string>& warnings) {
-  if (!properties.has("cdc")) return {};
+  if (!properties.ignore("cdc")) return {};
   ChangeLogBounds bounds;
   if (properties.is_map("cdc")) {
     TRY(const auto given, properties.map("cdc"));
