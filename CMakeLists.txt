@@ -120,8 +120,11 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/storage/columns/*.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
                    LINKS core/compression core/storage core/os net/transport)
-ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc LINKS core/node net/cql tests/sim)
-ringlet_planted_tests(LINKS core/node net/cql tests/sim)
+# The combined simulation reads its nodes' settings as `ringlet serve` does.
+ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc cli/serve/serve_config.cc cli/serve/serve_settings.cc
+                                     cli/commands/password_file.cc cli/sizes.cc
+                   LINKS core/node net/cql tests/sim ringlet_cli_parts)
+ringlet_planted_tests(LINKS core/node net/cql tests/sim ringlet_cli_parts)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
 ringlet_cases_at(-O0 unit_tests cql_tests)
