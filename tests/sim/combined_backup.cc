@@ -1,0 +1,230 @@
+// The backups of the combined simulation. They are taken beside the writes and restored under another name by the next audit. After an
+// operator's mistake, one is restored in the table's place.
+#include <algorithm>
+
+#include "core/backup/backups.h"
+#include "core/backup/ring_snapshots.h"
+#include "core/meta/catalog.h"
+#include "core/remote_backup/remote_backups.h"
+#include "core/remote_backup/sealed_object.h"
+#include "core/store/disk_store.h"
+#include "tests/sim/combined_features.h"
+#include "tests/sim/figures.h"
+
+namespace ringlet::sim::combined {
+namespace {
+
+constexpr int kBackupTriesMax = 30;
+
+class BackupFeature final : public Feature {
+ public:
+  BackupFeature(Scene& scene, Writers& writers)
+      : scene_(scene), plan_(scene.plan), writers_(writers), store_(scene.cluster.scheduler, scene.cluster.rng, {}) {}
+
+  Task<void> prepare() override {
+    for (size_t m = 0; m < scene_.cluster.size(); ++m)
+      scene_.cluster.node(m).enable_services().open_store =
+          [this](const StoreAddress&, const StoreUse&) -> Result<std::unique_ptr<ObjectStore>> {
+        return std::make_unique<DiskStore>(store_);
+      };
+    co_return;
+  }
+
+  Task<void> step(int round) override {
+    if (round > 0 && plan_.has("mistake") && scene_.chance(6)) co_await make_and_undo_mistake();
+    if (is_incremental() && base_.empty()) co_await take_base();
+    if (!is_incremental() && scene_.chance(15)) scene_.background.spawn(take());
+  }
+
+  Task<void> audit(bool is_last) override {
+    if (is_incremental()) co_return co_await check_incremental();
+    if (latest_) co_await check(*std::exchange(latest_, {}));
+    if (is_last && co_await insist_on_backup()) co_await check(*std::exchange(latest_, {}));
+  }
+
+ private:
+  struct Backup {
+    std::string name;
+    Model model;
+    Limits limits;
+    bool has_horizon = false;
+  };
+
+  bool is_incremental() const { return plan_["backup"] == "incremental"; }
+  bool is_remote() const { return plan_["backup"].starts_with("remote"); }
+  std::string next_name() { return "b" + std::to_string(++names_); }
+
+  // A job outlasts a power cut and ends only when its node stops, so it is not one of the clients that the cut waits for.
+  Task<Status> run_job(BackupKind kind, RestoreRequest request) {
+    const BackupTarget target{{.url = "/usb"}, Bytes(plan_["backup"].contains("encrypted") ? kBackupKeyBytes : 0, 'k')};
+    const size_t m = co_await scene_.pick();
+    Executor& caller = *Executor::current();
+    co_await scene_.cluster.world(m).shards.front()->hop();
+    Result<BackupOutcome> outcome = fail(Errc::unavailable, "the machine has no power");
+    if (scene_.cluster.is_up(m)) {
+      BackupJob job{.kind = kind, .target = target, .request = std::move(request)};
+      outcome = co_await scene_.cluster.node(m).node().service<RemoteBackups>().run(std::move(job));
+    }
+    co_await caller.hop();
+    if (!outcome) co_return fail(outcome.error());
+    if (!outcome->error.empty()) co_return fail(Errc::io, outcome->error);
+    co_return outcome->missing.empty() ? Status{} : fail(Errc::unavailable, outcome->missing.front());
+  }
+
+  Task<Status> take_snapshot(std::string name) {
+    const auto take_here = [&name](Node& node) -> Task<Status> {
+      CO_TRY(const SnapshotOfRing taken, co_await node.ring_snapshots().take(name, {}));
+      for (const SnapshotOnNode& one : taken.nodes)
+        if (one.state != SnapshotOnNode::State::whole) co_return fail(Errc::unavailable, one.why);
+      co_return Status{};
+    };
+    co_return co_await scene_.ask(take_here);
+  }
+
+  Backup backup_since(std::string name, int64_t began) {
+    std::ignore = scene_.reading_since(began);
+    Backup backup{std::move(name), scene_.model.backup(began), scene_.limits, scene_.highest_horizon > 0};
+    backup.model.retire(scene_.horizon_of("t"), {began, scene_.now()}, false);
+    return backup;
+  }
+
+  Task<void> take() {
+    const std::string name = next_name();
+    const int64_t began = scene_.now();
+    scene_.trace("backup " + name + " begins");
+    const Status taken =
+        is_remote() ? co_await run_job(BackupKind::backup, {.snapshot = name}) : co_await take_snapshot(name);
+    problem_ = taken ? "" : taken.error().detail;
+    scene_.trace("backup " + name + " ends " + problem_);
+    if (taken) latest_ = backup_since(name, began);
+  }
+
+  Task<bool> insist_on_backup() {
+    latest_.reset();
+    for (int tries = 0; !latest_ && tries < kBackupTriesMax && !scene_.has_failed(); ++tries) {
+      if (tries > 0) co_await scene_.sleep(seconds(1));
+      co_await take();
+    }
+    if (!latest_) scene_.violate("a backup succeeds while all nodes run", problem_);
+    co_return latest_.has_value();
+  }
+
+  // A restore leaves out the rows that max_age would remove, but only with --incomplete.
+  Task<Status> restore(Backup& backup, RestoreRequest request) {
+    request.snapshot = backup.name;
+    request.keyspace = "k";
+    request.table = "t";
+    request.incomplete =
+        !request.backups && (backup.limits.max_age_seconds != 0 || backup.has_horizon || scene_.highest_horizon > 0);
+    scene_.trace("restore " + backup.name + " as " + (request.as_table.empty() ? "t" : request.as_table));
+    const auto restore_here = [&request](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.ring_snapshots().restore(request));
+      co_return Status{};
+    };
+    Status restored;
+    for (int tries = 0; tries < kBackupTriesMax; ++tries) {
+      restored = is_remote() ? co_await run_job(BackupKind::restore, request) : co_await scene_.ask(restore_here);
+      if (restored || (restored.error().code != Errc::busy && restored.error().code != Errc::unavailable)) break;
+      co_await scene_.sleep(seconds(1));
+    }
+    if (restored) add_figure("combined: restores");
+    co_return restored;
+  }
+
+  // The restored table has the limits of the backup, and its own horizon.
+  void apply_limits(Backup& backup, const std::string& table, int64_t began) {
+    int64_t horizon = backup.limits.has_max_bytes ? scene_.horizon_of(table) : INT64_MIN;
+    if (backup.limits.max_age_seconds != 0)
+      horizon = std::max(horizon, scene_.now() - (backup.limits.max_age_seconds * kSecond));
+    backup.model.retire(horizon, {began, scene_.now()}, false);
+  }
+
+  Task<void> check_copy(Backup backup, std::string table) {
+    const int64_t began = scene_.now();
+    const Rows rows = co_await scene_.read({"SELECT * FROM k." + table}, backup.model);
+    apply_limits(backup, table, began);
+    const std::string difference = backup.model.first_difference(rows, scene_.reading_since(began));
+    if (!difference.empty())
+      scene_.violate("every acknowledged value returns from the next backup", backup.name + ": " + difference);
+    add_figure("combined: rows restored and judged", rows.size());
+    co_await scene_.execute("DROP TABLE IF EXISTS k." + table);
+  }
+
+  Task<void> check(Backup backup) {
+    const std::string table = next_name();
+    const Status restored = co_await restore(backup, {.as_keyspace = "k", .as_table = table});
+    if (!restored) co_return scene_.violate("a backup can be restored", restored.error().detail);
+    co_await check_copy(std::move(backup), table);
+  }
+
+  Task<void> take_base() {
+    co_await scene_.heal();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m)
+      std::ignore = co_await scene_.cluster.ask(m, [](Node& node) { return node.backups().switch_to(true); });
+    if (co_await insist_on_backup()) base_ = latest_->name;
+  }
+
+  // A restore may refuse because of a gap, or of rows that retention would remove. If it succeeds, it has every row.
+  Task<void> check_incremental() {
+    if (base_.empty()) co_return;
+    const int64_t began = scene_.now();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      const auto flush = [this, m](Node& node) -> Task<Status> {
+        const TableRef table = node.catalog().schema()->table("k", "t");
+        if (!(co_await node.backups().state()).on) co_return fail(Errc::config, "a restart has switched them off");
+        co_return table ? co_await scene_.cluster.node(m).flush(*table) : fail(Errc::not_found, "no table");
+      };
+      if (!co_await scene_.cluster.ask(m, flush)) co_return co_await begin_again();
+    }
+    Backup backup = backup_since(base_, began);
+    const std::string table = next_name();
+    const Status restored = co_await restore(backup, {.as_keyspace = "k", .as_table = table, .backups = true});
+    if (restored) {
+      add_figure("combined: incremental restores");
+      co_return co_await check_copy(std::move(backup), table);
+    }
+    scene_.trace("it refused: " + restored.error().detail);
+    co_await begin_again();
+  }
+
+  Task<void> begin_again() {
+    co_await take_base();
+    if (latest_) co_await check(*std::exchange(latest_, {}));
+  }
+
+  Task<void> make_and_undo_mistake() {
+    co_await scene_.heal();
+    if (!co_await insist_on_backup()) co_return;
+    Backup backup = *std::exchange(latest_, {});
+    co_await writers_.write_round();
+    const std::string& mistake = plan_["mistake"];
+    const int64_t began = scene_.now();
+    if (mistake == "delete")
+      co_await writers_.delete_series();
+    else
+      co_await scene_.execute(mistake == "drop" ? "DROP TABLE IF EXISTS k.t" : "TRUNCATE k.t");
+    const Status restored = co_await restore(backup, {.replace = mistake == "delete"});
+    if (!restored) co_return scene_.violate("a backup can be restored", restored.error().detail);
+    apply_limits(backup, "t", began);
+    scene_.model.restore(backup.model, began);
+    base_.clear();
+    add_figure("combined: mistakes undone");
+  }
+
+  Scene& scene_;
+  const Plan& plan_;
+  Writers& writers_;
+  SimDisk store_;
+  int names_ = 0;
+  std::optional<Backup> latest_;
+  std::string base_;     // the snapshot that the incremental backups follow
+  std::string problem_;  // of the last backup
+};
+
+}  // namespace
+
+FeatureRef backup_feature(Scene& scene, Writers& writers) {
+  return scene.plan.has("backup") ? std::make_unique<BackupFeature>(scene, writers) : nullptr;
+}
+
+}  // namespace ringlet::sim::combined

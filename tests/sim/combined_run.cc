@@ -1,0 +1,66 @@
+// The story of one seed: rounds of idle time, trouble, a step of each feature and writes, with an audit now and then.
+#include "tests/sim/combined_features.h"
+#include "tests/sim/figures.h"
+
+namespace ringlet::sim::combined {
+namespace {
+
+// In the order of their steps and audits. The table comes first, because it creates k.t.
+constexpr FeatureRef (*kFeatures[])(Scene&, Writers&) = {table_feature, rollup_feature, uplink_feature, backup_feature};
+
+constexpr int64_t kIdleSeconds[] = {0, 0, 1, 4, 15, 70, 200, 900};
+constexpr size_t kShardsDrawnMax = 2;
+
+Task<void> audit_all(Scene& scene, const std::vector<FeatureRef>& features, bool is_last) {
+  scene.trace("audit");
+  for (const FeatureRef& feature : features) {
+    co_await scene.heal();
+    if (!scene.has_failed()) co_await feature->audit(is_last);
+  }
+}
+
+Task<void> tell_story(Scene& scene, Writers& writers, const std::vector<FeatureRef>& features) {
+  for (int round = 0; round < kRounds && !scene.has_failed(); ++round) {
+    if (round > 0) co_await scene.draw_trouble();
+    if (round > 0) co_await scene.skip(seconds(kIdleSeconds[scene.below(std::size(kIdleSeconds))]));
+    for (const FeatureRef& feature : features)
+      if (!scene.has_failed()) co_await feature->step(round);
+    co_await writers.write_round();
+    co_await scene.sleep(millis(static_cast<int64_t>(scene.dice.below(600))));
+    if (scene.chance(12)) co_await audit_all(scene, features, false);
+  }
+  co_await audit_all(scene, features, true);
+  co_await scene.heal();
+}
+
+Task<void> play(SimCluster& cluster, uint64_t seed, const ReadSettings& read_settings, std::string& violation) {
+  Scene scene(cluster, seed, read_settings);
+  Writers writers(scene);
+  std::vector<FeatureRef> features;
+  for (const auto make : kFeatures)
+    if (FeatureRef feature = make(scene, writers)) features.push_back(std::move(feature));
+  for (const FeatureRef& feature : features) co_await feature->prepare();
+  co_await scene.start_machines();
+  TaskGroup story;
+  story.spawn(tell_story(scene, writers, features));
+  co_await scene.keep_watch(story);
+  co_await cluster.stop();
+  for (const FeatureRef& feature : features) co_await feature->finish();
+  if (writers.unacknowledged > writers.acknowledged)
+    scene.violate("most writes are acknowledged", std::to_string(writers.unacknowledged) + " were not");
+  violation = scene.violation;
+}
+
+}  // namespace
+
+std::string run_seed(uint64_t seed, const ReadSettings& read_settings) {
+  const Plan plan(seed);
+  const auto machines = static_cast<uint32_t>(plan.number("nodes"));
+  std::string violation;
+  run_cluster(seed, {.machines = machines, .shards = kShardsDrawnMax, .factor = machines},
+              [&](SimCluster& cluster) { return play(cluster, seed, read_settings, violation); });
+  add_figure("combined: seeds");
+  return violation.empty() ? "" : violation + "\n  plan: " + plan.text();
+}
+
+}  // namespace ringlet::sim::combined

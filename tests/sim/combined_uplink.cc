@@ -1,0 +1,238 @@
+// The uplink of the combined simulation. Its target is a node of its own, which an audit reads once nothing waits.
+//
+// The newest acknowledged write to a cell must be at the target if the table still holds it, unless it has waited for longer than
+// --keep-days. Otherwise it must be there or be counted.
+#include <algorithm>
+
+#include "core/uplink/uplinks.h"
+#include "tests/sim/combined_features.h"
+#include "tests/sim/figures.h"
+#include "tests/sim/uplink_target.h"
+
+namespace ringlet::sim::combined {
+namespace {
+
+constexpr const char* kUplink = "cloud";
+constexpr int kDrainStepsMax = 150;
+
+class UplinkFeature final : public Feature {
+ public:
+  explicit UplinkFeature(Scene& scene)
+      : scene_(scene),
+        plan_(scene.plan),
+        cloud_(scene.dice.below(UINT32_MAX), scene.cluster.scheduler, scene.cluster.network),
+        first_round_(plan_["uplink"].contains("later") ? 1 + static_cast<int>(scene.below(kRounds / 2)) : 0) {}
+
+  Task<void> prepare() override {
+    co_await cloud_.site.start();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m)
+      scene_.cluster.node(m).enable_services().dial_uplink = cloud_.dialer(static_cast<int>(m));
+  }
+  Task<void> finish() override { return cloud_.site.stop(); }
+
+  Task<void> step(int round) override {
+    if (round < first_round_) co_return;
+    if (round == first_round_) co_await add();
+    if (plan_["uplink tables"].contains("roll-up") && tables_.size() == 1 && scene_.needs_change_log)
+      co_await add_rollup();
+    if (scene_.chance(20)) co_await add_columns_at_target();
+    if (!scene_.chance(is_troubled_ ? 15 : 30)) co_return;
+    set_trouble(!is_troubled_);
+  }
+
+  Task<void> audit(bool is_last) override {
+    if (tables_.empty() || (is_troubled_ && !is_last)) co_return;
+    set_trouble(false);
+    const UplinkReport report = co_await drain();
+    drained_at_.push_back(scene_.now());
+    const int64_t began = scene_.now();
+    const Rows there = co_await read_target("t");
+    judge(there, {.time = {began, scene_.now()}, .is_forwarded = true}, report.losses.rows + report.refused_rows);
+    if (tables_.size() > 1) co_await check_rollup();
+  }
+
+ private:
+  // --- the operator -----------------------------------------------------------------------------------------------------
+
+  void set_trouble(bool is_troubled) {
+    const std::string& kind = plan_["target"];
+    is_troubled_ = is_troubled && kind != "steady";
+    cloud_.weather = {};
+    scene_.trace(is_troubled_ ? "the target has " + kind : "the target is fine");
+    if (!is_troubled_) return;
+    if (kind == "lossy link") cloud_.weather = {.cut_percent = 10, .deaf_percent = 10, .twice_percent = 10};
+    if (kind == "full at times") cloud_.weather.rejection = SimTarget::full_disk();
+    cloud_.weather.is_down = kind == "outages";
+  }
+
+  Task<void> create_tables() {
+    set_trouble(false);
+    co_await scene_.insist("uplink check", [](Node& node) -> Task<Status> {
+      CO_TRY(const auto checks, co_await node.uplinks().check(kUplink, true));
+      for (const Uplinks::TableCheck& check : checks)
+        if (check.finding == Uplinks::TableCheck::Finding::missing ||
+            check.finding == Uplinks::TableCheck::Finding::unreachable)
+          co_return fail(Errc::unavailable, check.detail);
+      co_return Status{};
+    });
+  }
+
+  Task<void> copy() {
+    return scene_.insist("uplink copy", [](Node& node) { return node.uplinks().copy(kUplink); });
+  }
+
+  Task<void> add() {
+    UplinkSettings settings{.name = kUplink, .to = {{"target", 9042}}, .tables = {{"k", "t", {"k", "t", {}}}}};
+    if (plan_.has("uplink keep-bytes")) settings.keep_bytes = static_cast<uint64_t>(plan_.number("uplink keep-bytes"));
+    if (plan_.has("uplink keep seconds")) settings.keep_seconds = plan_.number("uplink keep seconds");
+    settings.bytes_per_second = static_cast<uint64_t>(plan_.number("uplink rate"));
+    scene_.trace("uplink add");
+    co_await scene_.insist("uplink add", [&settings](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.uplinks().add(settings));
+      co_return Status{};
+    });
+    added_at_ = scene_.now();
+    tables_ = {"t"};
+    co_await create_tables();
+    if (first_round_ > 0) co_await copy();
+  }
+
+  Task<void> add_rollup() {
+    const std::string name = rollup_table(plan_);
+    const Uplinks::Edit edit = [&name](UplinkSettings& settings) {
+      if (settings.tables.size() == 1) settings.tables.push_back({"k", name, {"k", name, {}}});
+      return Status{};
+    };
+    scene_.trace("the uplink takes " + name);
+    co_await scene_.insist("uplink set", [&edit](Node& node) { return node.uplinks().change(kUplink, edit); });
+    tables_.push_back(name);
+    co_await create_tables();
+    co_await copy();
+  }
+
+  Task<void> add_columns_at_target() {
+    for (const std::string& name : tables_) {
+      const TableRef table = scene_.table(name);
+      if (!table) continue;
+      for (const auto* columns : {&table->statics, &table->regulars})
+        for (const Column& column : *columns)
+          co_await cloud_.site.run("ALTER TABLE k." + name + " ADD IF NOT EXISTS " + column.name + " " +
+                                   to_cql(*column.type) + (columns == &table->statics ? " STATIC" : ""));
+    }
+  }
+
+  Task<UplinkReport> drain() {
+    Uplinks::Line line;
+    const auto ask = [&line](Node& node) -> Task<Status> {
+      CO_TRY(const auto lines, co_await node.uplinks().ring_report());
+      if (lines.empty() ||
+          !std::ranges::all_of(lines.front().nodes, [](const auto& one) { return one.report.has_value(); }))
+        co_return fail(Errc::unavailable, "a node does not report the uplink");
+      line = lines.front();
+      co_return Status{};
+    };
+    for (int step = 0; step < kDrainStepsMax && !scene_.has_failed(); ++step) {
+      co_await add_columns_at_target();
+      co_await scene_.insist("uplink", ask);
+      if (scene_.has_failed() || std::string_view(line.state()) == "up to date") co_return line.report;
+      if (step % 2 == 1) co_await scene_.skip(seconds(15));
+      co_await scene_.sleep(millis(700));
+    }
+    scene_.violate("an uplink catches up",
+                   std::to_string(line.report.waiting_rows) + " rows wait " + line.report.trouble);
+    co_return line.report;
+  }
+
+  // --- checks -----------------------------------------------------------------------------------------------------------
+
+  Task<Rows> read_target(std::string table) {
+    Executor& caller = *Executor::current();
+    co_await cloud_.site.world.shards.front()->hop();
+    Records records;
+    const Status read = co_await select_on(cloud_.site.node.node(), {"SELECT * FROM k." + table}, records);
+    co_await caller.hop();
+    if (!read) scene_.violate("the target can be read", read.error().detail);
+    co_return scene_.rows_in(records, scene_.model);
+  }
+
+  bool has_waited_too_long(const Write& write) const {
+    const int64_t since = std::max(write.time.from, added_at_);
+    return plan_.has("uplink keep seconds") &&
+           *std::ranges::lower_bound(drained_at_, since) - since >= plan_.number("uplink keep seconds") * kSecond;
+  }
+
+  // The table holds a tombstone until it may be purged, or the horizon passes it.
+  bool is_held(const History& history, const Version& version, const Reading& reading) const {
+    const Write& write = scene_.model.write_of(version);
+    const auto later = std::ranges::subrange(&version, history.data() + history.size());
+    if (std::ranges::any_of(later, [](const Version& one) { return one.is_local || one.retired_at != kEndOfTime; }))
+      return false;
+    const bool is_tombstone = !version.value || write.expiry().from <= reading.time.to;
+    return !is_tombstone || (!scene_.purges_early && write.time.from >= scene_.highest_horizon);
+  }
+
+  void judge(const Rows& there, const Reading& reading, uint64_t counted) {
+    const Model& model = scene_.model;
+    std::ignore = scene_.reading_since(reading.time.from);
+    if (const std::string invented = model.first_invented(there); !invented.empty())
+      scene_.violate("the target has only what was written", invented);
+    std::set<RowKey> missing;  // a deletion counts as one row, however many it covers
+    std::string example;
+    for (const auto& [key, row] : model.rows())
+      for (const auto& [name, history] : row) {
+        const std::string* const value = value_in(there, key, name);
+        if (!model.columns.contains(name) || model.allows(history, value, reading)) continue;
+        const auto is_owed = [&](const Version& one) { return !one.is_local && model.write_of(one).is_sure(); };
+        const auto owed = std::ranges::find_if(history.rbegin(), history.rend(), is_owed);
+        if (owed == history.rend()) continue;
+        const Write& write = model.write_of(*owed);
+        const bool holds = is_held(history, *owed, reading), is_older = write.time.from < added_at_;
+        if (write.time.from < model.columns.at(name).added_at || (is_older && (first_round_ == 0 || !holds))) continue;
+        if (example.empty()) example = model.describe(key, name, value);
+        if (holds && !has_waited_too_long(write))
+          scene_.violate("the target has every row that the table still holds", model.describe(key, name, value));
+        if (key.time_ms != kStaticRow)
+          missing.insert(owed->value ? key : RowKey{"", static_cast<int64_t>(owed->write)});
+      }
+    if (counted < std::max<size_t>(missing.size(), example.empty() ? 0 : 1))
+      scene_.violate("a row that is missing at the target is counted",
+                     std::to_string(missing.size()) + " missing, " + std::to_string(counted) + " counted; " + example);
+    add_figure("combined: rows at the target", there.size());
+    add_figure("combined: rows missing at the target, and counted", missing.size());
+  }
+
+  // The roll-up's table holds all of its windows. It may write one again at any time, so a difference must persist.
+  Task<void> check_rollup() {
+    if (plan_.has("uplink keep seconds")) co_return;
+    std::string difference;
+    for (int tries = 0; tries < 3; ++tries) {
+      const Rows here = co_await scene_.read({"SELECT * FROM k." + tables_.back()}, scene_.model);
+      std::ignore = co_await drain();
+      const Rows there = co_await read_target(tables_.back());
+      difference.clear();
+      for (const auto& [key, cells] : here)
+        for (const auto& [name, value] : cells)
+          if (const std::string* const arrived = value_in(there, key, name); arrived == nullptr || *arrived != value)
+            difference = name + " of " + key.series + " at " + shown_time(std::max<int64_t>(key.time_ms, 0) * 1000);
+      if (difference.empty()) co_return;
+    }
+    scene_.violate("the target has every window of the roll-up", difference);
+  }
+
+  Scene& scene_;
+  const Plan& plan_;
+  SimTarget cloud_;
+  const int first_round_;
+  std::vector<std::string> tables_;
+  int64_t added_at_ = 0;
+  std::vector<int64_t> drained_at_;
+  bool is_troubled_ = false;
+};
+
+}  // namespace
+
+FeatureRef uplink_feature(Scene& scene, Writers& /*writers*/) {
+  return scene.plan.has("uplink") ? std::make_unique<UplinkFeature>(scene) : nullptr;
+}
+
+}  // namespace ringlet::sim::combined

@@ -1,0 +1,27 @@
+// What a roll-up's table must hold, given the model. Pure, and it shares no code with the product.
+//
+// An acknowledged value must be in its window, unless a value of its window and column went away before the roll-up had to be done:
+//   - by a deletion, by the operator, or by a power cut with a periodic log. Nothing need be counted then
+//   - by a TTL or max_bytes, or by max_age before a late value arrived. The window must then be counted as incomplete
+#pragma once
+
+#include <set>
+
+#include "tests/sim/combined_model.h"
+
+namespace ringlet::sim::combined {
+
+struct RollupFacts {
+  int64_t window_ms = 0, added_at = 0;
+  std::set<std::string> columns;
+  std::vector<Interval> caught_up;  // each write that ended before `from` had its turn by `to`
+};
+
+struct WindowVerdict {
+  std::string wrong;      // the first window that breaks the rules, or ""
+  std::string short_one;  // the first that is right only if it was counted as incomplete, or ""
+  uint64_t exact = 0;     // columns of windows for which only one result was right
+};
+WindowVerdict judge_windows(const Model& model, const RollupFacts& facts, const Rows& windows);
+
+}  // namespace ringlet::sim::combined
