@@ -74,7 +74,7 @@ class TableFeature final : public Feature {
                               (has_nanos ? ", time, nanos))" : ", time))") + (with.empty() ? "" : " WITH " + with));
     }
     if (creator == "mqtt") co_await writers_.add_mqtt_rule("new/{" + scene_.key() + "}");
-    co_await writers_.add_mqtt_rule(scene_.has_tags() ? "d/{host}" : "d/{device}");
+
     if (!creator.starts_with("cql") && !options.empty()) co_await scene_.execute("ALTER TABLE k.t WITH " + options);
     log_since_ = scene_.now();
 
@@ -84,6 +84,7 @@ class TableFeature final : public Feature {
     for (const auto& [name, column] : model_.columns)
       co_await scene_.execute("ALTER TABLE k.t ADD IF NOT EXISTS " + name + " " + column.type->name +
                               (column.is_static ? " STATIC" : ""));
+    co_await writers_.add_mqtt_rule(scene_.has_tags() ? "d/{host}" : "d/{device}");
     if (plan_.has("index")) co_await change_index();
   }
 
