@@ -34,8 +34,7 @@ std::vector<Dimension> table_option_dimensions() {
        "compaction",
        {kUnset, "{'class': 'SizeTieredCompactionStrategy', 'min_threshold': 2}",
         "{'class': 'SizeTieredCompactionStrategy', 'enabled': false}",
-        "{'class': 'SizeTieredCompactionStrategy', 'unchecked_tombstone_compaction': true, "
-        "'tombstone_compaction_interval': 1, 'tombstone_threshold': 0.01, 'adapt_to_reads': false}",
+        "{'class': 'SizeTieredCompactionStrategy', 'tombstone_compaction_interval': 1, 'tombstone_threshold': 0.01}",
         "{'class': 'LeveledCompactionStrategy', 'sstable_size_in_mb': 1, 'fanout_size': 2}",
         "{'class': 'TimeWindowCompactionStrategy', 'compaction_window_unit': 'MINUTES', 'compaction_window_size': 5}",
         "{'class': 'UnifiedCompactionStrategy', 'scaling_parameters': 'T2', 'min_sstable_size': '0B'}"}},
@@ -279,7 +278,7 @@ std::string Plan::settings_file() const {
 }
 
 std::string Plan::text() const {
-  constexpr size_t kShownBytesMax = 110;
+  constexpr size_t kShownBytesMax = 120;
   std::string text;
   for (const Dimension& dimension : dimensions())
     if (has(key_of(dimension)) && (dimension.needs.empty() || has(dimension.needs)))

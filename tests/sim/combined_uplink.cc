@@ -45,6 +45,7 @@ class UplinkFeature final : public Feature {
     set_trouble(false);
     const UplinkReport report = co_await drain();
     drained_at_.push_back(scene_.now());
+    co_await scene_.sleep(seconds(2));  // a value that expired while it waited lives for a second there
     const int64_t began = scene_.now();
     const Rows there = co_await read_target("t");
     judge(there, {.time = {began, scene_.now()}, .is_forwarded = true}, report.losses.rows + report.refused_rows);

@@ -57,7 +57,8 @@ class Window {
     if (version.is_local && version.value) return;
     const auto lower = [](int64_t& first, int64_t time) { first = std::min(first, time); };
     lower(removals_.uncounted, version.value ? write.unsynced_at : write.time.from);
-    lower(write.time.from < facts_.added_at ? removals_.uncounted : removals_.counted, write.expiry().from);
+    lower(write.time.from < facts_.added_at || facts_.has_short_log ? removals_.uncounted : removals_.counted,
+          write.expiry().from);
     if (version.retired_at < facts_.added_at + kTakesEffectWithin)
       lower(removals_.uncounted, version.retired_at);
     else if (version.is_retired_by_size)
@@ -121,7 +122,7 @@ class Window {
     double least = 0, most = 0;
     bool has_min = std::isnan(min), has_max = std::isnan(max);
     for (const Choices& choices : cells) {
-      double low = INFINITY, high = -INFINITY;
+      double low = HUGE_VAL, high = -HUGE_VAL;
       for (const Version* one : choices) {
         low = std::min(low, one == nullptr ? 0 : one->number);
         high = std::max(high, one == nullptr ? 0 : one->number);
