@@ -114,8 +114,8 @@ class BackupFeature final : public Feature {
     request.snapshot = backup.name;
     request.keyspace = "k";
     request.table = "t";
-    request.incomplete =
-        !request.backups && (backup.limits.max_age_seconds != 0 || backup.has_horizon || scene_.highest_horizon > 0);
+    request.incomplete = (!request.backups || request.until) &&
+                         (backup.limits.max_age_seconds != 0 || backup.has_horizon || scene_.highest_horizon > 0);
     scene_.trace("restore " + backup.name + " as " + (request.as_table.empty() ? "t" : request.as_table));
     const auto restore_here = [&request](Node& node) -> Task<Status> {
       CO_TRY_STATUS(co_await node.ring_snapshots().restore(request));
@@ -164,18 +164,23 @@ class BackupFeature final : public Feature {
     if (co_await insist_on_backup()) base_ = latest_->name;
   }
 
-  // A restore may refuse because of a gap, or of rows that retention would remove. If it succeeds, it has every row.
-  Task<void> check_incremental() {
-    if (base_.empty()) co_return;
-    const int64_t began = scene_.now();
+  Task<bool> flush_increments() {
     for (size_t m = 0; m < scene_.cluster.size(); ++m) {
       const auto flush = [this, m](Node& node) -> Task<Status> {
         const TableRef table = node.catalog().schema()->table("k", "t");
         if (!(co_await node.backups().state()).on) co_return fail(Errc::config, "a restart has switched them off");
         co_return table ? co_await scene_.cluster.node(m).flush(*table) : fail(Errc::not_found, "no table");
       };
-      if (!co_await scene_.cluster.ask(m, flush)) co_return co_await begin_again();
+      if (!co_await scene_.cluster.ask(m, flush)) co_return false;
     }
+    co_return true;
+  }
+
+  // A restore may refuse because of a gap, or of rows that retention would remove. If it succeeds, it has every row.
+  Task<void> check_incremental() {
+    if (base_.empty()) co_return;
+    const int64_t began = scene_.now();
+    if (!co_await flush_increments()) co_return co_await begin_again();
     Backup backup = backup_since(base_, began);
     const std::string table = next_name();
     const Status restored = co_await restore(backup, {.as_keyspace = "k", .as_table = table, .backups = true});
@@ -192,10 +197,29 @@ class BackupFeature final : public Feature {
     if (latest_) co_await check(*std::exchange(latest_, {}));
   }
 
+  Task<Timestamp> time_between_writes() {
+    co_await scene_.sleep(millis(2));
+    const Timestamp time{scene_.now()};
+    co_await scene_.sleep(millis(2));
+    co_return time;
+  }
+
   Task<void> make_and_undo_mistake() {
     co_await scene_.heal();
-    if (!co_await insist_on_backup()) co_return;
+    if (is_incremental())
+      co_await take_base();
+    else
+      std::ignore = co_await insist_on_backup();
+    if (!latest_) co_return;
     Backup backup = *std::exchange(latest_, {});
+    RestoreRequest request{.replace = plan_["mistake"] == "delete" || plan_.has("restore until")};
+    if (plan_.has("restore until") && is_incremental()) {
+      co_await writers_.write_round();
+      const int64_t flushed = scene_.now();
+      request.backups = co_await flush_increments();
+      if (request.backups) backup = backup_since(backup.name, flushed);
+    }
+    if (plan_.has("restore until")) request.until = co_await time_between_writes();
     co_await writers_.write_round();
     const std::string& mistake = plan_["mistake"];
     const int64_t began = scene_.now();
@@ -203,7 +227,7 @@ class BackupFeature final : public Feature {
       co_await writers_.delete_series();
     else
       co_await scene_.execute(mistake == "drop" ? "DROP TABLE IF EXISTS k.t" : "TRUNCATE k.t");
-    const Status restored = co_await restore(backup, {.replace = mistake == "delete"});
+    const Status restored = co_await restore(backup, std::move(request));
     if (!restored) co_return scene_.violate("a backup can be restored", restored.error().detail);
     apply_limits(backup, "t", began);
     scene_.model.restore(backup.model, began);

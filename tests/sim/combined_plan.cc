@@ -120,11 +120,14 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "uplink tables", {"source", "source and roll-up"}, "uplink"},
       {kScene, "uplink keep-bytes", {kUnset, "4096", "300000"}, "uplink"},
       {kScene, "uplink keep seconds", {kUnset, kUnset, "600"}, "uplink"},
+      {kScene, "uplink append-only", {kUnset, kUnset, "yes"}, "uplink"},
+      {kScene, "uplink create-table", {kUnset, "yes", "yes", "without permission"}, "uplink"},
       {kScene, "uplink rate", {kUnset, "1000000"}, "uplink"},
       {kScene, "target", {"steady", "outages", "outages", "lossy link", "full at times"}, "uplink"},
 
       {kScene, "backup", {kUnset, "snapshot", "incremental", "remote", "remote, encrypted"}},
       {kScene, "mistake", {kUnset, "delete", "truncate", "drop"}, "backup"},
+      {kScene, "restore until", {kUnset, "yes"}, "backup"},
   };
 }
 

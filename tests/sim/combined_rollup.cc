@@ -42,7 +42,8 @@ class RollupFeature final : public Feature {
     if (!named_.empty())
       std::erase_if(facts_->columns, [this](const std::string& name) { return !named_.contains(name); });
     const Rows windows = co_await scene_.read({"SELECT * FROM k." + rollup_table(scene_.plan)}, scene_.model);
-    std::ignore = scene_.reading_since(began);
+    const Reading reading = scene_.reading_since(began);
+    if (named_.empty()) check_tags(windows, reading);
     const WindowVerdict verdict = judge_windows(scene_.model, *facts_, windows);
     if (!verdict.wrong.empty()) scene_.violate("every acknowledged value is in its roll-up window", verdict.wrong);
     uint64_t incomplete = incomplete_before_;
@@ -65,6 +66,22 @@ class RollupFeature final : public Feature {
     for (const auto& [name, column] : scene_.model.columns)
       if (!column.is_static && column.type->kind != ColumnType::Kind::collection) names.insert(name);
     return names;
+  }
+
+  // A series with a window has the static values that its source is sure to have. Restored ones bypass the roll-up.
+  void check_tags(const Rows& windows, const Reading& reading) {
+    const Model& model = scene_.model;
+    for (const auto& [key, row] : model.rows()) {
+      if (key.time_ms != kStaticRow) continue;
+      const auto window = windows.upper_bound(key);
+      if (window == windows.end() || window->first.series != key.series) continue;
+      for (const auto& [name, history] : row) {
+        const std::string* const stored = value_in(windows, key, name);
+        if (std::ranges::any_of(history, &Version::is_local) || model.allows(history, nullptr, reading)) continue;
+        if (!model.allows(history, stored, reading))
+          scene_.violate("a roll-up carries its series' tags", model.describe(key, name, stored));
+      }
+    }
   }
 
   // The windows that all nodes have written, and what some node has left to do.

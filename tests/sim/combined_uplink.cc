@@ -59,9 +59,11 @@ class UplinkFeature final : public Feature {
     const std::string& kind = plan_["target"];
     is_troubled_ = is_troubled && kind != "steady";
     cloud_.weather = {};
+    cloud_.weather.denies_alter = plan_["uplink create-table"] == "without permission";
     scene_.trace(is_troubled_ ? "the target has " + kind : "the target is fine");
     if (!is_troubled_) return;
-    if (kind == "lossy link") cloud_.weather = {.cut_percent = 10, .deaf_percent = 10, .twice_percent = 10};
+    if (kind == "lossy link")
+      cloud_.weather.cut_percent = cloud_.weather.deaf_percent = cloud_.weather.twice_percent = 10;
     if (kind == "full at times") cloud_.weather.rejection = SimTarget::full_disk();
     cloud_.weather.is_down = kind == "outages";
   }
@@ -87,6 +89,8 @@ class UplinkFeature final : public Feature {
     if (plan_.has("uplink keep-bytes")) settings.keep_bytes = static_cast<uint64_t>(plan_.number("uplink keep-bytes"));
     if (plan_.has("uplink keep seconds")) settings.keep_seconds = plan_.number("uplink keep seconds");
     settings.bytes_per_second = static_cast<uint64_t>(plan_.number("uplink rate"));
+    settings.adds_columns = plan_.has("uplink create-table");
+    settings.is_append_only = plan_.has("uplink append-only");
     scene_.trace("uplink add");
     co_await scene_.insist("uplink add", [&settings](Node& node) -> Task<Status> {
       CO_TRY_STATUS(co_await node.uplinks().add(settings));
@@ -112,6 +116,7 @@ class UplinkFeature final : public Feature {
   }
 
   Task<void> add_columns_at_target() {
+    if (plan_["uplink create-table"] == "yes") co_return;
     for (const std::string& name : tables_) {
       const TableRef table = scene_.table(name);
       if (!table) continue;
@@ -156,9 +161,11 @@ class UplinkFeature final : public Feature {
     co_return scene_.rows_in(records, scene_.model);
   }
 
+  bool limits_days() const { return plan_.has("uplink keep seconds") && !plan_.has("uplink append-only"); }
+
   bool has_waited_too_long(const Write& write) const {
     const int64_t since = std::max(write.time.from, added_at_);
-    return plan_.has("uplink keep seconds") &&
+    return limits_days() &&
            *std::ranges::lower_bound(drained_at_, since) - since >= plan_.number("uplink keep seconds") * kSecond;
   }
 
@@ -204,7 +211,7 @@ class UplinkFeature final : public Feature {
 
   // The roll-up's table holds all of its windows. It may write one again at any time, so a difference must persist.
   Task<void> check_rollup() {
-    if (plan_.has("uplink keep seconds")) co_return;
+    if (limits_days()) co_return;
     std::string difference;
     for (int tries = 0; tries < 3; ++tries) {
       const Rows here = co_await scene_.read({"SELECT * FROM k." + tables_.back()}, scene_.model);
