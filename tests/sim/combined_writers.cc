@@ -111,6 +111,18 @@ std::set<int64_t> Writers::draw_times(const std::string& series, size_t count) {
   return times;
 }
 
+// Unless the key holds the whole series, a point may get a row of its own beside one with the same time (core/ingest/shared_time.h).
+// So such points move to a free millisecond, and only the other ways of writing overwrite rows.
+std::set<int64_t> Writers::free_times(const std::string& series, std::set<int64_t> times, Way way) const {
+  if (way == Way::cql || !has_nanos() || (way == Way::line_protocol && scene_.has_tags())) return times;
+  std::set<int64_t> moved;
+  for (int64_t time : times) {
+    while (moved.contains(time) || scene_.model.rows().contains({series, time})) --time;
+    moved.insert(time);
+  }
+  return moved;
+}
+
 Writers::Point Writers::draw_point(const std::string& series, int64_t time_ms, Way way) {
   const std::string &values = scene_.plan["values"], &rows = scene_.plan["rows"];
   Point point{time_ms, {}};
@@ -144,7 +156,8 @@ Task<void> Writers::write_round() {
 Task<bool> Writers::write(std::string series, size_t count, Way way, std::string required_column) {
   const size_t machine = co_await scene_.pick();
   std::vector<Point> points;
-  for (const int64_t time : draw_times(series, count)) points.push_back(draw_point(series, time, way));
+  for (const int64_t time : free_times(series, draw_times(series, count), way))
+    points.push_back(draw_point(series, time, way));
   std::map<std::string, Sample>& first = points.front().cells;
   const auto& columns = scene_.model.columns;
   if (!required_column.empty()) first[required_column] = columns.at(required_column).type->sample(1, 0);

@@ -32,6 +32,7 @@ class Writers {
   Way draw_way();
   std::string draw_series(bool is_long);
   std::set<int64_t> draw_times(const std::string& series, size_t count);
+  std::set<int64_t> free_times(const std::string& series, std::set<int64_t> times, Way way) const;
   Point draw_point(const std::string& series, int64_t time_ms, Way way);
   Task<bool> write(std::string series, size_t count, Way way, std::string required_column = "");
   Task<void> delete_some();
