@@ -158,6 +158,7 @@ Timestamp Rollups::needed_from(const TableId& table) const {
     const int64_t open_ms =
         (rollup_seconds(*target) * kMillisPerSecond) + kGraceMs + (2 * kPassEveryMost.nanos / 1'000'000);
     oldest = std::min(oldest, Timestamp{work.unread_from.raw - (node_.is_alone() ? 0 : open_ms * 1000)});
+    if (!node_.is_alone()) oldest = std::min(oldest, needed_by_peers(*target, work));
     for (const auto& [window, pending] : work.windows) oldest = std::min(oldest, pending.needed_from);
   }
   return oldest;
@@ -206,7 +207,8 @@ Rollups::Work& Rollups::work_for(const Table& target) {
 
 Task<void> Rollups::run() {
   const Clock& clock = node_.env().clock;
-  if (!std::exchange(has_loaded_, true)) co_await load();
+  const bool is_first_run = !std::exchange(has_loaded_, true);
+  if (is_first_run) co_await load();
   watch_majority();
   const std::vector<TableRef> all = targets();
   std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
@@ -217,6 +219,7 @@ Task<void> Rollups::run() {
       continue;
     }
     Work& work = work_for(*target);
+    work.is_resumed |= is_first_run;
     if (work.next_pass <= clock.now()) {
       const bool was_done = work.done.has_value();
       co_await add_missing_columns(target, work);
@@ -254,7 +257,7 @@ Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   work.has_passed = true;
   if (work.scans) co_return scanned;
-  work.caught_up_at = clock.now();
+  note_caught_up(work);
   if (work.settling && work.settled_at <= written_through) work.done = std::exchange(work.settling, {});
   if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
     work.done = work.read;
@@ -278,7 +281,7 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
     if (end.rows.empty()) continue;
     ends.positions[number_in(stream[0])] = number_in(end.rows[0][0]);
     const auto cursor = work.read.positions.find(number_in(stream[0]));
-    if (work.read.log == TableId{}) continue;  // a new roll-up begins with the source as it is
+    if (work.read.log == TableId{} && !work.is_resumed) continue;  // a new roll-up begins with the source as it is
     // A new stream causes a scan, too, but only its changes show what expires before it is counted.
     const bool is_known = work.read.log == ends.log && cursor != work.read.positions.end();
     values = {stream[0], number_bytes(is_known ? cursor->second : INT64_MIN), end.rows[0][0]};
@@ -303,8 +306,9 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
     return cursor != work.read.positions.end() && number_in(stream[1]) <= cursor->second;
   };
   const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
-  const bool is_whole =
-      ends.log == work.read.log && followed == work.read.positions.size() && followed == ends.positions.size();
+  CO_TRY(const bool has_emptied, co_await has_emptied_stream(rollup, work, beginnings.rows.size()));
+  const bool is_whole = !has_emptied && ends.log == work.read.log && followed == work.read.positions.size() &&
+                        followed == ends.positions.size();
   const Timestamp unread_from = std::exchange(work.unread_from, began);
   if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
     count_omission(work, number_bytes(unread_from.raw),

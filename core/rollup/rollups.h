@@ -13,6 +13,7 @@
 // On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -98,6 +99,11 @@ class Rollups final : public RetentionHold {
     Instant omitted_at{}, logged_at{};
     Timestamp unread_from = kNoTimestamp;  // when the log was last read; none: not since the start
     Instant caught_up_at{};                // the last pass that left nothing to do, or the start
+    // Earlier values of unread_from, oldest first, and when the next is due.
+    std::array<Timestamp, 3> earlier_reads = {kNoTimestamp, kNoTimestamp, kNoTimestamp};
+    Instant next_earlier_read{};
+    bool is_resumed = false;               // the roll-up is older than the start
+    std::map<ShardId, uint64_t> empty_at;  // the log's flushes on each shard, when its stream was last seen empty
   };
   struct Page {
     std::vector<Cells> rows;
@@ -130,6 +136,11 @@ class Rollups final : public RetentionHold {
   Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
                            bool of_log = false);
   Task<Result<Page>> execute(const std::string& text, QueryOptions options, bool of_log);
+
+  // rollups_gaps.cc
+  void note_caught_up(Work& work);
+  static Timestamp needed_by_peers(const Table& target, const Work& work);
+  Task<Result<bool>> has_emptied_stream(const Rollup& rollup, Work& work, size_t streams);
 
   // rollups_follow.cc
   ColumnCoverage coverage_of(const Table& source, const Table& target) const;

@@ -343,4 +343,57 @@ TEST_CASE("sim: max_age on a node that is no replica of a series waits for that 
   });
 }
 
+TEST_CASE("sim: a roll-up finds rows whose changes came to an empty change log and expired unread") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("");
+    co_await s.site.cql.must("ALTER TABLE k.r WITH cdc = {'enabled': true, 'ttl': 60}");
+    co_await s.rollups->stop();
+    co_await s.write(s.now_ms());
+    co_await s.site.sleep(seconds(600));
+    CHECK_EQ(co_await s.site.numbers("SELECT count(*) FROM k.r_cdc_log"), Numbers{0});
+    s.start_rollups();
+    co_await s.site.sleep(seconds(130));
+    CHECK_EQ(co_await s.sums(), Numbers{1});
+  });
+}
+
+TEST_CASE("sim: a roll-up that had stored no cursor counts the values that expired while the power was off") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("");
+    co_await s.write(s.now_ms(), " USING TTL 100");
+    co_await s.site.sleep(seconds(10));  // a pass has found a new stream, and the window is open
+    s.site.world.disk.crash();
+    co_await s.rollups->stop();
+    co_await s.site.lose_power(1);
+    co_await s.site.sleep(seconds(200));
+    s.start_rollups();
+    co_await s.site.sleep(seconds(10));
+    CHECK_EQ(s.status().incomplete_windows, 1);
+  });
+}
+
+TEST_CASE("sim: max_age on a node waits for the windows of the others after the whole ring was off") {
+  run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
+    const RolledUpRing ring{cluster};
+    co_await ring.begin(1, 60);
+    const RollupWish named{"p", "r", 60, {"sum"}, {"v"}};
+    const auto add = [&named](Node& node) { return node.service<Rollups>().add(named); };
+    require_ok(co_await cluster.ask(0, add));
+    for (const int64_t seconds_after :
+         {1100, 0}) {  // after the first rows, every node stores a cursor and needs no scan
+      for (int series = 0; series < 30; ++series)
+        co_await ring.must("INSERT INTO p.r (p, at, v) VALUES (" + std::to_string(series) + ", toTimestamp(now()), 1)");
+      co_await ring.pass(seconds_after);
+    }
+    for (const size_t machine : {0, 1, 2}) co_await cluster.crash(machine);
+    co_await ring.pass(900);
+    for (const size_t machine : {0, 1}) co_await cluster.wake(machine, 1);
+    co_await ring.pass(30);  // the third machine takes longer to start
+    co_await cluster.heal();
+    co_await ring.pass(400);
+    CHECK_EQ(co_await ring.must("SELECT sum(v_sum) FROM p.r_60s"), Numbers{60});
+    CHECK_EQ(co_await ring.must("SELECT count(*) FROM p.r"), Numbers{0});
+  });
+}
+
 }  // namespace ringlet::sim::retention
