@@ -157,6 +157,8 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
     co_await match_misfits(lane);
     co_return now;
   }
+  // Such rows may name a column that was added, dropped or renamed since, and the target may never take them as they are.
+  if (lane.has_outdated_rows && !lane.blocked.why.empty()) retake_rows(lane);
   const Instant check_at = std::min(match_at, is_checked(lane) ? kNever : std::max(dial_at_, lane.check_at));
   if (now >= check_at) {
     co_await check(lane);
@@ -164,6 +166,7 @@ Task<Instant> UplinkSender::serve(Lane& lane) {
   }
   if (lane.of->is_idle()) {
     lane.blocked = {};
+    lane.has_outdated_rows = false;
     co_return check_at;
   }
 

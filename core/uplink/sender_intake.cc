@@ -68,7 +68,8 @@ void UplinkSender::take_near(Lane& lane, const Placement* placement) {
 Status UplinkSender::take_change(Lane& lane, UplinkLane::Number number, Outbox::Room& room) {
   UplinkLane::Change& write = lane.of->lane.near().at(number);
   const TableRef current = backlog_->definition_of(*lane.of);
-  const TableRef& table = current && current->id == write.table->id ? current : write.table;
+  const TableRef table =
+      current && current->id == write.table->id ? current : without_dropped_columns(write.table, current);
   if (!lane.teller || lane.teller->table() != table) {
     TRY(RouteTeller made,
         RouteTeller::make(table, lane.of->wanted.route, table == current ? lane.withheld : std::vector<std::string>{}));

@@ -52,8 +52,6 @@ Task<void> UplinkSender::match_columns(Lane& lane) {
     lane.has_outdated_rows |=
         !lane.blocked.why.empty() || !lane.outbox.rows().empty() || backlog_->reading().table == lane.of;
   }
-  // They may name a column that was added, dropped or renamed.
-  if (lane.has_outdated_rows && !lane.blocked.why.empty()) retake_rows(lane);
 }
 
 // No table holds the rows of a dropped one, so they cannot be sent in parts. They wait whole until the target has their columns.

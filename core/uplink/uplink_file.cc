@@ -128,12 +128,26 @@ Status remove_refused(Disk& disk, const std::string& uplink) {
 
 // --- reading ----------------------------------------------------------------------------------------------------------
 
+TableRef without_dropped_columns(TableRef earlier, const TableRef& current) {
+  const auto is_dropped = [&current](const Column& column) {
+    return current && current->find(column.name) == nullptr &&
+           std::ranges::count(current->dropped, column.name, &DroppedColumn::name) > 0;
+  };
+  if (std::ranges::none_of(earlier->statics, is_dropped) && std::ranges::none_of(earlier->regulars, is_dropped))
+    return earlier;
+  auto table = std::make_shared<Table>(*earlier);
+  std::erase_if(table->statics, is_dropped);
+  std::erase_if(table->regulars, is_dropped);
+  return table;
+}
+
 Result<std::unique_ptr<UplinkFile>> UplinkFile::open(Disk& disk, const std::string& uplink, const WaitingFile& file,
                                                      const UplinkRoute& route, const TableRef& current,
                                                      std::span<const std::string> withheld) {
   TRY(auto reader, SstableReader::open_at(disk, uplink_file_path(uplink, file), file.id));
   const bool is_current = current && current->id == file.table;
   TRY(TableRef table, is_current ? Result<TableRef>(current) : reader->dictionary());
+  if (!is_current) table = without_dropped_columns(std::move(table), current);
   TRY(RouteTeller teller, RouteTeller::make(std::move(table), route, is_current ? withheld : withheld.first(0)));
   return std::unique_ptr<UplinkFile>(new UplinkFile(std::move(reader), std::move(teller), file.owed));
 }

@@ -70,4 +70,7 @@ class UplinkFile {
   uint64_t position_ = 0;
 };
 
+// The definition for rows from before a TRUNCATE, DROP or restore. Nobody adds a column to the target that `current` has dropped since.
+TableRef without_dropped_columns(TableRef earlier, const TableRef& current);
+
 }  // namespace ringlet

@@ -330,6 +330,24 @@ TEST_CASE("sim: every replica remembers the rows that an uplink has sent without
   play_ring(1, {}, ring_waits_for_a_column);
 }
 
+TEST_CASE("sim: a column that comes and goes while the target is away does not stop a ring's uplink") {
+  play_ring(1, {}, [](UplinkRing& ring) -> Task<void> {
+    co_await ring.begin();
+    co_await ring.add(0);
+    CHECK(co_await ring.gets_through());
+    ring.cloud.weather.is_down = true;
+    for (const char* statement :
+         {"ALTER TABLE k.t ADD brief int", "INSERT INTO k.t (k, v, brief) VALUES (1, 'good', 7)",
+          "ALTER TABLE k.t DROP brief"}) {
+      CHECK((co_await ring.cluster.query(0, statement)).has_value());
+      co_await ring.cloud.site.sleep(seconds(5));
+    }
+    ring.cloud.weather.is_down = false;
+    CHECK(co_await ring.gets_through());
+    CHECK_EQ(co_await ring.cloud.rows("k.t"), 1);
+  });
+}
+
 TEST_CASE("sim: a ring adds an uplink once, and sends each row once") {
   for (const uint64_t seed : seeds(2)) play_ring(seed, {.shards = 2}, ring_is_healthy);
 }
