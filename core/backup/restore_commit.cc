@@ -43,10 +43,18 @@ Task<Status> Restore::refuse_to_empty() {
 }
 
 Task<Status> Restore::keep_what_goes() {
-  if (!request_.replace || !parts_.keeps_lost()) co_return Status{};
+  if (!request_.replace) co_return Status{};
   std::vector<TableRef> tables;
   for (const RestoreTarget& target : targets_)
     if (const TableRef table = replaced_by(target)) tables.push_back(table);
+  if (!parts_.keeps_lost()) {
+    // A snapshot would flush them, and only a flush leaves an uplink a file with the writes that it has not sent.
+    auto flush = [&tables](Shard& shard) -> Task<void> {
+      for (const TableRef& table : tables) std::ignore = co_await shard.engine.flush(table->id);
+    };
+    co_await parts_.shards.visit_all(flush);
+    co_return Status{};
+  }
   if (!co_await all_.hold_anything(tables)) co_return Status{};
   const std::string of = tables.size() == 1 ? tables.front()->name : request_.snapshot;
   auto kept = request_.of_ring ? co_await all_.take_tables(request_.kept_as, tables, false)

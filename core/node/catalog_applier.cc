@@ -23,13 +23,30 @@ Timestamp newest_return(const Table& before, const Table& after) {
   return newest;
 }
 
+// An uplink holds unsent writes only in memory and in the commit log, which forgets them with their table's rows. A flush gives it a
+// file of its own. The rows go even if that fails, because the disk may be full.
+Task<void> flush_forwarded(NodeParts& node, std::vector<TableRef> tables) {
+  const auto lines = co_await node.uplinks->report();
+  if (!lines) co_return;
+  for (const TableRef& table : tables) {
+    const auto is_it = [&](const UplinkTable& one) {
+      return one.keyspace == table->keyspace && one.table == table->name;
+    };
+    const auto forwards = [&](const Uplinks::Line& line) { return std::ranges::any_of(line.settings->tables, is_it); };
+    auto flush = [&table](Shard& shard) -> Task<void> { std::ignore = co_await shard.engine.flush(table->id); };
+    if (std::ranges::any_of(*lines, forwards)) co_await node.shards->visit_all(flush);
+  }
+}
+
 }  // namespace
 
 void CatalogApplier::note_snapshot(const TableId& table) { snapshot_times_[table] = node_.env.clock.now(); }
 
 Task<Result<std::string>> CatalogApplier::snapshot_before_loss(bool drop, TableScope scope) {
   const auto keep = [&]() -> Task<Result<std::string>> {
-    if (const auto tables = node_.snapshots->tables_in(scope); tables && !node_.membership->is_alone())
+    const auto tables = node_.snapshots->tables_in(scope);
+    if (tables) co_await flush_forwarded(node_, *tables);
+    if (tables && !node_.membership->is_alone())
       for (const TableRef& table : *tables) note_snapshot(table->id);
     if (drop) co_return co_await node_.auto_snapshots->before_drop(std::move(scope));
     co_return co_await node_.auto_snapshots->before_truncate(std::move(scope));
@@ -52,6 +69,7 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
       if (!kept.empty() && node_.env.clock.now() < kept.mapped() + kSoon) continue;
       tables.push_back(table);
     }
+    if (!tables.empty()) co_await flush_forwarded(node_, tables);
     if (!node_.membership->is_alone() && node_.auto_snapshots->hours() > 0)
       tables = co_await node_.ring_snapshots->keep_as_others(std::move(tables), before);
     for (const TableRef& table : tables) {
