@@ -37,15 +37,16 @@ TEST_SUITE("uplink_removal_sim") {
     play(3, [](Scene& scene) { return remove_unsent_rows(scene, Removal::replace); });
   }
 
-  TEST_CASE("sim: rows from before a TRUNCATE do not wait for a column that was dropped since") {
+  TEST_CASE("sim: rows from before a DROP TABLE do not wait for a column that was dropped since") {
     play(1, [](Scene& scene) -> Task<void> {
       co_await scene.begin();
       CHECK(co_await scene.gets_through());
       scene.weather.is_down = true;
       co_await scene.gateway.cql.must("ALTER TABLE k.t ADD brief int");
       co_await scene.gateway.cql.must("INSERT INTO k.t (p, c, d, a, brief) VALUES (1, 0, 0, 'good', 7)");
-      co_await scene.gateway.cql.must("TRUNCATE k.t");
-      co_await scene.gateway.cql.must("ALTER TABLE k.t DROP brief");
+      for (const char* statement :
+           {"DROP TABLE k.t", kTable, "ALTER TABLE k.t ADD brief int", "ALTER TABLE k.t DROP brief"})
+        co_await scene.gateway.cql.must(statement);
       scene.weather.is_down = false;
       CHECK(co_await scene.gets_through());
       CHECK_EQ(co_await scene.cloud.rows("k.t"), 1);

@@ -340,7 +340,7 @@ TEST_CASE("sim: a column that comes and goes while the target is away does not s
          {"ALTER TABLE k.t ADD brief int", "INSERT INTO k.t (k, v, brief) VALUES (1, 'good', 7)",
           "ALTER TABLE k.t DROP brief"}) {
       CHECK((co_await ring.cluster.query(0, statement)).has_value());
-      co_await ring.cloud.site.sleep(seconds(5));
+      co_await ring.cloud.site.sleep(seconds(300));  // until every replica has tried to send the row
     }
     ring.cloud.weather.is_down = false;
     CHECK(co_await ring.gets_through());
