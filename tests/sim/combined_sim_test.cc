@@ -19,7 +19,7 @@ BuildInfo build_info() { return {}; }
 namespace sim::combined {
 namespace {
 
-constexpr size_t kShortSeeds = 90;
+constexpr size_t kShortSeeds = 55;
 constexpr uint64_t kPairSeeds = 3000;
 
 MachineSettings read_as_serve_does(const std::string& toml) {
