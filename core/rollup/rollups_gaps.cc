@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "core/node/node.h"
+#include "core/query/processor.h"
 #include "core/rollup/rollups.h"
-#include "core/shard/shard.h"
 
 namespace ringlet {
 namespace {
