@@ -1,6 +1,12 @@
 # planted_tests: sim_tests whose product has mistakes that can be switched on (core/base/planted.h). The files that hold one are compiled a
 # second time for it; as their objects define all that the libraries' ones do, the linker takes none of those.
+#
+# In a library's unit (unity.cmake), the other files would call or inline the copy without the mistake. So these files stay out of the
+# libraries' units, and only the native presets without a sanitizer pay for that and have planted_tests.
 function(ringlet_planted_tests)
+  if(RINGLET_SANITIZE OR NOT RINGLET_ARCH STREQUAL "amd64")
+    return()
+  endif()
   cmake_parse_arguments(ARG "" "" "LINKS" ${ARGN})
   ringlet_targets_of(links ${ARG_LINKS})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/core/*.cc)
@@ -10,13 +16,12 @@ function(ringlet_planted_tests)
       list(APPEND planted ${source})
     endif()
   endforeach()
+  set_source_files_properties(${planted} PROPERTIES RINGLET_UNITS_ONLY_IN ringlet_planted)
   add_library(ringlet_planted OBJECT EXCLUDE_FROM_ALL ${planted})
   target_compile_definitions(ringlet_planted PRIVATE RINGLET_PLANTED)
   target_link_libraries(ringlet_planted PRIVATE ${links})
   ringlet_without_exceptions(ringlet_planted)
   add_executable(planted_tests EXCLUDE_FROM_ALL $<TARGET_OBJECTS:sim_tests> $<TARGET_OBJECTS:ringlet_planted>)
   set_target_properties(planted_tests PROPERTIES LINKER_LANGUAGE CXX)
-  # A library's unit (unity.cmake) may hold such a file beside others that are needed. The first definition wins, which is the planted one.
-  target_link_options(planted_tests PRIVATE LINKER:--allow-multiple-definition)
   target_link_libraries(planted_tests PRIVATE ${links} Threads::Threads)
 endfunction()
