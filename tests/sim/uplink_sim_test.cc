@@ -61,6 +61,26 @@ Task<void> power_goes_while_the_link_is_down(Scene& scene) {
   co_await scene.end();
 }
 
+// After the TRUNCATE, the backlog's file is the only copy: the uplink cannot send these rows again from the table.
+Task<void> power_goes_after_a_truncate(Scene& scene) {
+  co_await scene.begin();
+  scene.weather.is_down = true;
+  for (int i = 0; i < 8; ++i) co_await scene.gateway.cql.must(numbered(i, "flushed"));
+  const TableRef table = scene.gateway.node.node().catalog().schema()->table("k", "t");
+  require_ok(co_await scene.gateway.node.flush(*table));
+  const Content written = co_await content_of(scene.gateway);
+  co_await scene.gateway.cql.must("TRUNCATE k.t");
+  co_await Executor::current()->sleep_until(scene.scheduler.now() + seconds(400));
+  require_ok(co_await scene.uplinks().store());
+  co_await scene.gateway.lose_power(1);
+  scene.weather = {};
+  co_await scene.dial();
+  CHECK(co_await scene.gets_through());
+  const Content there = co_await content_of(scene.target);
+  CHECK_EQ(difference(written, there), "");
+  co_await scene.end();
+}
+
 Task<void> too_much_waits(Scene& scene) {
   constexpr int kRows = 400;
   scene.gateway.node.options().versions.supported = kRingUplinksFormat;
@@ -420,6 +440,10 @@ TEST_CASE("sim: what a gateway holds is at the other end of its uplink, whatever
 
 TEST_CASE("sim: rows that have waited for a link for minutes arrive after a power cut") {
   for (const uint64_t seed : seeds(2)) play(seed, power_goes_while_the_link_is_down);
+}
+
+TEST_CASE("sim: rows that have waited for a link for minutes arrive although their table was truncated") {
+  play(1, power_goes_after_a_truncate);
 }
 
 TEST_CASE("sim: before format version 3, rows beyond an uplink's size limit are counted as lost") {
