@@ -7,7 +7,8 @@ Three lanes run side by side, each doing one thing at a time in the order of the
   background   `idle` groups, whose tests do not         idle priority
 
 A job with idle priority gets only the processor time that the foreground leaves, so a foreground group has the same timing
-as when it runs alone. `long` groups run last, one at a time, with nothing beside them.
+as when it runs alone. `long` groups run last, one at a time, with nothing beside them. The name `release` stands for the long groups
+with the lanes and settings of tests/release.txt.
 """
 
 import contextlib
@@ -16,10 +17,12 @@ import signal
 import subprocess
 import sys
 import time
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from outcome import Outcome, failures_in, outcome_of
+from release import PLAN, Passes, read_plan
 
 LOGS = Path("build/tests")
 AUTOGROUP = Path("/proc/self/autogroup")
@@ -34,6 +37,7 @@ class Group:
     minutes: float
     needs: list[str]  # each PRESET:TARGET,...
     unbuilt: list[str]
+    settings: dict[str, str] = field(default_factory=dict)  # environment variables
     build_seconds: float = 0
     run_seconds: float = 0
     outcome: Outcome | None = None
@@ -77,7 +81,7 @@ class Job:
         self.group, self.began, self.charged_seconds = group, time.monotonic(), 0.0
         with group.log.open("ab") as log:
             self.process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, "RINGLET_BUILT": built},
+                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env={**os.environ, **group.settings, "RINGLET_BUILT": built},
                 preexec_fn=lower_priority if is_idle else os.setpgrp)
 
     def seconds(self) -> float:
@@ -99,8 +103,8 @@ def clock(seconds: float) -> str:
 class Schedule:
     """Runs groups that may overlap. A single group prints its output as it comes; several print theirs as each one ends."""
 
-    def __init__(self, groups: list[Group], began: float) -> None:
-        self.groups, self.waiting, self.began = groups, list(groups), began
+    def __init__(self, groups: list[Group], began: float, record: Callable[[str, Outcome], None] | None) -> None:
+        self.groups, self.waiting, self.began, self.record = groups, list(groups), began, record
         self.jobs: dict[str, Job] = {}  # by lane: "build", or the `when` of a group
         self.built: set[str] = set()
         self.broken: dict[str, str] = {}  # a need that did not build, and the group whose log says why
@@ -142,6 +146,8 @@ class Schedule:
             self.say(f"output of {group.name}")
         self.print_log(group)
         self.say(f"{group.name}: {group.outcome}")
+        if self.record:
+            self.record(group.name, group.outcome)
 
     def collect(self, lane: str, job: Job, seconds: float) -> None:
         group = job.group
@@ -210,21 +216,36 @@ def summarize(groups: list[Group], began: float) -> Outcome:
     return total
 
 
+def release_groups(table: dict[str, Group], passes: Passes) -> list[Group]:
+    """The short forms. A group that has passed on these sources has its outcome already."""
+    plan = read_plan()
+    if differing := plan.keys() ^ {group.name for group in table.values() if group.when == "long"}:
+        sys.exit(f"{PLAN} must list exactly the long groups of tests/groups.txt. Add or remove: {' '.join(sorted(differing))}")
+    if passes.outcomes:
+        print("--- resuming; these groups have passed on the same sources:", *passes.outcomes, flush=True)
+    return [replace(table[name], when=form.when, settings=form.settings, outcome=passes.outcomes.get(name)) for name, form in plan.items()]
+
+
 def main(names: list[str]) -> int:
-    table = read_groups()
-    if unknown := [name for name in names if name not in table]:
-        print(f"usage: tests/run.sh [GROUP...]\nThere is no group {unknown[0]}. The groups are:\n")
+    table, record = read_groups(), None
+    if names == ["release"]:
+        passes = Passes()
+        groups, record = release_groups(table, passes), passes.add
+    elif unknown := [name for name in names if name not in table]:
+        print(f"usage: tests/run.sh [GROUP...] or tests/run.sh release\nThere is no group {unknown[0]}. The groups are:\n")
         print(Path("tests/groups.txt").read_text(), end="")
         return 2
-    groups = [group for group in table.values() if group.name in names or (not names and group.when != "long")]
+    else:
+        groups = [group for group in table.values() if group.name in names or (not names and group.when != "long")]
+    to_run = [group for group in groups if not group.outcome]
     LOGS.mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     began = time.monotonic()
     with contextlib.suppress(KeyboardInterrupt):
-        Schedule([group for group in groups if group.when != "long"], began).run()
-        for group in groups:
+        Schedule([group for group in to_run if group.when != "long"], began, record).run()
+        for group in to_run:
             if group.when == "long":
-                Schedule([group], began).run()
+                Schedule([group], began, record).run()
     return 1 if summarize(groups, began).failed else 0
 
 

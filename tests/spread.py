@@ -4,6 +4,7 @@
 Prints what a range with failures printed, the slowest cases, and last "N passed, N failed". A range whose process ends early
 (a crash, a sanitizer's finding) is run again case by case, so that every other test counts. With RINGLET_FIGURES=FILE the sums of
 what the tests have tried are held to that table (tests/sim/figures.txt), as one more test.
+With RINGLET_EVERY=N only every Nth case runs, and the figures are not checked. Which cases those are changes with each commit.
 With RINGLET_HANG_SECONDS=N a range that takes longer is stopped and fails, and doctest names the case that was running.
 """
 
@@ -18,6 +19,7 @@ import time
 WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SLOWEST_SHOWN = 10
 HANG_SECONDS = os.environ.get("RINGLET_HANG_SECONDS")
+EVERY = int(os.environ.get("RINGLET_EVERY", "1"))
 TIMED_OUT = (124, 137)  # the exit codes of timeout(1)
 SUMMARY = re.compile(r"^\[doctest\] test cases: +\d+ \| +\d+ passed \| +(\d+) failed", re.M)
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)$", re.M)
@@ -29,10 +31,16 @@ class Cases:
 
     def __init__(self, count):
         self.next, self.count, self.lock = 1, count, threading.Lock()
+        if EVERY > 1:
+            commits = subprocess.run(["git", "rev-list", "--count", "HEAD"], capture_output=True, text=True, check=False).stdout
+            self.next += int(commits or 0) % EVERY
 
     def take(self):
         with self.lock:
             first = self.next
+            if EVERY > 1:
+                self.next += EVERY
+                return first, min(first, self.count)
             size = max(1, (self.count + 1 - first) // (6 * WORKERS))
             self.next = min(self.count + 1, first + size)
             return first, self.next - 1
@@ -106,7 +114,7 @@ def main():
     print(f"{command[0]}: {count} test cases in {time.monotonic() - began:.0f} s; the slowest, in seconds:")
     for seconds, name in sorted(totals.durations, reverse=True)[:SLOWEST_SHOWN]:
         print(f"  {seconds:6.1f}  {name}")
-    if table := os.environ.get("RINGLET_FIGURES"):
+    if EVERY == 1 and (table := os.environ.get("RINGLET_FIGURES")):
         reached = reach_table(totals.figures, table)
         totals.add(reached, not reached, "", False)
     print(f"{totals.passed} passed, {totals.failed} failed")

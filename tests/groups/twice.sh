@@ -4,7 +4,8 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-[ $# -gt 0 ] || set -- amd64 arm64 armhf
+read -ra architectures <<<"${RINGLET_ARCHITECTURES:-amd64 arm64 armhf}"
+[ $# -gt 0 ] || set -- "${architectures[@]}"
 export RINGLET_SIGNING_KEY=${RINGLET_SIGNING_KEY:-$root/build/signing-key.pem}
 second=$root/build/twice
 [ -d "$second" ] || git clone --quiet "$root" "$second"

@@ -22,17 +22,61 @@ def write(folder, files):
         (folder / name).chmod(0o755)
 
 
+def make_repository(folder, groups, build="true"):
+    """A repository with these groups, each {"name when minutes needs": script}."""
+    scripts = {f"tests/groups/{line.split()[0]}.sh": script for line, script in groups.items()}
+    write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in {**scripts, "toolchains/build.sh": build}.items()})
+    write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\noutside CI: no mounts\n"})
+    for name in ("schedule.py", "outcome.py", "release.py"):
+        shutil.copy(ROOT / "tests" / name, folder / "tests")
+
+
+def run_schedule(folder, *names, ci=""):
+    run = subprocess.run([sys.executable, "-B", "tests/schedule.py", *names], cwd=folder, env={**os.environ, "CI": ci},
+                         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+    return run.returncode, run.stdout.splitlines()[-1], run.stdout
+
+
 def scheduled(groups, build="true", ci=""):
-    """Runs CI on a repository with these groups, each {"name when minutes needs": script}."""
     with Folder() as folder:
-        scripts = {f"tests/groups/{line.split()[0]}.sh": script for line, script in groups.items()}
-        write(folder, {name: f"#!/bin/bash\n{script}\n" for name, script in {**scripts, "toolchains/build.sh": build}.items()})
-        write(folder, {"tests/groups.txt": "\n".join(groups), "tests/skips.txt": "# a comment\n\nno such device\noutside CI: no mounts\n"})
-        for name in ("schedule.py", "outcome.py"):
-            shutil.copy(ROOT / "tests" / name, folder / "tests")
-        run = subprocess.run([sys.executable, "-B", "tests/schedule.py"], cwd=folder, env={**os.environ, "CI": ci},
-                             capture_output=True, text=True, timeout=120)
-        return run.returncode, run.stdout.splitlines()[-1], run.stdout
+        make_repository(folder, groups, build)
+        return run_schedule(folder, ci=ci)
+
+
+@test
+def release_resumes():
+    """a release check runs the long groups with their settings, repeats only what has not passed, and starts over after an edit"""
+    with Folder() as folder:
+        make_repository(folder, {"a long 1 -": f"echo a $SIZE >>build/ran; {PASSES}", "quick ci 1 -": "exit 1",
+                                 "b long 1 -": f"echo b >>build/ran; {PASSES}; [ -e build/repaired ]"})
+        write(folder, {"tests/release.txt": "a ci SIZE='very small'\nb long\n", ".gitignore": "build\n"})
+        subprocess.run(["git", "init", "--quiet"], cwd=folder, check=True)
+        assert run_schedule(folder, "release")[:2] == (1, "4 passed, 1 failed, 0 skipped")
+        write(folder, {"build/repaired": ""})
+        assert run_schedule(folder, "release")[:2] == (0, "4 passed, 0 failed, 0 skipped")
+        assert (folder / "build/ran").read_text() == "a very small\nb\nb\n"
+        write(folder, {"source.cc": "", "build/ran": ""})
+        assert run_schedule(folder, "release")[0] == 0 and (folder / "build/ran").read_text() == "a very small\nb\n"
+        write(folder, {"tests/release.txt": "a ci\n"})
+        code, last, _ = run_schedule(folder, "release")
+        assert code == 1 and last.endswith("Add or remove: b"), last
+
+
+@test
+def release_is_complete():
+    """every long group has a short form for the release check"""
+    rows = {name: [line.split() for line in (ROOT / "tests" / name).read_text().splitlines() if not line.startswith("#")]
+            for name in ("groups.txt", "release.txt")}
+    assert {row[0] for row in rows["groups.txt"] if row[1] == "long"} == {row[0] for row in rows["release.txt"]}
+
+
+@test
+def share_of_cases():
+    """RINGLET_EVERY runs one test case in N"""
+    with Folder() as folder:
+        write(folder, {"cases": '#!/bin/bash\necho "filters: 12"; echo "[doctest] test cases: 1 | 1 passed | 0 failed"\n'})
+        run = subprocess.run([ROOT / "tests/spread.py", folder / "cases"], env={**os.environ, "RINGLET_EVERY": "4"}, capture_output=True, text=True)
+    assert run.stdout.endswith("3 passed, 0 failed\n"), run
 
 
 @test
