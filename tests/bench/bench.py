@@ -129,7 +129,7 @@ def compare(seconds):
     ours, theirs = ringlet(), redis()
     for server, target in ((ours, "ringlet"), (theirs, "redis")):
         load(server, target, "fill", in_flight=16)
-    for in_flight, goal in ((1, 0.8), (16, 0.5)):
+    for in_flight, goal in ((1, 1.1), (16, 1.25)):
         show(f"read from memory, 50 connections, {in_flight} in flight", load(ours, "ringlet", "read", in_flight=in_flight, seconds=seconds),
              load(theirs, "redis", "read", in_flight=in_flight, seconds=seconds), goal)
     for connections in (1, 8, 64):
@@ -137,9 +137,9 @@ def compare(seconds):
              load(theirs, "redis", "read", connections, 1, seconds))
     theirs.stop()
     theirs = redis("always")
-    for in_flight in (1, 16):
+    for in_flight, goal in ((1, 1.25), (16, 2)):
         show(f"write group | always, 50 connections, {in_flight} in flight", load(ours, "ringlet", "write", in_flight=in_flight, seconds=seconds),
-             load(theirs, "redis", "write", in_flight=in_flight, seconds=seconds), 0.8)
+             load(theirs, "redis", "write", in_flight=in_flight, seconds=seconds), goal)
     one = load(ours, "ringlet", "write", 1, 1, seconds)
     sync_us = durable_write_p50_us()
     show("write group | always, 1 connection", one, load(theirs, "redis", "write", 1, 1, seconds))
@@ -196,7 +196,7 @@ def footprint():
     print(f"{'file size':44} {RINGLET.stat().st_size:>12,} bytes (limit: 14 MB)")
     server = ringlet(memory="64M")
     time.sleep(1)
-    print(f"{'RSS idle':44} {server.rss_kib() / 1024:>12.1f} MiB (goal <= 18)")
+    print(f"{'RSS idle':44} {server.rss_kib() / 1024:>12.1f} MiB (limit: 12)")
     sensors = os.environ.get("RINGLET_SENSORS") or str(ROOT.parent / "shared/data/sensors.csv")
     def run(*command):
         subprocess.run([str(RINGLET), *map(str, command)], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -212,7 +212,7 @@ def footprint():
         print("the sensor readings are not there: the import was left out")
     server.stop()
     took = sorted(first_answer_ms() for _ in range(9))
-    print(f"{'exec to first answered query, median of 9':44} {took[4]:>12.1f} ms (goal <= 50)")
+    print(f"{'exec to first answered query, median of 9':44} {took[4]:>12.1f} ms (goal <= 40)")
     rows.append({"row": "footprint", "file_bytes": RINGLET.stat().st_size, "first_answer_ms": took[4]})
 
 
