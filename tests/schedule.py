@@ -40,6 +40,8 @@ class Group:
     settings: dict[str, str] = field(default_factory=dict)  # environment variables
     build_seconds: float = 0
     run_seconds: float = 0
+    build_cpu_seconds: float = 0
+    run_cpu_seconds: float = 0
     outcome: Outcome | None = None
     notes: list[str] = field(default_factory=list)  # what the runner itself has to say about a failure
 
@@ -96,6 +98,11 @@ class Job:
         self.process.wait()
 
 
+def cpu_seconds_of_ended_jobs() -> float:
+    used = os.times()
+    return used.children_user + used.children_system
+
+
 def clock(seconds: float) -> str:
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
@@ -150,7 +157,7 @@ class Schedule:
             self.record(group.name, group.outcome)
 
     def collect(self, lane: str, job: Job, seconds: float) -> None:
-        group = job.group
+        group, cpu_before = job.group, cpu_seconds_of_ended_jobs()
         if lane == "ci" or "ci" not in self.jobs:  # the limit of a background group counts only while it can run
             job.charged_seconds += seconds
         if lane != "build" and job.charged_seconds > 60 * group.minutes and job.process.poll() is None:
@@ -159,12 +166,14 @@ class Schedule:
         if job.process.poll() is None:
             return
         del self.jobs[lane]
+        cpu_seconds = cpu_seconds_of_ended_jobs() - cpu_before
         succeeded = job.process.returncode == 0 and not group.notes
         if lane != "build":
-            group.run_seconds = job.seconds()
+            group.run_seconds, group.run_cpu_seconds = job.seconds(), cpu_seconds
             self.finish(group, succeeded)
             return
         group.build_seconds += job.seconds()
+        group.build_cpu_seconds += cpu_seconds
         if succeeded:
             self.built.add(group.unbuilt[0])
         else:
@@ -206,12 +215,12 @@ def summarize(groups: list[Group], began: float) -> Outcome:
             print(failures_in(group.log.read_text(errors="replace")))
     print("--- total")
     for group in groups:
-        times = f"built in {clock(group.build_seconds):>5}, run in {clock(group.run_seconds):>5}"
+        times = (f"built in {clock(group.build_seconds):>5} (CPU {clock(group.build_cpu_seconds):>5}), "
+                 f"run in {clock(group.run_seconds):>5} (CPU {clock(group.run_cpu_seconds):>5})")
         print(f"{group.name:12} {times}  {group.outcome or 'did not finish'}")
     if failed := [name for name, outcome in outcomes.items() if outcome.failed]:
         print("failed groups:", *failed)
-    used = os.times()
-    print(f"The run took {clock(time.monotonic() - began)} and {clock(used.children_user + used.children_system)} of processor time.")
+    print(f"The run took {clock(time.monotonic() - began)} and {clock(cpu_seconds_of_ended_jobs())} of processor time.")
     print(total, flush=True)
     return total
 
