@@ -9,6 +9,7 @@
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
 #include "core/meta/admission_client.h"
+#include "core/ring/ring_plan.h"
 
 namespace ringlet {
 namespace {
@@ -87,7 +88,7 @@ Task<Status> Membership::wait_for_schema(Instant deadline) {
     const uint64_t progress_seen = progress_count_;
     const RingRef ring = co_await parts_.catalog.ring();
     const bool has_schema = ring && ring->find(info.host_id) && version_in_force_ == parts_.catalog.schema()->version;
-    bool is_removed = has_schema && ring->has_left(info.host_id);
+    bool is_removed = has_schema && is_released(*ring, parts_.catalog.members(), info.host_id);
     if (has_schema || clock.now() >= check_removal_at) {
       if (peers != nullptr && co_await peers->detector().check_removed()) is_removed = true;
       check_removal_at = clock.now() + kRemovalCheckPause;

@@ -9,6 +9,7 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
+#include "core/ring/ring_plan.h"
 
 namespace ringlet {
 
@@ -36,7 +37,7 @@ Task<Status> Membership::start() {
   CO_TRY_STATUS(co_await missed_node_->load());
   co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
-  if (ring && ring->has_left(parts_.info.host_id))
+  if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id))
     co_return fail(Errc::config, "this node has left its ring: to join again, start it with an empty --data");
   if (!ring && entry_.is_let_in()) CO_TRY_STATUS(co_await take_part_in_admitting_ring());
   co_return co_await follow_ring(std::move(ring));

@@ -406,6 +406,13 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   auto next_vote = next_members(*ring, members, info_.host_id, answering);
   const bool votes_are_settled = !next_vote;
   const Duration pause = votes_are_settled ? kLookEvery : kLookSoon;
+  // A leader that has left lets its successor remove its vote. Otherwise a power cut could leave that change only in its own log, and it
+  // would not start again.
+  if (next_vote && ring->has_left(info_.host_id) && !next_vote->voters.contains(info_.host_id)) {
+    for (const NodeId& heir : next_vote->voters)
+      if (const auto at = ring->find(heir); at && answering[at->raw] && co_await catalog_.hand_over(heir)) break;
+    co_return pause;
+  }
   if (next_vote) (void)co_await catalog_.change_members(*std::move(next_vote));  // or at the next look
   for (size_t i = 0; i < ring->nodes().size(); ++i)
     if (replicas_->health().is_full(ring->nodes()[i].id)) answering.reset(i);
@@ -422,6 +429,7 @@ Task<Duration> RingKeeper::lead(RingRef ring) {
   const auto* placed = std::get_if<PutNode>(&*next);
   const bool comes_to_rest = placed == nullptr || placed->node.state == State::normal;
   if (comes_to_rest && !votes_are_settled) co_return pause;
+  if (placed == nullptr && !is_released(*ring, catalog_.members(), std::get<DropNode>(*next).node)) co_return pause;
   if (placed == nullptr && !co_await has_heard(std::get<DropNode>(*next).node, *ring)) co_return pause;
   env_.log.info("ring", news_of(*next, *ring, replicas_->health()));
   const auto done = co_await catalog_.propose({base, {*std::move(next)}});
@@ -552,6 +560,7 @@ Task<Status> RingKeeper::let_go(std::string which, bool accept_data_loss, Replic
     const auto has_its_place = [](const RingNode& node) { return node.state == State::normal; };
     if (has_its_place(*found) && std::ranges::count_if(ring->nodes(), has_its_place) == 1)
       co_return fail(Errc::invalid, "cannot remove the last node that owns data: no other node could take it over");
+    if (found->state == State::left) co_return Status{};  // the command was repeated
     if (found->id != info_.host_id && !found->is_witness() && !replicas_->health().is_down(found->id))
       co_return fail(Errc::invalid, "node " + found->address +
                                         " is up: decommission it through that node, with --host " + found->address);

@@ -75,6 +75,10 @@ std::optional<raft::Members> next_members(const Ring& ring, const raft::Members&
   return std::nullopt;
 }
 
+bool is_released(const Ring& ring, const raft::Members& members, const NodeId& node) {
+  return ring.has_left(node) && !(ring.find(node) && members.voters.contains(node));
+}
+
 std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering) {
   const auto nodes = ring.nodes();
   const auto answers = [&](const RingNode& node) { return answering.test(static_cast<size_t>(&node - nodes.data())); };

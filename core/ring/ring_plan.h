@@ -25,6 +25,9 @@ namespace ringlet {
 std::optional<raft::Members> next_members(const Ring& ring, const raft::Members& members, const NodeId& leader,
                                           const NodeSet& answering);
 
+// Whether the ring can do without this node. One that has left is needed until its vote is gone, because it may be half of the majority.
+bool is_released(const Ring& ring, const raft::Members& members, const NodeId& node);
+
 // The next change of a node's entry; nullopt: there is none. `answering`: without those who say that they cannot write.
 std::optional<CatalogChange> next_place(const Ring& ring, const NodeSet& answering);
 

@@ -311,6 +311,7 @@ Task<Status> SimCluster::ask(size_t number, std::function<Task<Status>(Node&)> w
 
 Task<Status> SimCluster::let_go(size_t asked, std::string which) {
   if (which.empty()) machines_[asked]->may_have_left = true;
+  for (const auto& machine : machines_) machine->may_have_left |= machine->up && machine->world.net.name() == which;
   const auto leave = [&which](Node& node) { return node.ring_keeper().let_go(which, true, {}); };
   co_return co_await ask(asked, leave);
 }

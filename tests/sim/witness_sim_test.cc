@@ -268,4 +268,29 @@ TEST_CASE("sim: a witness stores no rows, and can be lost, replaced and removed"
   });
 }
 
+TEST_CASE("sim: the removal of the witness ends, at whatever moment the power fails while one data node is down") {
+  for (const int variant : {0, 1, 2, 3})
+    for (const int after_ms : {0, 5, 60, 105, 205, 305, 1000}) {
+      const size_t absent = variant % 2;
+      const bool witness_fails = variant >= 2;
+      CAPTURE(variant);
+      CAPTURE(after_ms);
+      in_pair([=](StatementScene& scene) -> Task<void> {
+        const size_t asked = 1 - absent;
+        co_await lose_partner(scene, absent);
+        require_ok(co_await scene.cluster.let_go(asked, "node 2"));
+        co_await scene.pass(millis(after_ms));
+        co_await scene.cluster.crash(asked);
+        if (witness_fails) co_await scene.cluster.crash(kWitnessMachine);
+        co_await scene.pass(seconds(3));
+        if (witness_fails) co_await scene.cluster.wake(kWitnessMachine, 0);
+        co_await scene.cluster.wake(asked, 0);
+        co_await scene.cluster.wake(absent, 0);
+        co_await settle(scene.cluster, 2);
+        co_await scene.run(absent, "ALTER TABLE k.t ADD w int");
+        co_await scene.run(absent, "UPDATE k.t SET w = 1 WHERE k = 0");
+      });
+    }
+}
+
 }  // namespace ringlet::sim
