@@ -34,7 +34,8 @@ Membership::~Membership() = default;
 Task<Status> Membership::start() {
   if (parts_.info.is_export_only) co_return Status{};
   CO_TRY_STATUS(co_await check_not_removed(parts_.local));
-  CO_TRY_STATUS(co_await missed_node_->load());
+  // A node that joins is no longer the empty stranger that the ring found here, so its CQL port opens again.
+  if (entry_.through.empty()) CO_TRY_STATUS(co_await missed_node_->load());
   co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
   if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id))

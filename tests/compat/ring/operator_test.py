@@ -152,10 +152,10 @@ def lost_data():
         three.start()
         assert refuses(three), "a restart has opened it again"
 
-        three.kill()
-        shutil.rmtree(three.data)
+        three.kill()                             # its directory stays, with the mark that closed the port
         three.start("--join", one.address, "--token", done(one.ask("invite", "--replace", three.address)).out.strip())
         until("it has its old place", lambda: all_up(one, two, three))
+        assert not refuses(three), "the replacement serves no clients"
         held_whole(ring, one, two, three)
 
 
