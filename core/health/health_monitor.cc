@@ -60,6 +60,11 @@ bool is_about_ring(std::string_view code) {
   return code == "data_unavailable" || code == "majority_lost" || code == "clocks_differ";
 }
 
+void note_safety(const RingState& state, HealthFacts& facts) {
+  facts.ring = assess_safety(state);
+  facts.witness = assess_witness(state);
+}
+
 void judge_uplinks(const std::vector<Uplinks::Line>& uplinks, HealthFacts& facts) {
   for (const Uplinks::Line& line : uplinks) {
     UplinkReport report = line.report;
@@ -281,7 +286,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     facts.card_used_percent = card->used_percent;
     facts.card_seconds_left = card_seconds_left(*card, written_, node_.flash().days());
   }
-  if (const MissedNode& missed = node_.missed_node(); node_.is_alone() && missed.is_closed())
+  if (const MissedNode& missed = node_.missed_node(); missed.is_closed())
     facts.looked_for = {missed.what_it_means(), missed.what_to_do()};
   if (Peers* const peers = node_.membership().peers()) {
     facts.stop_reason = peers->fence().stop_reason();
@@ -303,7 +308,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     }
     if (const Repairs* repairs = node_.repairs();
         repairs != nullptr && !facts.has_left_ring && ring->nodes().size() > 1)
-      facts.ring = assess_safety(node_.ring_keeper().state_of(ring, repairs->unrepaired_replications()));
+      note_safety(node_.ring_keeper().state_of(ring, repairs->unrepaired_replications()), facts);
   }
   ask_node(facts);
   CO_TRY_STATUS(co_await forecast_with_retention(node_, facts));

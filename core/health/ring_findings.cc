@@ -70,7 +70,7 @@ std::optional<Finding> majority_lost(const HealthFacts& facts) {
                                  ? "Its only voting node is down: "
                                  : std::to_string(ring.down_voters.size()) + " of its " + std::to_string(ring.voters) +
                                        " voting nodes " + (ring.down_voters.size() == 1 ? "is" : "are") + " down: ";
-  return Finding{.level = HealthLevel::warn,
+  return Finding{.level = HealthLevel::bad,
                  .title = "The ring has lost its majority.",
                  .means = voters + name_list(ring.down_voters) +
                           ". The schema and the roles cannot change, and no node can be added, replaced or removed. "
@@ -137,6 +137,27 @@ std::optional<Finding> one_current_copy(const HealthFacts& facts) {
                              : "Make sure that " + pair->second +
                                    " is running and reachable, and that its disk works and has free space. It then "
                                    "catches up by itself.",
+                 .is_local = false};
+}
+
+std::optional<Finding> takeover_blocked(const HealthFacts& facts) {
+  if (facts.witness.blocking_takeover.empty()) return {};
+  return Finding{.level = HealthLevel::bad,
+                 .title = "This node cannot take over from the node that is down.",
+                 .means = "The replication of " + name_list(facts.witness.blocking_takeover) +
+                          " was changed, and this node may not have all of those rows yet. Requests at QUORUM and "
+                          "conditional writes therefore fail in every keyspace.",
+                 .todo = joined(start_advice(1), removal_advice(facts.ring)),
+                 .is_local = false};
+}
+
+std::optional<Finding> witness_unused(const HealthFacts& facts) {
+  if (facts.witness.unprotected.empty()) return {};
+  return Finding{.level = HealthLevel::warn,
+                 .title = "The witness does not protect every keyspace.",
+                 .means = "The replication factor of " + name_list(facts.witness.unprotected) +
+                          " is above 2, so QUORUM fails there while either data node is down.",
+                 .todo = with_all_nodes(facts, "Lower the factor to 2 with `ALTER KEYSPACE`."),
                  .is_local = false};
 }
 

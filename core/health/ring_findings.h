@@ -11,6 +11,8 @@ std::optional<Finding> majority_lost(const HealthFacts& facts);
 std::optional<Finding> nodes_silent(const HealthFacts& facts);
 std::optional<Finding> single_replica(const HealthFacts& facts);
 std::optional<Finding> one_current_copy(const HealthFacts& facts);
+std::optional<Finding> takeover_blocked(const HealthFacts& facts);
+std::optional<Finding> witness_unused(const HealthFacts& facts);
 std::optional<Finding> ring_of_two(const HealthFacts& facts);
 std::optional<Finding> node_rejected(const HealthFacts& facts);
 std::optional<Finding> too_few_nodes(const HealthFacts& facts);

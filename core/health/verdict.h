@@ -16,6 +16,7 @@
 
 #include "core/base/types.h"
 #include "core/env/disk.h"
+#include "core/health/witness_limits.h"
 #include "core/membership/data_safety.h"
 
 namespace ringlet {
@@ -80,6 +81,7 @@ struct HealthFacts {
   int64_t other_time_ahead_s = 0;         // and how far
   std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
   DataSafety ring;                        // empty on a standalone node
+  WitnessLimits witness;
 
   std::vector<std::string> backup_problems;  // of schedules, each a sentence
   std::vector<std::string> stuck_uplinks;    // each with why nothing gets through

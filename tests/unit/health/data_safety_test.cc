@@ -34,9 +34,16 @@ struct Site {
   }
   RingState state() const { return {ring_of(nodes), std::make_shared<const Schema>(schema), down, voters, unrepaired}; }
 
+  void add_witness() {
+    nodes.push_back(ring_node(9, "dc1", "r1", {}));
+    nodes.back().state = State::witness;
+    for (const RingNode& node : nodes) voters.insert(node.id);
+  }
+
   Verdict verdict() const {
     HealthFacts facts;
     facts.ring = assess_safety(state());
+    facts.witness = assess_witness(state());
     for (const DownNode& node : facts.ring.down) facts.silent_nodes.push_back(node.address);
     return judge(facts);
   }
@@ -197,6 +204,29 @@ TEST_SUITE("data safety") {
     }
   }
 
+  TEST_CASE("a keyspace with three replicas is reported as soon as the ring has a witness") {
+    Site site(2);
+    site.add("two", simple(2));
+    site.add("three", simple(3));
+    CHECK_EQ(site.codes(), Names{"ring_of_two"});
+    site.add_witness();
+    CHECK_EQ(site.codes(), Names{"witness_unused"});
+    CHECK(site.verdict().findings[0].means.contains("factor of three is above 2"));
+  }
+
+  TEST_CASE("a takeover that waits for a change of replication names the keyspace") {
+    Site site(2);
+    site.add_witness();
+    site.add("other", simple(2));
+    site.unrepaired["other"] = {simple(1)};
+    CHECK_EQ(site.codes(), Names{});
+    site.down.set(2);
+    CHECK_EQ(site.codes(), Names{"nodes_silent"});
+    site.down = NodeSet().set(1);
+    CHECK_EQ(site.codes(), Names{"data_unavailable", "takeover_blocked", "nodes_silent"});
+    CHECK(site.verdict().findings[1].means.contains("replication of other was changed"));
+  }
+
   TEST_CASE("without a majority the finding names the voters, and no membership command is advised") {
     Site site(2);
     site.add("k", simple(2));
@@ -204,6 +234,8 @@ TEST_SUITE("data safety") {
     CHECK_EQ(site.codes(), Names{"nodes_silent"});
     site.down = NodeSet().set(0);
     CHECK_EQ(site.codes(), Names{"majority_lost", "nodes_silent"});
+    CHECK_FALSE(site.verdict().healthy());
+    CHECK_EQ(site.verdict().local_fault(), nullptr);
     CHECK(site.verdict().findings[0].means.starts_with("Its only voting node is down: 10.0.0.1."));
     site.add("k", simple(1));
     CHECK(site.refusal(0).contains("no majority"));
