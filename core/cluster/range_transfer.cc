@@ -176,7 +176,10 @@ Task<Status> RangeTransfer::give_away(Replicas& replicas, TableId table,
     const ReplicaNodes nodes = placement->replicas_of(tokens);
     if (std::ranges::any_of(nodes.owners, is_self)) continue;
     if (before && std::ranges::none_of(before->replicas_of(tokens.last).owners, is_self)) continue;
-    const Range range{placement, {.owners = self, .joining = nodes.owners}, Consistency::one};
+    std::vector<NodeIndex> receivers(nodes.owners.begin(), nodes.owners.end());
+    // A node that is taking the range over may have streamed it already.
+    if (before) std::ranges::remove_copy_if(nodes.joining, std::back_inserter(receivers), is_self);
+    const Range range{placement, {.owners = self, .joining = receivers}, Consistency::one};
     CO_TRY_STATUS(co_await bring_range(replicas, range, std::move(command)));
   }
   co_return Status{};
