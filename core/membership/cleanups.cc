@@ -56,6 +56,18 @@ Task<Status> Cleanups::open() {
   co_return Status{};
 }
 
+void Cleanups::begin(Repairs& repairs) {
+  parts_.repairs = &repairs;
+  repairs.on_hand_overs_changed([this] { report_old_rows(); });
+  task_.start(PeriodicTask::FirstRun::now);
+}
+
+// Rows of a former replication count like rows that await a cleanup: deletions reach neither. Peers learn from this when they are handed over.
+void Cleanups::report_old_rows() {
+  MUST(parts_.repairs != nullptr);
+  member_.cleaned_up_ring = parts_.repairs->has_to_hand_over(*parts_.catalog.schema()) ? 0 : clean_ring_.raw;
+}
+
 Task<void> Cleanups::store() {
   Bytes owed, ring;
   for (const TableId& table : owed_) owed += table.bytes();
@@ -88,7 +100,8 @@ Task<void> Cleanups::run() {
   const RingRef ring = ring_;
   if (!is_stored_) co_await store();
   if (task_.is_stopping() || ring != ring_) co_return;  // ring_changed() has scheduled the next run
-  if (owed_.empty()) member_.cleaned_up_ring = ring->version().raw;
+  if (owed_.empty()) clean_ring_ = ring->version();
+  report_old_rows();
   if (owed_.empty() && is_stored_) co_return;
   if (due_ == kNever) due_ = env_.clock.now() + delay_;
   if (env_.clock.now() < due_) co_return task_.run_by(due_);

@@ -48,10 +48,7 @@ class Cleanups {
 
   Task<Status> open();
   void ring_changed(RingRef ring);
-  void begin(const Repairs& repairs) {
-    parts_.repairs = &repairs;
-    task_.start(PeriodicTask::FirstRun::now);
-  }
+  void begin(Repairs& repairs);
   void stop() { task_.stop(); }
   Task<void> join() { return task_.join(); }  // once the engines have stopped, which ends their part of a cleanup
 
@@ -59,6 +56,7 @@ class Cleanups {
   Task<void> run();
   Task<Status> clean_up_owed();
   Task<void> store();
+  void report_old_rows();
 
   Env& env_;
   LocalStore& local_;
@@ -68,6 +66,7 @@ class Cleanups {
   CleanupParts parts_;
   RingRef ring_;  // by which owed_ was worked out; null: this node has not been in one
   std::set<TableId> owed_;
+  RingVersion clean_ring_{0};       // the newest under which no cleanup was owed
   Duration delay_ = kCleanupAfter;  // doubles after each failure
   Instant due_ = kNever;            // of the next attempt; kNever: the delay has not begun
 };

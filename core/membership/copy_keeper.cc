@@ -82,7 +82,7 @@ Task<PairFacts> CopyKeeper::observe(const Ring& ring, NodeId partner) {
   // Only the reply to a heartbeat shows that this node was started from an old copy of its directory.
   const bool has_heard_witness = ring.witness() && health.state(ring.node(*ring.witness()).id).report_is_fresh;
   facts.has_all_rows = (has_heard_witness || known) && !member.generations.has_to_fetch() && !member.was_let_go &&
-                       repairs_.unrepaired_replications().empty();
+                       repairs_.has_repaired_replications();
   facts.has_sent_all = sent_.ring == ring.version() && sent_.is_complete;
   co_return facts;
 }

@@ -114,9 +114,10 @@ NodeSet down_in_quorum_with(const RingState& state, NodeIndex node) {
   const NodeSet gone = NodeSet(state.down).set(node.raw);
   NodeSet found;
   for (const TableGroup& group : table_groups(state))
-    visit_ranges(state.ring, group.replications.front(), group.without_copy, [&](const NodeSet& replicas, double) {
-      if (replicas[node.raw] && 2 * (replicas & gone).count() > replicas.count()) found |= replicas & gone;
-    });
+    for (const Replication& replication : group.replications)
+      visit_ranges(state.ring, replication, group.without_copy, [&](const NodeSet& replicas, double) {
+        if (replicas[node.raw] && 2 * (replicas & gone).count() > replicas.count()) found |= replicas & gone;
+      });
   return found.reset(node.raw);
 }
 

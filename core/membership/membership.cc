@@ -26,6 +26,8 @@ Membership::Membership(Parts parts, RingEntry entry)
                                                  parts_.versions, parts_.info)),
       version_in_force_(parts_.catalog.schema()->version) {
   ring_keeper_->on_fetching([this] { note_progress(); });
+  ring_keeper_->stay_while(
+      [this] { return repairs() == nullptr || repairs()->has_to_hand_over(*parts_.catalog.schema()); });
   parts_.services.add_unowned(*keys_);
 }
 

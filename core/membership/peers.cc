@@ -37,7 +37,7 @@ Task<Status> Peers::take_part(RingRef ring) {
   // The hints that a node has kept for the others go with that node.
   const auto has_gone = [&](const RingNode& node) { return !node.tokens.empty() && !ring->find(node.id); };
   if (ring_ && std::ranges::any_of(ring_->nodes(), has_gone)) suspect_missed_writes();
-  ring_ = ring;
+  const RingRef before = std::exchange(ring_, ring);
   member_.newest_ring = ring->version().raw;
   auto tell = [&](Shard& shard) -> Task<void> {
     coordinators_[shard.id.raw]->take_part(env_, member_, ring);
@@ -47,6 +47,7 @@ Task<Status> Peers::take_part(RingRef ring) {
   };
   co_await shards_.visit_all(tell);
   member_.places.set_ring(*ring, member_.info.host_id);
+  if (repairs_ && before) co_await repairs_->ring_changed(before, ring);
   cleanups_.ring_changed(ring);
   if (copies_) copies_->ring_changed();
   if (sender_) co_return Status{};

@@ -7,6 +7,7 @@
 #include "core/base/ring_limits.h"
 #include "core/data/data_set.h"
 #include "core/data/token_range.h"
+#include "core/membership/former_replicas.h"
 
 namespace ringlet {
 namespace {
@@ -125,10 +126,11 @@ Task<Status> Repairs::store() {
 // Ends at the first error, since a replica that is away fails all tables alike.
 Task<void> Repairs::look() {
   co_await ask_for_old_writes();
+  co_await ask_former_replicas();
   co_await tell_engines();
   if (task_) co_return;
   co_await turn_.acquire();
-  for (const auto& [keyspace, all] : Replications(replications_)) (void)co_await hand_over(keyspace);
+  co_await hand_over_all();
   co_await spread_among_live();
   turn_.release();
   for (const TableId& id : due_tables()) {
@@ -162,29 +164,108 @@ bool Repairs::note_replications(const Schema& schema) {
     if (!all.empty()) {
       for (const auto& [table_name, table] : keyspace->tables) want(table->id);
       if (std::ranges::count(unrepaired_[name], all.back()) == 0) unrepaired_[name].push_back(all.back());
+      handed_over_.erase(name);
+      look_soon();
     }
     std::erase(all, keyspace->replication);
     all.push_back(keyspace->replication);
     changed = true;
   }
+  on_hand_overs_changed_();
   return changed;
+}
+
+// A hand-over finds its ranges in the newest ring. If that no longer shows them, the node hands over all rows that it does not own.
+Task<void> Repairs::ring_changed(RingRef before, RingRef after) {
+  const auto everywhere = replication_on_all_nodes();
+  const auto loses_ranges = [&](const auto& former) {
+    return stops_owning(Placement(before, former), Placement(after, former), member_.info.host_id);
+  };
+  bool changed = false;
+  for (auto& [keyspace, all] : replications_) {
+    if (all.size() < 2) continue;
+    look_soon();
+    if (std::ranges::count(all, everywhere) > 0 || std::none_of(all.begin(), all.end() - 1, loses_ranges)) continue;
+    all.insert(all.begin(), everywhere);
+    changed = true;
+  }
+  if (changed) std::ignore = co_await store();  // a failure is made up for by the next store()
+}
+
+bool Repairs::is_repaired_here(const Keyspace& keyspace) const {
+  return !has_to_hand_over(keyspace) && std::ranges::all_of(keyspace.tables, [this](const auto& table) {
+    const auto mark = marks_.find(table.second->id);
+    return mark == marks_.end() || mark->second.through.raw != 0;
+  });
+}
+
+bool Repairs::has_repaired_replications() const {
+  return std::ranges::all_of(unrepaired_, [this](const auto& known) {
+    const KeyspaceRef keyspace = shards_[ShardId{0}].schema->keyspace(known.first);
+    return !keyspace || is_repaired_here(*keyspace);
+  });
+}
+
+// The peers that may still hold rows of the keyspace that its replicas lack.
+std::vector<NodeId> Repairs::awaited_replicas(const Keyspace& keyspace) const {
+  const auto former = unrepaired_.find(keyspace.name);
+  if (former == unrepaired_.end() || keyspace.tables.empty()) return {};
+  std::vector<NodeId> nodes = former_replicas(replicas_.ring(), former->second, keyspace.replication);
+  const auto done = handed_over_.find(keyspace.name);
+  std::erase_if(nodes, [&](const NodeId& node) {
+    return node == member_.info.host_id || (done != handed_over_.end() && done->second.contains(node));
+  });
+  return nodes;
+}
+
+// A peer has handed its rows over if it has the schema and reports no old writes.
+Task<void> Repairs::ask_former_replicas() {
+  const SchemaRef schema = shards_[ShardId{0}].schema;
+  for (const auto& [name, keyspace] : schema->keyspaces)
+    for (const NodeId& node : awaited_replicas(*keyspace)) {
+      if (schedule_.is_stopping() || replicas_.health().is_silent(node)) continue;
+      const auto known = co_await replicas_.detector().heartbeat(node);
+      const bool is_current = known && known->schema >= schema->version && shards_[ShardId{0}].schema == schema;
+      if (is_current && !replicas_.health().may_hold_old_writes(node))
+        handed_over_[name].insert(node);
+      else
+        look_soon();
+    }
 }
 
 // Returns true if there is something new to store.
 bool Repairs::drop_repaired_replications(const Schema& schema) {
-  const auto is_repaired = [this](const auto& table) {
-    const auto mark = marks_.find(table.second->id);
-    return mark == marks_.end() || mark->second.through.raw != 0;
-  };
-  return std::erase_if(unrepaired_, [&](const auto& known) {
-           const KeyspaceRef keyspace = schema.keyspace(known.first);
-           return !keyspace || (!has_to_hand_over(*keyspace) && std::ranges::all_of(keyspace->tables, is_repaired));
-         }) > 0;
+  const size_t dropped = std::erase_if(unrepaired_, [&](const auto& known) {
+    const KeyspaceRef keyspace = schema.keyspace(known.first);
+    return !keyspace || (is_repaired_here(*keyspace) && awaited_replicas(*keyspace).empty());
+  });
+  std::erase_if(handed_over_, [this](const auto& known) { return !unrepaired_.contains(known.first); });
+  return dropped > 0;
+}
+
+bool Repairs::has_to_hand_over(const Schema& schema) const {
+  return std::ranges::any_of(schema.keyspaces, [this](const auto& known) { return has_to_hand_over(*known.second); });
 }
 
 bool Repairs::has_to_hand_over(const Keyspace& keyspace) const {
   const auto known = replications_.find(keyspace.name);
   return known != replications_.end() && known->second != std::vector{keyspace.replication};
+}
+
+// REQUIRES: turn_ is held.
+Task<void> Repairs::hand_over_all() {
+  bool has_failed = false;
+  for (const auto& [keyspace, all] : Replications(replications_)) {
+    const Status sent = co_await hand_over(keyspace);
+    if (sent || is_conflict(sent.error().code) || schedule_.is_stopping()) continue;
+    has_failed = true;
+    if (!std::exchange(has_warned_of_hand_over_, true))
+      env_.log.warning("ring", "rows of " + keyspace +
+                                   " have not reached their new replicas. This node keeps them, retries every minute, "
+                                   "and cannot leave the ring until then: " +
+                                   sent.error().detail);
+  }
+  has_warned_of_hand_over_ = has_failed;
 }
 
 // REQUIRES: turn_ is held.
@@ -197,6 +278,7 @@ Task<Status> Repairs::hand_over(std::string name) {
       if (!is_data_set(table->id)) CO_TRY_STATUS(co_await transfer_.give_away(replicas_, table->id, &former));
   if (!replications_.contains(name) || replications_[name] != all) co_return Status{};  // it has changed again
   replications_[name] = {all.back()};
+  on_hand_overs_changed_();
   co_return co_await store();
 }
 

@@ -4,7 +4,8 @@
 //               nobody keeps for it, and where a keyspace's replication has changed
 //   asked       `ringlet repair`, answered when done
 // Always holds
-//   - rows that this node owned under a former replication, and owns no more, go to their owners first
+//   - rows that this node owned under a former replication, and owns no more, go to their owners first. Until then the node reports
+//     old writes, runs no cleanup and does not leave the ring, and its peers keep counting it as a replica (data_safety.h)
 //   - while a replica is down, the live ones get each other's rows: when asked, and once for a table that is due. That does not count as a repair
 //   - a table that cannot be repaired keeps no other one waiting
 //   - one part of a range at a time, and a pause after each as long as it took
@@ -15,6 +16,7 @@
 // On shard 0's executor.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -55,7 +57,13 @@ class Repairs {
   Task<void> expect(
       std::vector<TableRef> tables);  // that repair() is called for each: after a kill the node does so by itself
   bool has_to_hand_over(const Keyspace& keyspace) const;  // rows of a former replication, perhaps
-  // The earlier replications of keyspaces that this node has not repaired since they changed. Their new replicas may lack rows.
+  bool has_to_hand_over(const Schema& schema) const;
+  // Called when has_to_hand_over() may have changed.
+  void on_hand_overs_changed(std::function<void()> listener) { on_hand_overs_changed_ = std::move(listener); }
+  Task<void> ring_changed(RingRef before, RingRef after);
+  bool has_repaired_replications() const;  // this node's own part, whatever former replicas still have to send
+  // The earlier replications of keyspaces that this node has not repaired since they changed, or whose replicas have not all handed their
+  // rows over. Their new replicas may lack rows.
   const Replications& unrepaired_replications() const { return unrepaired_; }
   // How far each table is: after every change of the schema, too, before anything of a new table can be forgotten.
   Task<void> tell_engines();
@@ -70,6 +78,10 @@ class Repairs {
   std::vector<TableId> due_tables() const;
   bool note_replications(const Schema& schema);
   bool drop_repaired_replications(const Schema& schema);
+  bool is_repaired_here(const Keyspace& keyspace) const;
+  std::vector<NodeId> awaited_replicas(const Keyspace& keyspace) const;
+  Task<void> ask_former_replicas();
+  Task<void> hand_over_all();
   Task<Status> hand_over(std::string keyspace);
   Task<void> spread_among_live();
   Task<Status> repair_part(const PlacementRef& placement, Token first, Token last, RepairReport& report);
@@ -89,6 +101,10 @@ class Repairs {
   RingMember& member_;
   RepairMarks marks_;  // of tables that other nodes hold, too
   Replications replications_, unrepaired_;
+  // By keyspace: the former replicas that have handed their rows over since its last change.
+  std::map<std::string, std::set<NodeId>> handed_over_;
+  std::function<void()> on_hand_overs_changed_ = [] {};
+  bool has_warned_of_hand_over_ = false;
   std::map<TableId, Instant> failed_;                   // when their last repair did
   std::map<TableId, std::set<NodeId>> spread_without_;  // the nodes that were down when the others were last compared
   RangeTransfer transfer_;

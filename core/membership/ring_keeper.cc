@@ -448,9 +448,9 @@ bool RingKeeper::has_to_bring(const Ring& ring) const {
   const auto moving = std::ranges::find_if(ring.nodes(), &RingNode::is_moving);
   if (moving == ring.nodes().end()) return false;
   if (moving->moves_tokens()) return moving->id == info_.host_id && moving->move.phase == TokenMove::Phase::streaming;
-  if (moving->id == info_.host_id)
-    return moving->state == State::joining || moving->state == State::leaving || moving->state == State::replacing;
-  return moving->state == State::dead && catalog_.leads();
+  if (moving->id != info_.host_id) return moving->state == State::dead && catalog_.leads();
+  if (moving->state == State::leaving) return !must_stay_();
+  return moving->state == State::joining || moving->state == State::replacing;
 }
 
 Task<void> RingKeeper::bring(RingRef ring) {

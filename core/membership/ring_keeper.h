@@ -60,6 +60,9 @@ class RingKeeper {
   // Called when a peer answers for the first time since this node started, or since the peer was down.
   void on_return(std::function<Task<void>(NodeId)> listener) { on_return_ = std::move(listener); }
 
+  // A leaving node waits while this returns true: it has rows of a former replication, which its transfer would not send.
+  void stay_while(std::function<bool()> must_stay) { must_stay_ = std::move(must_stay); }
+
   void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
   // While it has stepped aside, the node counts as serving no clients (core/node/disk_failover.h). Any thread may read the flag.
   void step_aside(bool is_aside);
@@ -139,6 +142,7 @@ class RingKeeper {
   bool placing_ = false, told_of_conflict_ = false;  // of an entry
   std::optional<Instant> alone_since_;               // no majority answers
   std::function<void()> on_fetching_;
+  std::function<bool()> must_stay_;
   std::function<Task<void>(NodeId)> on_return_;
   std::set<NodeId> returned_;
   PeriodicTask task_;
