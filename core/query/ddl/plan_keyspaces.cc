@@ -7,6 +7,7 @@
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/statement_properties.h"
 #include "core/query/system/system_tables.h"
+#include "core/ring/placement.h"
 
 namespace ringlet {
 namespace {
@@ -118,6 +119,10 @@ Result<std::vector<std::string>> apply_properties(const cql::PropertyMap& writte
         Replication(put.name, planning.data_centers, warnings).stored(std::move(*replication), put.replication));
   }
   put.durable_writes = durable.value_or(put.durable_writes);
+  if (durable == false && !is_system_keyspace(put.name))
+    warnings.push_back("With durable_writes = false, writes to " + put.name +
+                       " bypass the commit log, so a crash or power cut loses all writes since a table's last flush: "
+                       "use it only for expendable data");
   return warnings;
 }
 
@@ -158,7 +163,12 @@ SchemaPlan plan_alter_keyspace(const cql::AlterKeyspace& alter, const Schema& sc
   TRY(auto warnings, apply_properties(alter.properties, planning, put));
   uint32_t nodes = 0;
   for (const auto& [name, count] : planning.data_centers) nodes += count;
-  if (nodes > 1 && !keyspace->tables.empty() && put.replication != keyspace->replication)
+  const bool moves_rows = !keyspace->tables.empty() && put.replication != keyspace->replication;
+  if (moves_rows && ReplicationFactors::of(put.replication).total == 0)
+    warnings.push_back("The keyspace " + alter.name +
+                       " has no replicas now, so a cleanup or a decommission deletes its rows: set its earlier "
+                       "replication again to keep them");
+  else if (moves_rows && nodes > 1)
     warnings.push_back("The nodes are streaming the rows of " + alter.name +
                        " to their new replicas, and reads may miss rows until they finish: run `ringlet repair " +
                        alter.name +

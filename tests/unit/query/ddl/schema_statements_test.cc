@@ -63,6 +63,31 @@ TEST_SUITE("schema_statements") {
     CHECK_EQ(bench.last()->warnings.size(), 1);
   }
 
+  TEST_CASE("a statement that turns durable writes off says what that can lose, and no other does") {
+    SchemaBench bench;
+    const auto warnings_of = [&bench](const std::string& text) {
+      REQUIRE_EQ(bench.run(text), "");
+      std::string all;
+      for (const std::string& warning : bench.last()->warnings) all += warning;
+      return all;
+    };
+    CHECK(warnings_of(std::string(kCreateKs) + " AND durable_writes = false").contains("power cut loses"));
+    CHECK_EQ(warnings_of("ALTER KEYSPACE ks WITH replication = {'class': 'SimpleStrategy'}"), "");
+    CHECK_EQ(warnings_of("ALTER KEYSPACE ks WITH durable_writes = true"), "");
+    CHECK(warnings_of("ALTER KEYSPACE ks WITH durable_writes = false").contains("power cut loses"));
+    CHECK_EQ(warnings_of("ALTER KEYSPACE system_distributed WITH durable_writes = false"), "");
+  }
+
+  TEST_CASE("a keyspace with tables that loses all replicas gets a warning") {
+    SchemaBench bench;
+    REQUIRE_EQ(bench.run(kCreateKs), "");
+    REQUIRE_EQ(bench.run("CREATE TABLE t (k int PRIMARY KEY)"), "");
+    REQUIRE_EQ(bench.run("ALTER KEYSPACE ks WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 0}"),
+               "");
+    REQUIRE_EQ(bench.last()->warnings.size(), 1);
+    CHECK(bench.last()->warnings[0].contains("has no replicas"));
+  }
+
   TEST_CASE("an existing table is refused with the names that the protocol wants") {
     SchemaBench bench;
     REQUIRE_EQ(bench.run(kCreateKs), "");
