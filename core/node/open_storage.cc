@@ -232,6 +232,11 @@ Task<Status> open_log(NodeParts& node, const ManifestState& manifest) {
                        node.replay_report, node.start_facts.replayed_writes};
   recovery.tables.insert(paxos_table()->id);
   const LogOptions options = log_options(node.memory, node.options.log);
+  if (options.mode == LogMode::periodic)
+    node.env.log.warning(
+        "storage", "with --log-mode periodic, a crash or power cut can lose the acknowledged writes of the last " +
+                       std::to_string(options.period.nanos / 1000000) +
+                       " ms, and more while the disk is slow; --log-mode group loses none");
   CO_TRY(node.log, co_await recover_commit_log(std::move(recovery), options));
   node.log->on_pressure(
       [&node](TableId table, ShardId shard) { node.tasks.spawn(flush_for_log(*node.shards, table, shard)); });
