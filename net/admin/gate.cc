@@ -7,6 +7,8 @@
 #include "core/access/logins.h"
 #include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/membership/ring_keeper.h"
+#include "core/meta/catalog.h"
 #include "core/node/node.h"
 #include "core/ring/node_info.h"
 #include "net/admin/answers.h"
@@ -34,6 +36,14 @@ Response refuse_stranger(const Request& request, std::string why) {
   // A browser would answer this with a window of its own, and remember the password beyond any logout.
   if (!from_browser(request)) response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"ringlet\"");
   return response;
+}
+
+// Without a leader, the rest of the ring may have added a token or a role, or changed a password, that this node has not heard of.
+bool catalog_may_lag(Node& node) {
+  const NodeId self = node.info().host_id;
+  if (node.is_alone() || node.catalog().members().voters == std::set{self}) return false;
+  const std::optional<NodeId> leader = node.catalog().leader();
+  return !leader || (*leader != self && !node.ring_keeper().sight_of(*leader).answers);
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
@@ -91,6 +101,12 @@ Task<Judged> Gate::by_password(const Request& request, std::string name, std::st
   auto who = is_token ? log_in_by_token(*node_.catalog().schema(), *node_.catalog().entries(), login.password)
                       : co_await node_.logins().log_in(std::move(login));
   if (who) co_return *std::move(who);
+  // Writers drop their points after a 401. Every wrong credential gets this same response, so it reveals no name.
+  const bool is_write = request.path == "/write" || request.path == "/api/v2/write";
+  if (is_write && who.error().code == Errc::bad_credentials && catalog_may_lag(node_))
+    co_return std::unexpected(refuse(503,
+                                     "this node does not know these credentials, and cannot reach a majority of its "
+                                     "ring to find out whether they are new: try again later"));
   co_return std::unexpected(who.error().code == Errc::bad_credentials ? refuse_stranger(request, who.error().detail)
                                                                       : refuse(who.error()));
 }

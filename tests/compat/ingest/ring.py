@@ -6,7 +6,7 @@ import os
 import time
 
 from free_port import free_port
-from kit import ADMIN, Publisher, Server, until
+from kit import ADMIN, Publisher, Server, basic, until
 from suite import done, test
 
 NETWORK = f"127.{os.getpid() // 250 % 250 + 1}.{os.getpid() % 250 + 1}"  # this run's own
@@ -60,7 +60,8 @@ def overwrites_in_a_ring():
 
 @test
 def in_a_ring():
-    """Rules and tokens hold on every node. Without enough replicas HTTP gets a 503, and MQTT waits to acknowledge."""
+    """Rules and tokens hold on every node. Without enough replicas HTTP gets a 503, and MQTT waits to acknowledge.
+    Without a majority unknown credentials get a 503 too."""
     with contextlib.ExitStack() as stack:
         first, second, third = start_ring(stack)
         second.mqtt("add", "plant/{sensor}", "--table", "plant.readings", "--consistency", "all")
@@ -82,3 +83,12 @@ def in_a_ring():
             third.start()
             until("it is acknowledged", waiting.is_published)
         assert third.values("SELECT value FROM plant.readings") == [(1.0,), (2.0,)]
+
+        strangers = [{"Authorization": "Token new"}, basic("nobody", "wrong"), basic(ADMIN[0], "wrong")]
+        until("the ring has a leader", lambda: first.write("m v=1 1", headers=strangers[0]).status == 401)
+        second.kill()
+        third.kill()
+        until("the node misses its majority", lambda: first.write("m v=1 1", headers=strangers[0]).status == 503)
+        replies = [first.request("POST", "/api/v2/write?bucket=plant", "m v=1 1", who).has(503) for who in strangers]
+        assert len({reply.text for reply in replies}) == 1 and replies[0].headers["Retry-After"] == "1"
+        first.write("m v=1 1", headers=bearer).has(204)
