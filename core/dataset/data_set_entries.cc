@@ -66,6 +66,12 @@ StoreAddress source_of(const CatalogEntries& entries, const TableId& set, const 
   return stored && stored->url == url ? *stored : StoreAddress{.url = url};
 }
 
+Status check_source_format(const StoreAddress& source, FormatVersion active) {
+  constexpr FormatVersion kBucketHostFormat{3};
+  if (!source.endpoint.contains(kBucketPlaceholder)) return {};
+  return require_format(active, kBucketHostFormat, "{bucket} in --s3-endpoint");
+}
+
 std::vector<StoreAddress> sources_in(const CatalogEntries& entries) {
   std::vector<StoreAddress> sources;
   for (const auto& [name, bytes] : entries_under(entries, kSourcePrefix))

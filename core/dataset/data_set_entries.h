@@ -31,7 +31,8 @@ std::vector<DataSetFollow> follows_in(const CatalogEntries& entries);
 
 // The address for fetching a set from `url`, with the credentials that were stored for that URL.
 StoreAddress source_of(const CatalogEntries& entries, const TableId& set, const std::string& url);
-std::vector<StoreAddress> sources_in(const CatalogEntries& entries);  // of sets and of followed locations
+std::vector<StoreAddress> sources_in(const CatalogEntries& entries);           // of sets and of followed locations
+Status check_source_format(const StoreAddress& source, FormatVersion active);  // can every node use it?
 void plan_source(const CatalogEntries& entries, const TableId& set, const StoreAddress& source,
                  std::vector<CatalogChange>& changes);
 // Removes the entries of sets and tables that are gone.

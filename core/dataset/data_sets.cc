@@ -50,6 +50,7 @@ Task<Result<std::string>> DataSets::load(DataSetWish wish) {
   if (!source.is_only_url() || source.is_s3())
     CO_TRY_STATUS(require_format(node_.catalog().format(), kCatalogEntriesFormat,
                                  "a data set in S3, or with credentials, a query or a CA"));
+  CO_TRY_STATUS(check_source_format(source, node_.catalog().format()));
   CO_TRY(const Opened opened, co_await open(source, wish.sha256));
   const auto plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     TRY(CatalogCommand command, plan_load(schema, wish, opened.manifest));

@@ -22,6 +22,7 @@ bool is_at_stage(const TableRef& set, DataSetNote::Stage stage) {
 
 Task<Result<std::string>> DataSets::follow(DataSetWish wish, uint64_t every_seconds) {
   CO_TRY_STATUS(require_format(node_.catalog().format(), kCatalogEntriesFormat, "following a location"));
+  CO_TRY_STATUS(check_source_format(wish.address(), node_.catalog().format()));
   if (every_seconds == 0 || every_seconds > kFollowSecondsMax)
     co_return fail(Errc::invalid, "the time between checks must be between one second and 366 days");
   DataSetFollow wanted{wish.keyspace, wish.table, wish.address(), every_seconds, wish.bytes_per_second};

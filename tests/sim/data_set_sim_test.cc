@@ -265,6 +265,28 @@ TEST_SUITE("data_set_sim") {
     });
   }
 
+  TEST_CASE("sim: a bucket in the endpoint's host name needs format version 3") {
+    for (const uint32_t format : {2, 3})
+      run_sim(1, [format](SimWorld& world) -> Task<void> {
+        const Table table = model_table(1, "ks", true);
+        Places places;
+        places.build(world.disk, table, 'a');
+        NodeDriver driver(world);
+        driver.options().versions.supported = FormatVersion{format};
+        require_ok(co_await driver.start(1));
+        require_ok(co_await driver.make({table}));
+        DataSets sets(driver.node(), places.opener());
+        sets.start();
+        const DataSetWish wish{table.keyspace, table.name, "a", {}, 0, {.endpoint = "https://{bucket}.example.com"}};
+        const auto loaded = co_await sets.load(wish);
+        CHECK_EQ(loaded.has_value(), format == 3);
+        const auto followed = co_await sets.follow(wish, 60);
+        CHECK_EQ(!followed && followed.error().detail.contains("{bucket}"), format == 2);
+        co_await sets.stop();
+        require_ok(co_await driver.stop());
+      });
+  }
+
   TEST_CASE("sim: a file of a data set that the medium did not keep is fetched again before the set is ready") {
     run_sim(1, [](SimWorld& world) -> Task<void> {
       const Table table = model_table(1, "ks", true);
