@@ -18,7 +18,7 @@ void advise(Error& error, const std::string& directory) {
 
 template <class T>
 T advised(T result, const std::string& directory) {
-  if (!result && result.error().detail.contains(directory)) advise(result.error(), directory);
+  if (!result) advise(result.error(), directory);
   return result;
 }
 
@@ -43,10 +43,19 @@ class GatewayStore final : public ObjectStore {
     return std::make_unique<GatewayReader>(std::move(reader), directory_);
   }
   Status put(const std::string& name, uint64_t bytes, const Pieces& pieces) override {
-    return advised(store_->put(name, bytes, pieces), directory_);
+    bool has_source_failed = false;  // then the directory is not at fault
+    const Status stored = store_->put(name, bytes, [&](uint64_t offset) {
+      Result<Bytes> piece = pieces(offset);
+      has_source_failed = !piece;
+      return piece;
+    });
+    return has_source_failed ? stored : advised(stored, directory_);
   }
   Status list(const std::string& folder, const Visitor& visit) override {
-    return advised(store_->list(folder, visit), directory_);
+    Status visited;
+    const Status listed =
+        store_->list(folder, [&](std::string_view name, uint64_t bytes) { return visited = visit(name, bytes); });
+    return visited ? advised(listed, directory_) : listed;
   }
   Status remove(const std::string& name) override { return advised(store_->remove(name), directory_); }
 
