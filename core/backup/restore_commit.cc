@@ -8,20 +8,20 @@
 namespace ringlet {
 namespace {
 
-constexpr int kSchemaTriesMax = 16;  // other changes of the schema that may come first
+constexpr int kSchemaTriesMax = 16;  // how often a concurrent schema change may win
 
 }  // namespace
 
 // --- what the tables held --------------------------------------------------------------------------------------------
 
-// Null: nothing. In a ring the table goes with the schema's change, else it is emptied here.
+// The table whose rows the target replaces, or null. A ring replaces it by a schema change, and a lone node truncates it.
 TableRef Restore::replaced_by(const RestoreTarget& target) const {
   if (!request_.replace) return nullptr;
   if (request_.of_ring) return target.instead_of;
   return target.is_new ? nullptr : target.to;
 }
 
-// A table of which nothing could be read is not replaced by nothing.
+// Refuses to replace a table's rows if the restore could read none for it.
 Task<Status> Restore::refuse_to_empty() {
   for (const RestoreTarget& target : targets_) {
     bool any = false, lacks = backups_lack_, is_all_later = false;
@@ -69,7 +69,7 @@ Task<Status> Restore::keep_what_goes() {
   co_return Status{};
 }
 
-// Nothing that is compared at the end is unlinked before.
+// Commits a merge. The files that count_hidden() compares stay linked until it has finished.
 Task<Status> Restore::commit_beside() {
   co_await all_.keep_names(true);
   co_await list_held();
@@ -94,7 +94,7 @@ Task<void> Restore::list_held() {
   }
 }
 
-// The restore is done: where counting fails, nothing is said.
+// The restore has succeeded already, so a count that fails is left out of the report.
 Task<void> Restore::count_hidden() {
   all_.work_->told.step = "compare";
   hidden_rows_.resize(targets_.size());
@@ -125,7 +125,8 @@ Task<Status> Restore::commit() {
     status = co_await parts_.local.edit_manifest(std::move(edit));
     if (status) co_await show_files();
     if (status) co_await clear_replaced();
-    const bool undecided = !status && status.error().code == Errc::io;  // then a start finds out
+    const bool undecided =
+        !status && status.error().code == Errc::io;  // the next start finds out whether it was committed
     if (!undecided) (void)co_await parts_.backups.restored(kept, status.has_value());
   }
   co_await let_go();
@@ -232,7 +233,7 @@ Task<void> Restore::show_files() {
   co_await home.hop();
 }
 
-// What goes wrong here costs nothing: a start unlinks what is left, and backups tell of their gap.
+// Errors are ignored: the next start unlinks the remaining files, and incremental backups report their gap.
 Task<void> Restore::clear_replaced() {
   Executor& home = *Executor::current();
   for (uint16_t s = 0; s < static_cast<uint16_t>(shares_.size()); ++s) {
@@ -254,7 +255,7 @@ Task<void> Restore::let_go() {
   co_await home.hop();
 }
 
-// Every shard opens what it will read of: its own files, and all that were written under another number of shards.
+// Every shard opens its own files, and all files that were written with another number of shards.
 Status Restore::open_copies(std::vector<ManifestFile>& added) {
   const uint16_t shards = parts_.shards.count();
   for (const Copy& copy : copies_) {
