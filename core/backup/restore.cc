@@ -26,6 +26,7 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kLookUpAfter = millis(100);  // is the node stopping?
+constexpr int kCopyAttemptsMax = 3;             // of a file whose copy does not read back as it was written
 
 }  // namespace
 
@@ -393,16 +394,29 @@ Task<Status> Restore::rewrite_once(Copy& copy, SalvageReport* salvage, SstableOp
 
 Task<Status> Restore::copy(Copy& copy) {
   if (needs_rewrite(copy)) co_return co_await rewrite(copy, nullptr);
+  const auto report_mismatch = output_of(copy).on_mismatch;
+  uint64_t counted = 0;
+  for (int attempt = 1;; ++attempt) {
+    bool differs = false;
+    const auto on_mismatch = [&](const Error& mismatch) {
+      differs = true;
+      if (report_mismatch) report_mismatch(mismatch);
+    };
+    const Status copied = co_await copy_once(copy, on_mismatch, counted);
+    if (copied || !differs || attempt == kCopyAttemptsMax) co_return copied;
+  }
+}
+
+Task<Status> Restore::copy_once(Copy& copy, std::function<void(const Error&)> on_mismatch, uint64_t& counted) {
   const SnapshotFile& file = *copy.file;
   const std::string from = path_of(file);
   const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
   CO_TRY(const auto adoption, SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest,
-                                                                       newest_version, output_of(copy).on_mismatch}));
-  uint64_t counted = 0;
+                                                                       newest_version, std::move(on_mismatch)}));
   for (bool more = true; more;) {
     CO_TRY_STATUS(all_.going_on());
     CO_TRY(more, adoption->step());
-    const uint64_t done = more ? std::min(adoption->bytes_done(), file.bytes) : file.bytes;
+    const uint64_t done = more ? std::clamp(adoption->bytes_done(), counted, file.bytes) : file.bytes;
     co_await pace(done - std::exchange(counted, done));
   }
   copy.made = true;

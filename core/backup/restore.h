@@ -54,6 +54,7 @@ class Restore {
   Status make_room() const;
   Task<Status> copy_all();
   Task<Status> copy(Copy& copy);
+  Task<Status> copy_once(Copy& copy, std::function<void(const Error&)> on_mismatch, uint64_t& counted);
   bool needs_rewrite(const Copy& copy) const;
   SstableOptions output_of(const Copy& copy) const;
   Task<Status> rewrite(Copy& copy, SalvageReport* salvage);
