@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/backup/snapshot_folder.h"
+#include "core/backup/snapshot_turn.h"
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
 #include "core/data/data_set.h"
@@ -16,6 +17,8 @@ namespace {
 constexpr int64_t kHourMs = 3600000;
 constexpr Duration kLookEvery = seconds(300), kCheckDiskEvery = seconds(5);
 constexpr const char* kAges = "auto-snapshot-ages";
+constexpr std::string_view kCopySuffix =
+    "_restored";  // a restore into the table itself would not show a dropped column
 
 std::string_view time_in(std::string_view name) { return name.substr(name.find('-') + 1); }
 
@@ -91,7 +94,10 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
     env_.log.warning("backup", why);
     co_return why;
   }
-  const auto taken = co_await snapshots_.take_before(what, scope);
+  const bool of_column = what == nullptr;
+  MUST(!of_column || tables->size() == 1);
+  const auto taken = co_await (of_column ? SnapshotTurn::take_columns(snapshots_, tables->front(), nullptr)
+                                         : snapshots_.take_before(what, scope));
   if (!taken)
     co_return fail(taken.error().code,
                    "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
@@ -99,8 +105,10 @@ Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope sco
   co_await remove_outlived();
   const int64_t until_ms = env_.clock.wall().raw / 1000 + int64_t{hours_} * kHourMs;
   const uint64_t damaged = taken->damaged_files();
+  const std::string copy = scope.table.substr(0, kTableNameCharsMax - kCopySuffix.size()).append(kCopySuffix);
   co_return "A snapshot of " + whose + " is kept until " + timestamp_text(until_ms).substr(0, 16) +
       " UTC: `ringlet restore " + taken->name +
+      (of_column ? " " + whose + " --as " + scope.keyspace + "." + copy : "") +
       (damaged == 0 ? "` restores it"
                     : " --incomplete` restores what is readable: " + counted(damaged, "file") +
                           (damaged == 1 ? " is" : " are") + " corrupt");
@@ -110,8 +118,10 @@ Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef
   const std::vector<TableRef> tables{table};
   if (hours_ == 0 || is_data_set(table->id) || !co_await snapshots_.hold_anything(tables)) co_return;
   const auto now = co_await space();
-  const auto kept = now && is_short_of_space(*now) ? fail(Errc::no_space, kShortOfSpace)
-                                                   : co_await snapshots_.take_lost(what, table, std::move(before));
+  Result<SnapshotSummary> kept = fail(Errc::no_space, kShortOfSpace);
+  if (!now || !is_short_of_space(*now))
+    kept = co_await (what == nullptr ? SnapshotTurn::take_columns(snapshots_, table, std::move(before))
+                                     : snapshots_.take_lost(what, table, std::move(before)));
   if (!kept)
     env_.log.warning("backup",
                      "No snapshot was taken of " + table->keyspace + "." + table->name + ": " + kept.error().detail);

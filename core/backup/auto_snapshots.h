@@ -1,6 +1,6 @@
 // Snapshots that the node takes by itself, before data goes: `dropped-<time>-<name>`, `truncated-<time>-<name>`, and `replaced-<time>-<name>`
-// before a restore that replaces. The time is one that people read, in older names milliseconds. A snapshot is links: it costs nothing but
-// the space that would have been freed.
+// before a restore that replaces; `dropped-<time>-column-of-<table>` before a column is dropped. The time is one that people read, in older
+// names milliseconds. A snapshot is links: it costs nothing but the space that would have been freed.
 //
 // On a gateway that space matters. So they are kept for hours, not for ever: long enough for a mistake to be seen. The hours are
 // those that the node has run, counted in metadata.db: a wall clock that jumps forward takes nothing away before its time. The oldest go
@@ -42,13 +42,18 @@ class AutoSnapshots final : public PeriodicService {
   // data and until when, or why none does; nothing where there was no data, or none is wanted.
   Task<Result<std::string>> before_drop(TableScope scope) { return before("dropped", std::move(scope)); }
   Task<Result<std::string>> before_truncate(TableScope scope) { return before("truncated", std::move(scope)); }
+  Task<Result<std::string>> before_column_drop(TableScope scope) { return before(nullptr, std::move(scope)); }
+  // Another node's statement drops a column that `table` of `before` has. A failure is logged.
+  Task<void> after_column_drop(TableRef table, SchemaRef before) {
+    return after_loss(nullptr, std::move(table), std::move(before));
+  }
   // Another node's statement has taken the table out of the schema: `before` had it. What fails is in the log.
   Task<void> after_loss(const char* what, TableRef table, SchemaRef before);
   uint32_t hours() const { return hours_; }
   void set_hours(uint32_t hours);  // also for the snapshots that there are
 
  private:
-  Task<Result<std::string>> before(const char* what, TableScope scope);
+  Task<Result<std::string>> before(const char* what, TableScope scope);  // null `what`: only a column goes
   Task<void> run() override;
   Task<void> remove_outlived();
   std::vector<AutoSnapshot> aged(const std::vector<std::string>& names);

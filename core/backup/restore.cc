@@ -160,7 +160,7 @@ void Restore::note_later_writes() {
 void Restore::find_dropped_tables() {
   Disk& disk = parts_.env.disk;
   for (const std::string& name : snapshot_names(disk).value_or(std::vector<std::string>{})) {
-    if (!name.starts_with("dropped-")) continue;
+    if (!name.starts_with("dropped-") || is_column_snapshot(name)) continue;
     if (const auto saved = read_snapshot(disk, name))
       for (const auto& [keyspace_name, keyspace] : saved->schema->keyspaces)
         for (const auto& [table_name, table] : keyspace->tables) dropped_.insert(table->id);

@@ -2,6 +2,7 @@
 #include "core/backup/ring_snapshots.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <utility>
 
@@ -18,10 +19,11 @@ namespace {
 
 constexpr const char* kSetting = "ring-restore";  // encode_ring_question(), while one commits
 constexpr Duration kAnswerWithin = seconds(10), kTakeWithin = seconds(600), kBetweenQuestions = millis(300);
-constexpr Duration kKeepWithin = seconds(4);        // a statement waits for it
-constexpr Duration kLeaderGone = seconds(2);        // then another restore may take the place of one that only copies
-constexpr Duration kLeaderSilentMax = seconds(60);  // then a node gives up what it has copied
-constexpr Duration kAwayPatience = seconds(20);     // a client waits so long for nodes that have gone while it restores
+constexpr Duration kKeepWithin = seconds(4);          // a statement waits for it
+constexpr Duration kDropFollowsWithin = seconds(60);  // of the snapshot that was taken for a column's drop
+constexpr Duration kLeaderGone = seconds(2);          // then another restore may take the place of one that only copies
+constexpr Duration kLeaderSilentMax = seconds(60);    // then a node gives up what it has copied
+constexpr Duration kAwayPatience = seconds(20);  // a client waits so long for nodes that have gone while it restores
 
 // All are in the order of their names.
 void add(const SnapshotTable& table, std::vector<SnapshotTable>& all) {
@@ -203,7 +205,44 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
 }
 
 Task<void> RingSnapshots::keep_everywhere(std::string name, TableScope scope) {
-  if (parts_.replicas() != nullptr) (void)co_await ask_all(TakeSnapshot{name, scope, true}, kKeepWithin);
+  if (parts_.replicas() == nullptr) co_return;
+  if (is_column_snapshot(name)) note_columns_kept(scope);
+  (void)co_await ask_all(TakeSnapshot{name, scope, true}, kKeepWithin);
+}
+
+void RingSnapshots::note_columns_kept(const TableScope& scope) {
+  const Instant now = parts_.env.clock.now();
+  std::erase_if(columns_kept_, [now](const auto& kept) { return kept.second.second + kDropFollowsWithin < now; });
+  if (const TableRef table = parts_.catalog.schema()->table(scope.keyspace, scope.table))
+    columns_kept_[table->id] = {table->version, now};
+}
+
+// A table can lose columns many times, so the snapshot that was taken nearest to the drop counts.
+Task<bool> RingSnapshots::keep_columns_as_others(TableRef table, SchemaRef before, Timestamp dropped_at) {
+  if (const auto kept = columns_kept_.extract(table->id);
+      kept && kept.mapped().first == table->version &&
+      parts_.env.clock.now() <= kept.mapped().second + kDropFollowsWithin)
+    co_return true;
+  const std::vector<TableRef> tables{table};
+  if (!co_await parts_.snapshots.hold_anything(tables)) co_return false;
+  std::string name;
+  double nearest_us = kDropFollowsWithin.nanos / 1e3;
+  for (const Heard& one : co_await ask_all(ListSnapshots{}, kKeepWithin)) {
+    const auto* snapshots = one.answer ? std::get_if<std::vector<SnapshotSummary>>(&*one.answer) : nullptr;
+    if (snapshots == nullptr) continue;
+    for (const SnapshotSummary& snapshot : *snapshots) {
+      const double apart_us =
+          std::abs(static_cast<double>(snapshot.taken_at.raw) - static_cast<double>(dropped_at.raw));
+      if (!is_column_snapshot(snapshot.name) || apart_us >= nearest_us ||
+          std::ranges::count(snapshot.tables, table->id, &SnapshotTable::id) == 0)
+        continue;
+      nearest_us = apart_us;
+      name = snapshot.name;
+    }
+  }
+  if (name.empty()) co_return false;
+  const Status added = co_await add_part(name, tables, std::move(before));
+  co_return added || added.error().code == Errc::exists;
 }
 
 // A table's id is lost once. Of several snapshots that have it the newest counts: the statements of the others have failed.
@@ -216,6 +255,7 @@ Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> 
     if (snapshots == nullptr) continue;
     for (const SnapshotSummary& snapshot : *snapshots) {
       if (!snapshot.name.starts_with("dropped-") && !snapshot.name.starts_with("truncated-")) continue;
+      if (is_column_snapshot(snapshot.name)) continue;
       for (const SnapshotTable& table : snapshot.tables)
         if (auto& known = newest[table.id]; known == nullptr || known->taken_at < snapshot.taken_at) known = &snapshot;
     }
@@ -452,9 +492,12 @@ Task<RingAnswer> RingSnapshots::take_here(TakeSnapshot take) {
   const auto tables = parts_.snapshots.tables_in(take.scope);
   if (!tables) co_return tables.error();
   if (!co_await parts_.snapshots.hold_anything(*tables)) co_return PartState{.done = true};
-  auto taken = co_await parts_.snapshots.take_as(std::move(take.name), std::move(take.scope));
+  auto taken = co_await parts_.snapshots.take_as(take.name, take.scope);
   if (!taken) co_return std::move(taken).error();  // the node keeps it when the tables go
-  for (const TableRef& table : *tables) parts_.is_kept(table->id);
+  if (is_column_snapshot(take.name))
+    note_columns_kept(take.scope);
+  else
+    for (const TableRef& table : *tables) parts_.is_kept(table->id);
   co_return PartState{.done = true};
 }
 

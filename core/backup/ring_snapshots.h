@@ -63,6 +63,8 @@ class RingSnapshots final : public PeerService {
   // This node was away then, and has just heard of the loss: it adds its part to the snapshots that others have of these tables, which
   // `before` had. Returns the tables that are not kept so.
   Task<std::vector<TableRef>> keep_as_others(std::vector<TableRef> lost, SchemaRef before);
+  // The same for a column that `table` of `before` has, and that was dropped at `dropped_at`. False: this node has no part of such a snapshot.
+  Task<bool> keep_columns_as_others(TableRef table, SchemaRef before, Timestamp dropped_at);
   Task<Result<std::vector<SnapshotOfRing>>> list();
   // Which nodes did not answer, and still have it.
   Task<Result<std::vector<std::string>>> remove(std::string name);
@@ -116,6 +118,7 @@ class RingSnapshots final : public PeerService {
   Task<RingAnswer> carry_out(RingQuestion question);
   Task<Status> add_part(const std::string& name, const std::vector<TableRef>& lost, SchemaRef before);
   Task<RingAnswer> take_here(TakeSnapshot take);
+  void note_columns_kept(const TableScope& scope);
 
   Task<Status> plan(Led& led);
   Task<Status> copy_everywhere(Led& led);
@@ -134,6 +137,8 @@ class RingSnapshots final : public PeerService {
   Executor& home_;
   std::shared_ptr<Led> led_;  // the last one, when it has ended
   std::unique_ptr<OwnPart> own_;
+  // The tables of the latest column snapshots, and when those were taken. Only a shortcut: without an entry the node asks its peers.
+  std::map<TableId, std::pair<SchemaVersion, Instant>> columns_kept_;
   RangeTransfer transfer_;
   bool stopping_ = false;
   Event news_, stopped_;

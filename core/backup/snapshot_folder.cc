@@ -73,6 +73,8 @@ bool is_auto_snapshot(const std::string& name) {
   return name.starts_with("dropped-") || name.starts_with("truncated-") || name.starts_with("replaced-");
 }
 
+bool is_column_snapshot(std::string_view name) { return name.starts_with("dropped-") && name.contains(kColumnOf); }
+
 static constexpr std::string_view kTransferPrefix = "transfer-";
 
 std::string transfer_snapshot_name(const Uuid& job) { return std::string(kTransferPrefix) + to_string(job); }

@@ -14,6 +14,10 @@ namespace ringlet {
 // Letters, digits, '_', '-' and inner dots, at most kSnapshotNameCharsMax: Errc::invalid for anything else.
 Status check_snapshot_name(const std::string& name);
 bool is_auto_snapshot(const std::string& name);  // taken by the node itself: auto_snapshots.h
+// One that was taken before a column was dropped, of a table that still exists: dropped-2026-12-24-17.38-column-of-orders. Earlier
+// releases expire it like any other name that begins with "dropped-".
+inline constexpr std::string_view kColumnOf = "column-of-";
+bool is_column_snapshot(std::string_view name);
 // What the node calls one that it takes before `of` is `what`: truncated-2026-12-24-17.38-orders, in UTC; the second one of that minute ends
 // in .2. Cut to a name's length.
 std::string auto_snapshot_name(const std::string& what, Timestamp now, const std::string& of, int count);

@@ -21,6 +21,9 @@ class SnapshotTurn {
                                           SchemaRef before) {
     return snapshots_.take_tables(name, tables, false, std::move(before));
   }
+  // Takes the automatic snapshot of a table that loses a column, with the columns that `before` has; null: the catalog's schema. Waits a few
+  // seconds for its turn.
+  static Task<Result<SnapshotSummary>> take_columns(Snapshots& snapshots, TableRef table, SchemaRef before);
   ~SnapshotTurn() {
     snapshots_.work_.reset();
     snapshots_.ended_.notify_all();

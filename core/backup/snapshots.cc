@@ -147,6 +147,15 @@ Task<Result<SnapshotSummary>> Snapshots::take_lost(const char* what, TableRef ta
   co_return co_await take_own(what, name, tables, std::move(before));
 }
 
+Task<Result<SnapshotSummary>> SnapshotTurn::take_columns(Snapshots& snapshots, TableRef table, SchemaRef before) {
+  const Instant patience = snapshots.parts_.env.clock.now() + kPatience;
+  while (snapshots.work_ && co_await snapshots.ended_.wait_until(patience)) continue;
+  CO_TRY(const auto turn, begin(snapshots, "snapshot", table->name));
+  const std::vector<TableRef> tables{table};
+  const std::string of = std::string(kColumnOf) + table->name;
+  co_return co_await snapshots.take_own("dropped", of, tables, std::move(before));
+}
+
 // In the turn of whoever calls it.
 Task<Result<SnapshotSummary>> Snapshots::take_own(const char* what, const std::string& of,
                                                   const std::vector<TableRef>& tables, SchemaRef as_of) {

@@ -215,6 +215,20 @@ Result<std::optional<PlannedSchemaChange>> plan_schema_statement(const cql::Stat
   return planned;
 }
 
+std::optional<ColumnName> column_dropped_by(const cql::Statement& statement, const Schema& schema,
+                                            const SchemaPlanning& planning) {
+  const auto* alter = std::get_if<cql::AlterTable>(&statement);
+  const auto* drop = alter != nullptr ? std::get_if<cql::DropColumns>(&alter->action) : nullptr;
+  if (drop == nullptr) return std::nullopt;
+  const auto planned = plan_schema_statement(statement, schema, planning).value_or(std::nullopt);
+  if (!planned) return std::nullopt;
+  const TableRef table = schema.table(planned->change.keyspace, planned->change.name);
+  MUST(table);
+  for (const std::string& name : drop->columns)
+    if (table->find(name) != nullptr) return ColumnName{table->keyspace, table->name, name};
+  return std::nullopt;
+}
+
 Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, Shard& home, Catalog& catalog,
                                                SchemaPlanning planning) {
   for (int tries = 1;; ++tries) {

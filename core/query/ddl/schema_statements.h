@@ -35,6 +35,13 @@ struct PlannedSchemaChange {
 Result<std::optional<PlannedSchemaChange>> plan_schema_statement(const cql::Statement& statement, const Schema& schema,
                                                                  const SchemaPlanning& planning);
 
+struct ColumnName {
+  std::string keyspace, table, name;
+};
+// One of the columns that the statement would drop. None if it is no ALTER TABLE ... DROP, would be refused, or has nothing to do.
+std::optional<ColumnName> column_dropped_by(const cql::Statement& statement, const Schema& schema,
+                                            const SchemaPlanning& planning);
+
 // SchemaChange, or Void when nothing was to be done. Runs on `home`'s executor, against the snapshot that it holds; the
 // statement and `home` outlive the Task. Errc::overloaded when other changes were faster again and again.
 Task<Result<QueryResult>> run_schema_statement(const cql::Statement& statement, Shard& home, Catalog& catalog,
