@@ -23,6 +23,15 @@ Timestamp newest_return(const Table& before, const Table& after) {
   return newest;
 }
 
+// The latest time at which the change drops a column that `before` has; kNoTimestamp: it drops none.
+Timestamp newest_drop(const Table& before, const Table& after) {
+  Timestamp newest = kNoTimestamp;
+  for (const DroppedColumn& dropped : after.dropped)
+    if (before.find(dropped.id) && before.dropped_at(dropped.id) != dropped.dropped_at)
+      newest = std::max(newest, dropped.dropped_at);
+  return newest;
+}
+
 // An uplink holds unsent writes only in memory and in the commit log, which forgets them with their table's rows. A flush gives it a
 // file of its own. The rows go even if that fails, because the disk may be full.
 Task<void> flush_forwarded(NodeParts& node, std::vector<TableRef> tables) {
@@ -44,6 +53,10 @@ void CatalogApplier::note_snapshot(const TableId& table) { snapshot_times_[table
 
 Task<Result<std::string>> CatalogApplier::snapshot_before_loss(bool drop, TableScope scope) {
   const auto keep = [&]() -> Task<Result<std::string>> {
+    if (const size_t dot = scope.table.find('.'); dot != std::string::npos) {
+      scope.table.resize(dot);
+      co_return co_await node_.auto_snapshots->before_column_drop(std::move(scope));
+    }
     const auto tables = node_.snapshots->tables_in(scope);
     if (tables) co_await flush_forwarded(node_, *tables);
     if (tables && !node_.membership->is_alone())
@@ -80,6 +93,19 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
   co_await run_on(*node_.env.shards.front(), keep);
 }
 
+// A node of a ring that missed the coordinator's snapshot takes its own, before its engines begin to discard the column's values.
+Task<void> CatalogApplier::snapshot_dropped_columns(SchemaRef before, std::vector<TableRef> changed) {
+  if (node_.membership->is_alone() || node_.auto_snapshots->hours() == 0) co_return;
+  for (const TableRef& after : changed) {
+    const TableRef table = before->table(after->id);
+    const Timestamp dropped_at = newest_drop(*table, *after);
+    if (dropped_at == kNoTimestamp || is_change_log(table->id) || is_data_set(table->id) || is_set_aside(table->name))
+      continue;
+    if (!co_await node_.ring_snapshots->keep_columns_as_others(table, before, dropped_at))
+      co_await node_.auto_snapshots->after_column_drop(table, before);
+  }
+}
+
 void CatalogApplier::log_if_failed(const Status& done) {
   if (!done)
     node_.env.log.warning("schema",
@@ -107,6 +133,7 @@ Task<void> CatalogApplier::apply(CatalogState before, CatalogState after) {
 Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
   node_.tasks.spawn(tell_backups(after));
   const SchemaDifference difference = schema_difference(*before, *after);
+  co_await snapshot_dropped_columns(before, difference.changed);
   auto change = [&](Shard& shard) -> Task<void> {
     for (const TableRef& table : difference.made) {
       shard.engine.create_table(table);

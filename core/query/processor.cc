@@ -344,6 +344,7 @@ DataCenters Processor::data_centers() {
 Task<Result<QueryResult>> Processor::change_schema(const cql::Statement& statement, const std::string& keyspace,
                                                    const Identity& who) {
   const cql::PlanContext names{*schema(), keyspace};
+  const SchemaPlanning planning{keyspace, data_centers(), home().stamps, *dice_, who.role, guardrails_for(who)};
   std::string kept;
   if (const auto* drop = std::get_if<cql::DropTable>(&statement)) {
     if (const auto table = cql::find_table(names, drop->name)) {
@@ -351,8 +352,9 @@ Task<Result<QueryResult>> Processor::change_schema(const cql::Statement& stateme
     }
   } else if (const auto* all = std::get_if<cql::DropKeyspace>(&statement)) {
     CO_TRY(kept, co_await services_.before_loss(true, all->name, {}));
+  } else if (const auto column = column_dropped_by(statement, *home().schema, planning)) {
+    CO_TRY(kept, co_await services_.before_loss(true, column->keyspace, column->table + "." + column->name));
   }
-  const SchemaPlanning planning{keyspace, data_centers(), home().stamps, *dice_, who.role, guardrails_for(who)};
   CO_TRY(QueryResult changed, co_await run_schema_statement(statement, home(), services_.catalog, planning));
   if (const auto* change = std::get_if<SchemaChange>(&changed.body)) services_.announce(*change);
   if (!kept.empty()) changed.warnings.push_back(std::move(kept));

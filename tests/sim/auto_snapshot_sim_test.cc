@@ -171,6 +171,53 @@ TEST_SUITE("auto_snapshot_sim") {
     });
   }
 
+  TEST_CASE("sim: the values of a dropped column come back by the command that the statement names") {
+    run_sim(8, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(2));
+      co_await make_tables(driver);
+      CHECK_EQ(co_await warned_by(driver, "ALTER TABLE k.a DROP IF EXISTS other"), "");
+      CHECK_FALSE(co_await run(driver, "ALTER TABLE k.a DROP (v, p)"));
+      CHECK(kept(world).empty());
+      const std::string notice = co_await warned_by(driver, "ALTER TABLE k.a DROP v");
+      REQUIRE_EQ(kept(world).size(), 1);
+      const std::string name = kept(world)[0];
+      CHECK(notice.ends_with("`ringlet restore " + name + " k.a --as k.a_restored` restores it"));
+      require_ok(co_await driver.compact(*driver.node().catalog().schema()->table("k", "a")));
+      const RestoreRequest back{
+          .snapshot = name, .keyspace = "k", .table = "a", .as_keyspace = "k", .as_table = "a_restored"};
+      CHECK(co_await driver.node().snapshots().restore(back));
+      CHECK_EQ(co_await rows_of(driver, "k.a_restored WHERE v = 'value' ALLOW FILTERING"), 20);
+      co_await Executor::current()->sleep_until(world.clock.now() + seconds(25 * 3600));
+      CHECK(kept(world).empty());
+      leave_little_space(world);
+      CHECK_EQ(co_await warned_by(driver, "ALTER TABLE k.b DROP v"),
+               "No snapshot was taken of k.b: less than an eighth of the disk is free");
+      require_ok(co_await driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: a restore copies a file again that the disk did not keep, but not for ever") {
+    run_sim(9, {.shards = 1}, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      require_ok(co_await driver.start(1));
+      co_await make_tables(driver);
+      require_ok(co_await run(driver, "TRUNCATE k.a"));
+      const RestoreRequest back{.snapshot = kept(world)[0]};
+      Fault lost{.kind = FaultKind::lose, .op = DiskOp::write, .for_good = true, .path_contains = "sstables/"};
+      world.disk.plan(lost);
+      CHECK_FALSE(co_await driver.node().snapshots().restore(back));
+      world.disk.clear_faults();
+      const auto fired = world.disk.faults_fired();
+      lost.for_good = false;
+      world.disk.plan(lost);
+      CHECK(co_await driver.node().snapshots().restore(back));
+      CHECK_EQ(world.disk.faults_fired(), fired + 1);
+      CHECK_EQ(co_await rows_of(driver, "k.a"), 20);
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: a table with the longest name there can be is kept like any other, and comes back") {
     run_sim(7, {.shards = 1}, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);

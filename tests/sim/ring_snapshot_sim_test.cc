@@ -131,6 +131,35 @@ TEST_SUITE("ring_snapshot_sim") {
     }
   }
 
+  TEST_CASE("sim: every node has a part of each dropped column's snapshot, also one that was away") {
+    run_cluster(1, {.factor = 1}, [](SimCluster& cluster) -> Task<void> {
+      co_await found_ring(cluster, 3);
+      co_await run(cluster, 0, "ALTER TABLE k.t ADD w int");
+      co_await write_rows(cluster, 0, kRows);
+      co_await cluster.crash(2);
+      for (const std::string column : {"v", "w"}) {
+        co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(10));
+        co_await run(cluster, 0, "ALTER TABLE k.t DROP " + column);
+      }
+      co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(120));  // names have the minute
+      co_await cluster.wake(2, 1);
+      co_await Executor::current()->sleep_until(cluster.scheduler.now() + seconds(20));
+      const auto bring_back = [](Node& node) -> Task<Status> {
+        CO_TRY(const auto all, co_await node.ring_snapshots().list());
+        CHECK_EQ(all.size(), 2);
+        if (all.empty()) co_return Status{};
+        for (const SnapshotOfRing& snapshot : all)
+          for (const SnapshotOnNode& one : snapshot.nodes) CHECK(one.state == SnapshotOnNode::State::whole);
+        RestoreRequest request{
+            .snapshot = all.front().all.name, .keyspace = "k", .table = "t", .as_keyspace = "k", .as_table = "copy"};
+        co_return co_await restore(node, std::move(request));
+      };
+      require_ok(co_await cluster.ask(0, bring_back));
+      const auto rows = co_await cluster.query(1, "SELECT k FROM k.copy WHERE v = 1 ALLOW FILTERING");
+      CHECK((rows && std::get<RowsResult>(rows->body).row_count == kRows));
+    });
+  }
+
   TEST_CASE("sim: no restore begins while a node is away, unless that is accepted; then it follows when it is back") {
     run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
       co_await found_ring(cluster, 3);
