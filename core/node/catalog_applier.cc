@@ -2,6 +2,7 @@
 #include "core/node/catalog_applier.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
@@ -23,13 +24,13 @@ Timestamp newest_return(const Table& before, const Table& after) {
   return newest;
 }
 
-// The latest time at which the change drops a column that `before` has; kNoTimestamp: it drops none.
-Timestamp newest_drop(const Table& before, const Table& after) {
-  Timestamp newest = kNoTimestamp;
+// When the change, of one or of several versions, dropped columns that `before` has.
+std::set<Timestamp> drop_times(const Table& before, const Table& after) {
+  std::set<Timestamp> times;
   for (const DroppedColumn& dropped : after.dropped)
-    if (before.find(dropped.id) && before.dropped_at(dropped.id) != dropped.dropped_at)
-      newest = std::max(newest, dropped.dropped_at);
-  return newest;
+    if (before.find(dropped.id) != nullptr && before.dropped_at(dropped.id) != dropped.dropped_at)
+      times.insert(dropped.dropped_at);
+  return times;
 }
 
 // An uplink holds unsent writes only in memory and in the commit log, which forgets them with their table's rows. A flush gives it a
@@ -98,11 +99,11 @@ Task<void> CatalogApplier::snapshot_dropped_columns(SchemaRef before, std::vecto
   if (node_.membership->is_alone() || node_.auto_snapshots->hours() == 0) co_return;
   for (const TableRef& after : changed) {
     const TableRef table = before->table(after->id);
-    const Timestamp dropped_at = newest_drop(*table, *after);
-    if (dropped_at == kNoTimestamp || is_change_log(table->id) || is_data_set(table->id) || is_set_aside(table->name))
-      continue;
-    if (!co_await node_.ring_snapshots->keep_columns_as_others(table, before, dropped_at))
-      co_await node_.auto_snapshots->after_column_drop(table, before);
+    if (is_change_log(table->id) || is_data_set(table->id) || is_set_aside(table->name)) continue;
+    bool is_kept = true;
+    for (const Timestamp dropped_at : drop_times(*table, *after))
+      if (!co_await node_.ring_snapshots->keep_columns_as_others(table, before, dropped_at)) is_kept = false;
+    if (!is_kept) co_await node_.auto_snapshots->after_column_drop(table, before);
   }
 }
 
