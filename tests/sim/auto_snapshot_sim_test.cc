@@ -5,6 +5,8 @@
 #include "core/base/limits.h"
 #include "core/data/time_text.h"
 #include "core/env/task_group.h"
+#include "core/storage/sstable/sstable.h"
+#include "core/storage/sstable/stray_files.h"
 #include "tests/sim/node_driver.h"
 
 namespace ringlet::sim {
@@ -197,22 +199,29 @@ TEST_SUITE("auto_snapshot_sim") {
     });
   }
 
-  TEST_CASE("sim: a restore copies a file again that the disk did not keep, but not for ever") {
+  TEST_CASE("sim: a restore copies a file again that reads back wrong, up to three times in all") {
     run_sim(9, {.shards = 1}, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);
       require_ok(co_await driver.start(1));
       co_await make_tables(driver);
       require_ok(co_await run(driver, "TRUNCATE k.a"));
       const RestoreRequest back{.snapshot = kept(world)[0]};
-      Fault lost{.kind = FaultKind::lose, .op = DiskOp::write, .for_good = true, .path_contains = "sstables/"};
-      world.disk.plan(lost);
+      const std::string folder = sstable_folder(driver.node().catalog().schema()->table("k", "a")->id);
+      int flips = 100;
+      world.disk.on_operation = [&](DiskOp op) {
+        if (op != DiskOp::truncate) return;  // a copy ends with that, and is then read back
+        for (const std::string& name : world.disk.list(folder).value_or(std::vector<std::string>{}))
+          if (flips > 0 && name.ends_with(kUnfinishedSuffix)) {
+            world.disk.flip_bit(folder + "/" + name, 10, 0);
+            --flips;
+          }
+      };
       CHECK_FALSE(co_await driver.node().snapshots().restore(back));
-      world.disk.clear_faults();
-      const auto fired = world.disk.faults_fired();
-      lost.for_good = false;
-      world.disk.plan(lost);
+      CHECK_EQ(flips, 97);
+      flips = 2;
       CHECK(co_await driver.node().snapshots().restore(back));
-      CHECK_EQ(world.disk.faults_fired(), fired + 1);
+      CHECK_EQ(flips, 0);
+      world.disk.on_operation = nullptr;
       CHECK_EQ(co_await rows_of(driver, "k.a"), 20);
       require_ok(co_await driver.stop());
     });
