@@ -133,6 +133,7 @@ class Uplinks final : public NodeService, private RetentionHold {
   Task<Status> remove_locked(std::string name);
   using Plan = std::function<Result<std::optional<UplinkSettings>>(const std::vector<UplinkSettings>& entries)>;
   Task<Status> propose(std::string name, Plan plan);
+  Task<Status> propose_to_all(std::string name, Plan plan);  // and waits for the nodes that respond
   Task<Status> check_table(UplinkTarget& target, const UplinkSettings& settings, TableCheck& check, bool creates);
 
   Task<Result<UplinkAnswer>> answer_here(RunningRef uplink, UplinkQuestion question, NodeId asker);

@@ -155,6 +155,13 @@ Task<Status> Uplinks::propose(std::string name, Plan plan) {
   co_return co_await follow_catalog();
 }
 
+// A node that has the catalog's change may not run it yet, for example while it links a copy. It answers a retry once it does.
+Task<Status> Uplinks::propose_to_all(std::string name, Plan plan) {
+  CO_TRY_STATUS(co_await propose(name, std::move(plan)));
+  std::ignore = co_await retry(std::move(name));
+  co_return Status{};
+}
+
 // REQUIRES: changing_ is held.
 Task<Status> Uplinks::migrate() {
   if (catalog_.format() < kRingUplinksFormat) co_return Status{};
@@ -208,7 +215,7 @@ Task<Result<Uplinks::Added>> Uplinks::add_locked(UplinkSettings settings) {
       TRY_STATUS(check_room_for_one_more(of_ring.size()));
       return settings;
     };
-    CO_TRY_STATUS(co_await propose(settings.name, plan));
+    CO_TRY_STATUS(co_await propose_to_all(settings.name, plan));
     co_return added;
   }
   CO_TRY_STATUS(check_fits_node_record(settings, catalog_.format()));
@@ -265,7 +272,7 @@ Task<Status> Uplinks::change_locked(std::string name, Edit edit) {
     TRY(UplinkSettings after, edited(*entry));
     return after;
   };
-  co_return co_await propose(name, plan);
+  co_return co_await propose_to_all(name, plan);
 }
 
 Task<Status> Uplinks::pause(std::string name, bool paused) {
@@ -393,6 +400,7 @@ Task<Status> Uplinks::check_table(UplinkTarget& target, const UplinkSettings& se
 }
 
 Task<Result<std::vector<Uplinks::TableCheck>>> Uplinks::check(std::string name, bool creates) {
+  std::ignore = co_await follow_catalog();  // another node may have just changed the tables
   CO_TRY(const RunningRef uplink, find(name));
   const SettingsRef settings = uplink->settings;
   std::vector<TableCheck> checks;

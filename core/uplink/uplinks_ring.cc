@@ -49,6 +49,8 @@ Task<Bytes> Uplinks::answer(PeerRequest request) {
                                   .is_copying = true,
                                   .spilled = {1, Timestamp{INT64_MIN}, Timestamp{INT64_MAX}},
                                   .floor = Timestamp{INT64_MIN}}};
+  // The asker may have just changed the uplink, and waits until this node runs it with the new settings.
+  if (question && question->kind == Kind::retry && !is_stopping_) std::ignore = co_await follow_catalog();
   const RunningRef uplink = question && !is_stopping_ ? find(question->uplink) : nullptr;
   if (!uplink) co_return encode_uplink_answer(unknown);
   const auto answered = co_await answer_here(uplink, *std::move(question), request.from);
