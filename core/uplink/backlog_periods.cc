@@ -86,6 +86,7 @@ void UplinkBacklog::set_missing_columns(OfTable& of, std::vector<std::string> na
 bool UplinkBacklog::withhold(OfTable& of, UplinkPeriod row, Token token, bool is_queued) {
   if (is_queued && row.rows.first < here_.shard.horizons.current->of(row.table)) return false;
   row.spans_shards = here_.shards.owner_of(token) != here_.shard.id;
+  if (here_.env.clock.now() - counted_at_ >= seconds(1)) count_waiting_time();  // the row has not waited until now
   of.periods.withhold(row);
   const auto index = static_cast<size_t>(
       std::ranges::find(tables_, &of, [](const TableLane& one) { return one.get(); }) - tables_.begin());

@@ -64,18 +64,20 @@ void PeriodLedger::add(const UplinkPeriod& period) {
   stored_.all.push_back(period);
 }
 
-// A merge makes rows count as lost with their neighbor's, and reach the age limit with them. So it takes few rows of about the same age.
+// A merge makes rows count as lost with their neighbor's, and reach the age limit with them. So it takes periods of the same age if there
+// are any, and otherwise few rows of about the same age.
 void PeriodLedger::merge_closest() {
   std::vector<UplinkPeriod>& all = stored_.all;
   std::ranges::sort(all, [](const UplinkPeriod& a, const UplinkPeriod& b) {
     return kind_of(a) != kind_of(b) ? kind_of(a) < kind_of(b) : a.rows.first < b.rows.first;
   });
   auto best = all.end();
-  uint64_t least = UINT64_MAX;
+  std::pair least{true, UINT64_MAX};
   for (auto at = all.begin(); at + 1 != all.end(); ++at) {
     const UplinkPeriod& next = at[1];
     const auto [younger, older] = std::minmax(at->waited_seconds, next.waited_seconds);
-    const uint64_t cost = (1 + at->rows.rows + next.rows.rows) * (1 + ((older - younger) / kHourSeconds));
+    const std::pair cost{older != younger,
+                         (1 + at->rows.rows + next.rows.rows) * (1 + ((older - younger) / kHourSeconds))};
     if (kind_of(*at) != kind_of(next) || cost >= least) continue;
     best = at;
     least = cost;
@@ -125,7 +127,8 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
 
   const auto is_gone = [&facts](const UplinkPeriod& period) { return period.table != facts.table; };
   const auto is_old = [&facts](const UplinkPeriod& period) {
-    return !period.is_copy && period.waited_seconds > facts.keep_seconds;
+    const uint64_t open_seconds = period.is_for_columns ? kWithheldSliceSeconds : 0;  // rows joined it for so long
+    return !period.is_copy && period.waited_seconds - std::min(period.waited_seconds, open_seconds) > facts.keep_seconds;
   };
   Losses losses;
   for (UplinkPeriod& period : stored_.all) {
