@@ -8,6 +8,7 @@
 #include "core/storage/compaction/split_run.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/stray_files.h"
+#include "core/storage/table_removals.h"
 
 namespace ringlet {
 
@@ -100,6 +101,8 @@ Task<Status> ForeignFiles::split_held(ManifestFile foreign, SalvageReport* salva
     edit.added.push_back(manifest_file(foreign.table, *part));
     written_bytes_ += part->statistics().file_bytes;
   }
+  const auto mark = [&] { mark_removal(*held_.front().store(), std::to_string(foreign.id.raw), edit); };
+  if (salvage != nullptr && salvage->damaged()) co_await run_on(shards_[ShardId{0}].executor, mark);
   // A failed commit may turn out to have happened: then the parts count. If not, the next start unlinks them.
   CO_TRY_STATUS(co_await local_.edit_manifest(std::move(edit)));
   Executor& home = *Executor::current();

@@ -10,8 +10,13 @@ Task<Result<TableRemovals>> table_removals(Engine& engine, TableId table) {
   const TableStore& store = *lock.store();
   co_return TableRemovals{.horizon = store.retention.horizon,
                           .truncated_through = store.truncated_through,
-                          .rows_evicted = store.counts.rows_evicted,
                           .has_damaged_files = !store.damaged_files().empty()};
+}
+
+std::string removal_mark_setting(const Table& table) { return "removal-mark-" + table.keyspace + "." + table.name; }
+
+void mark_removal(const TableStore& store, std::string event, ManifestEdit& edit) {
+  if (store.feed != nullptr) edit.settings.emplace_back(removal_mark_setting(*store.table), std::move(event));
 }
 
 }  // namespace ringlet

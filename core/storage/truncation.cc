@@ -6,6 +6,7 @@
 
 #include "core/storage/flusher.h"
 #include "core/storage/log/flushed_positions.h"
+#include "core/storage/table_removals.h"
 
 namespace ringlet {
 
@@ -34,6 +35,7 @@ Task<Status> Truncation::prepare(TableId table) {
     edit_.flushed.push_back(
         {table, shard_->id.raw, shard_->shard_count, flushed_through_.segment.raw, flushed_through_.offset});
   edit_.flushed.push_back(truncation_note(table, shard_->id, log_end_));
+  mark_removal(*store, std::to_string(log_end_.segment.raw) + ":" + std::to_string(log_end_.offset), edit_);
   // Replay skips the truncated writes, so it could not recreate their rows in the change log.
   if (store->change_log) CO_TRY_STATUS(co_await flusher_->wait_until_flushed(store->change_log));
   co_return Status{};

@@ -71,7 +71,6 @@ class UplinkBacklog {
     Instant progress_at{};                // when rows were last settled, or the lane was empty
     Instant cover_at{};
     uint64_t settled = 0;
-    uint64_t rows_evicted = 0;       // by retention, as of the last review
     bool has_sent_own_rows = false;  // of the pass, so that the other replicas need not wait
     std::string alter_refusal{};     // why the target did not add the missing columns
     bool is_idle() const { return lane.is_empty() && !periods.has_work(); }
@@ -129,6 +128,7 @@ class UplinkBacklog {
   void set_missing_columns(OfTable& of, std::vector<std::string> names);
   // The row was sent without some columns. False: the table has removed it, and it has to stay in the lane, where it `is_queued`.
   bool withhold(OfTable& of, UplinkPeriod row, Token token, bool is_queued);
+  void follow_schema();  // after each change of the catalog
   Task<Status> review(TableLane of);  // counts the rows of periods that the table may have removed as lost
   void end_pass(OfTable& of);         // REQUIRES: a review has followed the last page
 

@@ -1,5 +1,6 @@
 // Turns files and withheld rows into periods, and tells their ledgers what has happened to the tables.
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/planted.h"
 #include "core/storage/compaction/tombstone_gc.h"
@@ -8,6 +9,14 @@
 #include "core/uplink/target_columns.h"
 
 namespace ringlet {
+namespace {
+
+uint64_t grace_seconds_of(const Table& table) {
+  const Seconds purgeable = gc_before(table, Seconds{0});
+  return purgeable.raw == INT64_MIN ? UINT64_MAX : static_cast<uint64_t>(std::max<int64_t>(-purgeable.raw, 0));
+}
+
+}  // namespace
 
 // --- from files ---------------------------------------------------------------------------------------------------------
 
@@ -115,32 +124,48 @@ void UplinkBacklog::add_periods_to(UplinkReport& report, const OfTable& of) cons
 
 // --- what the table still holds -----------------------------------------------------------------------------------------
 
+// The next review may come too late to see a grace that is raised again soon.
+void UplinkBacklog::follow_schema() {
+  for (const TableLane& of : tables_) {
+    const TableRef table = definition_of(*of);
+    if (!table || !keeps_periods()) continue;
+    const uint64_t grace = grace_seconds_of(*table);
+    if (of->periods.note_grace(grace)) store_by(here_.env.clock.now());
+    if (grace > of->periods.stored().grace_seconds) keeper_.wake();
+  }
+  wake_sender();  // a table may have new columns
+}
+
 Task<Status> UplinkBacklog::review(TableLane of) {
   PeriodLedger::Facts facts;
   if (const TableRef table = definition_of(*of)) {
     CO_TRY(const TableRemovals removals, co_await table_removals(here_.shard.engine, table->id));
+    if (keeps_periods()) {
+      CO_TRY(const std::optional<Bytes> mark, co_await here_.local.setting(removal_mark_setting(*table)));
+      facts.removal_mark = mark.value_or(Bytes());
+    }
     if (definition_of(*of) != table) co_return fail(Errc::busy, "the table has changed meanwhile");
     facts.table = table->id;
     facts.horizon = removals.horizon;
     facts.truncated_through = removals.truncated_through;
-    const uint64_t evicted_before = std::exchange(of->rows_evicted, removals.rows_evicted);
-    facts.has_lost_rows = removals.rows_evicted != evicted_before || removals.has_damaged_files;
+    facts.has_lost_rows = removals.has_damaged_files;
     facts.now = to_seconds(here_.env.clock.wall());
     facts.is_clock_trusted = here_.env.clock.trusted();
-    if (!settings_->is_append_only) facts.gc_before = gc_before(*table, facts.now);
+    facts.grace_seconds = grace_seconds_of(*table);
   }
   facts.keep_seconds = keep_seconds();
   facts.queued = of->lane.waiting();
-  const Timestamp doubted = of->periods.stored().doubted_through;
-  const size_t periods = of->periods.stored().all.size();
+  const UplinkPeriods& stored = of->periods.stored();
+  const auto summary = [&stored] { return std::tuple(stored.all.size(), stored.removal_mark, stored.grace_seconds); };
+  const auto before = summary();
+  const Timestamp doubted = stored.doubted_through;
   const PeriodLedger::Losses losses = of->periods.review(facts);
   progress_.expired_rows += losses.expired.rows;
   if (losses.aged.rows > 0) count_loss(losses.aged, "the maximum age was exceeded");
   if (losses.expired.rows > 0) count_loss(losses.expired, "their TTL has ended");
   if (losses.removed.rows > 0)
     count_loss(losses.removed, "the queue had no copy, and " + of->wanted.name() + " may no longer hold them");
-  if (of->periods.stored().doubted_through > doubted || of->periods.stored().all.size() != periods)
-    store_by(here_.env.clock.now());
+  if (stored.doubted_through > doubted || summary() != before) store_by(here_.env.clock.now());
   co_return Status{};
 }
 

@@ -116,13 +116,25 @@ void PeriodLedger::pass_time(uint64_t seconds) {
   if (!is_empty()) stored_.missing_seconds += seconds;
 }
 
+// A longer grace does not bring back the tombstones that were purged under a shorter one.
+bool PeriodLedger::note_grace(uint64_t seconds) {
+  if (seconds >= stored_.grace_seconds) return false;
+  stored_.grace_seconds = seconds;
+  return true;
+}
+
 PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
   UplinkLosses owed = waiting();
   owed.add(facts.queued);
-  if (owed.first > owed.last)
+  const bool has_removal = !facts.removal_mark.empty() && facts.removal_mark != stored_.removal_mark;
+  if (has_removal) stored_.removal_mark = facts.removal_mark;
+  if (owed.first > owed.last) {
     stored_.doubted_through = kNoTimestamp;
-  else if (facts.has_lost_rows || facts.truncated_through > stored_.truncated_through)
+    stored_.grace_seconds = UINT64_MAX;
+  } else if (has_removal || facts.has_lost_rows || facts.truncated_through > stored_.truncated_through) {
     stored_.doubted_through = std::max(stored_.doubted_through, owed.last);
+  }
+  note_grace(facts.grace_seconds);
   stored_.truncated_through = std::max(stored_.truncated_through, facts.truncated_through);
 
   const auto is_gone = [&facts](const UplinkPeriod& period) { return period.table != facts.table; };
@@ -130,13 +142,15 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
     const uint64_t open_seconds = period.is_for_columns ? kWithheldSliceSeconds : 0;  // rows joined it for so long
     return !period.is_copy && period.waited_seconds - std::min(period.waited_seconds, open_seconds) > facts.keep_seconds;
   };
+  const Seconds gc_before{
+      stored_.grace_seconds > UINT32_MAX ? INT64_MIN : facts.now.raw - static_cast<int64_t>(stored_.grace_seconds)};
   Losses losses;
   for (UplinkPeriod& period : stored_.all) {
     const Timestamp first = period.rows.first;
     if (is_old(period)) count_as_lost(period, losses.aged);
     if (period.expires <= facts.now) count_as_lost(period, losses.expired);
     if (is_gone(period) || first < facts.horizon || first <= stored_.doubted_through ||
-        period.deleted <= facts.gc_before)
+        period.deleted <= gc_before)
       count_as_lost(period, losses.removed);
     if (period.state == PeriodState::in_pass && (is_gone(period) || is_old(period))) void_pass();
   }

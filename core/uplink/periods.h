@@ -41,11 +41,12 @@ class PeriodLedger {
     std::optional<TableId> table;  // nullopt: it was dropped
     Timestamp horizon = kNoTimestamp;
     LogPosition truncated_through;
-    bool has_lost_rows = false;  // to an eviction or to corruption, since the last review
+    Bytes removal_mark = {};
+    bool has_lost_rows = false;  // to corruption that no scrub has removed yet
     UplinkLosses queued;         // what the lane owes, and may turn into periods later
     Seconds now{0};
     bool is_clock_trusted = false;
-    Seconds gc_before{INT64_MIN};  // tombstones that were made by then may be purged
+    uint64_t grace_seconds = UINT64_MAX;  // after which the table may purge a tombstone
     uint64_t keep_seconds = UINT64_MAX;
   };
   struct Losses {
@@ -59,6 +60,7 @@ class PeriodLedger {
   void withhold(UplinkPeriod row);                           // it was sent without the missing columns
   bool set_missing_columns(std::vector<std::string> names);  // true if they have changed
   void pass_time(uint64_t seconds);
+  bool note_grace(uint64_t seconds);  // of the table from now on; true if it is the shortest so far
   Losses review(const Facts& facts);
 
   // --- the pass ---------------------------------------------------------------------------------------------------------

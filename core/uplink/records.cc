@@ -8,6 +8,7 @@
 //   Version 4 appends: vint tables x (name, vint periods x (16 bytes table ID, vint rows, signed vint first, last, expiry and deletion
 //   time, vint seconds waited, u8 state, u8 flags (bit 0 copy, 1 for columns, 2 spans shards)), the cursor as vint shard, prefix and
 //   position, vint missing columns x name, vint seconds missing, vint segment and offset of the truncation, signed vint doubted through).
+//   Version 5 appends to each of these tables: the removal mark, vint seconds of grace.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
 //   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
@@ -20,6 +21,7 @@ namespace ringlet {
 namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kPeriodsProgressVersion = 4;
+constexpr uint8_t kRemovalsProgressVersion = 5;
 constexpr uint8_t kEntryWithFlagsVersion = 2;
 constexpr uint8_t kOfCopy = 1, kCounted = 2;
 constexpr uint8_t kForColumns = 2, kSpansShards = 4;
@@ -110,10 +112,12 @@ void encode(const UplinkPeriods& periods, ByteWriter& out) {
   out.unsigned_vint(periods.truncated_through.segment.raw);
   out.unsigned_vint(periods.truncated_through.offset);
   out.signed_vint(periods.doubted_through.raw);
+  out.sized_bytes(periods.removal_mark);
+  out.unsigned_vint(periods.grace_seconds);
 }
 
 // False: a period has an unknown state.
-bool decode_periods(ByteReader& in, UplinkPeriods& periods) {
+bool decode_periods(ByteReader& in, uint8_t version, UplinkPeriods& periods) {
   bool is_valid = true;
   each(in, [&] {
     UplinkPeriod& period = periods.all.emplace_back();
@@ -134,6 +138,9 @@ bool decode_periods(ByteReader& in, UplinkPeriods& periods) {
   periods.missing_seconds = in.unsigned_vint();
   periods.truncated_through = {SegmentId{in.unsigned_vint()}, in.unsigned_vint()};
   periods.doubted_through = Timestamp{in.signed_vint()};
+  if (version < kRemovalsProgressVersion) return is_valid;
+  periods.removal_mark = text(in);
+  periods.grace_seconds = in.unsigned_vint();
   return is_valid;
 }
 
@@ -144,6 +151,13 @@ void reset_for_other_shards(UplinkPeriods& periods) {
     period.state = UplinkPeriod::State::due;
     period.spans_shards = true;
   }
+}
+
+// Gives `into` the doubts of another shard, whose rows it may inherit. An empty mark differs from every mark that a table has.
+void add_doubts(const UplinkPeriods& other, UplinkPeriods& into) {
+  into.doubted_through = std::max(into.doubted_through, other.doubted_through);
+  into.grace_seconds = std::min(into.grace_seconds, other.grace_seconds);
+  if (into.removal_mark != other.removal_mark) into.removal_mark.clear();
 }
 
 Status whole(const ByteReader& in, const char* what) {
@@ -197,13 +211,12 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   std::map<FileId, uint64_t> waited;  // a file may be any shard's now
   for (const UplinkProgress& one : left)
     for (const auto& [file, seconds] : one.waited_seconds) waited[file] = std::max(waited[file], seconds);
-  std::map<std::string, Timestamp> doubted;
+  std::map<std::string, UplinkPeriods> doubts;
   for (UplinkProgress& one : left) {
     one.waited_seconds = waited;
     for (auto& [table, periods] : one.periods) {
       if (one.shard_count != shards) reset_for_other_shards(periods);
-      Timestamp& through = doubted.try_emplace(table, kNoTimestamp).first->second;
-      through = std::max(through, periods.doubted_through);
+      add_doubts(periods, doubts.try_emplace(table, UplinkPeriods{.removal_mark = periods.removal_mark}).first->second);
     }
   }
   if (left.size() == shards) return left;
@@ -228,9 +241,10 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   }
   for (UplinkProgress& one : all) {
     one.cursors = least;
-    for (const auto& [table, through] : doubted) {
-      one.periods[table].doubted_through = through;
-      reset_for_other_shards(one.periods[table]);
+    for (const auto& [table, of_all] : doubts) {
+      UplinkPeriods& periods = one.periods.try_emplace(table, of_all).first->second;
+      add_doubts(of_all, periods);
+      reset_for_other_shards(periods);
     }
     one.waited_seconds = waited;
   }
@@ -329,7 +343,7 @@ Result<std::vector<UplinkMark>> decode_marks(BytesView bytes) {
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
   Bytes bytes;
   ByteWriter out(bytes);
-  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : kPeriodsProgressVersion;
+  const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : kRemovalsProgressVersion;
   out.u8(format < kRingUplinksFormat ? kProgressVersion : ring_version);
   out.unsigned_vint(progress.shard_count);
   out.unsigned_vint(progress.cursors.size());
@@ -368,7 +382,7 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
   ByteReader in(bytes);
   UplinkProgress progress;
   const uint8_t version = in.u8();
-  if (version < kVersion || version > kPeriodsProgressVersion)
+  if (version < kVersion || version > kRemovalsProgressVersion)
     return fail(Errc::invalid, "how far uplinks are is told by another version of Ringlet");
   progress.shard_count = static_cast<uint16_t>(in.unsigned_vint());
   each(in, [&] {
@@ -394,7 +408,7 @@ Result<UplinkProgress> decode_progress(BytesView bytes) {
   }
   bool is_valid = true;
   if (version >= kPeriodsProgressVersion)
-    each(in, [&] { is_valid = decode_periods(in, progress.periods[text(in)]) && is_valid; });
+    each(in, [&] { is_valid = decode_periods(in, version, progress.periods[text(in)]) && is_valid; });
   if (!is_valid) return fail(Errc::corrupt, "metadata.db: a period in an uplink's progress has an unknown state");
   TRY_STATUS(whole(in, "an uplink's progress"));
   return progress;

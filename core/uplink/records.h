@@ -110,6 +110,8 @@ struct UplinkPeriods {
   uint64_t missing_seconds = 0;              // since the last of them was found missing
   LogPosition truncated_through;             // the last TRUNCATE that is accounted for
   Timestamp doubted_through = kNoTimestamp;  // the table may have lost any write up to here
+  Bytes removal_mark = {};                   // the last one that is accounted for (core/storage/table_removals.h)
+  uint64_t grace_seconds = UINT64_MAX;       // the shortest life of the table's tombstones since nothing was owed
   friend bool operator==(const UplinkPeriods&, const UplinkPeriods&) = default;
 };
 

@@ -171,8 +171,8 @@ Task<void> Uplinks::table_made(Shard& shard, TableRef table) {
 // --- following the catalog ----------------------------------------------------------------------------------------------
 
 Task<void> Uplinks::on_catalog_change(const CatalogState& before, const CatalogState& after) {
-  ShardVisit wake = [this](Shard& shard) -> Task<void> {  // a table may have new columns
-    for (const OfShard::One& one : of_shards_[shard.id.raw]->all) one.backlog->wake_sender();
+  ShardVisit wake = [this](Shard& shard) -> Task<void> {
+    for (const OfShard::One& one : of_shards_[shard.id.raw]->all) one.backlog->follow_schema();
     co_return;
   };
   if (!all_.empty()) co_await shards_.visit_all(wake);

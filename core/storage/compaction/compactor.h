@@ -49,7 +49,8 @@ class Compactor {
   // `context` is the one that the job was planned with.
   Task<Status> run(StoreRef store, const CompactionJob& job, const PlanContext& context, JobOptions options);
   // Replaces files in the manifest and in the table. REQUIRES: the caller has claimed `removed`.
-  Task<Status> commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added);
+  // `loses_rows`: rows go that neither a later write nor the horizon has removed (table_removals.h).
+  Task<Status> commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added, bool loses_rows = false);
 
  private:
   Task<void> take_turn(Lane lane);

@@ -8,6 +8,7 @@
 #include "core/storage/engine.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/stray_files.h"
+#include "core/storage/table_removals.h"
 
 namespace ringlet {
 
@@ -72,7 +73,7 @@ Task<Status> Compactor::run(StoreRef store, const CompactionJob& job, const Plan
   if (options.outputs != nullptr) options.outputs->insert(outputs.begin(), outputs.end());
   if (job.kind == CompactionJob::Kind::purge)
     for (const FileId id : outputs) store->compaction.purged_at[id] = context.now;
-  const Status committed = co_await commit(store, job.inputs, *std::move(opened));
+  const Status committed = co_await commit(store, job.inputs, *std::move(opened), lost_rows);
   if (committed) running.record_success(ran->bytes_read, written);
   if (lost_rows) store->rows->clear();  // the row cache may hold rows that the salvaged file lacks
   co_return committed;
@@ -116,11 +117,12 @@ Task<Status> Compactor::quarantine(TableId table, FileId damaged) {
   co_return linked;
 }
 
-Task<Status> Compactor::commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added) {
+Task<Status> Compactor::commit(StoreRef store, std::vector<FileId> removed, TableStore::Files added, bool loses_rows) {
   MUST(std::ranges::all_of(removed, [&](FileId id) { return store->lock.is_claimed(id); }));
   const TableId table = store->table->id;
   ManifestEdit edit;
   if (!PLANTED(merged_files_stay)) edit.removed = removed;
+  if (loses_rows) mark_removal(*store, std::to_string(removed.at(0).raw), edit);
   std::vector<FileId> outputs;
   for (const auto& file : added) {
     edit.added.push_back(manifest_file(table, *file));

@@ -461,9 +461,10 @@ Task<Result<uint64_t>> Cutter::rewrite(StoreRef store, std::vector<FileId> input
   shard_.counts.compaction_written_bytes += cut->bytes_written;
   store->counts.bytes_compacted += cut->bytes_written;
   if (!outputs) co_return fail(std::move(outputs).error());
-  CO_TRY_STATUS(co_await compactor_.commit(store, inputs, *std::move(outputs)));
-
   const bool is_eviction = rule.kept != KeptRange{.first = rule.horizon};
+  const bool loses_rows = is_eviction && !rule.removes_duplicates;
+  CO_TRY_STATUS(co_await compactor_.commit(store, inputs, *std::move(outputs), loses_rows));
+
   for (const FileId id : cut->outputs) {
     RetainedFile& state = store->retention.files.at(id);
     if (rule.horizon == store->retention.cut_horizon()) state.needs_cut = false;

@@ -41,6 +41,29 @@ TEST_SUITE("uplink periods") {
     CHECK_LE(lost, 5200);
   }
 
+  TEST_CASE("merging does not age a period while others of one age can be merged") {
+    PeriodLedger ledger;
+    for (int64_t i = 0; i < static_cast<int64_t>(kUplinkPeriodsMax) - 1; ++i) ledger.add(period_between(i, i, 100));
+    ledger.pass_time(500);
+    ledger.add(period_between(1000, 1000, 1));
+    ledger.add(period_between(2000, 2000, 1));
+    ledger.pass_time(200);
+    ledger.review({.table = TableId{}, .keep_seconds = 600});
+    CHECK_EQ(ledger.waiting().rows, 2);
+  }
+
+  TEST_CASE("a withheld row waits for the whole age limit, although it has joined an older period") {
+    PeriodLedger ledger;
+    ledger.set_missing_columns({"a"});
+    ledger.withhold(period_between(1, 1));
+    ledger.pass_time(59);
+    ledger.withhold(period_between(2, 2));
+    ledger.pass_time(600);
+    CHECK_EQ(ledger.review({.table = TableId{}, .keep_seconds = 600}).aged.rows, 0);
+    ledger.pass_time(2);
+    CHECK_EQ(ledger.review({.table = TableId{}, .keep_seconds = 600}).aged.rows, 20);
+  }
+
   TEST_CASE("a period in the future is also sent for the present, to which its timestamps may be lowered") {
     constexpr int64_t kSecond = 1'000'000;
     PeriodLedger ledger;

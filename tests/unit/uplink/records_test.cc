@@ -87,9 +87,12 @@ TEST_SUITE("uplink records") {
                              .truncated_through = {SegmentId{8}, 9},
                              .doubted_through = Timestamp{2}};
     progress.losses = {5, Timestamp{1}, Timestamp{2}};
+    const std::string fields = "0100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904";
+    CHECK(decode_progress(from_hex("04" + fields).value()).value() == progress);
+    progress.periods["t"].removal_mark = "7";
+    progress.periods["t"].grace_seconds = 10;
     const Bytes stored = encode_progress(progress, kUplinkPeriodsFormat);
-    CHECK_EQ(to_hex(stored),
-             "040100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904");
+    CHECK_EQ(to_hex(stored), "05" + fields + "01370a");
     CHECK(decode_progress(stored).value() == progress);
     for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_progress(BytesView(stored).substr(0, n)).has_value());
     CHECK_EQ(to_hex(encode_progress(progress, kRingUplinksFormat)), "03010005020400000000");
