@@ -192,6 +192,14 @@ void add_check_sentences(const std::string& name, const Json& json, std::vector<
                         "` changes them");
   else if (json.value("existed", false))
     sentences.push_back(name + " already exists");
+  if (const auto rows = json.value("omitted_rows", uint64_t{0}); rows > 0) {
+    std::string tables;
+    for (const Json& table : json.at("omitted_tables"))
+      tables += (tables.empty() ? "" : ", ") + printable(table.get<std::string>());
+    sentences.push_back(name + " no longer forwards " + tables + ", and has counted " + counted(rows, "waiting row") +
+                        " as lost. To send the rows that are still stored, run `ringlet uplink set " + name +
+                        " --copy` with the earlier --table");
+  }
   for (const Json& check : json.value("checks", Json::array())) {
     const auto text = [&check](const char* of) { return printable(check.at(of).get<std::string>()); };
     const std::string result = text("result"), table = text("to_table");

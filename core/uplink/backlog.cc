@@ -87,9 +87,14 @@ void UplinkBacklog::change(UplinkSettingsRef settings, bool replaces_sender) {
   }
   progress_.periods.clear();  // the ledgers have them
   publish_holds();
-  for (const TableLane& gone : before)
+  store_by(now);
+  for (const TableLane& gone : before) {
+    UplinkLosses owed = gone->lane.waiting();
+    owed.add(gone->periods.waiting());
+    count_loss(owed, gone->wanted.name() + " is no longer one of its tables");
     for (const auto& [number, part] : gone->lane.parts())
       if (part.is_file()) discarded_.push_back(part.file);
+  }
 }
 
 void UplinkBacklog::rewind(OfTable& of) {

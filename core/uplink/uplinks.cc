@@ -30,6 +30,19 @@ bool keeps_sender(UplinkSettings before, const UplinkSettings& after) {
   return before == after;
 }
 
+// Adds the tables that a stored record still has a cursor for. Null if there are none.
+UplinkSettingsRef with_omitted_tables(const UplinkSettings& settings, const std::vector<UplinkProgress>& progress) {
+  UplinkSettings wider = settings;
+  for (const UplinkProgress& of_shard : progress)
+    for (const auto& [name, cursor] : of_shard.cursors) {
+      const size_t dot = name.find('.');
+      if (dot == std::string::npos || std::ranges::count(wider.tables, name, &UplinkTable::name) > 0) continue;
+      const std::string keyspace = name.substr(0, dot), table = name.substr(dot + 1);
+      wider.tables.push_back({keyspace, table, {keyspace, table, {}}});
+    }
+  return wider == settings ? nullptr : std::make_shared<const UplinkSettings>(std::move(wider));
+}
+
 }  // namespace
 
 Uplinks::Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, RetentionHolds& holds,
@@ -99,6 +112,10 @@ Task<Status> Uplinks::open() {
 }
 
 Task<Status> Uplinks::start() {
+  co_await applying_.acquire();
+  for (const RunningRef& uplink : all_)
+    if (uplink->replay_settings) co_await apply(uplink, *uplink->settings);
+  applying_.release();
   is_started_ = true;
   ShardVisit run = [this](Shard& shard) -> Task<void> {
     for (const OfShard::One& one : of_shards_[shard.id.raw]->all) one.backlog->start();
@@ -313,6 +330,8 @@ Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs
     recorded.merge(left.back().files);
   }
   std::vector<UplinkProgress> progress = spread_progress(std::move(left), shards_.count());
+  if (!is_started_) uplink->replay_settings = with_omitted_tables(*uplink->settings, progress);
+  const SettingsRef settings = uplink->replay_settings ? uplink->replay_settings : uplink->settings;
 
   std::vector<std::string> damaged;
   const auto find_left = [&] { return find_left_files(env_.disk, store, damaged); };
@@ -340,7 +359,7 @@ Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs
   std::vector<std::shared_ptr<UplinkBacklog>> backlogs;
   for (uint16_t s = 0; s < shards_.count(); ++s)
     backlogs.push_back(
-        std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, uplink->settings, progress[s]));
+        std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, settings, progress[s]));
   for (const LeftFile& file : files) {
     // The shard that has a file's rows in its table can send their period without reading the other shards.
     const uint64_t owner = file.shard_count == backlogs.size() ? file.shard : file.file.id.raw;
@@ -358,7 +377,7 @@ Task<Status> Uplinks::attach(RunningRef uplink) {
     here.all.push_back({backlogs[shard.id.raw], nullptr});
     if (is_started_) here.all.back().backlog->start();
     here.replace_sender(here.all.back(), dialer_);
-    co_await here.update_feeds(uplink->settings->tables);
+    co_await here.update_feeds(backlogs[shard.id.raw]->settings().tables);
   };
   co_await shards_.visit_all(give);
   co_return Status{};
@@ -376,7 +395,8 @@ Task<void> Uplinks::set_limits(RunningRef uplink) {
 
 Task<void> Uplinks::apply(RunningRef uplink, UplinkSettings settings) {
   const SettingsRef after = std::make_shared<const UplinkSettings>(std::move(settings));
-  const SettingsRef before = std::exchange(uplink->settings, after);
+  SettingsRef before = std::exchange(uplink->settings, after);
+  if (uplink->replay_settings) before = std::exchange(uplink->replay_settings, nullptr);
   const bool replaces_sender = !keeps_sender(*before, *after);
   if (replaces_sender) uplink->shared->accepted_tables = 0;
   co_await set_limits(uplink);

@@ -58,7 +58,7 @@ class Uplinks final : public NodeService, private RetentionHold {
   enum class Added : uint8_t { created, exists, exists_with_other_settings };
   Task<Result<Added>> add(UplinkSettings settings);
   using Edit = std::function<Status(UplinkSettings&)>;
-  Task<Status> change(std::string name, Edit edit);  // keeps the backlog of the tables that stay
+  Task<Status> change(std::string name, Edit edit);  // counts the backlog of an omitted table as lost
   Task<Status> pause(std::string name, bool paused);
   Task<Status> copy(std::string name);    // sends what the tables hold by now, too, besides new writes
   Task<Status> remove(std::string name);  // with all that waits for it
@@ -106,6 +106,9 @@ class Uplinks final : public NodeService, private RetentionHold {
     SettingsRef settings;  // with the ID 0 while it belongs to this node only
     std::shared_ptr<UplinkShared> shared;
     uint64_t copies = 0;  // UplinkMark::copies
+    // What the backlogs have instead of `settings` until the log is replayed, if a power cut came before they had counted the rows of an
+    // omitted table.
+    SettingsRef replay_settings = nullptr;
   };
   using RunningRef = std::shared_ptr<Running>;
   class OfShard;

@@ -228,6 +228,36 @@ Task<Result<Json>> check_target(Uplinks& uplinks, std::string name, bool creates
   co_return all;
 }
 
+Task<Result<uint64_t>> lost_rows_of(Uplinks& uplinks, std::string name) {
+  CO_TRY(const auto lines, co_await uplinks.ring_report());
+  for (const Uplinks::Line& line : lines)
+    if (line.settings->name == name) co_return line.report.losses.rows;
+  co_return uint64_t{0};
+}
+
+// Adds the tables that the change leaves out to `more`, with the number of their rows that were still waiting.
+Task<Status> change_settings(Uplinks& uplinks, std::string name, const Json& json, Json& more) {
+  uint64_t lost_before = 0;
+  if (json.contains("tables")) {
+    CO_TRY(lost_before, co_await lost_rows_of(uplinks, name));
+  }
+  std::vector<std::string> omitted;
+  const Uplinks::Edit edit = [&](UplinkSettings& settings) -> Status {
+    const std::vector<UplinkTable> before = settings.tables;
+    TRY_STATUS(read_settings(json, settings));
+    omitted.clear();  // the edit runs again after a conflict
+    for (const UplinkTable& table : before)
+      if (std::ranges::count(settings.tables, table.name(), &UplinkTable::name) == 0) omitted.push_back(table.name());
+    return {};
+  };
+  CO_TRY_STATUS(co_await uplinks.change(name, edit));
+  if (omitted.empty()) co_return Status{};
+  CO_TRY(const uint64_t lost, co_await lost_rows_of(uplinks, name));
+  more["omitted_tables"] = omitted;
+  more["omitted_rows"] = lost - std::min(lost, lost_before);
+  co_return Status{};
+}
+
 Task<Result<std::string>> change_uplink(std::string body, Node& node) {
   CO_TRY(const Json json, parse_body(body));
   CO_TRY(const std::string name, string_of(json, "name"));
@@ -247,8 +277,7 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
   } else if (wants("copy")) {
     CO_TRY_STATUS(co_await uplinks.copy(name));
   } else if (wants("change")) {
-    const Uplinks::Edit edit = [&json](UplinkSettings& settings) { return read_settings(json, settings); };
-    CO_TRY_STATUS(co_await uplinks.change(name, edit));
+    CO_TRY_STATUS(co_await change_settings(uplinks, name, json, more));
     checks = true;
   } else if (wants("check")) {
     checks = true;
@@ -337,7 +366,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
           .returns("The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
                    "`different`, `denied` or `unreachable`), `detail`, `added_columns` and `has_rows`. A request to "
                    "create an uplink adds "
-                   "`existed` and `settings_differ`."),
+                   "`existed` and `settings_differ`. A change that leaves out tables adds `omitted_tables`, and "
+                   "`omitted_rows`: their waiting rows, which now count as lost."),
       [&node](const Request& request) { return answered(change_uplink(request.body, node)); });
   routes.add(RouteSpec("DELETE", "/api/v1/uplinks", Need::administrator, "Removes an uplink and its backlog.")
                  .field("name", "string", "Name of the uplink. Required.")
