@@ -58,6 +58,10 @@ Uplinks::Uplinks(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, 
   for (uint16_t s = 0; s < shards.count(); ++s)
     of_shards_.push_back(std::make_unique<OfShard>(
         UplinkShard{env, local, catalog, shards, shards[ShardId{s}], shards.count(), near_bytes, self}));
+  of_shards_.front()->on_restore = [this](std::string table, Bytes mark) {
+    restores_[std::move(table)] = std::move(mark);
+    background_.wake();
+  };
   holds_.add(*this);
 }
 
@@ -108,7 +112,7 @@ Task<Status> Uplinks::open() {
   }
   for (const RunningRef& uplink : all_) CO_TRY_STATUS(co_await attach(uplink));
   (void)co_await follow_catalog();  // start() tries again
-  co_return Status{};
+  co_return co_await find_restores();
 }
 
 Task<Status> Uplinks::start() {

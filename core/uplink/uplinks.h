@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -60,7 +61,7 @@ class Uplinks final : public NodeService, private RetentionHold {
   using Edit = std::function<Status(UplinkSettings&)>;
   Task<Status> change(std::string name, Edit edit);  // counts the backlog of an omitted table as lost
   Task<Status> pause(std::string name, bool paused);
-  Task<Status> copy(std::string name);    // sends what the tables hold by now, too, besides new writes
+  Task<Status> copy(std::string name);    // sends what the tables hold by now, too (uplinks_copies.cc)
   Task<Status> remove(std::string name);  // with all that waits for it
 
   struct TableCheck {
@@ -129,8 +130,14 @@ class Uplinks final : public NodeService, private RetentionHold {
   Task<Status> erase_store(std::string store);
   Task<void> work_in_background();
 
-  Task<Status> migrate();
   Task<Status> queue_copies();
+  Task<Status> queue_requested_copies();  // this one and the next two REQUIRE that applying_ is held
+  Task<Status> queue_restored_tables();
+  Task<Status> copy_table(RunningRef uplink, UplinkTable wanted);
+  Task<Status> find_restores();
+  bool is_copy_due(const Running& uplink) const;
+
+  Task<Status> migrate();
   Task<Result<Added>> add_locked(UplinkSettings settings);
   Task<Status> change_locked(std::string name, Edit edit);
   Task<Status> remove_locked(std::string name);
@@ -156,6 +163,7 @@ class Uplinks final : public NodeService, private RetentionHold {
   std::vector<UplinkMark> orphans_;                  // of uplinks that are gone, until their backlog is, too
   Bytes saved_marks_, saved_local_;                  // as metadata.db has them
   std::vector<std::unique_ptr<OfShard>> of_shards_;  // each used on its shard only
+  std::map<std::string, Bytes> restores_;  // by table: the marks of restores whose rows are not queued yet
   std::vector<UplinkTarget*> checking_;
   bool is_started_ = false, is_stopping_ = false;
   Semaphore changing_{1};  // requests and the migration; held while they wait for the catalog

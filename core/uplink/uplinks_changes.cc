@@ -1,4 +1,4 @@
-// What an operator asks of the uplinks: adding, changing, copying, checking and removing. Also the migration into the catalog.
+// What an operator asks of the uplinks: adding, changing, checking and removing. Also the migration into the catalog.
 #include <algorithm>
 
 #include "core/env/run_on.h"
@@ -70,24 +70,6 @@ Status check_room_for_one_more(size_t uplinks) {
 }
 
 uint64_t new_uplink_id(Env& env) { return load_big<uint64_t>(env.rng.secret(sizeof(uint64_t)).data()) | 1; }
-
-// A file of several shards is the business of one.
-Task<Status> copy_table(UplinkBacklog& backlog, TableRef table) {
-  UplinkShard& here = backlog.here();
-  CO_TRY(const auto files, co_await here.shard.engine.flushed_files(table->id));
-  std::vector<WaitingFile> links;
-  const auto link = [&]() -> Status {
-    for (const ManifestFile& file : files) {
-      if (file.shard_count != here.shard_count && file.id.raw % here.shard_count != here.shard.id.raw) continue;
-      TRY(const WaitingFile linked, copy_file(here.env.disk, backlog.shared().store, table->id, file.id));
-      links.push_back(linked);
-    }
-    return {};
-  };
-  CO_TRY_STATUS(co_await run_on(here.env.background, link));
-  for (const WaitingFile& file : links) backlog.add({file, table->keyspace, table->name});
-  co_return co_await backlog.store();
-}
 
 // Appends the definitions, as the target would need them, of dropped tables that had this name and still have rows in the backlog.
 // The sender reports a file that cannot be read.
@@ -312,44 +294,6 @@ Task<Status> Uplinks::remove_locked(std::string name) {
   applying_.release();
   background_.wake();  // an entry may have waited for this uplink to migrate
   co_return removed;
-}
-
-// --- copies -------------------------------------------------------------------------------------------------------------
-
-Task<Status> Uplinks::copy(std::string name) {
-  Edit edit = [](UplinkSettings& settings) {
-    ++settings.copies;
-    return Status{};
-  };
-  CO_TRY_STATUS(co_await change(std::move(name), edit));
-  const Status queued = co_await queue_copies();
-  if (!queued) background_.wake();
-  co_return queued;
-}
-
-Task<Status> Uplinks::queue_copies() {
-  co_await applying_.acquire();
-  Status copied;
-  for (const RunningRef& uplink : all_) {
-    const SettingsRef settings = uplink->settings;
-    if (uplink->copies >= settings->copies || !copied || is_stopping_) continue;
-    ShardVisit link = [&](Shard& shard) -> Task<void> {
-      const std::shared_ptr<UplinkBacklog> backlog = of_shards_[shard.id.raw]->find(*uplink)->backlog;
-      for (const UplinkTable& wanted : settings->tables) {
-        const TableRef table = shard.schema->table(wanted.keyspace, wanted.table);
-        if (!table || !copied) continue;
-        shard.engine.keep_names();
-        copied = co_await copy_table(*backlog, table);
-        shard.engine.let_names_go();
-      }
-    };
-    co_await shards_.visit_all(link);
-    if (!copied) break;
-    uplink->copies = settings->copies;
-    copied = co_await save();
-  }
-  applying_.release();
-  co_return copied;
 }
 
 // --- the target's tables ------------------------------------------------------------------------------------------------

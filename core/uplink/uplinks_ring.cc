@@ -64,7 +64,7 @@ Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestio
     co_await uplink->shared->receipts.add(std::move(question.receipts.hashes), question.receipts.bounds);
     co_return answer;
   }
-  const bool is_copy_due = uplink->copies < uplink->settings->copies;
+  const bool awaits_copy = is_copy_due(*uplink);
   bool has_table = false;
   Status done;
   ShardVisit ask = [&](Shard& shard) -> Task<void> {
@@ -81,7 +81,7 @@ Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestio
       }
     } else if (question.kind == Kind::report) {
       UplinkReport report = backlog->report();
-      report.is_checked = report.is_checked && sender != nullptr && !is_copy_due;
+      report.is_checked = report.is_checked && sender != nullptr && !awaits_copy;
       if (sender != nullptr) sender->add_to(report);
       answer.report.add(report);
     } else if (question.kind == Kind::noted) {
@@ -100,8 +100,8 @@ Task<Result<UplinkAnswer>> Uplinks::answer_here(RunningRef uplink, UplinkQuestio
 
   const std::string& store = uplink->shared->store;
   if (question.kind == Kind::receipts) {
-    answer.status.is_copying |= is_copy_due;
-    if (is_copy_due || !has_table) answer.status.floor = Timestamp{INT64_MIN};
+    answer.status.is_copying |= awaits_copy;
+    if (awaits_copy || !has_table) answer.status.floor = Timestamp{INT64_MIN};
     answer.found = co_await uplink->shared->receipts.find(std::move(question.receipts), asker);
   } else if (question.kind == Kind::refused) {
     const auto read = [&] { return read_refused(env_.disk, store); };

@@ -28,9 +28,11 @@ class Uplinks::OfShard final : public ChangeFeed {
   void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) override;
   std::vector<std::string> begin_flush(const TableRef& table, const Memtable* memtable) override;
   void flushed(const TableRef& table, const Memtable* memtable, const SstableReader& file) override;
+  void restored(const Table& table, Bytes mark) override;
 
   UplinkShard here;
   std::vector<One> all;
+  std::function<void(std::string table, Bytes mark)> on_restore;  // of shard 0
   TaskGroup senders;  // also those that were replaced and have not ended yet
 };
 
