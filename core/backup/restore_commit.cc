@@ -4,6 +4,7 @@
 #include "core/backup/hidden_rows.h"
 #include "core/backup/restore.h"
 #include "core/env/run_on.h"
+#include "core/storage/restore_notice.h"
 
 namespace ringlet {
 namespace {
@@ -111,6 +112,9 @@ Task<void> Restore::count_hidden() {
 
 Task<Status> Restore::commit() {
   Status status = co_await make_schema();
+  RestoreNotice notice;
+  for (const Copy& copy : copies_)
+    if (status && copy.made) co_await notice.add(parts_.shards[ShardId{0}].engine, copy.target->to->id, copy.id);
   if (status) status = co_await hold_tables();
   std::vector<ManifestFile> added;
   const auto open = [&] {
@@ -120,6 +124,7 @@ Task<Status> Restore::commit() {
   co_await run_on(parts_.env.background, open);
   if (status && (!added.empty() || request_.replace)) {
     ManifestEdit edit = edit_of(added);
+    notice.write_to(edit);
     const BackupPlace kept = co_await parts_.backups.keep_restored(added, edit.settings);
     // A failed commit may turn out to have happened: the files stay. If not, the next start unlinks them.
     status = co_await parts_.local.edit_manifest(std::move(edit));
@@ -130,6 +135,11 @@ Task<Status> Restore::commit() {
     if (!undecided) (void)co_await parts_.backups.restored(kept, status.has_value());
   }
   co_await let_go();
+  if (status) notice.deliver();
+  if (status && !notice.is_empty())
+    told_.notes.emplace_back(
+        "an uplink sends its restored tables again. On its target, later writes and deletions still win: check with "
+        "`ringlet compare`");
   std::erase_if(added, [this](const ManifestFile& file) { return file.shard_count == parts_.shards.count(); });
   if (status && !added.empty()) parts_.split(std::move(added));
   co_return status;
@@ -212,6 +222,7 @@ ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
       const ManifestEdit& goes = share.emptying->edit();
       edit.removed.insert(edit.removed.end(), goes.removed.begin(), goes.removed.end());
       edit.flushed.insert(edit.flushed.end(), goes.flushed.begin(), goes.flushed.end());
+      edit.settings.insert(edit.settings.end(), goes.settings.begin(), goes.settings.end());
       edit.outlives = true;
     }
   return edit;
