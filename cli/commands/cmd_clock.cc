@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdio>
+#include <ranges>
 
 #include "cli/client/text_table.h"
 #include "cli/commands/answer.h"
@@ -44,25 +45,11 @@ void print_clock(const Json& json) {
 
 // Returns whether there was anything to warn of.
 bool warn_of_uplinks(const Json& clock) {
-  const Json uplinks = clock.value("future_uplinks", Json::array());
-  if (uplinks.empty() || !clock.value("trusted", false)) return false;  // without trust, the node rejects the repair
-  for (const Json& uplink : uplinks) {
-    std::string tables;
-    for (const Json& table : uplink.at("tables")) tables += (tables.empty() ? "" : ", ") + table.get<std::string>();
-    std::fprintf(stderr, "warning: the uplink %s forwards the future timestamps of %s.\n",
-                 printable(uplink.at("name").get<std::string>()).c_str(), printable(tables).c_str());
-  }
-  std::fputs(
-      "This command repairs neither an uplink's backlog nor its target, where later\n"
-      "overwrites would lose without notice. This order ends with equal tables:\n"
-      "  1. Stop all writers of these tables, including line protocol and MQTT.\n"
-      "  2. Wait until `ringlet uplink` shows no waiting rows.\n"
-      "  3. Run `ringlet clock trust` and `ringlet clock repair` on the target.\n"
-      "  4. Run `ringlet clock repair` here.\n"
-      "  5. Run `ringlet uplink copy NAME`, and check with `ringlet compare`.\n"
-      "If step 4 came first, do steps 1 to 3, then export the tables here and import\n"
-      "them again. See `ringlet manual timestamps`.\n",
-      stderr);
+  const std::string warning = clock.value("uplink_warning", "");
+  if (warning.empty() || !clock.value("trusted", false)) return false;  // without trust, the node rejects the repair
+  std::fputs("warning: ", stderr);
+  for (const auto line : std::views::split(warning, '\n'))
+    std::fprintf(stderr, "%s\n", printable(std::string(line.begin(), line.end())).c_str());
   return true;
 }
 

@@ -1,6 +1,8 @@
 // Requests about the clock: each a few calls of core/recovery/clock_mark.h.
 #include "net/admin/clock_requests.h"
 
+#include <algorithm>
+
 #include "core/base/json.h"
 #include "core/recovery/clock_mark.h"
 #include "core/storage/table_store.h"
@@ -55,20 +57,41 @@ Task<Result<bool>> has_future_data(Node& node, TableId table) {
   co_return found;
 }
 
-Task<Result<Json>> uplinks_with_future_data(Node& node) {
+Task<Result<Json>> uplinks_with_future_data(Node& node, const std::vector<TableRef>* among = nullptr) {
   CO_TRY(const auto lines, co_await node.uplinks().report());
   Json all = Json::array();
   for (const Uplinks::Line& line : lines) {
     Json tables = Json::array();
     for (const UplinkTable& wanted : line.settings->tables) {
       const TableRef table = node.catalog().schema()->table(wanted.keyspace, wanted.table);
-      if (!table) continue;
+      const auto is_it = [&table](const TableRef& other) { return other->id == table->id; };
+      if (!table || (among != nullptr && std::ranges::none_of(*among, is_it))) continue;
       CO_TRY(const bool is_ahead, co_await has_future_data(node, table->id));
       if (is_ahead) tables.push_back(wanted.name());
     }
     if (!tables.empty()) all.push_back({{"name", line.settings->name}, {"tables", std::move(tables)}});
   }
   co_return all;
+}
+
+std::string warning_about(const Json& uplinks) {
+  std::string text;
+  for (const Json& uplink : uplinks) {
+    std::string tables;
+    for (const Json& table : uplink.at("tables")) tables += (tables.empty() ? "" : ", ") + table.get<std::string>();
+    text += "the uplink " + uplink.at("name").get<std::string>() + " forwards the future timestamps of " + tables + ".\n";
+  }
+  if (text.empty()) return text;
+  return text +
+         "The repair changes neither an uplink's backlog nor its target, where later\n"
+         "overwrites would lose without notice. This order ends with equal tables:\n"
+         "  1. Stop all writers of these tables, including line protocol and MQTT.\n"
+         "  2. Wait until `ringlet uplink` shows no waiting rows.\n"
+         "  3. Run `ringlet clock trust` and `ringlet clock repair` on the target.\n"
+         "  4. Run `ringlet clock repair` here.\n"
+         "  5. Run `ringlet uplink copy NAME`, and check with `ringlet compare`.\n"
+         "If step 4 came first, do steps 1 to 3, then export the tables here and import\n"
+         "them again. See `ringlet manual timestamps`.";
 }
 
 // The uplinks are listed only on request, because that waits for the tables' locks.
@@ -80,6 +103,7 @@ Task<Response> show_clock(Reporter& reporter, bool lists_uplinks = false) {
   Result<Json> uplinks = co_await uplinks_with_future_data(reporter.node());
   if (!uplinks) co_return refuse(uplinks.error());
   Json json = parse_json(text);
+  if (!uplinks->empty()) json["uplink_warning"] = warning_about(*uplinks);
   json["future_uplinks"] = *std::move(uplinks);
   co_return Response{.body = json.dump(2) + "\n"};
 }
@@ -92,12 +116,17 @@ Task<Response> change_clock(const Request& request, Reporter& reporter) {
 
 }  // namespace
 
+Task<Result<std::string>> uplink_warning_for_repair(Node& node, std::vector<TableRef> tables) {
+  CO_TRY(const Json uplinks, co_await uplinks_with_future_data(node, &tables));
+  co_return warning_about(uplinks);
+}
+
 void add_clock_requests(Routes& routes, Reporter& reporter) {
   routes.add(
       RouteSpec("GET", "/api/v1/clock", Need::login, "Reports the node's time and whether it is trusted.")
           .parameter("uplinks", "boolean",
                      "Add `future_uplinks`: the `name` of each uplink that forwards tables with future timestamps, and "
-                     "those `tables`.")
+                     "those `tables`. If there are any, also add the `uplink_warning` that a repair would return.")
           .returns("`now_ms`, `trusted`, `vouched` (an operator confirmed the clock), `behind_data` (stored "
                    "writes are later than the clock), `newest_write_ms` and `future_sstables`. With "
                    "`uses_ring_time`, `now_ms` is the ring's time and not the machine's, which is `system_ms`."),

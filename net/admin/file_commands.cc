@@ -13,6 +13,7 @@
 #include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
 #include "net/admin/answers.h"
+#include "net/admin/clock_requests.h"
 #include "net/admin/compaction_report.h"
 #include "net/admin/json_body.h"
 
@@ -82,7 +83,8 @@ void FileCommands::add_to(Routes& routes) {
            Work::verify);
   add_work(RouteSpec("POST", "/api/v1/timestamps", Need::administrator,
                      "Resets timestamps in the future to the current time. The clock must be trusted.")
-               .returns(kFilesDone),
+               .returns("The same as for `scrub`. `uplink_warning` says what to do if an uplink has forwarded such "
+                        "timestamps, because its target keeps them."),
            Work::timestamps);
   add_work(RouteSpec("POST", "/api/v1/repair", Need::administrator,
                      "Compares this node's data with the other replicas and synchronizes any differences.")
@@ -198,6 +200,9 @@ Task<Response> FileCommands::carry_out(const Request& request, Work work) {
 
 Task<Response> FileCommands::work_on(Progress& progress) {
   const Instant began = node_.env().clock.now();
+  Result<std::string> warning = std::string();  // the repair removes the evidence, so this comes first
+  if (progress.work == Work::timestamps) warning = co_await uplink_warning_for_repair(node_, progress.tables);
+  if (!warning) co_return refuse(warning.error());
   Json done = Json::array();
   for (const TableRef& table : progress.tables) {
     const std::string told = "; " + std::to_string(progress.done) + " of " + std::to_string(progress.tables.size()) +
@@ -216,6 +221,7 @@ Task<Response> FileCommands::work_on(Progress& progress) {
   const bool is_complete =
       std::none_of(done.begin(), done.end(), [](const Json& line) { return line.contains("unreachable"); });
   Json body = {{"done", std::move(done)}, {"seconds", took}};
+  if (!warning->empty()) body["uplink_warning"] = *warning;
   if (!is_complete)
     body["error"] = "the repair is incomplete, because replicas are unreachable: run it again when they are back";
   co_return Response{.status = is_complete ? 200 : 503, .body = dump(body)};
