@@ -128,7 +128,7 @@ class UplinkBacklog {
   void set_missing_columns(OfTable& of, std::vector<std::string> names);
   // The row was sent without some columns. False: the table has removed it, and it has to stay in the lane, where it `is_queued`.
   bool withhold(OfTable& of, UplinkPeriod row, Token token, bool is_queued);
-  void follow_schema();  // after each change of the catalog
+  void follow_schema();               // after each change of the catalog
   Task<Status> review(TableLane of);  // counts the rows of periods that the table may have removed as lost
   void end_pass(OfTable& of);         // REQUIRES: a review has followed the last page
 

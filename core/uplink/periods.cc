@@ -140,7 +140,8 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
   const auto is_gone = [&facts](const UplinkPeriod& period) { return period.table != facts.table; };
   const auto is_old = [&facts](const UplinkPeriod& period) {
     const uint64_t open_seconds = period.is_for_columns ? kWithheldSliceSeconds : 0;  // rows joined it for so long
-    return !period.is_copy && period.waited_seconds - std::min(period.waited_seconds, open_seconds) > facts.keep_seconds;
+    return !period.is_copy &&
+           period.waited_seconds - std::min(period.waited_seconds, open_seconds) > facts.keep_seconds;
   };
   const Seconds gc_before{
       stored_.grace_seconds > UINT32_MAX ? INT64_MIN : facts.now.raw - static_cast<int64_t>(stored_.grace_seconds)};
@@ -149,8 +150,7 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
     const Timestamp first = period.rows.first;
     if (is_old(period)) count_as_lost(period, losses.aged);
     if (period.expires <= facts.now) count_as_lost(period, losses.expired);
-    if (is_gone(period) || first < facts.horizon || first <= stored_.doubted_through ||
-        period.deleted <= gc_before)
+    if (is_gone(period) || first < facts.horizon || first <= stored_.doubted_through || period.deleted <= gc_before)
       count_as_lost(period, losses.removed);
     if (period.state == PeriodState::in_pass && (is_gone(period) || is_old(period))) void_pass();
   }

@@ -362,8 +362,7 @@ Task<Result<std::vector<std::shared_ptr<UplinkBacklog>>>> Uplinks::load_backlogs
 
   std::vector<std::shared_ptr<UplinkBacklog>> backlogs;
   for (uint16_t s = 0; s < shards_.count(); ++s)
-    backlogs.push_back(
-        std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, settings, progress[s]));
+    backlogs.push_back(std::make_shared<UplinkBacklog>(of_shards_[s]->here, uplink->shared, settings, progress[s]));
   for (const LeftFile& file : files) {
     // The shard that has a file's rows in its table can send their period without reading the other shards.
     const uint64_t owner = file.shard_count == backlogs.size() ? file.shard : file.file.id.raw;

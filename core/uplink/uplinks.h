@@ -163,7 +163,7 @@ class Uplinks final : public NodeService, private RetentionHold {
   std::vector<UplinkMark> orphans_;                  // of uplinks that are gone, until their backlog is, too
   Bytes saved_marks_, saved_local_;                  // as metadata.db has them
   std::vector<std::unique_ptr<OfShard>> of_shards_;  // each used on its shard only
-  std::map<std::string, Bytes> restores_;  // by table: the marks of restores whose rows are not queued yet
+  std::map<std::string, Bytes> restores_;            // by table: the marks of restores whose rows are not queued yet
   std::vector<UplinkTarget*> checking_;
   bool is_started_ = false, is_stopping_ = false;
   Semaphore changing_{1};  // requests and the migration; held while they wait for the catalog

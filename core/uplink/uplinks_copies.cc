@@ -25,7 +25,8 @@ Task<Status> link_files(UplinkBacklog& backlog, TableId table, std::map<FileId, 
     for (const ManifestFile& file : files) {
       if (links.contains(file.id)) continue;
       TRY(const WaitingFile linked, copy_file(here.env.disk, backlog.shared().store, table, file.id));
-      links[file.id] = {linked, file.shard_count == here.shard_count ? here.shard.id.raw : file.id.raw % here.shard_count};
+      links[file.id] = {linked,
+                        file.shard_count == here.shard_count ? here.shard.id.raw : file.id.raw % here.shard_count};
     }
     return {};
   };

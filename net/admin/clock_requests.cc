@@ -79,7 +79,8 @@ std::string warning_about(const Json& uplinks) {
   for (const Json& uplink : uplinks) {
     std::string tables;
     for (const Json& table : uplink.at("tables")) tables += (tables.empty() ? "" : ", ") + table.get<std::string>();
-    text += "the uplink " + uplink.at("name").get<std::string>() + " forwards the future timestamps of " + tables + ".\n";
+    text +=
+        "the uplink " + uplink.at("name").get<std::string>() + " forwards the future timestamps of " + tables + ".\n";
   }
   if (text.empty()) return text;
   return text +
