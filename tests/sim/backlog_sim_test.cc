@@ -3,6 +3,7 @@
 
 #include "core/health/health_monitor.h"
 #include "core/rollup/rollups.h"
+#include "core/shard/shard.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim::uplink {
@@ -170,6 +171,80 @@ Task<void> tombstone_is_purged(Scene& scene) {
   CHECK_EQ((co_await report_of(scene)).losses.rows, 0);
   co_await scene.gateway.sleep(seconds(700));
   CHECK_EQ((co_await report_of(scene)).losses.rows, 1);
+  co_await scene.end();
+}
+
+// The tombstone is in a file of the backlog while the table purges it, and in a period only later.
+Task<void> grace_is_raised_again(Scene& scene) {
+  co_await scene.begin({.is_append_only = true});
+  scene.weather.is_down = true;
+  co_await scene.gateway.cql.must("DELETE FROM k.t WHERE p = -1");
+  co_await scene.gateway.sleep(seconds(2));
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH gc_grace_seconds = 0");
+  co_await flush(scene.gateway);
+  co_await compact(scene.gateway);
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH gc_grace_seconds = 864000");
+  co_await restart(scene, 0);
+  const Uplinks::Edit shrink = [](UplinkSettings& settings) {
+    settings.keep_bytes = 1;
+    return Status{};
+  };
+  require_ok(co_await scene.uplinks().change("cloud", shrink));
+  co_await scene.gateway.sleep(seconds(90));
+  CHECK_EQ((co_await report_of(scene)).losses.rows, 1);
+  co_await scene.end();
+}
+
+// The table has just removed some of the period's rows.
+Task<void> check_missing_rows_are_counted(Scene& scene, int64_t written) {
+  co_await restart(scene, 0);
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  const int64_t missing = written - co_await scene.cloud.rows("k.t");
+  const uint64_t lost = (co_await report_of(scene)).losses.rows;
+  CHECK_GT(missing, 0);
+  CHECK_GE(lost, static_cast<uint64_t>(missing));
+
+  co_await write_period(scene, 1000, 1020);
+  co_await restart(scene, 0);
+  scene.weather = {};
+  CHECK(co_await scene.gets_through());
+  CHECK_EQ((co_await report_of(scene)).losses.rows, lost);
+}
+
+// Leaves a period of 100 rows of 20 KB in one shard, all with the same timestamp.
+Task<void> write_large_period(Scene& scene) {
+  scene.gateway.shards = 1;
+  co_await scene.begin({.keep_bytes = 1});
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH compression = {'enabled': false}");
+  scene.weather.is_down = true;
+  const std::string at = " USING TIMESTAMP " + std::to_string(scene.gateway.world.clock.wall().raw);
+  for (int p = 0; p < 100; ++p)
+    co_await scene.gateway.cql.must(numbered(p, std::to_string(p) + Bytes(20'000, 'x')) + at);
+  co_await replace_files(scene);
+  CHECK_EQ((co_await report_of(scene)).waiting_files, 0);
+}
+
+Task<void> power_fails_after_eviction(Scene& scene) {
+  co_await write_large_period(scene);
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {'max_bytes': '1M'}");
+  Node& node = scene.gateway.node.node();
+  const TableId table = node.catalog().schema()->table("k", "t")->id;
+  for (int waited = 0; waited < 10'000 && node.shards()[ShardId{0}].engine.table_counts()[table].rows_evicted == 0;
+       ++waited)
+    co_await scene.gateway.sleep(millis(10));
+  co_await scene.gateway.cql.must("ALTER TABLE k.t WITH retention = {}");
+  co_await check_missing_rows_are_counted(scene, 100);
+  co_await scene.end();
+}
+
+Task<void> scrub_finds_damage_first(Scene& scene) {
+  co_await write_large_period(scene);
+  const TableRef table = scene.gateway.node.node().catalog().schema()->table("k", "t");
+  SimDisk& disk = scene.gateway.world.disk;
+  disk.flip_bit(sstable_folder(table->id) + "/" + disk.list(sstable_folder(table->id)).value().at(0), 30'000, 1);
+  CHECK_EQ((co_await scene.gateway.node.work_on_files(*table, FileWork::scrub)).value().damage.size(), 1);
+  co_await check_missing_rows_are_counted(scene, 100);
   co_await scene.end();
 }
 
@@ -440,6 +515,13 @@ TEST_SUITE("backlog_sim") {
   TEST_CASE("sim: a tombstone of an uplink's period is counted as lost when it may be purged") {
     play(1, tombstone_is_purged);
   }
+  TEST_CASE("sim: a purged tombstone is counted by an append-only uplink, and after gc_grace_seconds has risen") {
+    play(1, grace_is_raised_again);
+  }
+  TEST_CASE("sim: evicted rows of an uplink's period are counted after a power cut") {
+    play(1, power_fails_after_eviction);
+  }
+  TEST_CASE("sim: rows of an uplink's period that a scrub drops are counted") { play(1, scrub_finds_damage_first); }
   TEST_CASE("sim: an uplink counts a static row only if its partition has no other row") {
     play(1, static_rows_do_not_count);
   }

@@ -1,6 +1,7 @@
 // One uplink for a ring: every row arrives, about once while the ring is healthy, whatever fails on either side.
 #include <doctest/doctest.h>
 
+#include "core/backup/ring_snapshots.h"
 #include "core/base/murmur3.h"
 #include "core/shard/shard.h"
 #include "core/uplink/uplinks.h"
@@ -345,6 +346,42 @@ TEST_CASE("sim: a column that comes and goes while the target is away does not s
     ring.cloud.weather.is_down = false;
     CHECK(co_await ring.gets_through());
     CHECK_EQ(co_await ring.cloud.rows("k.t"), 1);
+  });
+}
+
+TEST_CASE("sim: a node that is linking a copy runs an uplink's new settings when the change returns") {
+  play_ring(1, {}, [](UplinkRing& ring) -> Task<void> {
+    co_await ring.begin();
+    CHECK((co_await ring.cluster.query(0, "CREATE TABLE k.other (k int PRIMARY KEY, v text)")).has_value());
+    co_await ring.add(0);
+    co_await ring.write(1, 10, Consistency::all);
+    ring.cluster.world(1).disk.plan({.kind = FaultKind::stall, .op = DiskOp::sync, .path_contains = "commitlog"});
+    co_await ring.write(1);
+    co_await ring.with(0, [](Uplinks& uplinks) { return uplinks.copy("cloud"); });
+    const auto widen = [](Uplinks& uplinks) {
+      return uplinks.change("cloud", [](UplinkSettings& settings) {
+        settings.tables.push_back({"k", "other", {"k", "other", {}}});
+        return Status{};
+      });
+    };
+    co_await ring.with(0, widen);
+    CHECK_EQ((co_await ring.lines(1)).at(0).settings->tables.size(), 2);
+  });
+}
+
+TEST_CASE("sim: a ring's uplink sends the rows of a restore that replaces its table") {
+  play_ring(1, {}, [](UplinkRing& ring) -> Task<void> {
+    co_await ring.begin();
+    co_await ring.write(100, 10, Consistency::all);
+    co_await ring.add(0);
+    const auto restore = [](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.ring_snapshots().take("before", {}));
+      const RestoreRequest request{.snapshot = "before", .replace = true};
+      CO_TRY_STATUS(co_await node.ring_snapshots().restore(request));
+      co_return Status{};
+    };
+    require_ok(co_await ring.cluster.ask(0, restore));
+    co_await ring.check_arrived(10);
   });
 }
 

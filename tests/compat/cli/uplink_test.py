@@ -283,6 +283,23 @@ def uplink_of_dropped_column():
 
 
 @test
+def uplink_omits_and_restores():
+    """`set --table` says how many waiting rows of an omitted table are lost. A restore says that its rows are forwarded, and they arrive."""
+    with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
+        admin = ["--http-port", a.http_port]
+        done(a.cql(KEYSPACE + "CREATE TABLE k.t (p int PRIMARY KEY, v int); CREATE TABLE k.u (p int PRIMARY KEY); INSERT INTO k.t (p, v) VALUES (1, 1)"))
+        done(ringlet("snapshot", "before", *admin))
+        done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t,k.u", "--create-table", *admin))
+        done(ringlet("uplink", "pause", "there", *admin))
+        done(a.cql("INSERT INTO k.u (p) VALUES (1); INSERT INTO k.u (p) VALUES (2)"))
+        said = one_line(ringlet("uplink", "set", "there", "--table", "k.t", *admin))
+        assert "no longer forwards k.u, and has counted 2 waiting rows as lost" in said, said
+        done(ringlet("uplink", "resume", "there", *admin))
+        assert "an uplink sends its restored tables again" in one_line(ringlet("restore", "before", *admin))
+        until("the restored row has arrived", lambda: values(b) == [[1, 1]])
+
+
+@test
 def uplink_and_clock_repair():
     """`clock repair` warns of an uplink that forwards future timestamps and asks on a terminal. The steps that it names end with equal tables."""
     with Folder() as folder, Node(folder / "a", "--telemetry=false", "--shards", "2") as a, Node(folder / "b", "--telemetry=false") as b:
@@ -317,7 +334,9 @@ def uplink_and_clock_repair():
         assert values(a) == values(b) == [[1, 10], [2, 20]]
 
         done(a.cql(f"INSERT INTO k.t (p, v) VALUES (3, 3) {ahead}"))
-        clock(a, "repair")  # too early
+        request = urllib.request.Request(f"http://127.0.0.1:{a.http_port}/api/v1/timestamps", b"{}", {"Content-Type": "application/json"})
+        assert "future timestamps of k.t." in json.load(urllib.request.urlopen(request))["uplink_warning"]  # too early
+        assert "uplink_warning" not in json.load(urllib.request.urlopen(request))
         done(a.cql("INSERT INTO k.t (p, v) VALUES (3, 30)"))
         drain()
         clock(b, "repair")

@@ -87,8 +87,11 @@ TEST_SUITE("uplink records") {
                              .truncated_through = {SegmentId{8}, 9},
                              .doubted_through = Timestamp{2}};
     progress.losses = {5, Timestamp{1}, Timestamp{2}};
-    const std::string fields = "0100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904";
-    CHECK(decode_progress(from_hex("04" + fields).value()).value() == progress);
+    const std::string fields =
+        "0100050204000000000101740100000000000000000000000000000000030204080a060206010170016301017a07080904";
+    Bytes of_version_4;
+    REQUIRE(from_hex("04" + fields, of_version_4));
+    CHECK(decode_progress(of_version_4).value() == progress);
     progress.periods["t"].removal_mark = "7";
     progress.periods["t"].grace_seconds = 10;
     const Bytes stored = encode_progress(progress, kUplinkPeriodsFormat);
