@@ -288,7 +288,7 @@ def uplink_omits_and_restores():
     with Folder() as folder, Node(folder / "a", "--telemetry=false") as a, Node(folder / "b", "--telemetry=false") as b:
         admin = ["--http-port", a.http_port]
         done(a.cql(KEYSPACE + "CREATE TABLE k.t (p int PRIMARY KEY, v int); CREATE TABLE k.u (p int PRIMARY KEY); INSERT INTO k.t (p, v) VALUES (1, 1)"))
-        done(ringlet("snapshot", "before", *admin))
+        done(ringlet("snapshot", "--name", "before", *admin))
         done(ringlet("uplink", "add", "there", "--to", f"127.0.0.1:{b.port}", "--table", "k.t,k.u", "--create-table", *admin))
         done(ringlet("uplink", "pause", "there", *admin))
         done(a.cql("INSERT INTO k.u (p) VALUES (1); INSERT INTO k.u (p) VALUES (2)"))
