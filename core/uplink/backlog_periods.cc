@@ -113,7 +113,8 @@ void UplinkBacklog::publish_holds() {
 }
 
 void UplinkBacklog::add_periods_to(UplinkReport& report, const OfTable& of) const {
-  report.is_checked = report.is_checked && !of.periods.has_work();  // even if all of their rows are counted as lost
+  // A period is owed even if all of its rows are counted as lost. Other nodes learn only from this flag that one waits for columns.
+  report.is_checked = report.is_checked && of.periods.stored().all.empty();
   const std::vector<std::string>& missing = of.periods.stored().missing_columns;
   const TableRef table = definition_of(of);
   if (missing.empty() || !table) return;

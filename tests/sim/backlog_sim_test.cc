@@ -367,6 +367,7 @@ Task<void> max_age_waits_no_longer(Scene& scene) {
     co_await scene.gateway.sleep(seconds(kept > 0 ? 23 * 3600 : 2 * 3600));
     CHECK_EQ((co_await scene.gateway.numbers("SELECT count(*) FROM k.t")).at(0), kept);
     CHECK_EQ((co_await report_of(scene)).losses.rows, 10 - kept);
+    CHECK_FALSE((co_await report_of(scene)).is_checked);  // or another node of a ring would say "up to date"
   }
   co_await scene.end();
 }
