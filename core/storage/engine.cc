@@ -81,8 +81,9 @@ Task<Status> Engine::drop_table(TableId table) {
   shard_->must_be_home();
   const StoreRef store = shard_->find(table);
   if (!store) co_return Status{};
-  store->dropped = true;
+  store->dropped = store->sealed = true;
   shard_->tables.erase(table);
+  shard_->flush_done.notify_all();  // a Truncation may be waiting for a flush, which will not come
   store->change_log = nullptr;
   if (const StoreRef base = shard_->find(base_id_of(*store->table)); base && base->change_log == store)
     base->change_log = nullptr;
@@ -120,6 +121,7 @@ Task<Result<Truncation>> Engine::prepare_truncation(TableId table) {
 Task<Status> Engine::truncate(TableId table) {
   Truncation truncation(*shard_, *files_, *throttle_, *flusher_);
   Status done = co_await truncation.prepare(table);
+  if (done) done = co_await truncation.save_if_asked();
   if (done) done = co_await shard_->local.edit_manifest(truncation.edit());
   if (done) {
     truncation.publish({});

@@ -61,7 +61,7 @@ Task<Status> Engine::apply_again(Mutation mutation, LogPosition begun, const Req
   const StoreRef store = shard_->find(mutation.table);
   if (!store || (begun <= store->truncated_through && !PLANTED(truncation_undone_by_batch))) co_return Status{};
   const Status applied = co_await apply(std::move(mutation), context, true);
-  if (!applied && store->dropped) co_return Status{};
+  if (!applied && store->sealed) co_return Status{};
   co_return applied;
 }
 

@@ -74,7 +74,7 @@ Status Engine::enter(const Mutation& mutation, WriteWaiter& waiter) {
 
 Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   const StoreRef store = shard_->find(mutation.table);
-  if (!store) return fail(Errc::invalid, "the table was dropped or truncated before the write");
+  if (!store || store->sealed) return fail(Errc::invalid, "the table was dropped or truncated before the write");
   if (shard_->stopping) return fail(Errc::cancelled, "the node is shutting down");
   if (!store->table->durable_writes && !store->change_log) {  // changes have their positions from the log
     Bytes encoded;
@@ -142,7 +142,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     }
     const LogAppend& logged = group.answers()[i];
     TableStore& store = **write.store;
-    if (store.dropped) {
+    if (store.sealed) {
       shard_->log->release(logged.table, shard_->id, {{logged.end.segment, logged.record.size()}});
       write.waiter->written(fail(Errc::invalid, "the table was dropped or truncated during the write"));
       continue;

@@ -19,6 +19,7 @@ Task<void> free_gradually(std::shared_ptr<Memtable> memtable) {
 }
 
 bool is_flush_due(const TableStore& store) {
+  if (store.flush.owed > 0) return true;
   return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty() && !store.retention.holds_flushes();
 }
 
@@ -195,6 +196,7 @@ void Flusher::record_outcome(TableStore& store, const Status& flushed) {
       shard_.env.log.error("storage",
                            "cannot flush " + store.name() + ": " + flushed.error().detail +
                                ". The flush is retried every second; the rows stay in memory until it succeeds");
+    store.flush.owed = 0;  // the Truncation may discard the memtables now
     ++store.flush.failures;
     ++failures_;
     store.flush.error = flushed.error();
@@ -265,6 +267,7 @@ Task<Status> Flusher::commit(StoreRef store) {
   // Nothing suspends from here on, so reads switch from the memtable to the file in one step.
   MUST(store->frozen.front().get() == &memtable);
   store->flush.written = {};
+  if (store->flush.owed > 0) --store->flush.owed;
   if (store->feed != nullptr) store->feed->flushed(store->table, &memtable, *written.file);
   store->flushed_through = std::max(store->flushed_through, through);
   store->replace_files({}, {written.file});
@@ -296,7 +299,7 @@ std::shared_ptr<Memtable> Flusher::release_oldest(TableStore& store) {
 }
 
 void Flusher::discard(TableStore& store, size_t memtables) {
-  MUST(store.lock.is_closed());
+  MUST(store.lock.is_closed() && store.flush.owed == 0);
   for (; memtables > 0; --memtables) release_oldest(store);
 }
 

@@ -8,7 +8,7 @@
 //
 // Always holds
 //   - an exclusive or closing lock keeps new work out from the moment it is requested, so it does not starve
-//   - a closing lock also cancels the jobs that run
+//   - a closing lock also cancels the jobs that run. Its holder may still ask for flushes (FlushState::owed)
 //   - flush and shared locks are taken without waiting: the caller first asks the table whether it admits the work
 //   - a lock is taken, released and destroyed on its shard's executor, and keeps its TableStore alive
 #pragma once

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,6 +25,7 @@
 namespace ringlet {
 
 class ChangeFeed;
+struct ManifestFile;
 
 // The files of the oldest frozen memtable, written but not committed. After a failed commit the next attempt reuses them.
 struct WrittenFlush {
@@ -37,6 +39,7 @@ struct FlushState {
   Instant due_at = kNever;  // by memtable_flush_period_in_ms
   WrittenFlush written;
   uint64_t freezes = 0, failures = 0;
+  size_t owed = 0;  // so many of the oldest frozen memtables are flushed for the Truncation that has closed the table
   std::optional<Error> error;  // of the last attempt
 };
 
@@ -93,6 +96,8 @@ struct TableStore {
   StoreRef change_log;                      // null: the table has none
   ChangeStream stream;                      // of a change log: the partition that this shard writes
   bool dropped = false;
+  bool sealed = false;  // it takes no more writes, because it is dropped or about to be
+  std::vector<std::function<Task<Status>(std::vector<ManifestFile>)>> truncation_savers;  // see save_next_truncation()
 
   LogPosition flushed_through;    // this shard's records up to here are in sstables, or truncated
   LogPosition flushed_before;     // the highest such position of any shard at start-up; TRUNCATE covers it

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/log/flushed_positions.h"
 #include "core/storage/table_removals.h"
@@ -38,7 +39,47 @@ Task<Status> Truncation::prepare(TableId table) {
   mark_removal(*store, std::to_string(log_end_.segment.raw) + ":" + std::to_string(log_end_.offset), edit_);
   // Replay skips the truncated writes, so it could not recreate their rows in the change log.
   if (store->change_log) CO_TRY_STATUS(co_await flusher_->wait_until_flushed(store->change_log));
+  // Only a flush leaves an uplink a file with its unsent writes. The rows go even if that fails, because the disk may be full.
+  if (store->feed != nullptr)
+    if (Status flushed = co_await flush(); !flushed && (store->dropped || shard_->stopping)) co_return flushed;
   co_return Status{};
+}
+
+// The Flusher writes the memtables although the table is closed. It stops at the first failure.
+Task<Status> Truncation::flush() {
+  if (memtables_ == 0) co_return Status{};
+  TableStore& store = *lock_.store();
+  MUST(memtables_ <= store.frozen.size() && store.flush.owed == 0);
+  const uint64_t flushes_before = store.counts.flushes;
+  store.flush.owed = memtables_;
+  flusher_->request(store);
+  while (store.flush.owed > 0 && !store.dropped && !shard_->stopping) co_await shard_->flush_done.wait();
+  if (std::exchange(store.flush.owed, 0) > 0)
+    co_return store.dropped ? fail(Errc::not_found, "the table to truncate no longer exists")
+                            : fail(Errc::cancelled, "the node is shutting down");
+  memtables_ -= static_cast<size_t>(store.counts.flushes - flushes_before);
+  edit_.removed = store.file_ids();
+  if (memtables_ == 0) co_return Status{};
+  MUST(store.flush.error.has_value());
+  co_return fail(*store.flush.error);
+}
+
+Task<Result<std::vector<ManifestFile>>> Truncation::flushed_files() {
+  shard_->must_be_home();
+  CO_TRY_STATUS(co_await flush());
+  const TableStore& store = *lock_.store();
+  std::vector<ManifestFile> files;
+  for (const auto& file : *store.files) files.push_back(manifest_file(store.table->id, *file));
+  co_return files;
+}
+
+Task<Status> Truncation::save_if_asked() {
+  auto& savers = lock_.store()->truncation_savers;
+  if (savers.empty()) co_return Status{};
+  const TruncationSaver saver = std::move(savers.back());
+  savers.pop_back();
+  CO_TRY(auto files, co_await flushed_files());
+  co_return co_await saver(std::move(files));
 }
 
 void Truncation::publish(const std::vector<std::shared_ptr<SstableReader>>& replacements) {
@@ -66,6 +107,19 @@ Task<Status> Truncation::unlink_files() const {
   FlushedThrough note = truncation_note(table, shard_->id, log_end_);
   note.shard_count = shard_->shard_count;
   co_return co_await shard_->options.keeper->truncated(note);
+}
+
+Task<void> save_next_truncation(Engine& engine, TableId table, TruncationSaver saver) {
+  constexpr size_t kSaversMax = 64;
+  const auto lock = co_await engine.lock_table(table);
+  if (!lock) co_return;
+  auto& savers = lock->store()->truncation_savers;
+  if (savers.size() == kSaversMax) savers.erase(savers.begin());
+  savers.push_back(std::move(saver));
+}
+
+Task<void> seal_table(Engine& engine, TableId table) {
+  if (const auto lock = co_await engine.lock_table(table)) lock->store()->sealed = true;
 }
 
 }  // namespace ringlet
