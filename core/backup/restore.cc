@@ -62,6 +62,7 @@ Task<Result<RestoreReport>> Restore::run() {
   }
   if (!status) {
     co_await give_up_copies();
+    co_await forget_kept();
     co_return fail(std::move(status).error());
   }
   all_.work_->told.step = "commit";

@@ -65,7 +65,11 @@ class Restore {
   Task<Status> save_rows(Copy& copy, SalvageReport& salvage);
   TableRef replaced_by(const RestoreTarget& target) const;
   Task<Status> refuse_to_empty();
+  std::vector<TableRef> replaced_tables() const;
   Task<Status> keep_what_goes();
+  Task<Status> keep_late_writes();
+  Task<void> find_kept();
+  Task<void> forget_kept();
   Task<void> list_held();
   Task<void> count_hidden();
   Task<Status> commit_beside();

@@ -3,6 +3,8 @@
 
 #include "core/backup/hidden_rows.h"
 #include "core/backup/restore.h"
+#include "core/backup/snapshot_folder.h"
+#include "core/backup/snapshot_turn.h"
 #include "core/env/run_on.h"
 #include "core/storage/restore_notice.h"
 
@@ -43,11 +45,17 @@ Task<Status> Restore::refuse_to_empty() {
   co_return Status{};
 }
 
-Task<Status> Restore::keep_what_goes() {
-  if (!request_.replace) co_return Status{};
+std::vector<TableRef> Restore::replaced_tables() const {
   std::vector<TableRef> tables;
   for (const RestoreTarget& target : targets_)
     if (const TableRef table = replaced_by(target)) tables.push_back(table);
+  return tables;
+}
+
+// Writes go on after this snapshot. A lone node adds them in keep_late_writes(), and a node of a ring when it applies the schema change.
+Task<Status> Restore::keep_what_goes() {
+  if (!request_.replace) co_return Status{};
+  const std::vector<TableRef> tables = replaced_tables();
   if (!parts_.keeps_lost()) {
     // A snapshot would flush them, and only a flush leaves an uplink a file with the writes that it has not sent.
     auto flush = [&tables](Shard& shard) -> Task<void> {
@@ -56,18 +64,61 @@ Task<Status> Restore::keep_what_goes() {
     co_await parts_.shards.visit_all(flush);
     co_return Status{};
   }
+  if (request_.of_ring)
+    for (const TableRef& table : tables) parts_.is_kept(table->id);
   if (!co_await all_.hold_anything(tables)) co_return Status{};
   const std::string of = tables.size() == 1 ? tables.front()->name : request_.snapshot;
   auto kept = request_.of_ring ? co_await all_.take_tables(request_.kept_as, tables, false)
                                : co_await all_.take_own("replaced", of, tables);
   if (!kept && kept.error().code == Errc::exists && request_.of_ring) kept = SnapshotSummary{.name = request_.kept_as};
-  if (kept && request_.of_ring)
-    for (const TableRef& table : tables) parts_.is_kept(table->id);
   if (!kept)
     co_return fail(kept.error().code,
                    "nothing was restored: the snapshot of the data to be replaced failed: " + kept.error().detail);
   told_.kept = kept->name;
   co_return Status{};
+}
+
+// Runs between the preparation of a lone node's truncations and their commit.
+Task<Status> Restore::keep_late_writes() {
+  if (!request_.replace || request_.of_ring || !parts_.keeps_lost()) co_return Status{};
+  std::vector<ManifestFile> files;
+  Status status;
+  auto list = [&](Shard& shard) -> Task<void> {
+    for (Share& share : shares_[shard.id.raw]) {
+      if (!share.emptying || !status) continue;
+      const auto found = co_await share.emptying->flushed_files();
+      if (found)
+        files.insert(files.end(), found->begin(), found->end());
+      else
+        status = fail(found.error());
+    }
+  };
+  co_await parts_.shards.visit_all(list);
+  if (status) {
+    LateWrites late{told_.kept, "replaced", replaced_tables(), parts_.catalog.schema()};
+    const auto name = co_await SnapshotTurn::add_files(all_, std::move(late), std::move(files));
+    if (name && !name->empty()) told_.kept = *name;
+    if (name) co_return Status{};
+    status = fail(name.error());
+  }
+  co_return fail(status.error().code,
+                 "nothing was restored: the snapshot of the data to be replaced failed: " + status.error().detail);
+}
+
+// In a ring, the schema change may have created this node's part of the snapshot.
+Task<void> Restore::find_kept() {
+  if (!request_.of_ring || !request_.replace || !told_.kept.empty()) co_return;
+  const auto look = [&] { return has_snapshot(parts_.env.disk, request_.kept_as); };
+  if ((co_await run_on(parts_.env.background, look)).value_or(false)) told_.kept = request_.kept_as;
+}
+
+// Removes the snapshot of a restore that has replaced nothing. It stays if a table has gone, because other nodes may have committed.
+Task<void> Restore::forget_kept() {
+  if (told_.kept.empty()) co_return;
+  for (const TableRef& table : replaced_tables())
+    if (!parts_.catalog.schema()->table(table->id) || !parts_.shards[ShardId{0}].schema->table(table->id)) co_return;
+  const auto remove = [&] { return remove_snapshot(parts_.env.disk, told_.kept); };
+  std::ignore = co_await run_on(parts_.env.background, remove);  // or else it expires
 }
 
 // Commits a merge. The files that count_hidden() compares stay linked until it has finished.
@@ -115,7 +166,10 @@ Task<Status> Restore::commit() {
   RestoreNotice notice;
   for (const Copy& copy : copies_)
     if (status && copy.made) co_await notice.add(parts_.shards[ShardId{0}].engine, copy.target->to->id, copy.id);
+  if (!status && status.error().code == Errc::invalid) co_await forget_kept();
+  if (status) co_await find_kept();
   if (status) status = co_await hold_tables();
+  if (status) status = co_await keep_late_writes();
   std::vector<ManifestFile> added;
   const auto open = [&] {
     if (status) status = open_copies(added);
@@ -167,13 +221,16 @@ Task<Status> Restore::make_schema() {
   }
 }
 
-// Another node of the ring may have made the tables just now.
+// Another node of the ring may have made the tables just now. The replaced tables leave the engines once their snapshot is complete.
 Task<Status> Restore::wait_until_in_force(SchemaVersion version) {
   constexpr Duration kBetweenLooks = millis(5);
   while (true) {
     bool everywhere = true;
     auto look = [&](Shard& shard) -> Task<void> {
       everywhere = everywhere && shard.schema->version >= version;
+      if (!everywhere || !request_.of_ring || !request_.replace) co_return;
+      const auto tables = shard.engine.table_counts();
+      for (const TableRef& table : replaced_tables()) everywhere = everywhere && !tables.contains(table->id);
       co_return;
     };
     co_await parts_.shards.visit_all(look);

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 #include <utility>
 
-#include "core/backup/auto_snapshots.h"
 #include "core/backup/restore_until.h"
 #include "core/backup/snapshot_folder.h"
 #include "core/backup/snapshot_turn.h"
@@ -205,6 +205,8 @@ Task<Result<SnapshotOfRing>> RingSnapshots::take(std::string name, TableScope sc
 }
 
 Task<void> RingSnapshots::keep_everywhere(std::string name, TableScope scope) {
+  if (const auto tables = parts_.snapshots.tables_in(scope))
+    for (const TableRef& table : *tables) parts_.is_kept(table->id, name);
   if (parts_.replicas() == nullptr) co_return;
   if (is_column_snapshot(name)) note_columns_kept(scope);
   (void)co_await ask_all(TakeSnapshot{name, scope, true}, kKeepWithin);
@@ -241,21 +243,24 @@ Task<bool> RingSnapshots::keep_columns_as_others(TableRef table, SchemaRef befor
     }
   }
   if (name.empty()) co_return false;
-  const Status added = co_await add_part(name, tables, std::move(before));
+  LateWrites part{.name = name, .tables = tables, .schema = std::move(before), .may_extend = false};
+  const Status added = co_await SnapshotTurn::complete(parts_.snapshots, std::move(part));
   co_return added || added.error().code == Errc::exists;
 }
 
 // A table's id is lost once. Of several snapshots that have it the newest counts: the statements of the others have failed.
+// A snapshot that only this node has is not extended, because it may be that of an earlier TRUNCATE under the same id.
 Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> lost, SchemaRef before) {
   if (!co_await parts_.snapshots.hold_anything(lost)) co_return lost;
   const std::vector<Heard> heard = co_await ask_all(ListSnapshots{}, kKeepWithin);
   std::map<TableId, const SnapshotSummary*> newest;
+  std::set<std::string> of_peers;
   for (const Heard& one : heard) {
     const auto* snapshots = one.answer ? std::get_if<std::vector<SnapshotSummary>>(&*one.answer) : nullptr;
     if (snapshots == nullptr) continue;
     for (const SnapshotSummary& snapshot : *snapshots) {
-      if (!snapshot.name.starts_with("dropped-") && !snapshot.name.starts_with("truncated-")) continue;
-      if (is_column_snapshot(snapshot.name)) continue;
+      if (!is_auto_snapshot(snapshot.name) || is_column_snapshot(snapshot.name)) continue;
+      if (one.node.id != parts_.info.host_id) of_peers.insert(snapshot.name);
       for (const SnapshotTable& table : snapshot.tables)
         if (auto& known = newest[table.id]; known == nullptr || known->taken_at < snapshot.taken_at) known = &snapshot;
     }
@@ -263,20 +268,12 @@ Task<std::vector<TableRef>> RingSnapshots::keep_as_others(std::vector<TableRef> 
   std::map<std::string, std::vector<TableRef>> by_snapshot;
   for (const TableRef& table : lost)
     if (const SnapshotSummary* snapshot = newest[table->id]) by_snapshot[snapshot->name].push_back(table);
-  for (const auto& [name, tables] : by_snapshot)
-    if (co_await add_part(name, tables, before))
+  for (const auto& [name, tables] : by_snapshot) {
+    LateWrites part{.name = name, .tables = tables, .schema = before, .may_extend = of_peers.contains(name)};
+    if (co_await SnapshotTurn::complete(parts_.snapshots, std::move(part)))
       for (const TableRef& table : tables) std::erase(lost, table);
+  }
   co_return lost;
-}
-
-Task<Status> RingSnapshots::add_part(const std::string& name, const std::vector<TableRef>& lost, SchemaRef before) {
-  CO_TRY_STATUS(check_snapshot_name(name));
-  const auto measure = [this] { return parts_.env.disk.space(); };
-  const auto space = co_await run_on(parts_.env.background, measure);
-  if (space && is_short_of_space(*space)) co_return fail(Errc::no_space, kShortOfSpace);
-  CO_TRY(const auto turn, SnapshotTurn::begin(parts_.snapshots, "snapshot", name));
-  CO_TRY_STATUS(co_await turn->take_lost(name, lost, std::move(before)));
-  co_return Status{};
 }
 
 Task<Result<std::vector<std::string>>> RingSnapshots::remove(std::string name) {
@@ -491,13 +488,11 @@ Task<RingAnswer> RingSnapshots::take_here(TakeSnapshot take) {
   }
   const auto tables = parts_.snapshots.tables_in(take.scope);
   if (!tables) co_return tables.error();
+  for (const TableRef& table : *tables) parts_.is_kept(table->id, take.name);
   if (!co_await parts_.snapshots.hold_anything(*tables)) co_return PartState{.done = true};
   auto taken = co_await parts_.snapshots.take_as(take.name, take.scope);
   if (!taken) co_return std::move(taken).error();  // the node keeps it when the tables go
-  if (is_column_snapshot(take.name))
-    note_columns_kept(take.scope);
-  else
-    for (const TableRef& table : *tables) parts_.is_kept(table->id);
+  if (is_column_snapshot(take.name)) note_columns_kept(take.scope);
   co_return PartState{.done = true};
 }
 

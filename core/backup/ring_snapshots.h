@@ -47,9 +47,9 @@ class RingSnapshots final : public PeerService {
     Catalog& catalog;
     Snapshots& snapshots;
     const NodeInfo& info;
-    std::function<Replicas*()> replicas;               // null: the node is alone
-    std::function<void(const TableId&)> is_kept;       // as Snapshots::Parts has it
-    std::function<void(const TableId&)> wants_repair;  // soon
+    std::function<Replicas*()> replicas;                              // null: the node is alone
+    std::function<void(const TableId&, const std::string&)> is_kept;  // CatalogApplier::note_snapshot()
+    std::function<void(const TableId&)> wants_repair;                 // soon
     std::function<Task<void>(TableId)>
         was_handed_over;  // its owners have the restored rows that this node does not own
   };
@@ -77,6 +77,8 @@ class RingSnapshots final : public PeerService {
   };
   std::vector<Progress> progress() const;                     // of a restore that this node leads; none: there is none
   bool is_restoring() const { return own_ && !own_->ended; }  // here, whoever leads
+  // The snapshot that gets what the running restore replaces; "": there is none.
+  std::string replaced_snapshot() const { return is_restoring() ? own_->asked.request.kept_as : std::string(); }
   bool is_committing() const { return is_restoring() && own_->asked.stage == RestorePart::Stage::commit; }
 
   Task<Bytes> answer(PeerRequest request) override;
@@ -116,7 +118,6 @@ class RingSnapshots final : public PeerService {
   Task<void> ask_one(const RingQuestion& question, Instant deadline, Heard& heard);
   Task<Result<RingAnswer>> ask(const RingNode& node, const RingQuestion& question, Instant deadline);
   Task<RingAnswer> carry_out(RingQuestion question);
-  Task<Status> add_part(const std::string& name, const std::vector<TableRef>& lost, SchemaRef before);
   Task<RingAnswer> take_here(TakeSnapshot take);
   void note_columns_kept(const TableScope& scope);
 

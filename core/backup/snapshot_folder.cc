@@ -131,6 +131,13 @@ Status finish_snapshot(Disk& disk, const std::string& name, const SnapshotManife
   return disk.sync_directory(snapshot_folder(name));
 }
 
+Status replace_snapshot_manifest(Disk& disk, const std::string& name, const SnapshotManifest& manifest) {
+  TRY(const bool is_left_over, disk.exists(unfinished_path(name)));
+  if (is_left_over) TRY_STATUS(disk.remove(unfinished_path(name)));
+  TRY_STATUS(disk.open(unfinished_path(name), OpenMode::create));
+  return finish_snapshot(disk, name, manifest);
+}
+
 std::string snapshot_part(const std::string& name, size_t part) {
   return part == 0 ? name : name + "/parts/" + std::to_string(part);
 }
@@ -166,6 +173,8 @@ Status remove_snapshot(Disk& disk, const std::string& name) {
   // Names that a power cut brings back make an unfinished snapshot, which the next start removes again.
   return remove_half(disk, name);
 }
+
+Result<bool> has_snapshot(Disk& disk, const std::string& name) { return disk.exists(manifest_path(name)); }
 
 Result<std::vector<std::string>> snapshot_names(Disk& disk) {
   TRY(const auto folders, disk.list(std::string(kFolder)));

@@ -32,6 +32,8 @@ Status begin_snapshot(Disk& disk, const std::string& name);  // Errc::exists: th
 Status link_into_snapshot(Disk& disk, const std::string& name, SnapshotFile& file);
 // Everything that was linked is on the medium, and then the manifest.
 Status finish_snapshot(Disk& disk, const std::string& name, const SnapshotManifest& manifest);
+// The same for a whole snapshot that has gained files. A crash leaves the old or the new manifest.
+Status replace_snapshot_manifest(Disk& disk, const std::string& name, const SnapshotManifest& manifest);
 // A snapshot that was downloaded has the files of other nodes, whose numbers may clash, as parts in `snapshots/NAME/parts/1` and so on.
 // A part is laid out like a snapshot, and snapshot_part() is its name for the functions here. A restore reads all parts.
 std::string snapshot_part(const std::string& name, size_t part);
@@ -39,6 +41,7 @@ Status finish_snapshot_part(Disk& disk, const std::string& part, const SnapshotM
 Result<SnapshotManifest> read_snapshot_with_parts(Disk& disk, const std::string& name);
 Status remove_snapshot(Disk& disk, const std::string& name);  // whole or half; Errc::not_found
 
+Result<bool> has_snapshot(Disk& disk, const std::string& name);               // a whole one
 Result<std::vector<std::string>> snapshot_names(Disk& disk);                  // half ones are left out
 Result<SnapshotManifest> read_snapshot(Disk& disk, const std::string& name);  // Errc::not_found
 // The hash of an sstable's footer. Errc::corrupt where the file is not `bytes` long.

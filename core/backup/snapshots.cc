@@ -204,7 +204,7 @@ Task<bool> Snapshots::hold_anything(const std::vector<TableRef>& tables) {
     const auto counts = shard.engine.table_counts();
     for (const TableRef& table : tables)
       if (const auto at = counts.find(table->id); at != counts.end())
-        any = any || at->second.sstables + at->second.memtable_partitions > 0;
+        any = any || at->second.sstables + at->second.memtable_bytes > 0;
     co_return Status{};
   };
   any = !co_await parts_.shards.run_on_all(ask) || any;

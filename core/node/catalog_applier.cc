@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/backup/snapshot_folder.h"
+#include "core/backup/snapshot_turn.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
@@ -11,6 +13,7 @@
 #include "core/meta/schema_difference.h"
 #include "core/node/node_parts.h"
 #include "core/node/schema_events.h"
+#include "core/storage/truncation.h"
 
 namespace ringlet {
 namespace {
@@ -50,7 +53,33 @@ Task<void> flush_forwarded(NodeParts& node, std::vector<TableRef> tables) {
 
 }  // namespace
 
-void CatalogApplier::note_snapshot(const TableId& table) { snapshot_times_[table] = node_.env.clock.now(); }
+void CatalogApplier::note_snapshot(const TableId& table, const std::string& name) {
+  forget_stale_notes();
+  std::erase_if(noted_, [&](const NotedSnapshot& one) { return one.table == table && one.name == name; });
+  noted_.push_back({table, name, node_.env.clock.now()});
+}
+
+// A statement removes its tables soon, or has failed. A restore may wait for other nodes for any time.
+void CatalogApplier::forget_stale_notes() {
+  constexpr Duration kSoon = seconds(3600);
+  const Instant now = node_.env.clock.now();
+  const std::string of_restore = node_.ring_snapshots->replaced_snapshot();
+  std::erase_if(noted_, [&](const NotedSnapshot& one) {
+    return one.name.starts_with("replaced-") ? one.name != of_restore : now >= one.at + kSoon;
+  });
+}
+
+std::vector<std::string> CatalogApplier::take_notes(const TableId& table, bool of_columns) {
+  forget_stale_notes();
+  const auto is_it = [&](const NotedSnapshot& one) {
+    return one.table == table && is_column_snapshot(one.name) == of_columns;
+  };
+  std::vector<std::string> names;
+  for (const NotedSnapshot& one : noted_)
+    if (is_it(one)) names.insert(names.begin(), one.name);
+  std::erase_if(noted_, is_it);
+  return names;
+}
 
 Task<Result<std::string>> CatalogApplier::snapshot_before_loss(bool drop, TableScope scope) {
   const auto keep = [&]() -> Task<Result<std::string>> {
@@ -58,32 +87,80 @@ Task<Result<std::string>> CatalogApplier::snapshot_before_loss(bool drop, TableS
       scope.table.resize(dot);
       co_return co_await node_.auto_snapshots->before_column_drop(std::move(scope));
     }
-    const auto tables = node_.snapshots->tables_in(scope);
-    if (tables) co_await flush_forwarded(node_, *tables);
-    if (tables && !node_.membership->is_alone())
-      for (const TableRef& table : *tables) note_snapshot(table->id);
-    if (drop) co_return co_await node_.auto_snapshots->before_drop(std::move(scope));
-    co_return co_await node_.auto_snapshots->before_truncate(std::move(scope));
+    const std::vector<TableRef> tables = node_.snapshots->tables_in(scope).value_or(std::vector<TableRef>{});
+    co_await flush_forwarded(node_, tables);
+    const Instant began = node_.env.clock.now();
+    CO_TRY(std::string notice, co_await (drop ? node_.auto_snapshots->before_drop(std::move(scope))
+                                              : node_.auto_snapshots->before_truncate(std::move(scope))));
+    if (node_.auto_snapshots->hours() == 0) co_return notice;
+    for (const TableRef& table : tables) {
+      if (notice.empty()) note_snapshot(table->id, "");
+      const auto is_own = [&](const NotedSnapshot& one) {
+        return one.table == table->id && one.at >= began && (one.name.empty() || one.name.starts_with("truncated-"));
+      };
+      const auto own = std::find_if(noted_.rbegin(), noted_.rend(), is_own);
+      if (!drop && own != noted_.rend()) co_await save_late_writes(table, own->name);
+    }
+    co_return notice;
   };
   co_return co_await run_on(*node_.env.shards.front(), keep);
 }
 
-// Each node of a ring keeps what it held of a table, whoever was told to drop or truncate it. Any node keeps an ordinary table that a
-// data set had replaced, when that table goes for good.
+// A TRUNCATE that keeps the table's id changes no schema, so each shard completes the snapshot before it commits its truncation.
+Task<void> CatalogApplier::save_late_writes(TableRef table, std::string name) {
+  const auto late = std::make_shared<LateWrites>(LateWrites{name, "truncated", {table}, node_.catalog->schema()});
+  const auto save = [this, late](std::vector<ManifestFile> files) -> Task<Status> {
+    const auto add = [&]() -> Task<Status> {
+      const TableId id = late->tables.front()->id;
+      std::erase_if(noted_, [&](const NotedSnapshot& one) { return one.table == id && one.name == late->name; });
+      if (const SchemaRef now = node_.catalog->schema(); now->table(id)) late->schema = now;
+      const auto added = co_await SnapshotTurn::add_files(*node_.snapshots, *late, std::move(files));
+      if (added && !added->empty()) late->name = *added;
+      if (added || (late->name.empty() && added.error().code == Errc::no_space)) co_return Status{};
+      co_return fail(added.error().code, "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " +
+                                             added.error().detail);
+    };
+    co_return co_await run_on(*node_.env.shards.front(), add);
+  };
+  auto ask = [&](Shard& shard) { return save_next_truncation(shard.engine, table->id, save); };
+  co_await node_.shards->visit_all(ask);
+}
+
+// Several statements may remove a table at once, and each names its own snapshot. Returns whether one of them is complete.
+Task<bool> CatalogApplier::complete_snapshots(std::vector<std::string> names, TableRef table, SchemaRef before) {
+  bool is_kept = false;
+  for (const std::string& name : names) {
+    if (name.empty()) continue;
+    LateWrites late{.name = name, .tables = {table}, .schema = before, .may_create = !is_kept};
+    const Status done = co_await SnapshotTurn::complete(*node_.snapshots, std::move(late));
+    if (!done && !is_kept)
+      node_.env.log.warning("backup", "the snapshot " + name + " may lack rows of " + table->keyspace + "." +
+                                          table->name + ": " + done.error().detail);
+    is_kept = is_kept || done.has_value();
+  }
+  co_return is_kept;
+}
+
+// Completes the snapshots that were taken for this change. Without one, each node of a ring still keeps what it held of a table, and any
+// node keeps a table that got its first rows during the statement, or an ordinary table that a data set had replaced.
 Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, std::vector<TableId> lost) {
   const auto keep = [&]() -> Task<void> {
-    constexpr Duration kSoon = seconds(3600);  // later it is another loss than the one that the snapshot was taken for
-    std::vector<TableRef> tables;
-    for (const TableId& id : lost) {
-      const TableRef table = before->table(id);
-      if (is_change_log(id) || is_data_set(id)) continue;
-      if (node_.membership->is_alone() && !is_set_aside(table->name))
-        continue;  // snapshot_before_loss() has kept the table
-      const auto kept = snapshot_times_.extract(id);
-      if (!kept.empty() && node_.env.clock.now() < kept.mapped() + kSoon) continue;
-      tables.push_back(table);
+    std::vector<TableRef> removed, tables;
+    for (const TableId& id : lost)
+      if (!is_change_log(id) && !is_data_set(id)) removed.push_back(before->table(id));
+    if (removed.empty()) co_return;
+    auto seal = [&removed](Shard& shard) -> Task<void> {
+      for (const TableRef& table : removed) co_await seal_table(shard.engine, table->id);
+    };
+    co_await node_.shards->visit_all(seal);
+    co_await flush_forwarded(node_, removed);
+    for (const TableRef& table : removed) {
+      const std::vector<std::string> names = take_notes(table->id, false);
+      if (co_await complete_snapshots(names, table, before)) continue;
+      const bool may_be_new = !after->keyspace(table->keyspace);  // created while DROP KEYSPACE took its snapshot
+      if (!names.empty() || may_be_new || !node_.membership->is_alone() || is_set_aside(table->name))
+        tables.push_back(table);
     }
-    if (!tables.empty()) co_await flush_forwarded(node_, tables);
     if (!node_.membership->is_alone() && node_.auto_snapshots->hours() > 0)
       tables = co_await node_.ring_snapshots->keep_as_others(std::move(tables), before);
     for (const TableRef& table : tables) {
@@ -92,6 +169,17 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
     }
   };
   co_await run_on(*node_.env.shards.front(), keep);
+}
+
+// Runs once no statement can name the dropped columns. A flush still writes their values, and only a compaction discards them. The snapshot
+// has the columns of `before`, so it could not describe the files of a table that has also gained some.
+Task<void> CatalogApplier::complete_column_snapshots(SchemaRef before, std::vector<TableRef> changed) {
+  for (const TableRef& after : changed) {
+    const TableRef table = before->table(after->id);
+    if (newest_drop(*table, *after) == kNoTimestamp) continue;
+    std::vector<std::string> names = take_notes(table->id, true);
+    if (after->next_column_id == table->next_column_id) co_await complete_snapshots(std::move(names), table, before);
+  }
 }
 
 // A node of a ring that missed the coordinator's snapshot takes its own, before its engines begin to discard the column's values.
@@ -157,6 +245,7 @@ Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
   };
   co_await node_.shards->visit_all(show);
   if (Repairs* const shared = node_.membership->repairs()) co_await shared->tell_engines();
+  co_await complete_column_snapshots(before, difference.changed);
   if (difference.dropped.empty()) co_return;
   co_await snapshot_removed(before, after, difference.dropped);
   std::vector<Status> dropped;

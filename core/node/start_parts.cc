@@ -26,7 +26,12 @@ Task<void> clean_up_restored(NodeParts& node, TableId id) {
 }
 
 void make_snapshot_parts(NodeParts& node, Uuid manifest) {
-  const auto note_snapshot = [&node](const TableId& table) { node.catalog_applier->note_snapshot(table); };
+  const auto note_snapshot = [&node](const TableId& table, const std::string& name) {
+    node.catalog_applier->note_snapshot(table, name);
+  };
+  const auto note_replaced = [&node](const TableId& table) {
+    node.catalog_applier->note_snapshot(table, node.ring_snapshots->replaced_snapshot());
+  };
   node.snapshots = std::make_unique<Snapshots>(
       Snapshots::Parts{.env = node.env,
                        .local = *node.local,
@@ -42,7 +47,7 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                              node.tasks.spawn(node.foreign_files->split_all(std::move(files)));
                            },
                        .keeps_lost = [&node] { return node.auto_snapshots->hours() > 0; },
-                       .is_kept = note_snapshot});
+                       .is_kept = note_replaced});
   node.ring_snapshots = std::make_unique<RingSnapshots>(
       RingSnapshots::Parts{.env = node.env,
                            .local = *node.local,
