@@ -123,9 +123,23 @@ int show_both(const BackupWork& work) {
   });
 }
 
+bool is_in_ring(const BackupWork& work) {
+  const Json ring = Json::parse(ask_admin(work.admin.address, "GET", "/api/v1/ring").value_or(""), nullptr, false);
+  return ring.is_object() && ring.contains("nodes") && ring.at("nodes").size() > 1;
+}
+
+int switch_increments(const BackupWork& work) {
+  return print_answer(ask(work), work.admin.json, [&work](const Json& json) {
+    print_report(json);
+    if (is_in_ring(work))
+      print_sentence("this affects only this node: run `ringlet backup " + work.action + "` on every node of the ring");
+  });
+}
+
 int run(const BackupWork& work) {
   if (needs_destination(work.action) || work.action == "cancel") return run_remote(work);
   if (work.action == "status") return show_both(work);
+  if (work.action == "on" || work.action == "off") return switch_increments(work);
   return print_answer(ask(work), work.admin.json, work.action == "clear" ? print_cleared : print_report);
 }
 
