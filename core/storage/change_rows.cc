@@ -54,8 +54,7 @@ class ChangeWriter {
  public:
   ChangeWriter(const Table& base, BytesView partition_key, LogPosition end, Timestamp now, Mutation& out)
       : base_(base), partition_(split_partition_key(base, partition_key)), now_(now), out_(out) {
-    const uint64_t position = end.segment.raw << kOffsetBits | end.offset;
-    append_ordered(*native_type(TypeKind::bigint), big_bytes(position), false, position_);
+    append_ordered(*native_type(TypeKind::bigint), big_bytes(change_position(end)), false, position_);
   }
 
   void add_deletion(ChangeOperation operation, const Deletion& deletion, const std::vector<Bytes>& clustering) {
@@ -187,6 +186,8 @@ ChangeStream change_stream(const Uuid& manifest, ShardId shard, uint16_t shard_c
     if (const Token token = token_of(key); shard_of(token, shard_count) == shard) return {std::move(key), token};
   }
 }
+
+int64_t change_position(LogPosition end) { return static_cast<int64_t>(end.segment.raw << kOffsetBits | end.offset); }
 
 Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now) {
   Mutation rows;

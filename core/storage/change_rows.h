@@ -20,6 +20,8 @@ struct ChangeStream {
 };
 ChangeStream change_stream(const Uuid& manifest, ShardId shard, uint16_t shard_count);
 
+int64_t change_position(LogPosition end);  // of the write whose record ends there
+
 // `body`: of a mutation of `base`, whose record ends at `end`. `now` becomes the timestamp of the rows themselves.
 Mutation change_rows(const Table& base, BytesView body, const ChangeStream& stream, LogPosition end, Timestamp now);
 

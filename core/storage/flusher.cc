@@ -23,6 +23,20 @@ bool is_flush_due(const TableStore& store) {
   return store.flush.wanted && !store.lock.is_closed() && !store.frozen.empty() && !store.retention.holds_flushes();
 }
 
+// Commits a flush. A change log's expiry span goes with it, so that no change can be dropped before its span is durable.
+Task<Status> commit_with_expiry(ShardStore& shard, StoreRef store, ManifestEdit edit) {
+  if (!store->unrecorded_expiry) co_return co_await shard.local.edit_manifest(std::move(edit));
+  const std::string name = expiry_spans_setting(store->table->id, shard.id);
+  CO_TRY(const auto stored, co_await shard.local.setting(name));
+  ExpirySpans spans = decode_expiry_spans(stored.value_or(Bytes())).value_or(ExpirySpans{});
+  const ExpirySpan span = *std::exchange(store->unrecorded_expiry, std::nullopt);
+  append_span(spans, span);
+  edit.settings.emplace_back(name, encode_expiry_spans(spans));
+  Status committed = co_await shard.local.edit_manifest(std::move(edit));
+  if (!committed) store->note_expiry(span);
+  co_return committed;
+}
+
 }  // namespace
 
 void Flusher::freeze(TableStore& store) {
@@ -262,7 +276,7 @@ Task<Status> Flusher::commit(StoreRef store) {
   const LogPosition through = memtable.log_through();
   if (through != LogPosition{})
     edit.flushed.push_back({table, shard_.id.raw, shard_.shard_count, through.segment.raw, through.offset});
-  CO_TRY_STATUS(co_await shard_.local.edit_manifest(std::move(edit)));
+  CO_TRY_STATUS(co_await commit_with_expiry(shard_, store, std::move(edit)));
 
   // Nothing suspends from here on, so reads switch from the memtable to the file in one step.
   MUST(store->frozen.front().get() == &memtable);

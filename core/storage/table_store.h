@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "core/storage/change_expiry.h"
 #include "core/storage/change_rows.h"
 #include "core/storage/compaction/compaction_reads.h"
 #include "core/storage/compaction/merge_backlog.h"
@@ -77,6 +78,10 @@ struct TableStore {
   void note_start();                            // after the commit log was replayed
   // Sets oldest_write, recent_bytes, recent_seconds and index_bytes.
   void count_ages(TableCounts& into, Timestamp now, Duration uptime) const;
+  void note_expiry(const ExpirySpan& span) {
+    if (!unrecorded_expiry) unrecorded_expiry = span;
+    unrecorded_expiry->include(span);
+  }
   std::string name() const { return table->keyspace + "." + table->name; }
 
   bool admits_jobs() const { return !dropped && lock.admits_jobs(); }
@@ -98,6 +103,9 @@ struct TableStore {
   bool dropped = false;
   bool sealed = false;  // it takes no more writes, because it is dropped or about to be
   std::vector<std::function<Task<Status>(std::vector<ManifestFile>)>> truncation_savers;  // see save_next_truncation()
+
+  // Of a change log: its changes with a TTL that no flush has recorded yet.
+  std::optional<ExpirySpan> unrecorded_expiry;
 
   LogPosition flushed_through;    // this shard's records up to here are in sstables, or truncated
   LogPosition flushed_before;     // the highest such position of any shard at start-up; TRUNCATE covers it

@@ -1,10 +1,12 @@
-// Any bytes as a roll-up's tally, cursors, record and definition: what is accepted survives another round trip.
+// Any bytes as a roll-up's tally, cursors, record and definition, and as a change log's expiry spans:
+// what is accepted survives another round trip.
 #include <cstdint>
 
 #include "core/base/must.h"
 #include "core/rollup/rollup_plan.h"
 #include "core/rollup/rollup_record.h"
 #include "core/rollup/rollup_tally.h"
+#include "core/storage/change_expiry.h"
 
 using namespace ringlet;
 
@@ -19,6 +21,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_rollup_cursors(encode_rollup_cursors(*cursors)).value() == *cursors);
   if (const auto records = decode_rollup_records(input))
     MUST(decode_rollup_records(encode_rollup_records(*records)).value() == *records);
+  if (const auto spans = decode_expiry_spans(input))
+    MUST(decode_expiry_spans(encode_expiry_spans(*spans)).value() == *spans);
   const RollupDefinition definition = decode_rollup_definition(input);
   MUST(decode_rollup_definition(encode_rollup_definition(definition)) == definition);
   return 0;

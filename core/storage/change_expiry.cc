@@ -1,0 +1,94 @@
+// How spans are found, merged and compared with a reader's positions, and their bytes.
+#include "core/storage/change_expiry.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "core/base/must.h"
+#include "core/data/mutation.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint8_t kExpirySpansVersion = 1;
+
+double positions_between(int64_t from, int64_t to) {
+  return std::abs(static_cast<double>(to) - static_cast<double>(from));
+}
+
+}  // namespace
+
+void ExpirySpan::include(const ExpirySpan& other) {
+  MUST(stream == other.stream);
+  first = std::min(first, other.first);
+  last = std::max(last, other.last);
+  earliest = std::min(earliest, other.earliest);
+}
+
+std::string expiry_spans_setting(const TableId& log, ShardId shard) {
+  return "change_expiry/" + to_hex(log.bytes()) + "/" + std::to_string(shard.raw);
+}
+
+Seconds earliest_expiry(BytesView body) {
+  static_assert(kNoExpiry > Seconds{0});
+  Seconds earliest = kNoExpiry;
+  MutationReader mutation(body);
+  for (RangeWrite range; mutation.next_range(range);) continue;
+  for (BytesView position, row; mutation.next_row(position, row);) {
+    RowReader values(row);
+    earliest = std::min(earliest, values.liveness().expires);
+    for (CellView cell; values.next(cell);)
+      if (cell.kind == CellKind::expiring) earliest = std::min(earliest, cell.local);
+  }
+  return earliest;
+}
+
+void append_span(ExpirySpans& spans, const ExpirySpan& span) {
+  spans.push_back(span);
+  if (spans.size() <= kExpirySpansMax) return;
+  // The pair that is shortest for its age is merged. Streams change only with the number of shards.
+  size_t merged = 0;
+  double least = HUGE_VAL;
+  for (size_t i = 1; i < spans.size(); ++i) {
+    const double share =
+        positions_between(spans[i - 1].first, spans[i].last) / (positions_between(spans[i].last, span.last) + 1);
+    if (spans[i - 1].stream != spans[i].stream || share >= least) continue;
+    least = share;
+    merged = i;
+  }
+  if (merged != 0) spans[merged - 1].include(spans[merged]);
+  spans.erase(spans.begin() + static_cast<ptrdiff_t>(merged));
+}
+
+bool was_dropped_unread(const ExpirySpan& span, const StreamPositions& read, const StreamPositions& beginnings) {
+  const auto cursor = read.find(span.stream), beginning = beginnings.find(span.stream);
+  const int64_t read_through = cursor == read.end() ? INT64_MIN : cursor->second;
+  const int64_t kept_from = beginning == beginnings.end() ? INT64_MAX : beginning->second;
+  return read_through < span.last && read_through < kept_from && span.first < kept_from;
+}
+
+Bytes encode_expiry_spans(const ExpirySpans& spans) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kExpirySpansVersion);
+  out.unsigned_vint(spans.size());
+  for (const ExpirySpan& span : spans)
+    for (const int64_t field : {span.stream, span.first, span.last, span.earliest.raw}) out.signed_vint(field);
+  return bytes;
+}
+
+Result<ExpirySpans> decode_expiry_spans(BytesView bytes) {
+  ByteReader in(bytes);
+  if (const uint8_t version = in.u8(); version != kExpirySpansVersion)
+    return fail(Errc::corrupt,
+                "metadata.db: a change log's expiry spans have version " + std::to_string(version) + ", not 1");
+  ExpirySpans spans;
+  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
+    ExpirySpan& span = spans.emplace_back();
+    for (int64_t* field : {&span.stream, &span.first, &span.last, &span.earliest.raw}) *field = in.signed_vint();
+  }
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: a change log's expiry spans are corrupt");
+  return spans;
+}
+
+}  // namespace ringlet
