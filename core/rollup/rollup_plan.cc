@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/checksum.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
 
@@ -155,7 +156,8 @@ std::string find_inputs(Rollup& rollup, const std::vector<KeptColumn>& all) {
     if (!kept.aggregate || kept.state != KeptColumn::State::present) continue;
     const Column& column = *kept.source;
     if (rollup.inputs.empty() || rollup.inputs.back().name != column.name)
-      rollup.inputs.push_back({column.name, column.type, 0, is_chained ? averaged_column(column) : std::nullopt, {}});
+      rollup.inputs.push_back(
+          {column.name, column.type, 0, is_chained ? averaged_column(column) : std::nullopt, {}, column.id});
     append(names, quote_if_needed(kept.name));
     rollup.inputs.back().outputs.push_back({*kept.aggregate, kept.type, cell++});
   }
@@ -233,6 +235,17 @@ std::string place_source_cells(Rollup& rollup) {
   return selection;
 }
 
+// The selection of select_changes after the TTL.
+std::string changed_cells(const Rollup& rollup) {
+  std::string selection;
+  for (const Column& column : std::span(rollup.source->clustering).last(rollup.key_cells))
+    selection += ", " + quote_if_needed(column.name);
+  for (const Rollup::Input& input : rollup.inputs) selection += ", writetime(" + quote_if_needed(input.name) + ")";
+  if (!rollup.takes_all_columns) return selection;
+  for (const auto& column : rollup.coverage.missing) selection += ", writetime(" + quote_if_needed(column.name) + ")";
+  return selection;
+}
+
 // The default limit would let a day of writes fill a small disk. If the log drops unread changes, the roll-up scans its source instead.
 std::string change_log_option(uint64_t disk_bytes) {
   constexpr uint64_t kShareOfDisk = 32, kBytesLeast = 1u << 20;
@@ -249,6 +262,12 @@ Bytes number_bytes(int64_t number) {
   return bytes;
 }
 int64_t number_in(const std::optional<Bytes>& bigint) { return bigint ? ByteReader(*bigint).big<int64_t>() : 0; }
+
+uint64_t row_hash(std::span<const std::optional<Bytes>> key_cells) {
+  uint64_t hash = 0;
+  for (const std::optional<Bytes>& cell : key_cells) hash = hash64(cell.value_or(Bytes()), hash);
+  return hash;
+}
 
 std::string RollupWish::target() const { return table + "_" + std::to_string(every_seconds) + "s"; }
 
@@ -320,11 +339,8 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
   const TagLists tags = plan_tags(rollup, *target, kept);
   rollup.coverage = column_coverage(*source, *target, exact);
   size_t written = key.size() + (rollup.has_tally ? 2 : 1) + rollup.tags;
-  std::string inputs_set;
-  for (const Input& input : rollup.inputs) {
-    inputs_set += ", writetime(" + quote_if_needed(input.name) + ")";
-    written += input.outputs.size();
-  }
+  for (const Input& input : rollup.inputs) written += input.outputs.size();
+  rollup.takes_all_columns = definition.scope == ColumnScope::all;
   const std::string time = quote_if_needed(key.back().name);
   const std::string ticks = is_bigint(key.back()) ? time : "toUnixTimestamp(" + time + ")";
   const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
@@ -336,7 +352,7 @@ Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exa
   rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
   rollup.select_end = R"(SELECT "cdc$position")" + of_stream + R"( ORDER BY "cdc$position" DESC LIMIT 1)";
   rollup.select_changes = "SELECT " + rollup.key_selection + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" +
-                          inputs_set + of_stream + R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
+                          changed_cells(rollup) + of_stream + R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
   rollup.select_rows = "SELECT " + ticks + read + tags.in_source + from + " WHERE " + of_series + time +
                        " >= " + bound + " AND " + time + " < " + bound;
   rollup.select_window = "SELECT " + results + ", writetime(samples) FROM " + into + " WHERE " + of_window;

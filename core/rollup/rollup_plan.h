@@ -11,6 +11,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,7 @@ using Cells = std::vector<std::optional<Bytes>>;
 
 Bytes number_bytes(int64_t number);
 int64_t number_in(const std::optional<Bytes>& bigint);  // 0 for null
+uint64_t row_hash(std::span<const std::optional<Bytes>> key_cells);
 
 // A roll-up as of one version of the schema: its statements, and where their results have what.
 struct Rollup {
@@ -69,6 +71,7 @@ struct Rollup {
     size_t cell;                         // in select_rows' result: the value, then its write timestamp and TTL
     std::optional<std::string> mean_of;  // the source is a roll-up, and this is its average of that column
     std::vector<Output> outputs;
+    ColumnId id;
   };
 
   TableRef source, log;
@@ -81,6 +84,7 @@ struct Rollup {
   std::vector<Input> inputs;
   size_t tags = 0;
   ColumnCoverage coverage;
+  bool takes_all_columns = false;
   std::string key_selection;  // the series and the ticks
   std::string caveat;         // not empty: why its windows cannot be exact
 
@@ -88,7 +92,8 @@ struct Rollup {
   std::string select_streams;  //                                   stream, its first position
   std::string select_end;      //   stream                          its last position
   std::string
-      select_changes;  //   stream, after, through          series, ticks, operation, timestamp, TTL, not null for each input set
+      select_changes;  //   stream, after, through          series, ticks, operation, timestamp, TTL, the key cells,
+      //                                   not null for each input set, then for each missing column set
   std::string select_rows;  //   series, from, to                ticks, the cells above, the tags
   std::string
       select_window;  //   series, beginning               samples, the outputs, the tally if it has one, the write timestamp

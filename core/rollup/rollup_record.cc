@@ -8,7 +8,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kRollupRecordsVersion = 1;
+constexpr uint8_t kRollupRecordsVersion = 2;
 
 }  // namespace
 
@@ -34,14 +34,21 @@ Bytes encode_rollup_records(const RollupRecords& records) {
     for (const ColumnMark mark : record.columns) out.big(mark);
     out.unsigned_vint(record.counted.size());
     for (const uint32_t hash : record.counted) out.big(hash);
+    out.unsigned_vint(record.accounted.size());
+    for (const auto& [stream, position] : record.accounted) {
+      out.signed_vint(stream);
+      out.signed_vint(position);
+    }
   }
   return bytes;
 }
 
 Result<RollupRecords> decode_rollup_records(BytesView bytes) {
   ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kRollupRecordsVersion)
-    return fail(Errc::corrupt, "metadata.db: the roll-up records have version " + std::to_string(version) + ", not 1");
+  const uint8_t version = in.u8();
+  if (version < 1 || version > kRollupRecordsVersion)
+    return fail(Errc::corrupt,
+                "metadata.db: the roll-up records have version " + std::to_string(version) + ", not 1 or 2");
   RollupRecords records;
   for (uint64_t left = in.unsigned_vint(); left > 0; --left) {
     const BytesView id = in.bytes(sizeof(TableId));
@@ -53,6 +60,10 @@ Result<RollupRecords> decode_rollup_records(BytesView bytes) {
       record.columns.insert(in.big<ColumnMark>());
     for (uint64_t windows = in.unsigned_vint(); windows > 0 && !in.bad(); --windows)
       record.counted.push_back(in.big<uint32_t>());
+    for (uint64_t streams = version == 1 ? 0 : in.unsigned_vint(); streams > 0 && !in.bad(); --streams) {
+      const int64_t stream = in.signed_vint();
+      record.accounted[stream] = in.signed_vint();
+    }
   }
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up records are corrupt");
   return records;

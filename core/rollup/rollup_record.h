@@ -1,8 +1,10 @@
 // RollupRecord: what a node remembers about a roll-up beside its cursors, in the setting "rollup_records" of metadata.db. Pure.
 //
-// Version 1
+// Version 2
 //   u8 version, vint n, n x (target's id, vint incomplete windows, vint seconds waited,
-//                            vint marks x u64, vint counted windows x u32)
+//                            vint marks x u64, vint counted windows x u32,
+//                            vint streams x (signed vint stream, signed vint position))
+// Version 1 lacks the streams.
 //
 // Earlier releases do not read this setting, so no format version gates it.
 #pragma once
@@ -25,6 +27,8 @@ struct RollupRecord {
   std::deque<uint32_t> counted;  // hashes of those windows, oldest first
   uint64_t waited_seconds = 0;   // of running time, for which max_age has waited for missing columns
   ColumnMarks columns;           // whose values up to the stored cursors are in the target
+  // By stream: changes up to here are in the target, or their loss is counted. Unlike a cursor, this outlasts a scan and an empty stream.
+  std::map<int64_t, int64_t> accounted;
   friend bool operator==(const RollupRecord&, const RollupRecord&) = default;
 };
 using RollupRecords = std::map<TableId, RollupRecord>;  // by target

@@ -5,7 +5,6 @@
 #include <bit>
 #include <cmath>
 
-#include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/data/value.h"
 
@@ -79,8 +78,7 @@ Counted RollupWindow::counted_before(const Rollup::Input* input) const {
 }
 
 void RollupWindow::add(const Cells& row) {
-  Recount::Item whole;
-  for (size_t i = 1; i <= rollup_.key_cells; ++i) whole.key_hash = hash64(row[i].value_or(Bytes()), whole.key_hash);
+  Recount::Item whole{.key_hash = row_hash(std::span(row).subspan(1, rollup_.key_cells))};
   if (rollup_.source_samples) whole.weight = static_cast<uint64_t>(number_in(row[*rollup_.source_samples]));
   const std::optional<Tally> weights = rollup_.source_tally ? tally_in(row[*rollup_.source_tally]) : std::nullopt;
   for (size_t i = 0; i < columns_.size(); ++i) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "core/base/must.h"
-#include "core/base/planted.h"
 #include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
 #include "core/data/text_value.h"
@@ -20,12 +19,10 @@ namespace {
 constexpr std::string_view kComponent = "roll-up";
 constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
 constexpr const char* kRecordsSetting = "rollup_records";
-constexpr int64_t kGraceMs = 2000;                  // for rows of a window's last moment
 constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
 constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
 constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
-constexpr Duration kStatementWithin = seconds(30), kRestoreCheckEvery = seconds(1);
-constexpr int32_t kPageRows = 500;
+constexpr Duration kRestoreCheckEvery = seconds(1);
 constexpr int kScanPagesAtOnce = 100;
 constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
 // Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
@@ -36,18 +33,11 @@ constexpr Duration kHoldForMost = seconds(21600), kHoldOnFullDiskMost = seconds(
 constexpr int64_t kMicrosPerSecond = 1'000'000;
 constexpr int64_t kLikelyFromMs = 31'536'000'000, kLikelyUntilMs = 253'402'300'800'000;  // the years 1971 to 9999
 // Cells of select_changes after the series.
-enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstInput };
+enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstKey };
 
 int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
 int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
 Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
-
-std::vector<BoundValue> bound_values(const Cells& values) {
-  std::vector<BoundValue> bound;
-  for (const std::optional<Bytes>& value : values)
-    bound.push_back(value ? BoundValue{BoundValue::Kind::bytes, *value} : BoundValue{});
-  return bound;
-}
 
 // Of two rows that begin with the source's key.
 bool same_partition(const Rollup& rollup, const Cells& a, const Cells& b) {
@@ -193,15 +183,18 @@ Rollups::Work& Rollups::work_for(const Table& target) {
   work.name = target.keyspace + "." + target.name;
   if (!is_new) return work;
   work.caught_up_at = work.wait_counted_at = node_.env().clock.now();
+  work.new_since = listed_at_;
   if (stored_.contains(target.id)) work.done = work.read = stored_[target.id];
   if (const auto stored = stored_records_.find(target.id); stored != stored_records_.end()) {
     work.record = stored->second;
     work.columns = work.record.columns;
+    work.accounted = work.record.accounted;
     work.waited = seconds(static_cast<int64_t>(std::min<uint64_t>(work.record.waited_seconds, UINT32_MAX)));
   } else if (const TableRef source = source_of(target);
              source && rollup_definition(target).scope == ColumnScope::unrecorded) {
     work.columns = coverage_of(*source, target).marks();  // the cursors of an earlier release stand for all columns
   }
+  account_for(work, work.read.positions);
   return work;
 }
 
@@ -211,6 +204,7 @@ Task<void> Rollups::run() {
   if (is_first_run) co_await load();
   watch_majority();
   const std::vector<TableRef> all = targets();
+  const Timestamp listed_at{clock.wall().raw - kGraceMs * 1000};
   std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
   bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
   for (const TableRef& target : all) {
@@ -233,10 +227,12 @@ Task<void> Rollups::run() {
       wants_store |= work.done.has_value() != was_done;
       const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
       const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
-      work.next_pass = clock.now() + (passed && (work.scans || work.scans_again) ? Duration{} : pause);
+      work.next_pass =
+          clock.now() + (passed && (work.scans || work.scans_again || work.has_stale_plan) ? Duration{} : pause);
     }
     task().run_by(work.next_pass);
   }
+  if (work_.size() == all.size()) listed_at_ = listed_at;
   if (has_unstored_count_ && next_count_store_ <= clock.now()) {
     next_count_store_ = clock.now() + kStoreCountEvery;
     wants_store = true;
@@ -246,26 +242,21 @@ Task<void> Rollups::run() {
 
 Task<Status> Rollups::pass(const TableRef& target, Work& work) {
   const Clock& clock = node_.env().clock;
+  work.has_stale_plan = false;
   const SchemaRef schema = node_.catalog().schema();
   const TableRef current = schema->table(target->id);  // which may have gained columns
   if (!current || rollup_seconds(*current) == 0) co_return Status{};
   CO_TRY(const Rollup rollup, Rollup::of(*schema, current, is_exact()));
   work.caveat = rollup.caveat;
   CO_TRY_STATUS(co_await follow_log(rollup, work));
+  if (work.has_stale_plan) co_return Status{};
   const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
   const Instant written_through = clock.now();
   CO_TRY_STATUS(co_await write_windows(rollup, work, false));
   work.has_passed = true;
   if (work.scans) co_return scanned;
   note_caught_up(work);
-  if (work.settling && work.settled_at <= written_through) work.done = std::exchange(work.settling, {});
-  if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
-    work.done = work.read;
-    work.settling.reset();
-  } else if (!work.settling) {
-    work.settling = work.read;
-    work.settled_at = clock.now() + millis(rollup.every_ms + kGraceMs);
-  }
+  advance_cursors(rollup, work, written_through);
   co_return Status{};
 }
 
@@ -276,30 +267,18 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   const std::optional<Bytes> first_page;
   CO_TRY(const Page streams, co_await query(rollup.select_streams, {}, first_page, true));
   for (const Cells& stream : streams.rows) {
-    Cells values = {stream[0]};
-    CO_TRY(const Page end, co_await query(rollup.select_end, values, first_page, true));
+    const Cells key = {stream[0]};
+    CO_TRY(const Page end, co_await query(rollup.select_end, key, first_page, true));
     if (end.rows.empty()) continue;
     ends.positions[number_in(stream[0])] = number_in(end.rows[0][0]);
     const auto cursor = work.read.positions.find(number_in(stream[0]));
-    if (work.read.log == TableId{} && !work.is_resumed) continue;  // a new roll-up begins with the source as it is
     // A new stream causes a scan, too, but only its changes show what expires before it is counted.
     const bool is_known = work.read.log == ends.log && cursor != work.read.positions.end();
-    values = {stream[0], number_bytes(is_known ? cursor->second : INT64_MIN), end.rows[0][0]};
-    Page changes;
-    do {
-      CO_TRY(changes, co_await query(rollup.select_changes, values, changes.next, true));
-      std::erase_if(changes.rows, [&rollup](const Cells& row) {
-        const Bytes operation = row[rollup.series_columns + kOperation].value_or(Bytes());
-        return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert;
-      });
-      CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
-      // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
-      for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
-        if (!(*row)[rollup.series_columns + kTicks] &&
-            (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
-          CO_TRY_STATUS(co_await copy_tags(rollup, *row));
-    } while (changes.next);
+    Cells range = {stream[0], number_bytes(is_known ? cursor->second : INT64_MIN), end.rows[0][0]};
+    CO_TRY_STATUS(co_await read_stream(rollup, work, std::move(range)));
   }
+  work.has_stale_plan = has_gained_columns(rollup);
+  if (work.has_stale_plan) co_return Status{};
   CO_TRY(const Page beginnings, co_await query(rollup.select_streams, {}, first_page, true));
   const auto is_followed = [&work](const Cells& stream) {
     const auto cursor = work.read.positions.find(number_in(stream[0]));
@@ -307,8 +286,14 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   };
   const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
   CO_TRY(const bool has_emptied, co_await has_emptied_stream(rollup, work, beginnings.rows.size()));
-  const bool is_whole = !has_emptied && ends.log == work.read.log && followed == work.read.positions.size() &&
-                        followed == ends.positions.size();
+  work.has_log_gap |= has_emptied || ends.log != work.read.log || followed != work.read.positions.size() ||
+                      followed != ends.positions.size();
+  if (work.has_log_gap || work.unread_from == kNoTimestamp) {
+    CO_TRY(const bool has_dropped, co_await note_dropped_expiry(rollup, work));
+    work.scans_again |= has_dropped;
+  }
+  account_for(work, ends.positions);
+  const bool is_whole = !std::exchange(work.has_log_gap, false);
   const Timestamp unread_from = std::exchange(work.unread_from, began);
   if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
     count_omission(work, number_bytes(unread_from.raw),
@@ -319,6 +304,27 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   const bool scans_all = std::exchange(work.scans_again, false) || !is_whole;
   if (scans_all || !new_columns.empty()) begin_scan(work, unread_from, scans_all, new_columns);
   work.read = std::move(ends);
+  co_return Status{};
+}
+
+Task<Status> Rollups::read_stream(const Rollup& rollup, Work& work, Cells range) {
+  // A new roll-up takes what was written before it from the source as it is.
+  const int64_t from = work.read.log == TableId{} && !work.is_resumed ? work.new_since.raw : INT64_MIN;
+  Page changes;
+  do {
+    CO_TRY(changes, co_await query(rollup.select_changes, range, changes.next, true));
+    std::erase_if(changes.rows, [&rollup, from](const Cells& row) {
+      const Bytes operation = row[rollup.series_columns + kOperation].value_or(Bytes());
+      return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert ||
+             number_in(row[rollup.series_columns + kTimestamp]) < from;
+    });
+    CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
+    // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
+    for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
+      if (!(*row)[rollup.series_columns + kTicks] &&
+          (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
+        CO_TRY_STATUS(co_await copy_tags(rollup, *row));
+  } while (changes.next);
   co_return Status{};
 }
 
@@ -362,7 +368,7 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
 
 // --- windows ------------------------------------------------------------------------------------------------------------
 
-void Rollups::note_change(const Rollup& rollup, const Work& work, std::span<const std::optional<Bytes>> cells,
+void Rollups::note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells,
                           Pending& pending) {
   const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
   pending.oldest = std::min(pending.oldest, written);
@@ -371,14 +377,18 @@ void Rollups::note_change(const Rollup& rollup, const Work& work, std::span<cons
   const auto max_age = static_cast<int64_t>(retention_limits(rollup.source->options).max_age_seconds);
   if (max_age == 0 || work.unread_from == kNoTimestamp || written >= work.unread_from.raw - max_age * kMicrosPerSecond)
     pending.needed_from = std::min(pending.needed_from, Timestamp{written});
-  if (ttl == 0) return;
-  const int64_t expires = std::min(written, INT64_MAX - ttl * kMicrosPerSecond) + ttl * kMicrosPerSecond;
-  if (pending.first_to_expire && pending.first_to_expire->expires_us <= expires) return;
-  size_t input = 0;
-  while (input < rollup.inputs.size() && !cells[kFirstInput + input]) ++input;
-  const bool sets_input = input < rollup.inputs.size();
-  if (!sets_input && cells[kOperation] != Bytes(1, static_cast<char>(ChangeOperation::insert))) return;
-  pending.first_to_expire = {ttl, expires, number_in(cells[kTicks]), sets_input ? rollup.inputs[input].name : ""};
+  if (ttl == 0 && pending.expiring.empty()) return;
+  const int64_t now_us = node_.env().clock.wall().raw;
+  const std::span are_set = cells.subspan(kFirstKey + rollup.key_cells);
+  const auto is_set = [](const auto& cell) { return cell.has_value(); };
+  if (ttl != 0 && std::ranges::any_of(are_set.subspan(rollup.inputs.size()), is_set))
+    note_unwatched(work, expiry_of(written, ttl, now_us));
+  ExpiringValues::Write write{row_hash(cells.subspan(kFirstKey, rollup.key_cells)), 0, written, ttl};
+  for (size_t i = 0; i < rollup.inputs.size(); ++i) write.columns |= are_set[i] ? column_bit(rollup.inputs[i]) : 0;
+  if (write.columns == 0 && cells[kOperation] != Bytes(1, static_cast<char>(ChangeOperation::insert))) return;
+  work.windows_bytes -= pending.expiring.heap_bytes();
+  pending.expiring.note(write, now_us);
+  work.windows_bytes += pending.expiring.heap_bytes();
 }
 
 Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
@@ -419,23 +429,27 @@ Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_
   // Rows that come from now on are in the log, and are noted by a later pass.
   const int64_t over_before_ms = clock.wall().raw / 1000 - kGraceMs - rollup.every_ms;
   const Instant now = clock.now();
-  for (auto at = work.windows.begin(); at != work.windows.end();) {
-    const auto& [window, pending] = *at;
-    if (!open_ones_too && beginning_of(window) > over_before_ms && pending.latest > now) {
-      ++at;
-      continue;
+  // A written window leaves no trace of what it lacks, so the count is stored first: once for all windows of the first round.
+  for (bool has_deferred = true; std::exchange(has_deferred, false);) {
+    for (auto at = work.windows.begin(); at != work.windows.end();) {
+      auto& [window, pending] = *at;
+      const bool is_due = open_ones_too || beginning_of(window) <= over_before_ms || pending.latest <= now;
+      Result<bool> written = false;
+      if (is_due) written = co_await write_window(rollup, work, window, pending);
+      if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
+      if (!written)
+        count_incomplete(work, window, "it was skipped: " + written.error().detail);  // no later try would read it
+      const bool stays = written && !*written;
+      has_deferred |= stays && is_due;
+      if (!stays) work.windows_bytes -= window.size() + kWindowBytes + pending.expiring.heap_bytes();
+      at = stays ? std::next(at) : work.windows.erase(at);
     }
-    const Status written = co_await write_window(rollup, work, window, pending);
-    if (!written && written.error().code != Errc::tombstones) co_return written;
-    if (!written)
-      count_incomplete(work, window, "it was skipped: " + written.error().detail);  // no later try would read it
-    work.windows_bytes -= window.size() + kWindowBytes;
-    at = work.windows.erase(at);
+    if (has_deferred) (void)co_await store();  // a full disk must not stop the windows
   }
   co_return Status{};
 }
 
-Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending) {
+Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending) {
   Cells key;
   ByteReader in(window);
   for (size_t i = 0; i < rollup.series_columns; ++i) key.emplace_back(in.sized_bytes());
@@ -446,11 +460,10 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   // Taken before the reads, so that the row is older than every write that it lacks.
   const int64_t stamp = node_.shards()[ShardId{0}].stamps.next().raw;
   CO_TRY(Page before, co_await query(rollup.select_window, key));
-  const int64_t stored_at = before.rows.empty() ? INT64_MIN : number_in(before.rows.front().back());
-  RollupWindow sum(rollup, before.rows.empty() ? Cells() : std::move(before.rows.front()));
-  const Expiring expiring = pending.first_to_expire.value_or(Expiring{});
-  const auto input = std::ranges::find(rollup.inputs, expiring.column, &Rollup::Input::name);
-  bool has_expiring = false;
+  Cells stored = before.rows.empty() ? Cells() : std::move(before.rows.front());
+  const int64_t stored_at = stored.empty() ? INT64_MIN : number_in(stored.back());
+  ExpiryCheck expiry(rollup, pending.expiring, stored);
+  RollupWindow sum(rollup, std::move(stored));
   Cells tags;
   Page page;
   do {
@@ -458,7 +471,7 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
     for (const Cells& row : page.rows) {
       sum.add(row);
       if (tags.empty()) tags.assign(row.end() - static_cast<ptrdiff_t>(rollup.tags), row.end());
-      has_expiring |= number_in(row.front()) == expiring.ticks && (input == rollup.inputs.end() || row[input->cell]);
+      expiry.add(row);
     }
   } while (page.next);
 
@@ -469,17 +482,19 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw);
   // After a restart, changes are noted again that the stored row already has.
   const bool is_news = stored_at < pending.newest;
-  // The write's timestamp may be by another clock, so a TTL that can end before a pass is enough.
-  const bool may_have_expired = expiring.expires_us <= node_.env().clock.wall().raw ||
-                                millis(expiring.ttl_seconds * 1000 - rollup.every_ms - kGraceMs) <= kPassEveryMost;
-  if (is_news && pending.first_to_expire && !has_expiring && may_have_expired)
-    outcome.omission = "values with a TTL of " + std::to_string(expiring.ttl_seconds) +
+  const int64_t longest_wait_ms = rollup.every_ms + kGraceMs + (kPassEveryMost.nanos / 1'000'000);
+  if (const int64_t ttl = expiry.lost_ttl(node_.env().clock.wall().raw, longest_wait_ms / 1000); ttl != 0)
+    outcome.omission = "values with a TTL of " + std::to_string(ttl) +
                        " s expired before they were counted. Use a longer TTL or shorter windows";
   const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
   if ((is_news && pending.oldest < horizon.raw) || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
     outcome.omission =
         "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
         "shorter windows";
+  if (!outcome.omission.empty() && !std::exchange(pending.is_counted, true)) {
+    count_incomplete(work, window, outcome.omission);
+    if (outcome.row && has_unstored_count_) co_return false;
+  }
   if (outcome.row) {
     for (size_t& cell : outcome.erased) cell += key.size();
     key.insert(key.end(), outcome.row->begin(), outcome.row->end());
@@ -491,8 +506,7 @@ Task<Status> Rollups::write_window(const Rollup& rollup, Work& work, BytesView w
   } else if (pending.newest != INT64_MIN) {
     CO_TRY_STATUS(co_await copy_tags(rollup, key));
   }
-  if (!outcome.omission.empty()) count_incomplete(work, window, outcome.omission);
-  co_return Status{};
+  co_return true;
 }
 
 void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
@@ -515,7 +529,7 @@ void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
 // --- the node -----------------------------------------------------------------------------------------------------------
 
 // No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
-// since then is repeated.
+// since then is repeated. The count goes first, because nothing behind a stored cursor is counted again.
 Task<Status> Rollups::store() {
   stored_at_ = node_.env().clock.now();
   std::map<TableId, RollupCursors> done;
@@ -534,54 +548,13 @@ Task<Status> Rollups::store() {
     if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
   }
   CO_TRY_STATUS(co_await node_.log().sync());
-  if (done != stored_) CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
-  stored_ = std::move(done);
   if (records != stored_records_)
     CO_TRY_STATUS(co_await node_.local().set_setting(kRecordsSetting, encode_rollup_records(records)));
   stored_records_ = std::move(records);
   has_unstored_count_ = false;
+  if (done != stored_) CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
+  stored_ = std::move(done);
   co_return Status{};
-}
-
-Task<Status> Rollups::write(const std::string& text, const Cells& values, const std::vector<size_t>& erased) {
-  QueryOptions options;
-  options.values = bound_values(values);
-  for (size_t i = 0; i < values.size(); ++i)
-    if (!values[i] && std::ranges::find(erased, i) == erased.end()) options.values[i].kind = BoundValue::Kind::unset;
-  CO_TRY_STATUS(co_await execute(text, std::move(options), false));
-  co_return Status{};
-}
-
-Task<Result<Rollups::Page>> Rollups::query(const std::string& text, const Cells& values,
-                                           const std::optional<Bytes>& page, bool of_log) {
-  QueryOptions options;
-  options.paging_state = page;
-  options.values = bound_values(values);
-  co_return co_await execute(text, std::move(options), of_log);
-}
-
-Task<Result<Rollups::Page>> Rollups::execute(const std::string& text, QueryOptions options, bool of_log) {
-  if (task().is_stopping()) co_return fail(Errc::cancelled, "the node is shutting down");
-  const Clock& clock = node_.env().clock;
-  ClientState client;
-  client.identity = {kNodeItself, "ringlet", {}};
-  const RequestContext context{
-      .clock = clock, .deadline = clock.now() + kStatementWithin, .priority = Priority::background};
-  options.consistency = of_log || node_.is_alone() ? Consistency::one : Consistency::local_quorum;
-  options.own_record = true;
-  options.page_size = kPageRows;
-  co_await Executor::current()->yield();  // clients first
-  CO_TRY(QueryResult answer, co_await node_.processor(ShardId{0}).query(text, options, client, context));
-  Page found;
-  auto* rows = std::get_if<RowsResult>(&answer.body);
-  if (rows == nullptr) co_return found;
-  found.next = std::move(rows->paging_state);
-  found.rows.assign(rows->row_count, Cells(rows->metadata->columns.size()));
-  ByteReader cells(rows->cells);
-  for (Cells& row : found.rows)
-    for (std::optional<Bytes>& cell : row)
-      if (const auto bytes = cells.big<int32_t>(); bytes >= 0) cell.emplace(cells.bytes(static_cast<size_t>(bytes)));
-  co_return found;
 }
 
 }  // namespace ringlet

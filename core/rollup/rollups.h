@@ -23,8 +23,10 @@
 
 #include "core/env/periodic_task.h"
 #include "core/retention/retention_hold.h"
+#include "core/rollup/rollup_expiry.h"
 #include "core/rollup/rollup_plan.h"
 #include "core/rollup/rollup_record.h"
+#include "core/storage/change_expiry.h"
 
 namespace ringlet {
 
@@ -65,14 +67,13 @@ class Rollups final : public RetentionHold {
   bool reads_change_logs() const override { return true; }
 
  private:
-  struct Expiring {  // a write with a TTL
-    int64_t ttl_seconds = 0, expires_us = 0, ticks = 0;
-    std::string column;  // one that it set; empty: none that is rolled up
-  };
+  static constexpr int64_t kGraceMs = 2000;  // for rows of a window's last moment
+
   struct Pending {                                   // a window that waits
     Instant latest;                                  // when it is written at the latest
     int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
-    std::optional<Expiring> first_to_expire = {};    // of those changes
+    ExpiringValues expiring = {};                    // among those changes
+    bool is_counted = false;                         // as incomplete
     Timestamp needed_from = kNothingNeeded;
     Timestamp unlogged_from =
         kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
@@ -102,7 +103,13 @@ class Rollups final : public RetentionHold {
     // Earlier values of unread_from, oldest first, and when the next is due.
     std::array<Timestamp, 3> earlier_reads = {kNoTimestamp, kNoTimestamp, kNoTimestamp};
     Instant next_earlier_read{};
-    bool is_resumed = false;               // the roll-up is older than the start
+    bool is_resumed = false;             // the roll-up is older than the start
+    Timestamp new_since = kNoTimestamp;  // a roll-up that is not resumed did not exist yet at this time
+    bool has_log_gap = false;            // until a scan begins for it
+    bool has_stale_plan = false;         // the source got a column while the log was read, so the pass is repeated
+    StreamPositions accounted, accounted_settling;  // become record.accounted as `read` and `settling` become `done`
+    // Of the values that only a scan can find, because the log dropped their changes or the target lacked their columns.
+    std::optional<int64_t> unwatched_expiry_us;
     std::map<ShardId, uint64_t> empty_at;  // the log's flushes on each shard, when its stream was last seen empty
   };
   struct Page {
@@ -120,16 +127,19 @@ class Rollups final : public RetentionHold {
   PeriodicTask& task() { return task_; }
   Task<Status> pass(const TableRef& target, Work& work);
   Task<Status> follow_log(const Rollup& rollup, Work& work);
+  Task<Status> read_stream(const Rollup& rollup, Work& work, Cells range);  // the markers of select_changes
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
-  static void note_change(const Rollup& rollup, const Work& work, std::span<const std::optional<Bytes>> cells,
-                          Pending& pending);
+  void note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells, Pending& pending);
   Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
   Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
-  Task<Status> write_window(const Rollup& rollup, Work& work, BytesView window, const Pending& pending);
+  // Returns false, and writes nothing, if it has just counted the window as incomplete.
+  Task<Result<bool>> write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending);
   void count_incomplete(Work& work, BytesView window, const std::string& why);
   void count_omission(Work& work, BytesView key, std::string omission);
   Task<Status> store();
+
+  // rollups_statements.cc
   // `values` end with the tags and the write timestamp. A null leaves the stored cell as it is and writes no tombstone, except at the
   // indexes in `erased`.
   Task<Status> write(const std::string& text, const Cells& values, const std::vector<size_t>& erased = {});
@@ -141,11 +151,16 @@ class Rollups final : public RetentionHold {
   void note_caught_up(Work& work);
   static Timestamp needed_by_peers(const Table& target, const Work& work);
   Task<Result<bool>> has_emptied_stream(const Rollup& rollup, Work& work, size_t streams);
+  Task<Result<bool>> note_dropped_expiry(const Rollup& rollup, Work& work);  // true: changes with a TTL were dropped
+  static void note_unwatched(Work& work, int64_t expires_us);
+  static void account_for(Work& work, const StreamPositions& positions);
+  void advance_cursors(const Rollup& rollup, Work& work, Instant written_through);
 
   // rollups_follow.cc
   ColumnCoverage coverage_of(const Table& source, const Table& target) const;
   Task<void> add_missing_columns(const TableRef& target, Work& work);
   Task<Status> copy_tags(const Rollup& rollup, Cells partition);  // cells after the partition key are ignored
+  bool has_gained_columns(const Rollup& rollup) const;
   void watch_majority();
   bool awaits_columns(const Table& source, const Table& target, const Work& work) const;
   bool holds_for_columns(const Table& source, const Table& target, const Work& work) const;
@@ -159,7 +174,8 @@ class Rollups final : public RetentionHold {
   std::map<TableId, RollupCursors> stored_;
   RollupRecords stored_records_;
   Instant stored_at_{}, next_count_store_{};
-  bool has_loaded_ = false;  // stored_ and stored_records_
+  Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
+  bool has_loaded_ = false;             // stored_ and stored_records_
   bool has_unstored_count_ = false;
   std::optional<Instant> schema_known_from_;  // in a ring; none: this node was last seen without a leader
 };

@@ -63,6 +63,12 @@ Task<void> Rollups::add_missing_columns(const TableRef& target, Work& work) {
   if (!added) work.next_alter = clock.now() + kAlterAgainAfter;
 }
 
+bool Rollups::has_gained_columns(const Rollup& rollup) const {
+  const TableRef source = node_.catalog().schema()->table(rollup.source->id);
+  const auto is_new = [&rollup](const Column& column) { return rollup.source->find(column.id) == nullptr; };
+  return rollup.takes_all_columns && source && std::ranges::any_of(source->regulars, is_new);
+}
+
 // A series without a window gets its tags with the first one.
 Task<Status> Rollups::copy_tags(const Rollup& rollup, Cells partition) {
   if (rollup.tags == 0) co_return Status{};

@@ -1,6 +1,7 @@
 // The part of Rollups that allows for writes which this node's change log does not show.
 #include <algorithm>
 
+#include "core/base/planted.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/rollup/rollups.h"
@@ -42,6 +43,67 @@ Task<Result<bool>> Rollups::has_emptied_stream(const Rollup& rollup, Work& work,
   };
   CO_TRY_STATUS(co_await node_.shards().run_on_all(look));
   co_return has_emptied;
+}
+
+// The spans are read after the changes and before the streams' beginnings. So a change that the pass has missed is in a span, and a
+// span whose changes are still there does not look dropped.
+Task<Result<bool>> Rollups::note_dropped_expiry(const Rollup& rollup, Work& work) {
+  ExpirySpans spans;
+  const size_t shards = std::max<size_t>(node_.shards().count(), work.accounted.size());  // there may have been more
+  for (size_t shard = 0; shard < shards; ++shard) {
+    const std::string name = expiry_spans_setting(rollup.log->id, ShardId{static_cast<uint16_t>(shard)});
+    CO_TRY(const auto stored, co_await node_.local().setting(name));
+    const ExpirySpans of_shard = decode_expiry_spans(stored.value_or(Bytes())).value_or(ExpirySpans{});
+    spans.insert(spans.end(), of_shard.begin(), of_shard.end());
+  }
+  if (spans.empty()) co_return false;
+  const std::optional<Bytes> first_page;
+  CO_TRY(const Page streams, co_await query(rollup.select_streams, {}, first_page, true));
+  StreamPositions beginnings;
+  for (const Cells& stream : streams.rows) beginnings[number_in(stream[0])] = number_in(stream[1]);
+  std::erase_if(spans, [&](const ExpirySpan& span) { return !was_dropped_unread(span, work.accounted, beginnings); });
+  const bool is_new = work.read.log == TableId{} && !work.is_resumed;
+  for (const ExpirySpan& span : spans) {
+    const int64_t expires_us = std::clamp<int64_t>(span.earliest.raw, 0, INT64_MAX / 1'000'000) * 1'000'000;
+    if (!is_new || expires_us >= work.new_since.raw) note_unwatched(work, expires_us);
+    account_for(work, {{span.stream, span.last}});
+  }
+  co_return !spans.empty();
+}
+
+void Rollups::note_unwatched(Work& work, int64_t expires_us) {
+  work.unwatched_expiry_us = std::min(work.unwatched_expiry_us.value_or(INT64_MAX), expires_us);
+}
+
+void Rollups::account_for(Work& work, const StreamPositions& positions) {
+  for (const auto& [stream, position] : positions) {
+    int64_t& known = work.accounted.try_emplace(stream, position).first->second;
+    known = std::max(known, position);
+  }
+}
+
+// Runs after a pass that leaves no scan. Unwatched values are safe once the windows of the scan that followed them are written.
+void Rollups::advance_cursors(const Rollup& rollup, Work& work, Instant written_through) {
+  const Clock& clock = node_.env().clock;
+  if (work.unwatched_expiry_us && *work.unwatched_expiry_us <= clock.wall().raw)
+    count_omission(
+        work, "ttl" + number_bytes(*std::exchange(work.unwatched_expiry_us, std::nullopt)),
+        "windows may be incomplete: values with a TTL may have expired before they were counted, because the "
+        "change log dropped them unread or the roll-up lacked their columns. Raise the TTL or the log's limits");
+  if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
+    work.settling = work.read;
+    work.accounted_settling = work.accounted;
+    work.settled_at = written_through;
+  }
+  if (work.settling && work.settled_at <= written_through) {
+    work.done = std::exchange(work.settling, {});
+    work.record.accounted = work.accounted_settling;
+    if (!rollup.takes_all_columns || rollup.coverage.missing.empty()) work.unwatched_expiry_us.reset();
+  }
+  if (work.settling || work.windows.empty()) return;
+  work.settling = work.read;
+  work.accounted_settling = work.accounted;
+  work.settled_at = clock.now() + millis(rollup.every_ms + kGraceMs);
 }
 
 }  // namespace ringlet

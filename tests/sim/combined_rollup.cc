@@ -37,7 +37,6 @@ class RollupFeature final : public Feature {
     const int64_t began = scene_.now();
     co_await catch_up();
     facts_->caught_up.push_back({began, scene_.now()});
-    facts_->has_short_log = scene_.had_short_change_log;
     facts_->columns = all_columns();
     if (!named_.empty())
       std::erase_if(facts_->columns, [this](const std::string& name) { return !named_.contains(name); });

@@ -262,7 +262,6 @@ void Scene::note_options() {
   if (planned.max_age_seconds != 0 && (limits.max_age_seconds == 0 || planned.max_age_seconds < limits.max_age_seconds))
     limits.max_age_seconds = planned.max_age_seconds;
   limits.has_max_bytes |= planned.has_max_bytes;
-  had_short_change_log |= plan["cdc"].contains("ttl");
   const std::string& mode = plan["tombstone_gc"];
   const bool has_short_grace = plan.has("gc_grace_seconds") && plan.number("gc_grace_seconds") < 86400;
   const bool uses_grace = cluster.size() == 1 ? !mode.contains("disabled") : mode.contains("timeout");

@@ -90,7 +90,7 @@ class Scene {
   Limits limits;
   int64_t highest_horizon = INT64_MIN;
   bool purges_early = false;  // tombstones may have been purged within the seed's time
-  bool needs_change_log = false, had_short_change_log = false;
+  bool needs_change_log = false;
   std::string violation;
 
  private:

@@ -57,8 +57,7 @@ class Window {
     if (version.is_local && version.value) return;
     const auto lower = [](int64_t& first, int64_t time) { first = std::min(first, time); };
     lower(removals_.uncounted, version.value ? write.unsynced_at : write.time.from);
-    lower(write.time.from < facts_.added_at || facts_.has_short_log ? removals_.uncounted : removals_.counted,
-          write.expiry().from);
+    lower(write.time.from < facts_.added_at ? removals_.uncounted : removals_.counted, write.expiry().from);
     if (version.retired_at < facts_.added_at + kTakesEffectWithin)
       lower(removals_.uncounted, version.retired_at);
     else if (version.is_retired_by_size)

@@ -2,8 +2,7 @@
 //
 // An acknowledged value must be in its window, unless a value of its window and column went away before the roll-up had to be done:
 //   - by a deletion, by the operator, or by a power cut with a periodic log. Nothing need be counted then
-//   - by a TTL or max_bytes, or by max_age before a late value arrived. The window must then be counted as incomplete, except
-//     for a TTL whose only record, the change, has left a short change log
+//   - by a TTL or max_bytes, or by max_age before a late value arrived. The window must then be counted as incomplete
 #pragma once
 
 #include <set>
@@ -15,7 +14,6 @@ namespace ringlet::sim::combined {
 struct RollupFacts {
   int64_t window_ms = 0, added_at = 0;
   std::set<std::string> columns;
-  bool has_short_log = false;       // the source's change log may drop changes before they are read
   std::vector<Interval> caught_up;  // each write that ended before `from` had its turn by `to`
 };
 

@@ -372,6 +372,102 @@ TEST_CASE("sim: a roll-up that had stored no cursor counts the values that expir
   });
 }
 
+TEST_CASE("sim: a roll-up counts an expired value although the value that expired first was overwritten") {
+  for (const int rows : {2, 20})
+    for (const bool overwrites_all : {false, true})
+      on_rolled_up_site([=](RolledUpSite& s) -> Task<void> {
+        co_await s.begin("");
+        co_await s.site.sleep(seconds(5));
+        for (int i = 0; i < rows; ++i) {
+          co_await s.write(s.first_ms + i, " USING TTL 20");
+          if (overwrites_all) co_await s.write(s.first_ms + i);
+        }
+        for (int i = 0; i < rows - 1; ++i) co_await s.write(s.first_ms + i);
+        co_await s.site.sleep(seconds(130));
+        CHECK_EQ(co_await s.sums(), Numbers{overwrites_all ? rows : rows - 1});
+        CHECK_EQ(s.status().incomplete_windows, overwrites_all ? 0 : 1);
+      });
+}
+
+TEST_CASE("sim: a roll-up counts a value that was written before its first pass and expired in the open window") {
+  on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
+    co_await s.begin("");
+    require_ok(co_await s.rollups->remove("k", "r_60s"));
+    co_await s.site.sleep(seconds(65));
+    // Another node adds the roll-up, so this one learns of it up to a minute later.
+    Rollups other(s.site.node.node());
+    const RollupWish wish{"k", "r", 60, {"sum"}, {"v"}};
+    require_ok(co_await other.add(wish));
+    co_await s.write(s.now_ms(), " USING TTL 20");
+    co_await s.site.sleep(seconds(190));
+    CHECK_EQ(s.status().incomplete_windows, 1);
+  });
+}
+
+TEST_CASE("sim: the count of an incomplete window survives a power cut at any of the pass's writes") {
+  bool was_cut = true;
+  for (uint64_t operations = 0; was_cut; ++operations) {
+    CAPTURE(operations);
+    REQUIRE_LT(operations, 1000);
+    on_rolled_up_site([&](RolledUpSite& s) -> Task<void> {
+      co_await s.begin("");
+      co_await s.site.sleep(seconds(5));
+      co_await s.write(s.first_ms, " USING TTL 20");
+      co_await s.write(s.first_ms + 1);
+      co_await s.site.sleep(seconds(55));
+      s.site.world.disk.plan({.nth = operations + 1});
+      co_await s.site.sleep(seconds(5));
+      was_cut = s.site.world.disk.crashed();
+      s.site.world.disk.clear_faults();
+      co_await s.lose_power(operations);
+      co_await s.site.sleep(seconds(70));
+      CHECK_EQ(co_await s.sums(), Numbers{1});
+      CHECK_EQ(s.status().incomplete_windows, 1);
+    });
+  }
+}
+
+TEST_CASE("sim: a roll-up counts changes that the log dropped unread only if one of them has expired") {
+  for (const int ttl : {0, 100, 100'000})
+    on_rolled_up_site([ttl](RolledUpSite& s) -> Task<void> {
+      CAPTURE(ttl);
+      co_await s.begin("");
+      co_await s.site.cql.must("ALTER TABLE k.r WITH cdc = {'enabled': true, 'ttl': 60} AND gc_grace_seconds = 0");
+      // This value expires, and its change is dropped, after it was counted.
+      co_await s.write(s.now_ms(), " USING TTL 200");
+      co_await s.site.sleep(seconds(600));
+      co_await s.rollups->stop();
+      co_await s.write(s.now_ms(), " USING TTL " + std::to_string(ttl));
+      co_await s.site.sleep(seconds(600));
+      CHECK_EQ(co_await s.site.numbers("SELECT count(*) FROM k.r_cdc_log"), Numbers{0});
+      co_await s.site.lose_power(1);
+      s.start_rollups();
+      for (int start = 0; start < 2; ++start) {
+        co_await s.site.sleep(seconds(130));
+        CHECK_EQ(co_await s.sums(), ttl == 100 ? Numbers{1} : Numbers{1, 1});
+        CHECK_EQ(s.status().incomplete_windows, ttl == 100 ? 1 : 0);
+        co_await s.lose_power(1);
+      }
+    });
+}
+
+TEST_CASE("sim: a roll-up counts a value that expired while the ring could not add its column") {
+  run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
+    const RolledUpRing ring{cluster};
+    co_await ring.begin(3, 60);
+    co_await cluster.crash(2);
+    co_await ring.pass(70 - (cluster.world(0).clock.wall().raw / 1'000'000 % 60));  // so that no pass is due
+    co_await ring.must("ALTER TABLE p.r ADD co2 int");
+    co_await ring.must("UPDATE p.r USING TTL 100 SET co2 = 400 WHERE p = 0 AND at = 0");
+    co_await cluster.crash(1);
+    co_await ring.pass(120);
+    co_await cluster.wake(2, 1);
+    co_await ring.pass(200);
+    CHECK_EQ(cluster.node(0).node().service<Rollups>().status().at(0).incomplete_windows, 1);
+    co_await cluster.heal();
+  });
+}
+
 TEST_CASE("sim: max_age on a node waits for the windows of the others after the whole ring was off") {
   run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
     const RolledUpRing ring{cluster};

@@ -20,15 +20,19 @@ TEST_CASE("how far roll-ups have read is read again, and nothing that is cut sho
 }
 
 TEST_CASE("a roll-up's record keeps its bytes, and one that is cut short is rejected") {
-  const RollupRecords records = {
-      {Uuid{{1}}, {.incomplete_windows = 2, .counted = {3}, .waited_seconds = 4, .columns = {5}}}};
+  RollupRecords records = {{Uuid{{1}}, {.incomplete_windows = 2, .counted = {3}, .waited_seconds = 4, .columns = {5}}}};
+  const std::string fields =
+      "01"
+      "01000000000000000000000000000000"
+      "0204"
+      "010000000000000005"
+      "0100000003";
+  Bytes version_1;
+  REQUIRE(from_hex("01" + fields, version_1));
+  CHECK(decode_rollup_records(version_1).value() == records);
+  records.begin()->second.accounted = {{3, 4}};
   const Bytes stored = encode_rollup_records(records);
-  CHECK_EQ(to_hex(stored),
-           "0101"
-           "01000000000000000000000000000000"
-           "0204"
-           "010000000000000005"
-           "0100000003");
+  CHECK_EQ(to_hex(stored), "02" + fields + "010608");
   CHECK(decode_rollup_records(stored).value() == records);
   for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_rollup_records(stored.substr(0, n)).has_value());
 }
