@@ -17,11 +17,14 @@ namespace ringlet::cli {
 namespace {
 
 constexpr size_t kPieceBytes = 256u << 10;
+constexpr BytesView kGzipSignature = "\x1F\x8B";
 
 }  // namespace
 
-Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Encoding encoding, TextPieces pieces) {
+Result<std::unique_ptr<TextInput>> TextInput::open(const std::string& path, Encoding encoding, TextPieces pieces,
+                                                   bool accepts_gzip) {
   std::unique_ptr<TextInput> input(new TextInput(path == "-" ? "stdin" : path, encoding, std::move(pieces)));
+  input->may_be_gzip_ = accepts_gzip;
   input->fd_ = path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat info{};
   if (input->fd_ < 0 || ::fstat(input->fd_, &info) != 0)
@@ -56,11 +59,35 @@ Result<Bytes> TextInput::read_raw() {
   }
 }
 
+// Empty at the end.
+Result<Bytes> TextInput::read_unpacked() {
+  const auto corrupt = [this](const char* what) {
+    return fail(Errc::invalid, path_ + " is a gzip file that " + what + ": check it with gunzip -t, and copy it again");
+  };
+  while (true) {
+    if (gzip_) {
+      Bytes text;
+      BytesView rest = packed_;
+      if (!gzip_->unpack(rest, kPieceBytes, text)) return corrupt("is corrupt");
+      packed_.erase(0, packed_.size() - rest.size());
+      if (!text.empty()) return text;
+    }
+    TRY(Bytes raw, read_raw());
+    bytes_read_ += raw.size();
+    if (gzip_ && raw.empty() && !gzip_->is_complete()) return corrupt("is truncated");
+    if (raw.empty() || (!gzip_ && !may_be_gzip_)) return raw;
+    packed_ += raw;
+    if (gzip_ || packed_ == kGzipSignature.substr(0, 1)) continue;
+    may_be_gzip_ = false;
+    if (!packed_.starts_with(kGzipSignature)) return std::exchange(packed_, {});
+    gzip_ = std::make_unique<GzipStream>();
+  }
+}
+
 Result<BytesView> TextInput::peek(size_t bytes) {
   while (ahead_.size() < bytes && !ended_) {
-    TRY(const Bytes raw, read_raw());
+    TRY(const Bytes raw, read_unpacked());
     ended_ = raw.empty();
-    bytes_read_ += raw.size();
     TRY(Bytes text, decoder_.decode(raw, ended_));
     ahead_ = ahead_.empty() ? std::move(text) : std::move(ahead_) + text;
   }
