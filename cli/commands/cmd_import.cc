@@ -30,7 +30,7 @@ int run_import(ImportCommand command) {
   options.quiet = command.json;
   if (!TableName::parse(options.table))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
-  options.proposes_table = true;
+  options.proposes_table = options.file.reads_annotations = true;
   options.key = names_in(command.key);
   for (const std::string& constant : command.constants) {
     const size_t equals = constant.find('=');
@@ -66,12 +66,11 @@ void add_import(CommandLine& line) {
   command->add_option("table", &import->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
   command
       ->add_option("file", &import->options.file.path,
-                   "CSV file, or - for stdin; an empty field is null and \"\" is an empty string")
+                   "CSV file, which may be gzipped, or - for stdin; an empty field is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
-  command->add_flag(
-      "--create", import->options.creates_table,
-      "if the table is missing, create it and its keyspace, with types and a key that fit the first rows");
+  command->add_flag("--create", import->options.creates_table,
+                    "if the table is missing, create it and its keyspace, with types and a key that fit the file");
   command
       ->add_option("--key", &import->key,
                    "comma-separated primary key of that table; the last of several columns sorts the rows")

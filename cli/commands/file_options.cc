@@ -69,7 +69,7 @@ void add_file_flags(Verb& command, FileOptions& into, const std::string& prefix)
       "field delimiter: one character or the word tab (default: comma, semicolon, tab or |, detected from the first "
       "row)");
   add("--quote", &texts->quote, "quote character (default: a double quote)")->type_name("CHAR");
-  add("--null", &into.null, "additional text to read as null, such as \\N or NULL");
+  add("--null", &into.nulls, "additional text to read as null, such as \\N or NULL; can be repeated");
   command.add_flag("--cqlsh", into.of_cqlsh, prefix + "the file was written by cqlsh's COPY TO");
   add_encoding_flag(command, into.encoding, prefix);
   add("--date-format", &into.forms.dates,

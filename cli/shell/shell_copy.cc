@@ -101,7 +101,7 @@ ImportOptions import_options(const CopyRequest& request, const CopyOptions& copy
   options.file.quote = copy.format.quote;
   options.file.escape = copy.format.escape;
   options.file.encoding = copy.encoding;
-  if (!copy.null.empty()) options.file.null = copy.null;
+  if (!copy.null.empty()) options.file.nulls = {copy.null};
   options.file.of_cqlsh = true;
   options.file.forms = copy.forms;
   options.file.lines_skipped = copy.lines_skipped;

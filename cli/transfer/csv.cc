@@ -56,6 +56,10 @@ CsvReader::Scan CsvReader::scan_plain(size_t& at, std::string& field) {
 
 CsvReader::Scan CsvReader::scan_record(size_t& at, uint64_t& lines) {
   while (true) {
+    if (record_.fields.size() == kFieldsMax) {
+      problem_ = "the record has more than 32,768 fields";
+      return Scan::bad;
+    }
     std::string field, rest;
     if (format_.blank_after_delimiter && !record_.fields.empty() && at < buffer_.size() && buffer_[at] == ' ') ++at;
     const bool quoted = at < buffer_.size() && buffer_[at] == format_.quote;
@@ -91,10 +95,18 @@ CsvReader::Next CsvReader::skip_line(std::string problem) {
   record_.end = offset_ += end - begin_;
   ++line_;
   begin_ = end;
+  is_in_bad_line_ = stop == Bytes::npos;
   return Next::bad;
 }
 
 CsvReader::Next CsvReader::next() {
+  if (is_in_bad_line_) {
+    const size_t stop = buffer_.find('\n', begin_);
+    is_in_bad_line_ = stop == Bytes::npos;
+    const size_t end = is_in_bad_line_ ? buffer_.size() : stop + 1;
+    offset_ += end - begin_;
+    begin_ = end;
+  }
   while (true) {
     if (begin_ == buffer_.size()) return finished_ ? Next::end : Next::more_bytes;
     record_ = {{}, line_, offset_, offset_};

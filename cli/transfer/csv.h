@@ -46,7 +46,10 @@ class CsvReader {
     return BytesView(buffer_).substr(begin_ - size, size);
   }
 
+  size_t unread_bytes() const { return buffer_.size() - begin_; }
+
   static constexpr size_t kRecordBytesMax = 16u << 20;
+  static constexpr size_t kFieldsMax = 32768;  // twice the width of a spreadsheet
 
  private:
   enum class Scan : uint8_t { whole, cut_short, bad };
@@ -60,6 +63,7 @@ class CsvReader {
   size_t begin_ = 0;
   uint64_t offset_, line_;
   bool finished_ = false;
+  bool is_in_bad_line_ = false;  // the rest of a line that was too long is still to come
   CsvRecord record_;
   std::string problem_;
 };

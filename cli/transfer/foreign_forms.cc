@@ -14,6 +14,14 @@
 namespace ringlet::cli {
 namespace {
 
+constexpr std::string_view kDigits = "0123456789", kEpochFormat = "%s%f";
+constexpr size_t kSecondsDigits = 10, kNanosecondsDigits = 19;
+
+bool is_epoch_count(std::string_view text) {
+  return text.size() >= kSecondsDigits && text.size() <= kNanosecondsDigits && text.size() % 3 == 1 &&
+         text.find_first_not_of(kDigits) == text.npos;
+}
+
 // Spreadsheets and word processors write these for a minus sign and between thousands.
 std::string with_ascii_marks(std::string text) {
   constexpr std::pair<std::string_view, char> kMarks[] = {
@@ -60,6 +68,11 @@ Result<std::string> date_of(const std::string& formats, const std::string& text,
     const size_t end = std::min(formats.find('|', at), formats.size());
     std::string format = formats.substr(at, end - at), seconds(without_blanks(text));
     at = end + 1;
+    if (format == kEpochFormat) {
+      if (!is_epoch_count(seconds)) continue;
+      format = "%s.%f";
+      seconds.insert(kSecondsDigits, ".").push_back('0');
+    }
     const std::optional<int> fraction = take_fraction(format, seconds);
     if (!fraction) continue;
     tm parts{};
@@ -163,6 +176,23 @@ bool is_number(TypeKind kind) {
                                    TypeKind::bigint,  TypeKind::varint,   TypeKind::counter,
                                    TypeKind::float_,  TypeKind::double_,  TypeKind::decimal};
   return std::ranges::find(kNumbers, kind) != std::end(kNumbers);
+}
+
+int32_t nanos_of(const ForeignForms& forms, std::string_view time) {
+  constexpr size_t kMillisecondPlaces = 3, kNanosecondPlaces = 9;
+  time = without_blanks(time);
+  std::string_view fraction;
+  if (forms.dates.contains(kEpochFormat) && is_epoch_count(time)) {
+    fraction = time.substr(kSecondsDigits);
+  } else {
+    const size_t mark = time.find_last_of(".,");
+    if (mark == time.npos || !((mark >= 3 && time[mark - 3] == ':') || forms.dates.contains("%s.%f"))) return 0;
+    fraction = time.substr(mark + 1, time.find_first_not_of(kDigits, mark + 1) - mark - 1);
+  }
+  int32_t nanos = 0;
+  for (size_t i = kMillisecondPlaces; i < kNanosecondPlaces; ++i)
+    nanos = nanos * 10 + (i < fraction.size() ? fraction[i] - '0' : 0);
+  return nanos;
 }
 
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text) {

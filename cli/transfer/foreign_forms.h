@@ -10,6 +10,7 @@ namespace ringlet::cli {
 
 struct ForeignForms {
   // As strptime() has it: "%d.%m.%Y %H:%M", "%s" for seconds since 1970, and %f for a fraction of a second; in UTC.
+  // "%s%f" is a count of seconds, milliseconds, microseconds or nanoseconds: 10, 13, 16 or 19 digits.
   // Several with | between them: the first that fits.
   std::string dates;                          // empty: as CQL
   bool decimal_comma = false;                 // and points, blanks or apostrophes between thousands
@@ -21,6 +22,9 @@ struct ForeignForms {
 };
 
 bool is_number(TypeKind kind);
+
+// The nanoseconds within the millisecond of a time, which a timestamp does not store.
+int32_t nanos_of(const ForeignForms& forms, std::string_view time);
 
 // The other way: a value's text as CQL writes it, as the file has it. `bytes`: the value itself.
 std::string as_file_writes(const ForeignForms& forms, const Type& type, BytesView bytes, std::string text);

@@ -3,29 +3,32 @@
 
 #include <algorithm>
 
-#include "core/base/ascii.h"
+#include "core/base/limits.h"
+#include "core/base/numbers.h"
+#include "core/base/utf8.h"
 
 namespace ringlet::cli {
 namespace {
 
-std::string folded(std::string_view name) {
+std::string_view trimmed(std::string_view name) {
   const size_t begin = name.find_first_not_of(' ');
-  if (begin == name.npos) return {};
-  std::string text = lower_case(name.substr(begin, name.find_last_not_of(' ') + 1 - begin));
-  std::ranges::replace_if(text, [](char c) { return c == ' ' || c == '-'; }, '_');
+  return begin == name.npos ? std::string_view() : name.substr(begin, name.find_last_not_of(' ') + 1 - begin);
+}
+
+char folded(char c) {
+  if (c >= 'A' && c <= 'Z') return static_cast<char>(c - 'A' + 'a');
+  return c == ' ' || c == '-' ? '_' : c;
+}
+
+std::string folded(std::string_view name) {
+  std::string text(trimmed(name));
+  for (char& c : text) c = folded(c);
   return text;
 }
 
-std::optional<size_t> find_column(std::string_view name, std::span<const TableColumn> columns) {
-  const auto exact = std::ranges::find(columns, name, &TableColumn::name);
-  if (exact != columns.end()) return exact - columns.begin();
-  std::optional<size_t> found;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (folded(columns[i].name) != folded(name)) continue;
-    if (found) return std::nullopt;  // two columns differ in case alone: the file has to say which
-    found = i;
-  }
-  return found;
+// It allocates nothing, because a wide header compares millions of pairs.
+bool is_same_name(std::string_view one, std::string_view other) {
+  return std::ranges::equal(trimmed(one), trimmed(other), [](char a, char b) { return folded(a) == folded(b); });
 }
 
 std::string names_of(std::span<const TableColumn> columns) {
@@ -44,15 +47,56 @@ Status add_column(const std::string& name, std::span<const TableColumn> columns,
 
 }  // namespace
 
+std::optional<size_t> find_column(std::string_view name, std::span<const TableColumn> columns) {
+  const auto exact = std::ranges::find(columns, name, &TableColumn::name);
+  if (exact != columns.end()) return exact - columns.begin();
+  std::optional<size_t> found;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (!is_same_name(columns[i].name, name)) continue;
+    if (found) return std::nullopt;  // two columns differ in case alone: the file has to say which
+    found = i;
+  }
+  return found;
+}
+
 Result<size_t> column_named(const std::string& name, std::span<const TableColumn> columns) {
   if (const auto column = find_column(name, columns)) return *column;
-  return fail(Errc::invalid, "'" + name + "' is not a column of the table (" + names_of(columns) + ")");
+  return fail(Errc::invalid, quoted_excerpt(name) + " is not a column of the table (" + names_of(columns) + ")");
 }
 
 std::string column_name_of(std::string_view header_name) { return folded(header_name); }
 
 bool is_among(std::string_view name, std::span<const std::string> names) {
-  return std::ranges::any_of(names, [&](const std::string& one) { return folded(one) == folded(name); });
+  return std::ranges::any_of(names, [&](const std::string& one) { return is_same_name(one, name); });
+}
+
+std::string quoted_excerpt(std::string_view text) {
+  constexpr size_t kBytesMax = 200;
+  return "'" + std::string(text.substr(0, kBytesMax)) + (text.size() > kBytesMax ? "...'" : "'");
+}
+
+Status check_column_count(size_t count) {
+  if (count <= kColumnsMax) return {};
+  return fail(Errc::invalid, "the file has " + counted(count, "column") + ", but a table can have at most " +
+                                 grouped(kColumnsMax) + "; split the file, or write one reading per row");
+}
+
+Result<std::vector<TableColumn>> columns_of_header(const CsvRecord& header, std::span<const std::string> skipped) {
+  std::vector<TableColumn> columns;
+  for (const auto& field : header.fields)
+    if (std::string name = folded(field.value_or("")); !name.empty() && !is_among(name, skipped))
+      columns.push_back({std::move(name)});
+  TRY_STATUS(check_column_count(columns.size()));
+  for (auto column = columns.begin(); column != columns.end(); ++column) {
+    const std::string& name = column->name;
+    if (!is_valid_utf8(name))
+      return fail(Errc::invalid, "the header is not valid UTF-8; for a file from Windows, try --encoding windows-1252");
+    if (name.find_first_not_of("0123456789._:") == name.npos)
+      return fail(Errc::invalid, "the first row holds data, not names; name the fields with --columns NAME,...");
+    if (std::ranges::find(columns.begin(), column, name, &TableColumn::name) != column)
+      return fail(Errc::invalid, "two fields are named " + name + "; rename them with --columns and --skip-header");
+  }
+  return columns;
 }
 
 std::optional<size_t> lines_above_header(CsvFormat format, BytesView text, std::span<const TableColumn> columns) {
@@ -64,7 +108,7 @@ std::optional<size_t> lines_above_header(CsvFormat format, BytesView text, std::
     const CsvRecord record = first_record(format, row, true).value_or(CsvRecord{});
     const auto is_named = [&](const TableColumn& column) {
       return !column.is_key() || std::ranges::any_of(record.fields, [&](const auto& name) {
-        return name && folded(*name) == folded(column.name);
+        return name && is_same_name(*name, column.name);
       });
     };
     if (std::ranges::all_of(columns, is_named)) return line;
@@ -81,7 +125,7 @@ Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::sp
     else if (name && !name->empty())
       TRY_STATUS(add_column(*name, columns, fields));
     else
-      fields.push_back({std::nullopt, fields.empty()});
+      fields.push_back({std::nullopt, fields.empty(), fields.empty()});
   }
   return fields;
 }
@@ -141,6 +185,25 @@ char delimiter_of(CsvFormat format, BytesView text, std::span<const TableColumn>
     const size_t fitting = expected != 0 ? record->fields.size() == expected : columns_named(*record, columns);
     if (fitting <= most) continue;
     most = fitting;
+    best = delimiter;
+  }
+  return best;
+}
+
+char widest_delimiter(CsvFormat format, BytesView text) {
+  if (text.starts_with("sep=") && text.size() > 4) return text[4];
+  char best = ',';
+  std::pair<bool, size_t> most{false, 1};
+  for (const char delimiter : {',', ';', '\t', '|'}) {
+    format.delimiter = delimiter;
+    CsvReader reader(format);
+    reader.feed(text);
+    reader.finish();
+    // If no delimiter reads the row, the fields before the fault decide, so that the real fault is reported.
+    const bool is_read = reader.next() == CsvReader::Next::record;
+    const std::pair width{is_read, reader.record().fields.size()};
+    if (width.second <= 1 || width <= most) continue;
+    most = width;
     best = delimiter;
   }
   return best;

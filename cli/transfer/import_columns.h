@@ -26,7 +26,11 @@ struct TableColumn {
 struct FileField {
   std::optional<size_t> column;  // of the table
   bool may_hold_text = false;    // where there is no column: what stands there is passed over, else it must be empty
+  bool is_index = false;         // the header's first field, if it has no name
 };
+
+// A clustering column of this name gets the nanoseconds within the millisecond of the time before it, unless the file has the column.
+inline constexpr std::string_view kNanosColumn = "nanos";
 
 inline constexpr std::string_view kSkipColumnsAdvice = "; to ignore a column, add --skip-columns NAME";
 
@@ -35,9 +39,15 @@ inline constexpr std::string_view kSkipColumnsAdvice = "; to ignore a column, ad
 // The fields with the names in `skipped` are passed over, whether or not the table has such columns.
 Result<std::vector<FileField>> fields_of_header(const CsvRecord& header, std::span<const TableColumn> columns,
                                                 std::span<const std::string> skipped = {});
+std::optional<size_t> find_column(std::string_view name, std::span<const TableColumn> columns);
 Result<size_t> column_named(const std::string& name, std::span<const TableColumn> columns);
 std::string column_name_of(std::string_view header_name);                  // "Sensor ID" is sensor_id
 bool is_among(std::string_view name, std::span<const std::string> names);  // compared as a header's names are
+std::string quoted_excerpt(std::string_view text);                         // for a message
+
+// The columns that a header asks for where there is no table yet: one for each field that has a name and is not in `skipped`.
+Result<std::vector<TableColumn>> columns_of_header(const CsvRecord& header, std::span<const std::string> skipped);
+Status check_column_count(size_t count);  // whether a table can have so many
 
 // The number of lines above the first one that names every key column, among the first lines of `text`; nullopt if none does.
 std::optional<size_t> lines_above_header(CsvFormat format, BytesView text, std::span<const TableColumn> columns);
@@ -60,5 +70,7 @@ bool has_blanks_after(char delimiter, BytesView text);
 // The delimiter under which the first row names most columns or, where names are given (`expected` is not 0), has as many fields
 // as those; a comma where several fit alike. "sep=;", as spreadsheets know it, says so itself.
 char delimiter_of(CsvFormat format, BytesView text, std::span<const TableColumn> columns, size_t expected);
+// Where there is no table yet: the delimiter that gives the first row most fields.
+char widest_delimiter(CsvFormat format, BytesView text);
 
 }  // namespace ringlet::cli

@@ -3,9 +3,13 @@
 
 #include <algorithm>
 
+#include "cli/transfer/line_protocol_file.h"
+
 namespace ringlet::cli {
 
 namespace {
+
+constexpr size_t kLongRecordBytes = 512u << 10;
 
 // Not where rows have one field: a blank may be all there is to say.
 bool is_blank_line(const CsvRecord& record, size_t fields) {
@@ -15,8 +19,12 @@ bool is_blank_line(const CsvRecord& record, size_t fields) {
 
 }  // namespace
 
+bool FileOptions::is_null(std::string_view text) const { return std::ranges::find(nulls, text) != nulls.end(); }
+
 std::string FileOptions::as_text() const {
-  std::string text = columns + '\n' + null.value_or("\n") + '\n' + delimiter.value_or('\0');
+  std::string text = columns + (nulls.empty() ? "\n\n\n" : "\n");
+  for (const std::string& null : nulls) text += null + '\n';
+  text += delimiter.value_or('\0');
   text += (of_cqlsh ? "cqlsh" : "") + std::to_string(static_cast<int>(encoding)) + forms.as_text();
   text += quote;
   text += passes_header ? 'h' : '-';
@@ -29,40 +37,65 @@ std::string FileOptions::as_text() const {
 
 Result<ImportSource> ImportSource::open(const FileOptions& options) {
   ImportSource source;
-  TRY(source.input_, TextInput::open(options.path, options.encoding, options.pieces));
+  TRY(source.input_, TextInput::open(options.path, options.encoding, options.pieces, true));
   return source;
+}
+
+std::unexpected<Error> ImportSource::wrong(const std::string& what) const {
+  return fail(Errc::invalid, input_->name() + ": " + what);
+}
+
+// A record is scanned again after each piece, so the pieces grow with a long one.
+Result<Bytes> ImportSource::read_more(size_t unread_bytes) {
+  if (unread_bytes > kLongRecordBytes && unread_bytes < CsvReader::kRecordBytesMax)
+    TRY_STATUS(input_->peek(std::min(unread_bytes, CsvReader::kRecordBytesMax - unread_bytes)));
+  return input_->read();
 }
 
 Result<Bytes> ImportSource::first_lines(CsvFormat format) {
   Bytes text;
   while (true) {
-    TRY(const Bytes piece, input_->read());
+    TRY(const Bytes piece, read_more(text.size()));
     text += piece;
-    if (piece.empty() || first_record(format, text, false)) return text;
+    if (piece.empty() || text.size() >= CsvReader::kRecordBytesMax || first_record(format, text, false)) return text;
   }
 }
 
+Status ImportSource::find_own_columns(const FileOptions& options) {
+  has_own_columns_ = true;
+  return find_columns(options, {});
+}
+
 Status ImportSource::find_columns(const FileOptions& options, std::span<const TableColumn> columns) {
-  TRY_STATUS(read_head(options, columns));
-  for (const std::string& left : options.columns_left) {
-    const auto named = column_named(left, columns);
-    const std::string column = named ? columns[*named].name : left;
-    const auto of_column = [&](const FileField& field) {
-      return field.column && columns[*field.column].name == column;
-    };
-    const auto field = std::ranges::find_if(fields_, of_column);
+  columns_.assign(columns.begin(), columns.end());
+  skipped_ = options.columns_left;
+  TRY_STATUS(read_head(options));
+  if (!annotated_) TRY_STATUS(skip_columns());
+  for (uint64_t row = 0; row < options.rows_skipped; ++row) {
+    TRY(const CsvReader::Next skipped, next());
+    if (skipped == CsvReader::Next::end) break;
+  }
+  return {};
+}
+
+Status ImportSource::skip_columns() {
+  for (const std::string& left : skipped_) {
+    const auto named = find_column(left, columns_);
+    const auto field = named ? std::ranges::find(fields_, named, &FileField::column) : fields_.end();
     if (field != fields_.end())
       *field = {.column = {}, .may_hold_text = true};
     else if (!is_among(left, header_))
       return fail(Errc::invalid, input_->name() + " has no column " + left + " to skip");
   }
-  for (uint64_t row = 0; row < options.rows_skipped; ++row) TRY_STATUS(next());
   return {};
 }
 
-Status ImportSource::read_head(const FileOptions& options, std::span<const TableColumn> columns) {
+Status ImportSource::read_head(const FileOptions& options) {
   if (!options.columns.empty()) {
-    auto fields = fields_of_list(options.columns, columns);
+    if (has_own_columns_) {
+      TRY(columns_, columns_of_header(first_record({}, options.columns, true).value_or(CsvRecord{}), {}));
+    }
+    auto fields = fields_of_list(options.columns, columns_);
     if (!fields) return fail(Errc::invalid, "--columns: " + fields.error().detail);
     fields_ = std::move(*fields);
   }
@@ -70,21 +103,25 @@ Status ImportSource::read_head(const FileOptions& options, std::span<const Table
   if (format_.escape == format_.quote) format_.escape = '\0';
   TRY(const uint64_t skipped_bytes, input_->skip_lines(options.lines_skipped));
   TRY(const Bytes text, first_lines(format_));
+  if (const Status is_csv = refuse_line_protocol(text, fields_.empty()); !is_csv) return wrong(is_csv.error().detail);
   const bool says_delimiter = text.starts_with("sep=");
-  if (!options.delimiter) format_.delimiter = delimiter_of(format_, text, columns, fields_.size());
-  format_.blank_after_delimiter =
-      has_blanks_after(format_.delimiter, says_delimiter ? text.substr(text.find('\n') + 1) : text);
+  const BytesView rows = BytesView(text).substr(says_delimiter ? text.find('\n') + 1 : 0);
+  if (options.reads_annotations && fields_.empty() && is_annotated(rows)) annotated_.emplace();
+  const bool knows_names = !fields_.empty() || (!has_own_columns_ && !annotated_);
+  if (!options.delimiter)
+    format_.delimiter =
+        knows_names ? delimiter_of(format_, text, columns_, fields_.size()) : widest_delimiter(format_, text);
+  format_.blank_after_delimiter = has_blanks_after(format_.delimiter, rows);
   reader_ = CsvReader(format_, skipped_bytes, options.lines_skipped + 1);
   reader_.feed(text);
-  if (says_delimiter) TRY_STATUS(next());
-  if (!fields_.empty()) {
-    const auto first = first_record(format_, text.substr(static_cast<size_t>(reader_.offset() - skipped_bytes)), true);
-    const bool says_the_same = first && is_header_of(*first, fields_, columns);  // given twice: no row of data
-    if (!options.passes_header && !says_the_same) return {};
-    TRY(const CsvReader::Next header, next());
-    return header == CsvReader::Next::end ? Status{} : check_line_ends();
-  }
-  return read_header(options, columns, text);
+  if (says_delimiter) TRY_STATUS(next_record());
+  if (annotated_) return {};
+  if (fields_.empty()) return read_header(options, text);
+  const auto first = first_record(format_, text.substr(static_cast<size_t>(reader_.offset() - skipped_bytes)), true);
+  const bool says_the_same = first && is_header_of(*first, fields_, columns_);  // given twice: no row of data
+  if (!options.passes_header && !says_the_same) return {};
+  TRY(const CsvReader::Next header, next());
+  return header == CsvReader::Next::end ? Status{} : check_line_ends();
 }
 
 // Where only some lines end in CR alone, the header has swallowed the rows up to the first LF.
@@ -101,15 +138,22 @@ Status ImportSource::check_line_ends() const {
 }
 
 // `text`: the beginning of the file, for advice.
-Status ImportSource::read_header(const FileOptions& options, std::span<const TableColumn> columns, BytesView text) {
-  const auto wrong = [this](const std::string& what) { return fail(Errc::invalid, input_->name() + ": " + what); };
+Status ImportSource::read_header(const FileOptions& options, BytesView text) {
+  const std::vector<TableColumn>& columns = columns_;
   TRY(const CsvReader::Next first, next());
   if (first == CsvReader::Next::end) return wrong("there is no header row with column names: the file is empty");
   const uint64_t line = reader_.record().line;
-  auto fields = fields_of_header(reader_.record(), columns, options.columns_left);
-  if (first == CsvReader::Next::bad || !fields) {
-    if (text.starts_with("PAR1") || text.starts_with('{') || text.starts_with("[{") || text.starts_with("[\n"))
-      return wrong("this is not CSV; ringlet dataset build reads Parquet, and JSON whose rows are objects");
+  const bool may_be_other_format =
+      text.starts_with("PAR1") || text.starts_with('{') || text.starts_with("[{") || text.starts_with("[\n");
+  if (has_own_columns_ && first == CsvReader::Next::record && !text.starts_with("[\n") && !text.starts_with("{\n")) {
+    TRY_STATUS(check_line_ends());
+    TRY(columns_, columns_of_header(reader_.record(), skipped_));
+  }
+  auto fields = fields_of_header(reader_.record(), columns, skipped_);
+  const bool is_wrong = first == CsvReader::Next::bad || !fields;
+  if (is_wrong && may_be_other_format)
+    return wrong("this is not CSV; ringlet dataset build reads Parquet, and JSON whose rows are objects");
+  if (is_wrong && !has_own_columns_ && reader_.record().fields.size() < CsvReader::kFieldsMax) {
     TRY_STATUS(check_line_ends());
     if (const char other = delimiter_of(format_, reader_.text(), columns, 0);
         other != format_.delimiter && other != ',')
@@ -134,14 +178,42 @@ Status ImportSource::read_header(const FileOptions& options, std::span<const Tab
   return {};
 }
 
-Result<CsvReader::Next> ImportSource::next() {
+Result<CsvReader::Next> ImportSource::next_record() {
   while (true) {
     const CsvReader::Next next = reader_.next();
     if (next == CsvReader::Next::record && is_blank_line(reader_.record(), fields_.size())) continue;
     if (next != CsvReader::Next::more_bytes) return next;
-    TRY(const Bytes piece, input_->read());
+    TRY(const Bytes piece, read_more(reader_.unread_bytes()));
+    if (piece.empty() && is_cut_) return CsvReader::Next::end;
     if (piece.empty()) reader_.finish();
     reader_.feed(piece);
+  }
+}
+
+// Whether the reader's record is a row of data.
+Result<bool> ImportSource::take_annotated() {
+  TRY(const AnnotatedCsv::Line line, annotated_->take(reader_.record()));
+  if (line != AnnotatedCsv::Line::header) return line == AnnotatedCsv::Line::row;
+  if (has_own_columns_) TRY_STATUS(annotated_->add_columns(columns_, skipped_));
+  TRY(fields_, annotated_->map_to(columns_, skipped_));
+  header_.clear();
+  for (const auto& name : reader_.record().fields) header_.push_back(name.value_or(""));
+  ++block_;
+  return false;
+}
+
+Result<CsvReader::Next> ImportSource::next() {
+  problem_.clear();
+  while (true) {
+    TRY(const CsvReader::Next next, next_record());
+    if (!annotated_ || next != CsvReader::Next::record) return next;
+    const auto is_row = take_annotated();
+    if (!is_row) return wrong("line " + std::to_string(reader_.record().line) + ": " + is_row.error().detail);
+    if (!*is_row) continue;
+    const Status read = annotated_->read_row(reader_.record());
+    if (read) return next;
+    problem_ = read.error().detail;
+    return CsvReader::Next::bad;
   }
 }
 

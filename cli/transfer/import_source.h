@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "cli/client/text_input.h"
+#include "cli/transfer/annotated_csv.h"
 #include "cli/transfer/foreign_forms.h"
 #include "cli/transfer/import_columns.h"
 
@@ -19,13 +20,15 @@ struct FileOptions {
   char quote = '"';
   std::optional<char> escape;          // a backslash in files of cqlsh, and none in others
   bool of_cqlsh = false;               // written by its COPY TO, which has escapes of its own in texts
-  std::optional<std::string> null;     // what stands for null, besides an empty field; "" where all fields are quoted
+  std::vector<std::string> nulls;      // what stands for null, besides an empty field; "" where all fields are quoted
   Encoding encoding = Encoding::utf8;  // of files without a byte order mark
   ForeignForms forms;
   uint64_t lines_skipped = 0;             // above the header
   uint64_t rows_skipped = 0;              // at the beginning, besides a header
   std::vector<std::string> columns_left;  // columns that the file has and that are not to be written
+  bool reads_annotations = false;         // of InfluxDB; the caller then follows ImportSource::block()
 
+  bool is_null(std::string_view text) const;
   std::string as_text() const;  // equal where a file is read alike
 };
 
@@ -35,24 +38,47 @@ class ImportSource {
   Result<BytesView> peek(size_t bytes) { return input_->peek(bytes); }  // before find_columns()
   // Before the first record. Errors name the file.
   Status find_columns(const FileOptions& options, std::span<const TableColumn> columns);
+  // Instead, where there is no table yet: the file's own names become columns().
+  Status find_own_columns(const FileOptions& options);
+  const std::vector<TableColumn>& columns() const { return columns_; }
   const std::vector<FileField>& fields() const { return fields_; }
+  const std::vector<std::string>& header() const { return header_; }
+
+  // In annotated CSV, each block has its own fields(), and can add to the file's own columns.
+  const std::optional<AnnotatedCsv>& annotated() const { return annotated_; }
+  uint64_t block() const { return block_; }
 
   Result<CsvReader::Next> next();  // never more_bytes; lines of blanks alone are passed over
+  const CsvRecord& record() const { return annotated_ ? annotated_->row() : reader_.record(); }
+  const std::string& problem() const { return problem_.empty() ? reader_.problem() : problem_; }  // after `bad`
   const CsvReader& reader() const { return reader_; }
   const TextInput& input() const { return *input_; }
   Status go_on_at(uint64_t offset, uint64_t line);
+  void ignore_unfinished_record() { is_cut_ = true; }  // the input is only the beginning of a file
 
  private:
   ImportSource() = default;
-  Status read_head(const FileOptions& options, std::span<const TableColumn> columns);
-  Status read_header(const FileOptions& options, std::span<const TableColumn> columns, BytesView text);
+  std::unexpected<Error> wrong(const std::string& what) const;
+  Status read_head(const FileOptions& options);
+  Status read_header(const FileOptions& options, BytesView text);
+  Status skip_columns();
   Status check_line_ends() const;
+  Result<Bytes> read_more(size_t unread_bytes);
   Result<Bytes> first_lines(CsvFormat format);
+  Result<CsvReader::Next> next_record();
+  Result<bool> take_annotated();
+
   std::unique_ptr<TextInput> input_;
   CsvFormat format_;
   CsvReader reader_;
+  std::vector<TableColumn> columns_;
+  std::vector<std::string> skipped_;
   std::vector<FileField> fields_;
   std::vector<std::string> header_;  // empty where --columns names the fields
+  std::optional<AnnotatedCsv> annotated_;
+  uint64_t block_ = 0;
+  std::string problem_;  // of a record that is valid CSV
+  bool has_own_columns_ = false, is_cut_ = false;
 };
 
 }  // namespace ringlet::cli

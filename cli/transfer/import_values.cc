@@ -10,44 +10,49 @@
 namespace ringlet::cli {
 
 Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, const TableColumn& column,
-                                      const Type& type, const FileOptions& options) {
+                                      const Type& type, const FileOptions& options, bool gives_advice) {
   // cqlsh means an empty text where nothing stands, once null has a word of its own.
-  if (!field && options.of_cqlsh && !options.null.value_or("").empty() && is_text(type)) return Bytes{};
-  if (!field || *field == options.null) return std::nullopt;
+  if (!field && options.of_cqlsh && !options.nulls.empty() && !options.is_null("") && is_text(type)) return Bytes{};
+  if (!field || options.is_null(*field)) return std::nullopt;
   // Nothing but blanks, or quoted as all fields are by some programs: no number, and no date.
   if (!is_text(type) && field->find_first_not_of(" \t") == std::string::npos) return std::nullopt;
   const auto wrong = [&](const std::string& what) {
     return fail(Errc::invalid, "column " + column.name + ": " + what);
   };
+  const auto advice = [&] { return gives_advice ? advice_for(options.forms, type, *field) : ""; };
   if (!is_valid_utf8(*field)) return wrong("not valid UTF-8; for a file from Windows, try --encoding windows-1252");
   if (options.forms.dates.empty())
     if (const Status meant = refuse_mistaken_number(type, *field); !meant) return wrong(meant.error().detail);
   const auto text = as_cql_writes(options.forms, type, options.of_cqlsh ? without_ways_of_cqlsh(type, *field) : *field);
-  if (!text) return wrong(text.error().detail + advice_for(options.forms, type, *field));
+  if (!text) return wrong(text.error().detail + advice());
   auto bytes = parse_cell(type, *text);
-  if (!bytes) return wrong(bytes.error().detail + advice_for(options.forms, type, *field));
+  if (!bytes) return wrong(bytes.error().detail + advice());
   return std::move(*bytes);
+}
+
+Status check_fields(const CsvRecord& record, std::span<const FileField> fields) {
+  const auto& texts = record.fields;
+  const bool has_more = std::any_of(texts.begin() + static_cast<ptrdiff_t>(std::min(texts.size(), fields.size())),
+                                    texts.end(), [](const auto& text) { return text.has_value(); });
+  if (texts.size() < fields.size() || has_more)
+    return fail(Errc::invalid, counted(texts.size(), "field") + " for " + counted(fields.size(), "column"));
+  for (size_t i = 0; i < fields.size(); ++i)
+    if (!fields[i].column && texts[i] && !texts[i]->empty() && !fields[i].may_hold_text)
+      return fail(Errc::invalid, "field " + std::to_string(i + 1) + " contains " + quoted_excerpt(*texts[i]) +
+                                     ", but its column has no name");
+  return {};
 }
 
 Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
                             const FileOptions& options) {
-  const auto& texts = record.fields;
-  const bool has_more = std::any_of(texts.begin() + static_cast<ptrdiff_t>(std::min(texts.size(), fields.size())),
-                                    texts.end(), [](const auto& text) { return text.has_value(); });
-  if (texts.size() < fields.size() || has_more) {
-    return fail(Errc::invalid, counted(texts.size(), "field") + " for " + counted(fields.size(), "column"));
-  }
+  TRY_STATUS(check_fields(record, fields));
   CqlValues values;
   values.reserve(file.columns.size());
   for (size_t i = 0; i < fields.size(); ++i) {
-    if (fields[i].column) {
-      const size_t at = values.size();
-      TRY(auto value, value_of(texts[i], file.columns[at], *file.types[at], options));
-      values.push_back(std::move(value));
-    } else if (texts[i] && !texts[i]->empty() && !fields[i].may_hold_text) {
-      return fail(Errc::invalid,
-                  "field " + std::to_string(i + 1) + " contains '" + *texts[i] + "', but its column has no name");
-    }
+    if (!fields[i].column) continue;
+    const size_t at = values.size();
+    TRY(auto value, value_of(record.fields[i], file.columns[at], *file.types[at], options));
+    values.push_back(std::move(value));
   }
   return values;
 }
@@ -56,11 +61,12 @@ std::vector<std::string> notes_on(const CsvRecord& record, std::span<const FileF
                                   const FileOptions& options, ValueNotes& notes) {
   std::vector<std::string> found;
   for (size_t i = 0, value = 0; i < fields.size(); ++i) {
-    if (!fields[i].column) continue;
-    const size_t at = value++;
+    if (!fields[i].column && !fields[i].is_index) continue;
+    const size_t at = fields[i].column ? value++ : 0;
     const std::optional<std::string>& field = record.fields[i];
-    if (!field || *field == options.null) continue;
-    std::string note = notes.note_for(options.forms, file.columns[at], *file.types[at], *field);
+    if (!field || options.is_null(*field)) continue;
+    std::string note = fields[i].is_index ? notes.note_for_index(*field)
+                                          : notes.note_for(options.forms, file.columns[at], *file.types[at], *field);
     if (!note.empty()) found.push_back(std::move(note));
   }
   return found;

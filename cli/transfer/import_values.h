@@ -18,9 +18,10 @@ struct FileColumns {
   std::vector<TypeRef> types;        // of those
 };
 
-// The value of one column; nullopt: null.
+// The value of one column; nullopt: null. The advice in an error is slow to find.
 Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, const TableColumn& column,
-                                      const Type& type, const FileOptions& options);
+                                      const Type& type, const FileOptions& options, bool gives_advice = true);
+Status check_fields(const CsvRecord& record, std::span<const FileField> fields);  // each value has a place
 Result<CqlValues> values_of(const CsvRecord& record, std::span<const FileField> fields, const FileColumns& file,
                             const FileOptions& options);
 

@@ -12,13 +12,15 @@
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 #include "core/data/json.h"
+#include "core/data/time_text.h"
 #include "core/data/value.h"
 #include "net/client/interrupt.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr uint64_t kProblemsShown = 10;
+constexpr uint64_t kProblemsShown = 10, kRowsPerHorizon = 8192;
+constexpr size_t kNotesMax = 32;
 // A node whose log syncs periodically may lose what it acknowledged less than a period (of 1 s, by default) before it died.
 constexpr auto kTrustAfter = std::chrono::seconds(3);
 constexpr auto kMarkEvery = std::chrono::milliseconds(500);
@@ -36,9 +38,26 @@ bool is_same_file(const std::string& one, const std::string& other) {
          first.st_ino == second.st_ino;
 }
 
+// The column `nanos` and the one before it, if the table sorts by both.
+std::optional<std::pair<size_t, size_t>> nanos_and_time(std::span<const TableColumn> columns) {
+  const auto nanos = find_column(kNanosColumn, columns);
+  if (!nanos || columns[*nanos].role != ColumnRole::clustering) return std::nullopt;
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (columns[i].role == ColumnRole::clustering && columns[i].position + 1 == columns[*nanos].position)
+      return std::pair(*nanos, i);
+  return std::nullopt;
+}
+
 }  // namespace
 
+// Errors quote the file, which is untrusted.
 Result<ImportSummary> Importer::run(const ImportOptions& options) {
+  auto summary = import_file(options);
+  if (!summary) summary.error().detail = printable(summary.error().detail);
+  return summary;
+}
+
+Result<ImportSummary> Importer::import_file(const ImportOptions& options) {
   const auto table = TableName::parse(options.table);
   if (!table) return fail(Errc::invalid, "the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   TRY(ImportSource source, ImportSource::open(options.file));
@@ -50,10 +69,13 @@ Result<ImportSummary> Importer::run(const ImportOptions& options) {
   if (sent) sent = importer.drain();
   importer.progress_.clear();
   const Status kept = importer.refused_rows_->finish();
+  const Status distinct = importer.report_repeats();
+  if (!sent && !distinct) importer.tell(distinct.error().detail);
   if (!sent) return fail(importer.interrupted(sent.error()).error());
   TRY_STATUS(kept);
   if (options.keeps_marks && importer.source_.input().can_go_on()) remove_mark(mark_path(options.file.path));
   importer.warn_of_retention();
+  TRY_STATUS(distinct);
   return ImportSummary{importer.acknowledged_, importer.refused_, resumed_at, importer.progress_.seconds()};
 }
 
@@ -62,28 +84,48 @@ void Importer::tell(const std::string& text) {
   std::fprintf(stderr, "import: %s\n", (options_.worded != nullptr ? options_.worded(text) : text).c_str());
 }
 
+void Importer::tell_once(const std::string& text) {
+  if (told_.size() == kNotesMax || std::ranges::find(told_, text) != told_.end()) return;
+  told_.push_back(text);
+  tell(printable(text));
+}
+
+// Rows that replaced others fail the import only if it chose the key itself without seeing them.
+Status Importer::report_repeats() {
+  if (!repeated_keys_) return {};
+  const auto counts = repeated_keys_->finish();
+  if (!counts && is_key_guessed_) return fail(counts.error());
+  if (counts && counts->differing > 0 && is_key_guessed_)
+    return fail(Errc::invalid, source_.input().name() + ": rows were lost, because the key of " + options_.table +
+                                   " was chosen from the first rows: " + repeats_text(counts->repeats, counts->rows) +
+                                   " or from a file");
+  if (!counts) tell(counts.error().detail);
+  if (counts && counts->repeats > 0) tell(repeats_text(counts->repeats, counts->rows));
+  return {};
+}
+
 // Whether a file fits into max_bytes shows only when it is stored.
 void Importer::warn_of_retention() {
-  if (!has_retention_) return;
+  if (!horizon_) return;
   auto client = CqlClient::connect(options_.target);
   const auto horizon = client ? retention_horizon_of(*client, table_) : std::nullopt;
-  if (horizon > Timestamp{mark_.first_timestamp})
-    tell("the retention of " + options_.table +
-         " has already removed the first rows of this import. To keep them all, raise its limits and import again");
+  if (horizon > Timestamp{std::min(mark_.first_timestamp, oldest_timestamp_)})
+    tell("the retention of " + options_.table + " has already removed the " +
+         (source_.annotated() ? "oldest" : "first") +
+         " rows of this import. To keep them all, raise its limits and import again");
 }
 
 Status Importer::prepare() {
   if (is_same_file(options_.errors_file, options_.file.path))
     return fail(Errc::invalid, "cannot write rejected rows to " + options_.errors_file + ", which is being imported");
-  TRY(CqlClient client, CqlClient::connect(options_.target));
-  TRY(const TableFacts facts, find_table(client));
-  TRY_STATUS(source_.find_columns(options_.file, facts.columns));
-  for (const FileField& field : source_.fields())
-    if (field.column) file_.columns.push_back(facts.columns[*field.column]);
-  TRY_STATUS(prepare_constants(facts));
-  parts_ = parts_of(file_.columns, facts.is_dense);
+  TRY(client_, CqlClient::connect(options_.target));
+  CqlClient& client = *client_;
+  TRY(facts_, find_table(client));
+  const TableFacts& facts = facts_;
+  TRY_STATUS(prepare_constants());
+  TRY_STATUS(source_.find_columns(options_.file, source_columns_));
   // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
-  keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on();
+  keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on() && !source_.annotated();
   mark_.table = options_.table;
   mark_.table_id = facts.id;
   mark_.read_as = options_.file.as_text() + constant_names_ + constant_terms_;
@@ -92,7 +134,12 @@ Status Importer::prepare() {
   mark_.offset = source_.reader().offset();
   mark_.line = source_.reader().line();
   TRY_STATUS(choose_start(client));
-  if (std::ranges::none_of(facts.columns, &TableColumn::is_counter)) return prepare_rows(client);
+  const bool has_counters = std::ranges::any_of(facts.columns, &TableColumn::is_counter);
+  if (source_.annotated())
+    return has_counters ? fail(Errc::invalid, "annotated CSV cannot be imported into a counter table")
+                        : check_file_against_horizon();
+  TRY_STATUS(use_fields());
+  if (!has_counters) return prepare_rows(client);
   if (options_.ttl_seconds) return fail(Errc::invalid, "counter tables do not support a TTL: import without one");
   if (!options_.constants.empty()) return fail(Errc::invalid, "--set does not support counter tables");
   TRY(counters_, CounterWriter::prepare(std::move(client), table_, file_.columns, parts_, options_.cql));
@@ -102,23 +149,110 @@ Status Importer::prepare() {
 
 Result<TableFacts> Importer::find_table(CqlClient& client) {
   auto facts = facts_of(client, table_);
+  if (facts && options_.creates_table) repeated_keys_.emplace();
   if (facts || facts.error().code != Errc::not_found || !options_.proposes_table) return facts;
-  TRY_STATUS(create_missing_table(client, table_, source_, options_));
+  TRY(const bool fits_all_rows, create_missing_table(client, table_, source_, options_));
+  if (!fits_all_rows) repeated_keys_.emplace();
+  is_key_guessed_ = !fits_all_rows && options_.key.empty();
   return facts_of(client, table_);
 }
 
 // fromJson() reads a string as any native type.
-Status Importer::prepare_constants(const TableFacts& facts) {
+Status Importer::prepare_constants() {
+  source_columns_ = facts_.columns;
   for (const ConstantColumn& constant : options_.constants) {
-    const auto column = column_named(constant.name, facts.columns);
+    const auto column = column_named(constant.name, facts_.columns);
     if (!column) return fail(Errc::invalid, "--set: " + column.error().detail);
-    const std::string& name = facts.columns[*column].name;
-    if (std::ranges::find(file_.columns, name, &TableColumn::name) != file_.columns.end())
-      return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
+    const std::string& name = facts_.columns[*column].name;
+    source_columns_[*column].role = ColumnRole::regular;  // the file need not have it
     constant_names_ += ", " + quote_if_needed(name);
     constant_terms_ += ", fromJson(" + to_literal(*native_type(TypeKind::text), json_quoted(constant.value)) + ")";
   }
   return {};
+}
+
+Status Importer::use_fields() {
+  file_ = {};
+  nanos_field_.reset();
+  const std::vector<FileField>& fields = source_.fields();
+  for (const FileField& field : fields)
+    if (field.column) file_.columns.push_back(facts_.columns[*field.column]);
+  for (const ConstantColumn& constant : options_.constants) {
+    const std::string& name = facts_.columns[find_column(constant.name, facts_.columns).value()].name;
+    if (std::ranges::find(file_.columns, name, &TableColumn::name) != file_.columns.end())
+      return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
+  }
+  if (const auto pair = nanos_and_time(source_columns_); pair && !find_column(kNanosColumn, file_.columns)) {
+    const auto time = std::ranges::find(fields, std::optional(pair->second), &FileField::column);
+    if (time != fields.end()) {
+      nanos_field_ = static_cast<size_t>(time - fields.begin());
+      file_.columns.push_back(facts_.columns[pair->first]);
+      notes_.set_exact_time(facts_.columns[pair->second].name);
+    }
+  }
+  parts_ = parts_of(file_.columns, facts_.is_dense);
+  return {};
+}
+
+// Each block of annotated CSV has its own statement, so that it writes no null into the columns of other blocks.
+Status Importer::begin_block() {
+  block_ = source_.block();
+  TRY_STATUS(drain());
+  TRY_STATUS(use_fields());
+  TRY_STATUS(prepare_rows(*client_));
+  const AnnotatedCsv& annotated = *source_.annotated();
+  std::string skipped;
+  for (size_t i = 0, value = 0; i < source_.fields().size(); ++i) {
+    const AnnotatedField& field = annotated.fields()[i];
+    if (!source_.fields()[i].column) {
+      if (describes_query(field.name)) skipped += (skipped.empty() ? "" : ", ") + source_.header()[i];
+      continue;
+    }
+    const Type& type = *file_.types[value++];
+    if (i >= annotated.width())
+      tell_once("rows without " + field.name + " get an empty text in that key column");
+    else if (type.kind != field.type)
+      tell_once(to_cql(*native_type(field.type)) + " values of " + field.name + " are stored as " + to_cql(type));
+  }
+  if (!skipped.empty()) tell_once("the fields that describe the query are not imported: " + skipped);
+  return {};
+}
+
+Status Importer::check_horizon(const ImportSource& source) const {
+  const auto time = source.annotated()->time_micros();
+  if (!time || !(horizon_ > Timestamp{*time})) return {};
+  return fail(Errc::invalid, source.input().name() + ": line " + std::to_string(source.record().line) +
+                                 " is older than the retention horizon of " + options_.table + " (" +
+                                 timestamp_text(horizon_->raw / 1000) + "), so it would not be kept. " +
+                                 (next_row_ == 0 ? "Nothing was imported" : "The import stopped there") +
+                                 ": export only newer rows, or use a table without retention");
+}
+
+// A pipe can only be checked row by row.
+Status Importer::check_file_against_horizon() const {
+  if (!(horizon_ > kNoTimestamp) || source_.input().bytes() == 0) return {};
+  TRY(ImportSource source, ImportSource::open(options_.file));
+  TRY_STATUS(source.find_columns(options_.file, source_columns_));
+  while (!was_interrupted()) {
+    TRY(const CsvReader::Next next, source.next());
+    if (next == CsvReader::Next::end) return {};
+    if (next == CsvReader::Next::record) TRY_STATUS(check_horizon(source));
+  }
+  return fail(Errc::cancelled, "interrupted");
+}
+
+Result<int64_t> Importer::timestamp_of(uint64_t row) {
+  const auto time = source_.annotated() ? source_.annotated()->time_micros() : std::nullopt;
+  if (!time) return mark_.first_timestamp + static_cast<int64_t>(row);
+  if (horizon_ && row % kRowsPerHorizon == kRowsPerHorizon - 1)
+    horizon_ = std::max(horizon_, retention_horizon_of(*client_, table_));
+  if (const Status kept = check_horizon(source_); !kept) {
+    TRY_STATUS(drain());
+    return fail(kept.error());
+  }
+  oldest_timestamp_ = std::min(oldest_timestamp_, *time);
+  const auto elapsed = std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now() - began_);
+  return std::min<int64_t>(*time, mark_.first_timestamp + elapsed.count());
 }
 
 Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vector<size_t>& values) const {
@@ -129,18 +263,21 @@ Result<CqlPrepared> Importer::prepare_insert(CqlClient& client, const std::vecto
   }
   names += constant_names_;
   markers += constant_terms_;
-  std::string usings = goes_on_ ? " USING TIMESTAMP ?" : "";
-  if (options_.ttl_seconds) usings += (goes_on_ ? " AND TTL " : " USING TTL ") + std::to_string(*options_.ttl_seconds);
+  std::string usings = has_own_timestamps() ? " USING TIMESTAMP ?" : "";
+  if (options_.ttl_seconds)
+    usings += (has_own_timestamps() ? " AND TTL " : " USING TTL ") + std::to_string(*options_.ttl_seconds);
   auto prepared = client.prepare("INSERT INTO " + table_.cql() + " (" + names + ") VALUES (" + markers + ")" + usings);
   if (!prepared)
     return fail(prepared.error().code,
                 source_.input().name() + " does not match " + options_.table + ": " + prepared.error().detail);
-  if (prepared->binds.size() != values.size() + (goes_on_ ? 1 : 0))
+  if (prepared->binds.size() != values.size() + (has_own_timestamps() ? 1 : 0))
     return fail(Errc::protocol, "the node expects a different number of columns than the file has");
   return prepared;
 }
 
 Status Importer::prepare_rows(CqlClient& client) {
+  partition_values_.clear();
+  key_values_.clear();
   for (size_t i = 0; i < file_.columns.size(); ++i) {
     if (file_.columns[i].role == ColumnRole::partition_key) partition_values_.push_back(i);
     if (file_.columns[i].is_key()) key_values_.push_back(i);
@@ -153,7 +290,9 @@ Status Importer::prepare_rows(CqlClient& client) {
     statements.push_back(std::move(insert.id));
   }
   const auto done = [this](const CqlPipeline::Row& sent, const CqlError* error) { acknowledge(sent.number, error); };
-  TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
+  if (!pipeline_) {
+    TRY(pipeline_, CqlPipeline::open(options_.target, options_.connections, options_.window, done));
+  }
   pipeline_->use(std::move(statements), options_.cql);
   return {};
 }
@@ -163,13 +302,13 @@ Status Importer::choose_start(CqlClient& client) {
   if (now.rows.empty() || !now.rows[0][0] || now.rows[0][0]->size() != 16)
     return fail(Errc::protocol, "the node did not report its current time");
   mark_.first_timestamp = time_uuid_unix_micros(uuid_from_bytes(*now.rows[0][0]));
+  began_ = std::chrono::steady_clock::now();
   const auto kept = options_.restart || !keeps_marks_ ? std::nullopt : read_mark(mark_path(options_.file.path));
   goes_on_ = kept && kept->is_of_same_import(mark_);
   refused_rows_.emplace(options_.errors_file, goes_on_ || options_.errors_file_goes_on);
-  const auto horizon = retention_horizon_of(client, table_);
-  has_retention_ = horizon.has_value();
+  horizon_ = retention_horizon_of(client, table_);
   if (!goes_on_) return {};
-  if (horizon && kept->first_timestamp + static_cast<int64_t>(kept->rows) < horizon->raw)
+  if (horizon_ && kept->first_timestamp + static_cast<int64_t>(kept->rows) < horizon_->raw)
     return fail(Errc::invalid,
                 "this import began before the retention horizon of " + options_.table +
                     ", so the rest of its rows would not be kept. Nothing was imported: use --restart to "
@@ -188,13 +327,14 @@ Status Importer::send_rows() {
   while (next_row_ < options_.rows_max) {
     TRY(const CsvReader::Next next, source_.next());
     if (next == CsvReader::Next::end) return {};
+    if (block_ != source_.block()) TRY_STATUS(begin_block());
     const CsvReader& reader = source_.reader();
     pending_.push_back({reader.record().line, reader.offset(), reader.line()});
     if (refused_rows_->are_kept()) pending_.back().text = reader.text();
     if (next == CsvReader::Next::record) {
-      TRY_STATUS(send(reader.record()));
+      TRY_STATUS(send(source_.record()));
     } else {
-      refuse(pending_.back(), reader.problem());
+      refuse(pending_.back(), source_.problem());
       ++next_row_;
     }
     advance();
@@ -205,8 +345,13 @@ Status Importer::send_rows() {
 }
 
 Status Importer::send(const CsvRecord& record) {
+  TRY(const int64_t at, timestamp_of(next_row_));
   const uint64_t row = next_row_++;
   auto values = values_of(record, source_.fields(), file_, options_.file);
+  if (values && nanos_field_) {
+    const int32_t nanos = nanos_of(options_.file.forms, record.fields[*nanos_field_].value_or(""));
+    TRY(values->emplace_back(), parse_cell(*file_.types.back(), std::to_string(nanos)));
+  }
   const auto part = values ? part_of(*values, file_.columns, parts_) : Result<size_t>(fail(values.error()));
   if (!part) {
     const bool may_be_header = record.line == 1 && !options_.file.columns.empty();
@@ -215,6 +360,7 @@ Status Importer::send(const CsvRecord& record) {
   }
   for (const std::string& note : notes_on(record, source_.fields(), file_, options_.file, notes_))
     tell("line " + std::to_string(record.line) + ": " + printable(note));
+  if (repeated_keys_) repeated_keys_->add(*values, file_.columns);
   if (counters_) {
     TRY_STATUS(send_counters(row, *values, *part));
   } else {
@@ -230,9 +376,8 @@ Status Importer::send(const CsvRecord& record) {
     while (!pipeline_->has_room(lane)) TRY_STATUS(turn(100));
     for (const PlaceWritten& one : written) under_way_.add(one);
     pending_.back().written = std::move(written);
-    const int64_t at = mark_.first_timestamp + static_cast<int64_t>(row);
     std::optional<int64_t> by_default = at;
-    if (goes_on_) {  // the node takes a USING TIMESTAMP that says the same as the default for none
+    if (has_own_timestamps()) {  // the node takes a USING TIMESTAMP that says the same as the default for none
       ByteWriter(values->emplace_back(Bytes()).value()).big(at);
       by_default.reset();
     }

@@ -4,6 +4,8 @@
 // which the node moves where that is not newer than what was there. An attempt that goes on writes it USING TIMESTAMP, which nobody moves:
 // what others have written since the first one stays. The last of several rows with one key wins: those rows follow each other on one
 // connection (rows_under_way.h).
+// A row of annotated CSV is written USING TIMESTAMP of its own time, capped at the present, and never below the table's retention horizon.
+// Such an import keeps no mark: running it again does not overwrite newer writes.
 // Counters have no timestamps: counter_writer.h.
 #pragma once
 
@@ -12,11 +14,13 @@
 
 #include "cli/client/cql_pipeline.h"
 #include "cli/client/progress.h"
+#include "cli/client/table_facts.h"
 #include "cli/transfer/counter_writer.h"
 #include "cli/transfer/import_mark.h"
 #include "cli/transfer/import_source.h"
 #include "cli/transfer/import_values.h"
 #include "cli/transfer/refused_rows.h"
+#include "cli/transfer/repeated_keys.h"
 #include "cli/transfer/rows_under_way.h"
 
 namespace ringlet::cli {
@@ -69,10 +73,19 @@ class Importer {
 
   Importer(const ImportOptions& options, TableName table, ImportSource source)
       : options_(options), table_(std::move(table)), source_(std::move(source)), progress_("import", options.quiet) {}
+  static Result<ImportSummary> import_file(const ImportOptions& options);
   void tell(const std::string& text);
   Status prepare();
   Result<TableFacts> find_table(CqlClient& client);
-  Status prepare_constants(const TableFacts& facts);
+  Status prepare_constants();
+  Status use_fields();
+  Status begin_block();
+  void tell_once(const std::string& text);
+  bool has_own_timestamps() const { return goes_on_ || source_.annotated(); }
+  Status check_horizon(const ImportSource& source) const;
+  Status check_file_against_horizon() const;
+  Result<int64_t> timestamp_of(uint64_t row);
+  Status report_repeats();
   void warn_of_retention();
   Status prepare_rows(CqlClient& client);
   Result<CqlPrepared> prepare_insert(CqlClient& client, const std::vector<size_t>& values) const;
@@ -96,7 +109,12 @@ class Importer {
   const ImportOptions& options_;
   const TableName table_;
   ImportSource source_;
+  std::optional<CqlClient> client_;
+  TableFacts facts_;
+  std::vector<TableColumn> source_columns_;  // the table's, as the source is to see them
+  uint64_t block_ = 0;                       // of the source, for which the statements are prepared
   FileColumns file_;
+  std::optional<size_t> nanos_field_;            // the field whose nanoseconds fill the last of file_.columns
   std::string constant_names_, constant_terms_;  // CQL, each element after a comma
   std::vector<RecordPart> parts_;
   std::vector<size_t> partition_values_, key_values_;
@@ -108,8 +126,13 @@ class Importer {
   RowsUnderWay under_way_;
   uint64_t next_row_ = 0, acknowledged_ = 0;  // this run's
   uint64_t refused_ = 0, refused_by_node_ = 0;
-  bool goes_on_ = false;  // where an earlier attempt was interrupted
-  bool has_retention_ = false;
+  bool goes_on_ = false;                         // where an earlier attempt was interrupted
+  std::optional<Timestamp> horizon_;             // where the table has retention
+  std::chrono::steady_clock::time_point began_;  // when the node gave mark_.first_timestamp
+  int64_t oldest_timestamp_ = INT64_MAX;
+  std::optional<RepeatedKeys> repeated_keys_;
+  bool is_key_guessed_ = false;  // from the first rows of a pipe
+  std::vector<std::string> told_;
   bool keeps_marks_ = true, has_mark_ = false;
   ValueNotes notes_;
   std::string first_problem_;

@@ -5,21 +5,25 @@
 #include <cstdio>
 
 #include "cli/client/text_table.h"
+#include "cli/transfer/repeated_keys.h"
 #include "cli/transfer/table_proposal.h"
-#include "core/base/numbers.h"
 #include "core/data/identifier.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kFileSampleBytes = 4u << 20, kPipeSampleBytes = 256u << 10, kReplicasMax = 3;
+constexpr size_t kPipeSampleBytes = 256u << 10, kReplicasMax = 3;
+constexpr uint64_t kUnaskedBytesMax = 64u << 20;  // of a file that is read only to print a proposal
 
-Result<TableProposal> proposal_for(ImportSource& source, const ImportOptions& options) {
-  const size_t wanted = source.input().bytes() > 0 ? kFileSampleBytes : kPipeSampleBytes;
-  TRY(const BytesView text, source.peek(wanted));
-  ProposalWishes wishes{.key = options.key};
-  for (const ConstantColumn& constant : options.constants) wishes.constants.push_back(column_name_of(constant.name));
-  return propose_table(text, text.size() < wanted, options.file, wishes);
+Result<SurveyInput> survey_input(ImportSource& source, const ImportOptions& options) {
+  SurveyInput input{.options = options.file, .errors_max = options.errors_max};
+  if (source.input().bytes() > 0 || source.input().can_go_on()) return input;
+  for (size_t wanted = kPipeSampleBytes;; wanted *= 4) {
+    TRY(const BytesView text, source.peek(wanted));
+    input.text = text;
+    input.is_all = text.size() < wanted;
+    if (input.is_all || text.find('\n') != text.rfind('\n') || wanted > CsvReader::kRecordBytesMax) return input;
+  }
 }
 
 Status run(CqlClient& client, const std::string& statement) {
@@ -41,13 +45,16 @@ Status create_missing_keyspace(CqlClient& client, const std::string& keyspace) {
 
 }  // namespace
 
-Status create_missing_table(CqlClient& client, const TableName& table, ImportSource& source,
-                            const ImportOptions& options) {
+Result<bool> create_missing_table(CqlClient& client, const TableName& table, ImportSource& source,
+                                  const ImportOptions& options) {
   const std::string missing = "there is no table " + options.table;
   // Reading a pipe could wait for ever, only to fail.
-  if (!options.creates_table && source.input().bytes() == 0)
-    return fail(Errc::not_found, missing + "; add --create to create it from the first rows");
-  const auto proposal = proposal_for(source, options);
+  if (!options.creates_table && (source.input().bytes() == 0 || source.input().bytes() > kUnaskedBytesMax))
+    return fail(Errc::not_found, missing + "; add --create to create it from the file");
+  ProposalWishes wishes{.key = options.key};
+  for (const ConstantColumn& constant : options.constants) wishes.constants.push_back(column_name_of(constant.name));
+  TRY(const SurveyInput input, survey_input(source, options));
+  const auto proposal = propose_table(input, wishes);
   if (!proposal) return fail(Errc::not_found, missing + ", and none can be proposed: " + proposal.error().detail);
   const std::string statement = proposal->statement(table.cql());
   if (!options.creates_table || !proposal->needed_flags.empty()) {
@@ -57,12 +64,10 @@ Status create_missing_table(CqlClient& client, const TableName& table, ImportSou
   }
   TRY_STATUS(create_missing_keyspace(client, table.keyspace));
   TRY_STATUS(run(client, statement));
-  if (proposal->replaced_rows > 0)
-    std::fprintf(stderr,
-                 "import: the primary key repeats in %s of the first %s, and the last row of a key wins. To keep all "
-                 "rows, drop the table and import again with --key NAME,...\n",
-                 grouped(proposal->replaced_rows).c_str(), counted(proposal->sampled_rows, "row").c_str());
-  return {};
+  for (const std::string& note : proposal->notes) std::fprintf(stderr, "import: %s\n", printable(note).c_str());
+  if (input.is_all && proposal->replaced_rows > 0)
+    std::fprintf(stderr, "import: %s\n", repeats_text(proposal->replaced_rows, proposal->rows).c_str());
+  return input.is_all;
 }
 
 }  // namespace ringlet::cli

@@ -7,7 +7,8 @@
 namespace ringlet::cli {
 
 // Without options.creates_table, the result is an error that has the proposal. Consumes nothing of `source`.
-Status create_missing_table(CqlClient& client, const TableName& table, ImportSource& source,
-                            const ImportOptions& options);
+// Returns whether the table was checked against all rows, which is impossible for a long pipe.
+Result<bool> create_missing_table(CqlClient& client, const TableName& table, ImportSource& source,
+                                  const ImportOptions& options);
 
 }  // namespace ringlet::cli

@@ -1,216 +1,70 @@
-// The types come first, column by column. The key is then chosen among the columns that can identify a row.
+// The sample gives the types and a first key. A pass over all rows then corrects the types, and only if rows repeat the key does
+// another pass look for the columns that tell them apart.
 #include "cli/transfer/table_proposal.h"
 
 #include <algorithm>
 #include <set>
 
-#include "cli/shell/cql_words.h"
-#include "cli/transfer/import_values.h"
+#include "cli/transfer/column_types.h"
+#include "core/base/numbers.h"
 #include "core/data/identifier.h"
 
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kRowsMax = 50'000;
-constexpr size_t kSecondsDigits = 10, kMillisecondsDigits = 13, kExactDigits = 15;
-constexpr std::string_view kDigits = "0123456789";
+constexpr size_t kSecondsDigits = 10, kMicrosecondsDigits = 16, kNanosecondsDigits = 19;
+constexpr size_t kCandidatesMax = 32;  // for the key, in one pass
 
-struct Sample {
-  std::string name;
-  std::vector<std::optional<std::string>> values;  // one for each row
-  TypeKind type = TypeKind::text;
+using Columns = std::vector<SurveyedColumn>;
 
-  bool all(const auto& holds) const {
-    return std::ranges::all_of(values, [&](const auto& value) { return !value || holds(without_blanks(*value)); });
-  }
-  bool is_complete() const {
-    return std::ranges::all_of(values, [](const auto& value) { return value.has_value(); });
-  }
-};
-
-char widest_delimiter(CsvFormat format, BytesView text) {
-  char best = ',';
-  size_t most = 1;
-  for (const char delimiter : {',', ';', '\t', '|'}) {
-    format.delimiter = delimiter;
-    const size_t fields = first_record(format, text, true).value_or(CsvRecord{}).fields.size();
-    if (fields <= most) continue;
-    most = fields;
-    best = delimiter;
-  }
-  return best;
+std::optional<size_t> index_of(const Columns& columns, std::string_view name) {
+  const auto found = std::ranges::find(columns, name, &SurveyedColumn::name);
+  return found == columns.end() ? std::nullopt : std::optional(static_cast<size_t>(found - columns.begin()));
 }
 
-BytesView without_lines(BytesView text, uint64_t lines) {
-  for (; lines > 0 && !text.empty(); --lines) text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
-  return text;
+bool is_in(const Key& key, KeyPart part) { return std::ranges::find(key, part) != key.end(); }
+
+// The column that sorts the rows, if it is a time.
+std::optional<size_t> time_of(const Columns& columns, const Key& key) {
+  if (key.empty() || columns[key.back().column].type != TypeKind::timestamp) return std::nullopt;
+  return key.back().column;
 }
 
-// Only the first field may have values without a name: pandas writes its index there.
-Status check_named(const CsvRecord& header, const CsvRecord& row) {
-  const auto is_blank = [](const auto& field) { return !field || without_blanks(*field).empty(); };
-  for (size_t i = 1; i < header.fields.size(); ++i)
-    if (is_blank(header.fields[i]) && !is_blank(row.fields[i]))
-      return fail(Errc::invalid, "field " + std::to_string(i + 1) +
-                                     " has values but no name; skip a title with --skip-lines, or name the fields with "
-                                     "--columns and --skip-header");
-  return {};
-}
-
-// One for each field. A field that is not imported has no name.
-Result<std::vector<Sample>> read_samples(BytesView text, bool is_all, const FileOptions& options) {
-  text = without_lines(text, options.lines_skipped);
-  CsvFormat format{.quote = options.quote, .escape = options.escape.value_or(options.of_cqlsh ? '\\' : '\0')};
-  const bool says_delimiter = text.starts_with("sep=") && text.size() > 4;
-  format.delimiter = options.delimiter.value_or(says_delimiter ? text[4] : widest_delimiter(format, text));
-  text = without_lines(text, says_delimiter ? 1 : 0);
-  format.blank_after_delimiter = has_blanks_after(format.delimiter, text);
-  CsvReader reader(format);
-  reader.feed(text);
-  if (is_all) reader.finish();
-  if ((options.columns.empty() || options.passes_header) && reader.next() != CsvReader::Next::record)
-    return fail(Errc::invalid, "the file has no header row");
-  const CsvRecord header =
-      options.columns.empty() ? reader.record() : first_record({}, options.columns, true).value_or(CsvRecord{});
-  std::vector<Sample> samples;
-  for (const auto& field : header.fields) {
-    std::string name = column_name_of(field.value_or(""));
-    if (!name.empty() && name.find_first_not_of("0123456789._:") == name.npos)
-      return fail(Errc::invalid, "the first row holds data, not names; name the fields with --columns NAME,...");
-    if (!name.empty() && std::ranges::find(samples, name, &Sample::name) != samples.end())
-      return fail(Errc::invalid, "two fields are named " + name + "; rename them with --columns and --skip-header");
-    samples.push_back({is_among(name, options.columns_left) ? "" : std::move(name), {}});
-  }
-  for (uint64_t row = 0; row < options.rows_skipped + kRowsMax; ++row) {
-    const CsvReader::Next next = reader.next();
-    if (next == CsvReader::Next::end || next == CsvReader::Next::more_bytes) break;
-    const auto& fields = reader.record().fields;
-    if (next == CsvReader::Next::bad || row < options.rows_skipped || fields.size() < samples.size()) continue;
-    if (row == 0 && fields == header.fields) continue;
-    if (options.columns.empty()) TRY_STATUS(check_named(header, reader.record()));
-    for (size_t i = 0; i < samples.size(); ++i) {
-      const bool is_null = !fields[i] || fields[i] == options.null || without_blanks(*fields[i]).empty();
-      samples[i].values.push_back(is_null ? std::nullopt : fields[i]);
-    }
-  }
-  std::erase_if(samples, [](const Sample& sample) { return sample.name.empty(); });
-  if (samples.empty() || samples.front().values.empty()) return fail(Errc::invalid, "the file has no rows");
-  return samples;
-}
-
-bool has_word(const std::string& name, std::initializer_list<const char*> words) {
-  const std::string padded = '_' + name + '_';
-  return std::ranges::any_of(words, [&](const char* word) { return padded.contains('_' + std::string(word) + '_'); });
-}
-bool names_time(const std::string& name) {
-  return has_word(name, {"time", "ts", "timestamp", "date", "datetime", "epoch", "at"});
-}
-bool names_identifier(const std::string& name) {
-  return has_word(name, {"id"}) || name == "sensor" || name == "device" || name == "channel" || name == "station";
-}
-
-bool is_digits(std::string_view text) { return text.find_first_not_of(kDigits) == text.npos; }
-bool has_digits(const Sample& sample, size_t count) {
-  return sample.all([count](std::string_view text) { return text.size() == count && is_digits(text); });
-}
-
-bool fits(const Sample& sample, TypeKind kind, const FileOptions& options) {
-  return sample.all(
-      [&](std::string_view text) { return value_of(std::string(text), {}, *native_type(kind), options).has_value(); });
-}
-
-// Any integer is a valid timestamp, so plain numbers need a column name that says so.
-bool is_time(const Sample& sample, const FileOptions& options) {
-  const bool has_number = !sample.all([](std::string_view text) {
-    return text.substr(text.starts_with('-') ? 1 : 0).find_first_not_of("0123456789.") != text.npos;
-  });
-  if (has_number && !names_time(sample.name)) return false;
-  if (has_number && options.forms.dates.empty())
-    return has_digits(sample, kSecondsDigits) || has_digits(sample, kMillisecondsDigits);
-  return fits(sample, TypeKind::timestamp, options);
-}
-
-TypeKind type_of(const Sample& sample, const FileOptions& options) {
-  if (sample.all([](std::string_view) { return false; })) return TypeKind::text;
-  if (is_time(sample, options)) return TypeKind::timestamp;
-  // A code such as 007 or +4930 would lose its first character as a number.
-  const bool is_code = !sample.all([](std::string_view text) {
-    return !text.starts_with('+') && !(text.size() > 1 && text[0] == '0' && kDigits.contains(text[1]));
-  });
-  const char point = options.forms.decimal_comma ? ',' : '.';
-  const bool is_whole = sample.all([point](std::string_view text) { return !text.contains(point); });
-  if (!is_code && is_whole && fits(sample, TypeKind::bigint, options)) return TypeKind::bigint;
-  const bool is_huge =
-      is_whole && !sample.all([](std::string_view text) { return text.size() <= kExactDigits || !is_digits(text); });
-  if (!is_code && !is_huge && fits(sample, TypeKind::double_, options)) return TypeKind::double_;
-  // "t" and "f" are too often something else.
-  const bool has_words =
-      !options.forms.yes.empty() || sample.all([](std::string_view text) { return text.size() > 1; });
-  if (has_words && fits(sample, TypeKind::boolean, options)) return TypeKind::boolean;
-  return fits(sample, TypeKind::uuid, options) ? TypeKind::uuid : TypeKind::text;
-}
-
-// Whether the first value is a date in another notation. With a short year, it could as well be a version number.
-bool begins_with_date(const Sample& sample, const FileOptions& options) {
-  const auto first = std::ranges::find_if(sample.values, [](const auto& text) { return text.has_value(); });
-  if (first == sample.values.end() || is_digits(**first)) return false;
-  const auto value = value_of(*first, {}, *native_type(TypeKind::timestamp), options);
-  return !value && value.error().detail.contains("add --date-format") && value.error().detail.contains("%Y");
-}
-
-// A type cannot be changed later, so a column of dates or numbers must not silently become text because of its notation or a few odd values.
-Status check_notation(const Sample& sample, const FileOptions& options) {
-  if (sample.type != TypeKind::text || names_identifier(sample.name)) return {};
-  const bool is_date = names_time(sample.name) || begins_with_date(sample, options);
-  const auto has_form = [is_date](const std::optional<std::string>& text) {
-    return text && text->find_first_of(kDigits) != text->npos &&
-           (is_date || text->find_first_not_of("0123456789.,-' ") == text->npos);
-  };
-  if (2 * static_cast<size_t>(std::ranges::count_if(sample.values, has_form)) <= sample.values.size()) return {};
-  const TypeRef type = native_type(is_date ? TypeKind::timestamp : TypeKind::double_);
-  const std::string or_text = "; or, to keep it as text, name the primary key with --key";
-  std::string first_misfit;
-  size_t fitting = 0;
-  for (const auto& text : sample.values) {
-    const auto value = value_of(text, {.name = sample.name}, *type, options);
-    if (!value && value.error().detail.contains("add --")) return fail(Errc::invalid, value.error().detail + or_text);
-    if (!value && first_misfit.empty()) first_misfit = value.error().detail;
-    fitting += value && text ? 1 : 0;
-  }
-  if (first_misfit.empty() || fitting <= sample.values.size() * 9 / 10) return {};
-  return fail(Errc::invalid, first_misfit + "; correct it, or add --null if it stands for a missing value" + or_text);
-}
-
-using Key = std::vector<const Sample*>;
-
-size_t count_replaced(const Key& key, size_t rows) {
+size_t count_replaced(const Columns& columns, const Key& key) {
+  const size_t rows = columns.front().values.size();
   std::set<std::string> seen;
   for (size_t row = 0; row < rows; ++row) {
     std::string text;
-    for (const Sample* column : key) text += column->values[row].value_or("") + '\0';
+    for (const KeyPart part : key) text += columns[part.column].values[row].value_or("") + '\0';
     seen.insert(std::move(text));
   }
   return rows - seen.size();
 }
 
-bool can_name_series(const Sample& sample) {
+bool is_unique(const Columns& columns, size_t column) {
+  return columns[column].values.size() > 10 && count_replaced(columns, {{column}}) == 0;
+}
+
+bool can_name_series(const SurveyedColumn& sample) {
   return sample.is_complete() && (sample.type == TypeKind::text || sample.type == TypeKind::uuid ||
                                   (sample.type == TypeKind::bigint && names_identifier(sample.name)));
 }
 
+bool is_row_number(const Columns& columns, size_t column) {
+  return columns[column].type == TypeKind::bigint && is_unique(columns, column);
+}
+
 // Labels before the first measurement name the series. A later one, such as a status, joins only if it tells rows apart.
-Key series_key(const std::vector<Sample>& samples, const Sample& time, bool has_constants) {
-  const size_t rows = time.values.size();
-  Key key{&time};
-  size_t replaced = count_replaced(key, rows);
+Key series_key(const Columns& columns, size_t time, bool has_constants) {
+  Key key{{time}};
+  size_t replaced = count_replaced(columns, key);
   bool is_past_measurement = false;
-  for (const Sample& sample : samples) {
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const SurveyedColumn& sample = columns[i];
     is_past_measurement |= is_number(sample.type) && !can_name_series(sample);
-    if (!can_name_series(sample)) continue;
-    const bool is_row_number = sample.type == TypeKind::bigint && rows > 10 && count_replaced({&sample}, rows) == 0;
-    if (is_row_number) continue;
-    key.insert(key.end() - 1, &sample);
-    const size_t with_it = count_replaced(key, rows);
+    if (!can_name_series(sample) || is_row_number(columns, i)) continue;
+    key.insert(key.end() - 1, KeyPart{i});
+    const size_t with_it = replaced == 0 ? 0 : count_replaced(columns, key);
     const bool is_only_name = key.size() == 2 && !has_constants && names_identifier(sample.name);
     if (is_past_measurement && with_it == replaced && !is_only_name) key.erase(key.end() - 2);
     replaced = with_it;
@@ -218,39 +72,172 @@ Key series_key(const std::vector<Sample>& samples, const Sample& time, bool has_
   return key;
 }
 
-Result<Key> choose_key(const std::vector<Sample>& samples, const ProposalWishes& wishes) {
+Result<Key> named_key(const Columns& columns, const ProposalWishes& wishes) {
   Key key;
   for (const std::string& name : wishes.key) {
     if (is_among(name, wishes.constants)) continue;
-    const auto sample = std::ranges::find(samples, column_name_of(name), &Sample::name);
-    if (sample == samples.end()) return fail(Errc::invalid, "--key names " + name + ", which the file does not have");
-    key.push_back(&*sample);
+    const auto column = index_of(columns, column_name_of(name));
+    const auto time = time_of(columns, key);
+    if (!column && !(name == kNanosColumn && &name == &wishes.key.back() && time))
+      return fail(Errc::invalid, "--key names " + name + ", which the file does not have");
+    const KeyPart part = column ? KeyPart{*column} : KeyPart{*time, true};
+    if (is_in(key, part)) return fail(Errc::invalid, "--key names " + name + " twice");
+    key.push_back(part);
   }
-  if (!wishes.key.empty()) return key;
-  for (const Sample& sample : samples)
-    if (sample.type == TypeKind::timestamp && sample.is_complete()) {
-      const Sample& first = samples.front();
-      const bool is_entity = first.name == "id" && first.type != TypeKind::bigint && first.is_complete() &&
-                             first.values.size() > 10 && count_replaced({&first}, first.values.size()) == 0;
-      if (!is_entity) return series_key(samples, sample, !wishes.constants.empty());
-    }
-  for (const Sample& sample : samples) {
-    if (!sample.is_complete() || sample.type == TypeKind::double_) break;
-    key.push_back(&sample);
-    if (count_replaced(key, sample.values.size()) == 0) return key;
+  return key;
+}
+
+Result<Key> sampled_key(const Columns& columns, const ProposalWishes& wishes) {
+  const SurveyedColumn& first = columns.front();
+  const bool is_entity =
+      first.name == "id" && first.type != TypeKind::bigint && first.is_complete() && is_unique(columns, 0);
+  const bool is_of_influx = index_of(columns, kInfluxTime).has_value();
+  for (size_t i = 0; i < columns.size() && !is_entity; ++i)
+    if (columns[i].type == TypeKind::timestamp && columns[i].is_complete() &&
+        !(is_of_influx && describes_query(columns[i].name)))
+      return series_key(columns, i, !wishes.constants.empty());
+  Key key;
+  for (size_t i = 0; i < columns.size() && columns[i].is_complete() && columns[i].type != TypeKind::double_; ++i) {
+    key.push_back({i});
+    if (count_replaced(columns, key) == 0) return key;
   }
   return fail(Errc::invalid,
               "its first columns do not identify a row; name the primary key with --key NAME,..., or skip a title or a "
               "row of units with --skip-lines or --skip-rows");
 }
 
+bool is_influx_label(const SurveyedColumn& column) {
+  return column.type == TypeKind::text && column.declared->name != "_value";
+}
+
+// InfluxDB's group key names the series. An aggregate has no _time, but the end of its window.
+Result<Key> annotated_key(const Columns& columns) {
+  Key key;
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (const SurveyedColumn& column = columns[i];
+        is_influx_label(column) &&
+        (column.declared->is_grouped || column.name == "_measurement" || column.name == "_field"))
+      key.push_back({i});
+  auto time = index_of(columns, kInfluxTime);
+  if (!time) time = index_of(columns, "_stop");
+  if (time) key.push_back({*time});
+  if (time && columns[*time].has_nanos && !index_of(columns, kNanosColumn)) key.push_back({*time, true});
+  if (key.empty()) return fail(Errc::invalid, "it has no _time and no tags; name the primary key with --key NAME,...");
+  return key;
+}
+
+// A time of day in the partition key would put each reading of a day into another partition.
+Status check_series(const Columns& columns, const Key& key, const ProposalWishes& wishes, const FileOptions& options) {
+  const auto time = time_of(columns, key);
+  if (!time) return {};
+  const bool has_only_days =
+      columns[*time].all([](std::string_view text) { return !text.contains(':') || text.contains("00:00:00"); });
+  for (const KeyPart part : key) {
+    const SurveyedColumn& label = columns[part.column];
+    TRY_STATUS(check_label(label, options));
+    const auto is_clock = [&](std::string_view text) {
+      return text.contains(':') && fits(std::string(text.substr(0, text.find(' '))), TypeKind::time, options);
+    };
+    if (!has_only_days || label.type != TypeKind::text || !label.all(is_clock)) continue;
+    std::string names;
+    for (const std::string& constant : wishes.constants) names += constant + ',';
+    for (const KeyPart other : key) names += other == part ? "" : columns[other.column].name + ',';
+    return fail(Errc::invalid, "the time is split into " + columns[*time].name + " and " + label.name +
+                                   "; join them in one field, or add --key '" + names + label.name +
+                                   "' to store one partition per day");
+  }
+  return {};
+}
+
+// As a number in the partition key, such a time would give each reading a partition of its own.
+bool has_fine_time_in_partition(const Columns& columns, const Key& key, const ProposalWishes& wishes) {
+  return std::ranges::any_of(key, [&](KeyPart part) {
+    const SurveyedColumn& column = columns[part.column];
+    const bool sorts = part == key.back() && key.size() + wishes.constants.size() > 1;
+    return !sorts && names_time(column.name) &&
+           (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits));
+  });
+}
+
+// Readings that are whole numbers so far often have fractions later.
+bool is_whole_reading(const Columns& columns, size_t i, const Key& key) {
+  const SurveyedColumn& column = columns[i];
+  return time_of(columns, key) && column.type == TypeKind::bigint && !column.declared &&
+         !names_identifier(column.name) && !is_in(key, {i}) && !column.has_long_integer;
+}
+
+std::string note_on_text(const std::string& name, const OddValue& odd) {
+  return "column " + name + " is text, because line " + std::to_string(odd.line) + " has " + quoted_excerpt(odd.text);
+}
+
+// Makes text of the columns that later values do not fit, unless --max-errors covers those rows.
+Status settle_types(Survey& survey, const Key& key, const SurveyInput& input, const ProposalWishes& wishes,
+                    std::vector<std::string>& notes) {
+  const bool tolerates_misfits = survey.rejected_rows + survey.misfit_rows <= input.errors_max;
+  for (size_t i = 0; i < survey.columns.size(); ++i) {
+    SurveyedColumn& column = survey.columns[i];
+    std::optional<OddValue> odd = odd_value_of(column, survey, input.options);
+    if (column.misfits > 0 && !tolerates_misfits) {
+      if (wishes.key.empty()) TRY_STATUS(check_misfits(column, survey.rows, input.options));
+      odd = column.first_misfit;
+    } else if (column.type == TypeKind::bigint && column.first_code.line != 0 &&
+               !is_whole_reading(survey.columns, i, key)) {
+      odd = column.first_code;
+    }
+    if (!odd) continue;
+    column.type = TypeKind::text;
+    notes.push_back(note_on_text(column.name, *odd));
+  }
+  return {};
+}
+
+// What may join the key, most welcome first.
+Key key_candidates(const Survey& survey, const Key& key) {
+  const Columns& columns = survey.columns;
+  const auto time = time_of(columns, key);
+  Key more;
+  if (time && columns[*time].has_nanos && !is_in(key, {*time, true}) && !index_of(columns, kNanosColumn))
+    more.push_back({*time, true});
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const SurveyedColumn& column = columns[i];
+    if (is_in(key, {i})) continue;
+    if (survey.is_annotated) {
+      if (is_influx_label(column) && column.name != kInfluxResult) more.push_back({i});
+    } else if (column.nulls == 0 && (column.misfits == 0 || names_identifier(column.name))) {
+      if (time ? can_name_series(column) && !is_row_number(columns, i) : column.type != TypeKind::double_)
+        more.push_back({i});
+    }
+  }
+  if (const auto result = index_of(columns, kInfluxResult); result && survey.is_annotated) more.push_back({*result});
+  return more;
+}
+
+// Adds each candidate that tells more rows apart. Returns how many rows still repeat the key.
+Result<uint64_t> complete_key(const SurveyInput& input, const Survey& survey, Key& key, Key candidates) {
+  const bool is_series = time_of(survey.columns, key).has_value();
+  while (true) {
+    const auto end = candidates.begin() + static_cast<ptrdiff_t>(std::min(candidates.size(), kCandidatesMax));
+    const Key more(candidates.begin(), end);
+    candidates.erase(candidates.begin(), end);
+    TRY(const std::vector<uint64_t> repeats, count_repeats(input, survey, key, more));
+    for (size_t i = 0; i < more.size(); ++i) {
+      if (repeats[i + 1] == repeats[i]) continue;
+      const auto is_later = [&](KeyPart part) {
+        return part.column > more[i].column || part.column == key.back().column;
+      };
+      key.insert(is_series && !more[i].is_nanos ? std::ranges::find_if(key, is_later) : key.end(), more[i]);
+    }
+    if (repeats.back() == 0 || candidates.empty()) return repeats.back();
+  }
+}
+
 // The constants lead the key, unless the user has named its columns.
-std::vector<std::string> key_names(const Key& key, const std::vector<std::string>& constants,
+std::vector<std::string> key_names(const Columns& columns, const Key& key, const std::vector<std::string>& constants,
                                    const ProposalWishes& wishes) {
   std::vector<std::string> names;
   if (wishes.key.empty()) {
     names = constants;
-    for (const Sample* column : key) names.push_back(column->name);
+    for (const KeyPart part : key) names.emplace_back(part.is_nanos ? kNanosColumn : columns[part.column].name);
   }
   for (const std::string& name : wishes.key) {
     const auto constant = std::ranges::find(constants, column_name_of(name), column_name_of);
@@ -259,54 +246,116 @@ std::vector<std::string> key_names(const Key& key, const std::vector<std::string
   return names;
 }
 
-}  // namespace
-
-std::string TableProposal::statement(const std::string& table) const {
-  std::string text = "CREATE TABLE " + table + " (", key;
-  for (const ProposedColumn& column : columns)
-    text += quote_if_needed(column.name) + ' ' + to_cql(*native_type(column.type)) + ", ";
-  for (const std::string& name : partition_key) key += (key.empty() ? "" : ", ") + quote_if_needed(name);
-  text += "PRIMARY KEY (" + (partition_key.size() > 1 ? '(' + key + ')' : key);
-  if (clustering.empty()) return text + "))";
-  text += ", " + quote_if_needed(clustering) + "))";
-  if (std::ranges::find(columns, clustering, &ProposedColumn::name)->type != TypeKind::timestamp) return text;
-  return text + " WITH CLUSTERING ORDER BY (" + quote_if_needed(clustering) + " DESC)";
-}
-
-Result<TableProposal> propose_table(BytesView text, bool is_all, const FileOptions& options,
-                                    const ProposalWishes& wishes) {
-  TRY(std::vector<Sample> samples, read_samples(text, is_all, options));
-  for (Sample& sample : samples) sample.type = type_of(sample, options);
-  if (wishes.key.empty())
-    for (const Sample& sample : samples) TRY_STATUS(check_notation(sample, options));
-  TRY(const Key key, choose_key(samples, wishes));
-  TableProposal proposal{.sampled_rows = samples.front().values.size()};
-  proposal.replaced_rows = count_replaced(key, proposal.sampled_rows);
-  const bool is_series = !key.empty() && key.back()->type == TypeKind::timestamp;
+Status lay_out(const Survey& survey, const Key& key, const FileOptions& options, const ProposalWishes& wishes,
+               TableProposal& proposal) {
+  const Columns& columns = survey.columns;
   const auto need = [&](const char* flag) {
     proposal.needed_flags += (proposal.needed_flags.empty() ? "" : " ") + std::string(flag);
   };
+  const bool has_nanos = !key.empty() && key.back().is_nanos;
+  const size_t sorting = has_nanos ? 2 : 1;
   std::vector<std::string> constants = wishes.constants;
-  if (is_series && key.size() == 1 && constants.empty() && wishes.key.empty()) {
+  for (const std::string& name : constants)
+    if (index_of(columns, name))
+      return fail(Errc::invalid, "--set: the file has the column " + name + "; add --skip-columns " + name);
+  if (time_of(columns, key) && key.size() == sorting && constants.empty() && wishes.key.empty()) {
     constants = {"series"};
     need("--set series=NAME");
   }
   for (const std::string& name : constants) proposal.columns.push_back({name, TypeKind::text});
-  proposal.partition_key = key_names(key, constants, wishes);
-  if (!key.empty() && proposal.partition_key.size() > 1) {
-    proposal.clustering = proposal.partition_key.back();
+  proposal.partition_key = key_names(columns, key, constants, wishes);
+  for (size_t i = 0; i < sorting && !key.empty() && proposal.partition_key.size() > 1; ++i) {
+    proposal.clustering.insert(proposal.clustering.begin(), proposal.partition_key.back());
     proposal.partition_key.pop_back();
   }
   bool has_seconds = false;
-  for (const Sample& sample : samples) {
-    // Readings that are whole numbers so far often have fractions later.
-    const bool is_reading = is_series && sample.type == TypeKind::bigint && !names_identifier(sample.name) &&
-                            std::ranges::find(key, &sample) == key.end() &&
-                            sample.all([](std::string_view value) { return value.size() <= kExactDigits; });
-    proposal.columns.push_back({sample.name, is_reading ? TypeKind::double_ : sample.type});
-    has_seconds |= sample.type == TypeKind::timestamp && has_digits(sample, kSecondsDigits);
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const SurveyedColumn& column = columns[i];
+    if (column.declared && describes_query(column.name) && !is_in(key, {i})) continue;
+    if (column.declared && column_name_of(column.declared->name) != column.name)
+      proposal.notes.push_back(column.declared->name + " has several types, so its " +
+                               to_cql(*native_type(column.type)) + " values go to the column " + column.name);
+    proposal.columns.push_back({column.name, is_whole_reading(columns, i, key) ? TypeKind::double_ : column.type});
+    if (is_in(key, {i, true})) proposal.columns.push_back({std::string(kNanosColumn), TypeKind::int_});
+    has_seconds |= column.type == TypeKind::timestamp && !column.declared && has_digits(column, kSecondsDigits);
   }
   if (has_seconds && options.forms.dates.empty()) need("--date-format %s");
+  if (survey.has_row_numbers) proposal.notes.emplace_back("field 1 has no name, and is skipped as a row number");
+  return check_column_count(proposal.columns.size());
+}
+
+Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& survey, const ProposalWishes& wishes) {
+  TRY_STATUS(check_rows(input, survey, {}));
+  TRY(Key key, wishes.key.empty() ? annotated_key(survey.columns) : named_key(survey.columns, wishes));
+  for (const KeyPart part : key)
+    if (const SurveyedColumn& column = survey.columns[part.column];
+        column.type != TypeKind::text && column.nulls > input.errors_max)
+      return fail(Errc::invalid, "the key column " + column.name + " is empty in " + counted(column.nulls, "row") +
+                                     "; export them separately, or use another --key");
+  TableProposal proposal{.rows = survey.rows};
+  TRY(proposal.replaced_rows,
+      complete_key(input, survey, key, wishes.key.empty() ? key_candidates(survey, key) : Key{}));
+  TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
+  return proposal;
+}
+
+// Chooses the sample's types and key.
+Result<Key> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
+  for (SurveyedColumn& column : columns) column.type = type_of(column, options);
+  if (!wishes.key.empty()) return named_key(columns, wishes);
+  for (const SurveyedColumn& column : columns) TRY_STATUS(check_notation(column, options));
+  TRY(Key key, sampled_key(columns, wishes));
+  TRY_STATUS(check_series(columns, key, wishes, options));
+  return key;
+}
+
+}  // namespace
+
+std::string TableProposal::statement(const std::string& table) const {
+  std::string text = "CREATE TABLE " + table + " (", key, order;
+  for (const ProposedColumn& column : columns)
+    text += quote_if_needed(column.name) + ' ' + to_cql(*native_type(column.type)) + ", ";
+  for (const std::string& name : partition_key) key += (key.empty() ? "" : ", ") + quote_if_needed(name);
+  text += "PRIMARY KEY (" + (partition_key.size() > 1 ? '(' + key + ')' : key);
+  for (const std::string& name : clustering) {
+    text += ", " + quote_if_needed(name);
+    order += (order.empty() ? "" : ", ") + quote_if_needed(name) + " DESC";
+  }
+  text += "))";
+  if (clustering.empty() ||
+      std::ranges::find(columns, clustering.front(), &ProposedColumn::name)->type != TypeKind::timestamp)
+    return text;
+  return text + " WITH CLUSTERING ORDER BY (" + order + ")";
+}
+
+Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wishes) {
+  TRY(Survey survey, read_sample(input));
+  if (survey.is_annotated) return propose_for_annotated(input, survey, wishes);
+  TableProposal proposal;
+  TRY(Key key, draft(survey.columns, input.options, wishes));
+  if (wishes.key.empty() && input.options.forms.dates.empty() &&
+      has_fine_time_in_partition(survey.columns, key, wishes)) {
+    input.options.forms.dates = "%s%f";
+    proposal.needed_flags = "--date-format %s%f";
+    TRY(key, draft(survey.columns, input.options, wishes));
+  }
+  const auto key_types = [&] {
+    std::vector<TypeKind> types;
+    for (const KeyPart part : key) types.push_back(survey.columns[part.column].type);
+    return types;
+  };
+  const std::vector<TypeKind> sampled_types = key_types();
+  TRY(proposal.replaced_rows, check_rows(input, survey, key));
+  proposal.rows = survey.rows;
+  TRY_STATUS(settle_types(survey, key, input, wishes, proposal.notes));
+  const bool is_count_valid = key_types() == sampled_types;
+  if (proposal.replaced_rows > 0 || !is_count_valid) {
+    Key candidates = wishes.key.empty() ? key_candidates(survey, key) : Key{};
+    if (!candidates.empty() || !is_count_valid) {
+      TRY(proposal.replaced_rows, complete_key(input, survey, key, std::move(candidates)));
+    }
+  }
+  TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
   return proposal;
 }
 

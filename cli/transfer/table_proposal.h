@@ -1,15 +1,16 @@
-// Proposes the table for a CSV file from its first rows. Pure. The console's web/table_proposal.js follows the same rules.
+// Proposes the table for a CSV file from all of its rows. The console's web/table_proposal.js follows the rules for the sample.
 //
 // Always holds
-//   - a column gets a type only if every sampled value fits it, as `import` reads values; otherwise it is text
-//   - a key column has a value in every sampled row, and rows that would replace each other are counted
+//   - the proposal is that of the first rows, unless later rows contradict it
+//   - a column gets a type only if every value fits it, as `import` reads values, or --max-errors covers the others
+//   - rows that would replace each other are counted
 //   - a file with a time gets the layout of a time series: the series is the partition, and the newest row comes first
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "cli/transfer/import_source.h"
+#include "cli/transfer/file_survey.h"
 
 namespace ringlet::cli {
 
@@ -21,9 +22,10 @@ struct ProposedColumn {
 struct TableProposal {
   std::vector<ProposedColumn> columns;
   std::vector<std::string> partition_key;
-  std::string clustering;  // empty: none
-  size_t sampled_rows = 0;
-  size_t replaced_rows = 0;  // of those, with the key of an earlier one
+  std::vector<std::string> clustering;
+  uint64_t rows = 0;               // that were read
+  uint64_t replaced_rows = 0;      // of those, with the key of an earlier one
+  std::vector<std::string> notes;  // on fields that are skipped or get another type than they seem to have
   std::string needed_flags;  // without which the file cannot be imported into this table, such as "--date-format %s"
 
   std::string statement(const std::string& table) const;  // CREATE TABLE on one line; `table` is CQL
@@ -34,8 +36,6 @@ struct ProposalWishes {
   std::vector<std::string> constants;  // columns that the file lacks; they lead the partition key unless `key` is given
 };
 
-// `text` is the beginning of the file, or all of it.
-Result<TableProposal> propose_table(BytesView text, bool is_all, const FileOptions& options,
-                                    const ProposalWishes& wishes);
+Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wishes);
 
 }  // namespace ringlet::cli

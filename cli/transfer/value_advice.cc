@@ -76,13 +76,6 @@ std::string number_advice(const Type& type, const std::string& text) {
   return "; the field must hold a plain number of type " + to_cql(type) + ", without words or units";
 }
 
-bool has_digits_below_millisecond(const ForeignForms& forms, std::string_view text) {
-  const size_t mark = text.find_last_of(".,");
-  if (mark == text.npos || !((mark >= 3 && text[mark - 3] == ':') || forms.dates.contains("%s.%f"))) return false;
-  const std::string_view fraction = text.substr(mark + 1, text.find_first_not_of(kDigits, mark + 1) - mark - 1);
-  return fraction.find_first_not_of('0', 3) != fraction.npos;
-}
-
 // 25.000 is 25 to pandas and 25000 in much of Europe.
 bool may_be_thousands(const ForeignForms& forms, const Type& type, std::string_view text) {
   const bool is_integer = type.kind == TypeKind::smallint || type.kind == TypeKind::int_ ||
@@ -131,6 +124,19 @@ std::string advice_for(const ForeignForms& forms, const Type& type, const std::s
   return {};
 }
 
+std::string ValueNotes::note_for_index(const std::string& text) {
+  if (given_[unnamed_index] || is_row_number(text)) return {};
+  given_.set(unnamed_index);
+  return "field 1 has no name, so " + quoted_excerpt(text) +
+         " and its later values are not imported. To keep them, name the fields with --columns and --skip-header";
+}
+
+bool is_row_number(std::string_view text) {
+  constexpr size_t kDigitsMax = 9;  // more may be a time
+  text = without_blanks(text);
+  return text.size() <= kDigitsMax && text.find_first_not_of(kDigits) == text.npos;
+}
+
 std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& column, const Type& type,
                                  const std::string& text) {
   const auto note = [&](Kind kind, const std::string& what) {
@@ -141,7 +147,8 @@ std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& c
     return note(time_in_1970, text +
                                   " is read as milliseconds, which is a time in 1970. If the values are seconds, "
                                   "import them with --date-format %s");
-  if (!given_[below_millisecond] && type.kind == TypeKind::timestamp && has_digits_below_millisecond(forms, text))
+  if (!given_[below_millisecond] && type.kind == TypeKind::timestamp && column.name != exact_time_ &&
+      nanos_of(forms, text) != 0)
     return note(below_millisecond,
                 "the digits below a millisecond are cut from " + text + " and from later values" +
                     (column.is_key() ? ", so rows whose keys differ only in those digits overwrite each other" : "") +
@@ -155,8 +162,8 @@ std::string ValueNotes::note_for(const ForeignForms& forms, const TableColumn& c
   if (!given_[far_future] && is_plain_time && word.size() >= kMicrosecondDigits &&
       word.find_first_not_of(kDigits) == word.npos)
     return note(far_future, text +
-                                " is read as milliseconds, which is a time after the year 30000. Store microseconds or "
-                                "nanoseconds in a bigint column, or convert them first");
+                                " is read as milliseconds, which is a time after the year 30000. If the values are "
+                                "microseconds or nanoseconds, import them with --date-format %s%f");
   if (!given_[ambiguous_zone] && is_plain_time && has_ambiguous_zone(word))
     return note(ambiguous_zone, text + " is ambiguous, and is read as " +
                                     timestamp_text(parse_timestamp_ms(word).value_or(0)) +

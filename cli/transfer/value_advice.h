@@ -13,11 +13,16 @@ namespace ringlet::cli {
 // "; add --decimal-comma", or empty where no flag would help. A suggested format is one that reads `text`.
 std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text);
 
+// Whether the value of a first field without a name may be the number that pandas and R give each row.
+bool is_row_number(std::string_view text);
+
 // Gives each kind of note once.
 class ValueNotes {
  public:
   // "column ts: ...", or empty. `text` has been accepted as a value of `type`.
   std::string note_for(const ForeignForms& forms, const TableColumn& column, const Type& type, const std::string& text);
+  std::string note_for_index(const std::string& text);  // the value of a first field without a name
+  void set_exact_time(std::string column) { exact_time_ = std::move(column); }  // its nanoseconds are stored too
 
  private:
   enum Kind : uint8_t {
@@ -29,9 +34,11 @@ class ValueNotes {
     ambiguous_zone,
     overflow,
     nested_comma,
+    unnamed_index,
     kinds
   };
   std::bitset<kinds> given_;
+  std::string exact_time_;
 };
 
 }  // namespace ringlet::cli

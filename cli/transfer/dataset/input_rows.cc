@@ -17,9 +17,9 @@ class InputFile {
   InputFile(const FileOptions& options, const FileColumns& table, ValueNotes& notes, InputRows& rows)
       : options_(options), table_(table), notes_(notes), rows_(rows), for_strings_(options) {
     for_strings_.of_cqlsh = false;
-    for_literals_.null = options.null;
+    for_literals_.nulls = options.nulls;
     for_literals_.forms.dates = options.forms.dates;
-    for_cql_.null = options.null;
+    for_cql_.nulls = options.nulls;
   }
 
   Status read() {
@@ -134,7 +134,7 @@ class InputFile {
     const Type& type = *file_.types[column];
     const bool is_string = json.kind == Kind::string;
     const bool is_scalar = is_string || json.kind == Kind::number || json.kind == Kind::boolean;
-    if (is_scalar && json.text == options_.null) return std::nullopt;
+    if (is_scalar && options_.is_null(json.text)) return std::nullopt;
     if (is_text(type) && json.kind == Kind::number && json.text == "NaN")  // pandas writes it for a missing text
       return in_column(column, {Errc::invalid, "NaN is not a text" + advice_for({}, type, json.text)});
     if (!is_scalar || json.text.empty() || !type.parameters.empty()) {

@@ -85,7 +85,7 @@ def import_creates_table():
         refused(ringlet("import", "cli_created.t", folder / "t.csv", *flags), "there is no table cli_created.t; add --create", statement)
         refused(cql("USE cli_created"), "does not exist")
         created = done(ringlet("import", "cli_created.t", folder / "t.csv", "--create", *flags))
-        assert statement in created.err and "repeats in 1 of the first 3 rows" in created.err, created
+        assert statement in created.err and "repeats in 1 of 3 rows" in created.err, created
         assert "CREATE" not in done(ringlet("import", "cli_created.t", folder / "t.csv", "--create", *flags)).err
     assert [row["temp_(°c)"] for row in done(cql("SELECT * FROM cli_created.t", "--json")).rows()] == [5, 3.5]
 

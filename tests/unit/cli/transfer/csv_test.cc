@@ -68,6 +68,16 @@ TEST_SUITE("csv") {
     CHECK_EQ(read.records.size(), 2);
     CHECK(read_in_pieces("a\n\"never ends\nmore\n", 5).bad_lines == std::vector<uint64_t>{2});
   }
+  TEST_CASE("the rest of a line that is too long is not taken for a record") {
+    CsvReader reader;
+    reader.feed(std::string(CsvReader::kRecordBytesMax, ','));
+    REQUIRE(reader.next() == CsvReader::Next::bad);
+    CHECK(reader.problem().contains("32,768 fields"));
+    reader.feed("rest,1\nnext,2\n");
+    REQUIRE(reader.next() == CsvReader::Next::record);
+    CHECK(reader.record().fields[0] == "next");
+    CHECK_EQ(reader.record().line, 2);
+  }
   TEST_CASE("reading goes on at any record's end") {
     const std::string text = "a,b\n1,\"x\ny\"\n2,z\n";
     CsvReader first;

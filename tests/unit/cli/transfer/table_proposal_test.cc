@@ -8,11 +8,19 @@ namespace {
 
 // What stands between the parentheses of the statement, and the flags that it needs; or the error.
 std::string proposed(BytesView text, const ProposalWishes& wishes = {}, const FileOptions& options = {}) {
-  const auto proposal = propose_table(text, true, options, wishes);
+  const auto proposal = propose_table({options, text}, wishes);
   if (!proposal) return proposal.error().detail;
   const std::string statement = proposal->statement("t");
   const size_t begin = statement.find('(') + 1, end = std::min(statement.find(" WITH"), statement.size()) - 1;
   return statement.substr(begin, end - begin) + proposal->needed_flags;
+}
+
+// A series that fills the sample, so that rows appended to it are seen only by the pass over the whole file.
+std::string full_sample() {
+  std::string text = "sensor_id,ts,value,field,remark\n";
+  for (int i = 1000; i < 1070; ++i)
+    text += "7,176760000" + std::to_string(i) + ",1,a," + std::string(size_t{64} << 10, 'x') + '\n';
+  return text;
 }
 
 }  // namespace
@@ -67,7 +75,38 @@ TEST_SUITE("table_proposal") {
   TEST_CASE("a file without a header needs --columns, and a row that the sample cuts off is ignored") {
     CHECK(proposed("x,1.5\ny,2\n").contains("--columns"));
     CHECK_EQ(proposed("x,1.5\ny,2\n", {}, {.columns = "k,v"}), "k text, v double, PRIMARY KEY (k)");
-    CHECK_EQ(propose_table("k,v\nx,1\ny,-", false, {}, {}).value().sampled_rows, 1);
+    CHECK_EQ(propose_table({.text = "k,v\nx,1\ny,-", .is_all = false}, {}).value().rows, 1);
+  }
+  TEST_CASE("a later label joins the key only if it tells rows apart, and true repeats are counted") {
+    const std::string text = full_sample();
+    CHECK(proposed(text + "7,1767600009000,2,b,\n").ends_with("PRIMARY KEY (sensor_id, ts)"));
+    const std::string repeating = text + "7,1767600001000,2,b,\n7,1767600001000,3,b,\n";
+    CHECK(proposed(repeating).ends_with("PRIMARY KEY ((sensor_id, field), ts)"));
+    CHECK_EQ(propose_table({.text = repeating}, {}).value().replaced_rows, 1);
+    CHECK_EQ(propose_table({.text = repeating}, {.key = {"sensor_id", "ts"}}).value().replaced_rows, 2);
+  }
+  TEST_CASE("types fit the rows after the sample, unless --max-errors covers those rows") {
+    const std::string text = full_sample(), odd = text + "7,1767600009000,ERR,a,\n";
+    CHECK(proposed(text + "007,1767600001000,1,a,\n").starts_with("sensor_id text"));
+    CHECK(proposed(text + "north,1767600001000,1,a,\n").starts_with("sensor_id text"));
+    CHECK(proposed(text + "7,1767600009000,9007199254740993,a,\n").contains("value bigint"));
+    CHECK(proposed(odd).contains("line 72: column value"));
+    CHECK(propose_table({.text = odd, .errors_max = 1}, {}).value().statement("t").contains("value double"));
+    CHECK_EQ(propose_table({.text = odd}, {.key = {"sensor_id", "ts"}}).value().notes,
+             std::vector<std::string>{"column value is text, because line 72 has 'ERR'"});
+    CHECK(proposed(text + ",1767600009000,1,a,\n").contains("line 72: column sensor_id: the key is empty"));
+  }
+  TEST_CASE("a first field without a name is skipped only if it numbers the rows, and with a note") {
+    CHECK(proposed(",Year,temp\n2026-01-05 10:00:00-07:00,2026,20.5\n").contains("--columns 'NAME,year,temp'"));
+    CHECK_EQ(propose_table({.text = ",k,v\n0,a,1\n"}, {}).value().notes.size(), 1);
+  }
+  TEST_CASE("neither a time of day nor an odd reading names a series") {
+    CHECK(proposed("day,clock,temp\n2026-01-05,10:00,20.5\n").contains("--key 'day,clock'"));
+    for (const std::string odd : {"3.5-", "(3.5)", "off"})
+      CHECK(proposed("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a," + odd).contains("'" + odd));
+  }
+  TEST_CASE("nanoseconds stay a number where they already sort a series") {
+    CHECK(proposed("sensor,time,x\na,1767571200000000000,1.5\na,1767571201000000000,1.5\n").contains("time bigint"));
   }
 }
 

@@ -1,0 +1,155 @@
+// A column gets the first of timestamp, bigint, double, boolean and uuid that all sampled values fit.
+#include "cli/transfer/column_types.h"
+
+#include "cli/transfer/import_values.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr size_t kSecondsDigits = 10, kMillisecondsDigits = 13;
+constexpr std::string_view kDigits = "0123456789";
+constexpr const char* kCorrectAdvice = "; correct it, or add --null if it stands for a missing value";
+constexpr const char* kTextAdvice = "; or, to keep it as text, name the primary key with --key";
+
+bool has_word(const std::string& name, std::initializer_list<const char*> words) {
+  const std::string padded = '_' + name + '_';
+  return std::ranges::any_of(words, [&](const char* word) { return padded.contains('_' + std::string(word) + '_'); });
+}
+
+bool is_digits(std::string_view text) { return text.find_first_not_of(kDigits) == text.npos; }
+
+bool fits(const SurveyedColumn& sample, TypeKind kind, const FileOptions& options) {
+  return sample.all([&](std::string_view text) { return cli::fits(std::string(text), kind, options); });
+}
+
+// Any integer is a valid timestamp, so plain numbers need a column name that says so.
+bool is_time(const SurveyedColumn& sample, const FileOptions& options) {
+  const bool has_number = !sample.all([](std::string_view text) {
+    return text.substr(text.starts_with('-') ? 1 : 0).find_first_not_of("0123456789.") != text.npos;
+  });
+  if (has_number && !names_time(sample.name)) return false;
+  if (has_number && options.forms.dates.empty())
+    return has_digits(sample, kSecondsDigits) || has_digits(sample, kMillisecondsDigits);
+  return fits(sample, TypeKind::timestamp, options);
+}
+
+// Whether the first value is a date in another notation. With a short year, it could as well be a version number.
+bool begins_with_date(const SurveyedColumn& sample, const FileOptions& options) {
+  const auto first = std::ranges::find_if(sample.values, [](const auto& text) { return text.has_value(); });
+  if (first == sample.values.end() || is_digits(**first)) return false;
+  const auto value = value_of(*first, {}, *native_type(TypeKind::timestamp), options);
+  return !value && value.error().detail.contains("add --date-format") && value.error().detail.contains("%Y");
+}
+
+// With advice; empty if the value fits.
+std::string problem_of(const std::string& name, const std::string& text, TypeKind kind, const FileOptions& options) {
+  const auto value = value_of(text, {.name = name}, *native_type(kind), options);
+  return value ? "" : value.error().detail;
+}
+
+std::unexpected<Error> refusal(const std::string& problem) {
+  return fail(Errc::invalid, problem + (problem.contains("add --") ? "" : kCorrectAdvice) + kTextAdvice);
+}
+
+}  // namespace
+
+bool names_time(const std::string& name) {
+  return has_word(name, {"time", "ts", "timestamp", "date", "datetime", "epoch", "at"});
+}
+bool names_identifier(const std::string& name) {
+  return has_word(name, {"id"}) || name == "sensor" || name == "device" || name == "channel" || name == "station";
+}
+
+bool has_digits(const SurveyedColumn& sample, size_t count) {
+  return sample.all([count](std::string_view text) { return text.size() == count && is_digits(text); });
+}
+
+TypeKind type_of(const SurveyedColumn& sample, const FileOptions& options) {
+  if (sample.all([](std::string_view) { return false; })) return TypeKind::text;
+  if (is_time(sample, options)) return TypeKind::timestamp;
+  const bool has_code = !sample.all([](std::string_view text) { return !is_code(text); });
+  const char point = options.forms.decimal_comma ? ',' : '.';
+  const bool is_whole = sample.all([point](std::string_view text) { return !text.contains(point); });
+  if (!has_code && is_whole && fits(sample, TypeKind::bigint, options)) return TypeKind::bigint;
+  const bool is_huge =
+      is_whole && !sample.all([](std::string_view text) { return text.size() <= kExactDigits || !is_digits(text); });
+  if (!has_code && !is_huge && fits(sample, TypeKind::double_, options)) return TypeKind::double_;
+  // "t" and "f" are too often something else.
+  const bool has_words =
+      !options.forms.yes.empty() || sample.all([](std::string_view text) { return text.size() > 1; });
+  if (has_words && fits(sample, TypeKind::boolean, options)) return TypeKind::boolean;
+  return fits(sample, TypeKind::uuid, options) ? TypeKind::uuid : TypeKind::text;
+}
+
+Status check_notation(const SurveyedColumn& sample, const FileOptions& options) {
+  if (sample.type != TypeKind::text || names_identifier(sample.name)) return {};
+  const bool is_date = names_time(sample.name) || begins_with_date(sample, options);
+  const auto has_form = [is_date](const std::optional<std::string>& text) {
+    return text && text->find_first_of(kDigits) != text->npos &&
+           (is_date || text->find_first_not_of("0123456789.,-' ") == text->npos);
+  };
+  if (2 * static_cast<size_t>(std::ranges::count_if(sample.values, has_form)) <= sample.values.size()) return {};
+  const TypeKind kind = is_date ? TypeKind::timestamp : TypeKind::double_;
+  std::string first_misfit;
+  size_t fitting = 0;
+  for (const auto& text : sample.values) {
+    if (!text) continue;
+    const std::string problem = problem_of(sample.name, *text, kind, options);
+    if (problem.contains("add --")) return refusal(problem);
+    if (first_misfit.empty()) first_misfit = problem;
+    fitting += problem.empty() ? 1 : 0;
+  }
+  if (first_misfit.empty() || fitting <= sample.values.size() * 9 / 10) return {};
+  return refusal(first_misfit);
+}
+
+// Numbers with fractions are readings, unless the others are versions such as 1.2.3. The two words are Home Assistant's.
+Status check_label(const SurveyedColumn& sample, const FileOptions& options) {
+  if (sample.type != TypeKind::text || names_identifier(sample.name)) return {};
+  const std::string* misfit = nullptr;
+  size_t numbers = 0;
+  bool is_reading = false;
+  for (const auto& text : sample.values) {
+    if (!text) continue;
+    if (cli::fits(*text, TypeKind::double_, options)) {
+      ++numbers;
+      is_reading |= text->find_first_of(".,") != text->npos;
+    } else if (text->find_first_not_of("0123456789.") != text->npos) {
+      is_reading |= text->ends_with('-') || text->starts_with('(') || text == "unknown" || text == "unavailable";
+      if (misfit == nullptr) misfit = &*text;
+    }
+  }
+  if (misfit == nullptr || !is_reading || 2 * numbers < sample.values.size()) return {};
+  return refusal(problem_of(sample.name, *misfit, TypeKind::double_, options));
+}
+
+std::optional<OddValue> odd_value_of(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options) {
+  if (sample.type != TypeKind::text || names_identifier(sample.name)) return std::nullopt;
+  for (const TypeKind kind : {TypeKind::double_, TypeKind::timestamp}) {
+    std::optional<size_t> misfit, code;
+    size_t present = 0, fitting = 0;
+    for (size_t row = 0; row < sample.values.size(); ++row) {
+      const std::optional<std::string>& text = sample.values[row];
+      if (!text) continue;
+      ++present;
+      const bool is_fit = text->find_first_of(kDigits) != text->npos && cli::fits(*text, kind, options);
+      fitting += is_fit ? 1 : 0;
+      if (!is_fit && !misfit) misfit = row;
+      if (is_fit && !code && (is_code(without_blanks(*text)) || text->size() > kExactDigits)) code = row;
+    }
+    const auto odd = misfit ? misfit : code;
+    if (odd && 10 * fitting >= present) return OddValue{survey.lines[*odd], *sample.values[*odd]};
+  }
+  return std::nullopt;
+}
+
+Status check_misfits(const SurveyedColumn& column, uint64_t rows, const FileOptions& options) {
+  const std::string problem = problem_of(column.name, column.first_misfit.text, column.type, options);
+  const bool is_measured = is_number(column.type) && !names_identifier(column.name);
+  if (column.type != TypeKind::timestamp &&
+      !(is_measured && (problem.contains("add --") || 10 * column.misfits < rows)))
+    return {};
+  return refusal("line " + std::to_string(column.first_misfit.line) + ": " + problem);
+}
+
+}  // namespace ringlet::cli

@@ -1,0 +1,27 @@
+// Which type a column of a surveyed file gets. Pure.
+//
+// Always holds
+//   - a type cannot be changed later, so numbers or dates never become text in silence: there is an error or a note
+#pragma once
+
+#include "cli/transfer/file_survey.h"
+
+namespace ringlet::cli {
+
+bool names_time(const std::string& name);
+bool names_identifier(const std::string& name);
+bool has_digits(const SurveyedColumn& sample, size_t count);  // every sampled value is a number of that length
+
+// These read only the sample. Their errors name a value that makes numbers or dates text.
+TypeKind type_of(const SurveyedColumn& sample, const FileOptions& options);
+Status check_notation(const SurveyedColumn& sample, const FileOptions& options);
+Status check_label(const SurveyedColumn& sample,
+                   const FileOptions& options);  // for a column that would name the series
+
+// The first value that is no number or date, in a text column whose sample has many that are.
+std::optional<OddValue> odd_value_of(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options);
+
+// For a column with misfits after the sample: whether it may become text without being asked.
+Status check_misfits(const SurveyedColumn& column, uint64_t rows, const FileOptions& options);
+
+}  // namespace ringlet::cli

@@ -1,0 +1,272 @@
+// Each pass opens the file again, so a gzipped one is never stored uncompressed.
+#include "cli/transfer/file_survey.h"
+
+#include "cli/transfer/import_values.h"
+#include "cli/transfer/repeat_counter.h"
+#include "core/base/checksum.h"
+#include "core/base/numbers.h"
+#include "core/base/utf8.h"
+#include "net/client/interrupt.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr size_t kSampleRowsMax = 50'000, kSampleBytesMax = 4u << 20;
+
+// The rows of a file by its own columns. Those that no table could take are skipped and counted.
+class Rows {
+ public:
+  static Result<Rows> open(const SurveyInput& input) {
+    FileOptions options = input.options;
+    if (input.text) {
+      options.path = "-";
+      options.encoding = Encoding::utf8;
+      options.pieces = [rest = *input.text]() mutable -> Result<std::string> {
+        return std::string(std::exchange(rest, {}));
+      };
+    }
+    TRY(ImportSource source, ImportSource::open(options));
+    if (!input.is_all) source.ignore_unfinished_record();
+    TRY_STATUS(source.find_own_columns(options));
+    return Rows(std::move(source), input.errors_max);
+  }
+
+  Result<bool> next() {
+    while (true) {
+      if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
+      TRY(const CsvReader::Next next, source_.next());
+      if (next == CsvReader::Next::end) return false;
+      if (next == CsvReader::Next::bad) {
+        TRY_STATUS(reject(source_.problem()));
+      } else if (const Status placed = check_fields(source_.record(), source_.fields()); !placed) {
+        TRY_STATUS(reject(placed.error().detail + advice_on_fields()));
+      } else {
+        if (field_of_.empty() || block_ != source_.block()) find_fields();
+        return true;
+      }
+    }
+  }
+
+  Status reject(const std::string& problem) {
+    if (rejected_++ == 0) first_problem_ = "line " + std::to_string(line()) + ": " + problem;
+    if (rejected_ <= errors_max_) return {};
+    if (errors_max_ == 0)
+      return fail(Errc::invalid, first_problem_ + " (use --max-errors N to tolerate N rejected rows)");
+    return fail(Errc::invalid,
+                "more than " + counted(errors_max_, "row") + " would be rejected, the first at " + first_problem_);
+  }
+
+  const std::optional<std::string>& field(size_t column) const {
+    return column < field_of_.size() && field_of_[column] ? source_.record().fields[*field_of_[column]] : absent_;
+  }
+  // As --columns takes them.
+  std::string names() const {
+    std::string text;
+    for (const std::string& name : source_.header()) text += ',' + column_name_of(name);
+    return text.empty() ? text : text.substr(1);
+  }
+  uint64_t line() const { return source_.reader().record().line; }
+  uint64_t rejected() const { return rejected_; }
+  const std::string& first_problem() const { return first_problem_; }
+  const ImportSource& source() const { return source_; }
+
+ private:
+  Rows(ImportSource source, uint64_t errors_max) : source_(std::move(source)), errors_max_(errors_max) {}
+
+  void find_fields() {
+    block_ = source_.block();
+    field_of_.assign(source_.columns().size(), std::nullopt);
+    for (size_t i = 0; i < source_.fields().size(); ++i)
+      if (const auto column = source_.fields()[i].column) field_of_[*column] = i;
+  }
+
+  std::string advice_on_fields() const {
+    const size_t names_count = source_.header().size(), fields = source_.record().fields.size();
+    if (names_count == 0 || source_.annotated() || fields < names_count || !field_of_.empty() || rejected_ > 0)
+      return {};
+    if (fields == names_count + 1 && names_count > 1)
+      return "; if the rows begin with a row name, as R writes them, add --columns '," + names() + "' --skip-header";
+    return "; skip a title with --skip-lines, or name the fields with --columns and --skip-header";
+  }
+
+  ImportSource source_;
+  uint64_t errors_max_, rejected_ = 0, block_ = 0;
+  std::string first_problem_;
+  std::vector<std::optional<size_t>> field_of_;  // by column
+  std::optional<std::string> absent_;
+};
+
+Result<std::optional<Bytes>> value_as(TypeKind kind, const std::optional<std::string>& field,
+                                      const FileOptions& options) {
+  return value_of(field, {}, *native_type(kind), options, false);
+}
+
+void add_new_columns(const ImportSource& source, Survey& survey) {
+  for (size_t i = survey.columns.size(); i < source.columns().size(); ++i) {
+    SurveyedColumn& column = survey.columns.emplace_back(SurveyedColumn{.name = source.columns()[i].name});
+    if (!source.annotated()) continue;
+    column.declared = source.annotated()->added()[i];
+    column.type = column.declared->type;
+    column.nulls = survey.rows;
+  }
+}
+
+// pandas writes its index into a first field without a name. That is often the time.
+Status check_index(const Rows& rows) {
+  const std::optional<std::string>& text = rows.source().record().fields.front();
+  if (!rows.source().fields().front().is_index || !text || is_row_number(*text)) return {};
+  return fail(Errc::invalid, "field 1 has values such as " + quoted_excerpt(*text) +
+                                 " but no name; add --columns 'NAME" + rows.names() +
+                                 "' --skip-header to keep it, or the same without NAME to skip it");
+}
+
+bool repeats_header(const Rows& rows, const Survey& survey) {
+  for (size_t i = 0; i < survey.columns.size(); ++i)
+    if (column_name_of(rows.field(i).value_or("")) != survey.columns[i].name) return false;
+  return true;
+}
+
+// nullopt: the import would reject the row.
+std::optional<uint64_t> hash_with(uint64_t hash, KeyPart part, const Rows& rows, const Survey& survey,
+                                  const FileOptions& options) {
+  const SurveyedColumn& column = survey.columns[part.column];
+  const std::optional<std::string>& field = rows.field(part.column);
+  if (part.is_nanos) return hash64(std::to_string(field ? nanos_of(options.forms, *field) : 0), hash);
+  if (column.type == TypeKind::text && !field && survey.is_annotated) return hash64({}, hash);
+  const auto value = value_as(column.type, field, options);
+  if (!value || !*value) return std::nullopt;
+  return hash64(**value, hash);
+}
+
+std::optional<uint64_t> hash_of_key(const Key& key, const Rows& rows, const Survey& survey,
+                                    const FileOptions& options) {
+  std::optional<uint64_t> hash = 0;
+  for (size_t i = 0; hash && i < key.size(); ++i) hash = hash_with(*hash, key[i], rows, survey, options);
+  return hash;
+}
+
+// Whether the value fits the column, which may become a double for it.
+bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, const FileOptions& options) {
+  const auto remember = [&](OddValue& first) {
+    if (first.line == 0) first = {line, text};
+  };
+  if (column.type == TypeKind::text) return true;
+  const std::string_view word = without_blanks(text);
+  if (fits(text, column.type, options)) {
+    if (column.type == TypeKind::timestamp) column.has_nanos |= nanos_of(options.forms, word) != 0;
+    if (column.type != TypeKind::bigint) return true;
+    column.has_long_integer |= word.size() > kExactDigits;
+    if (is_code(word)) remember(column.first_code);
+    return true;
+  }
+  const bool is_integer = word.find_first_not_of("-0123456789") == word.npos;  // and too large
+  if (column.type == TypeKind::bigint && !column.declared && !is_integer && fits(text, TypeKind::double_, options)) {
+    column.type = TypeKind::double_;
+    return true;
+  }
+  ++column.misfits;
+  remember(column.first_misfit);
+  return false;
+}
+
+// An error: the import would reject the row whatever the types.
+Status take_row(const Rows& rows, Survey& survey, const Key& key, const FileOptions& options) {
+  bool has_misfit = false;
+  for (size_t i = 0; i < survey.columns.size(); ++i) {
+    SurveyedColumn& column = survey.columns[i];
+    const std::optional<std::string>& field = rows.field(i);
+    if (column.declared && describes_query(column.name)) continue;
+    if (!field || options.is_null(*field) || (column.type != TypeKind::text && without_blanks(*field).empty())) {
+      if (std::ranges::find(key, KeyPart{i}) != key.end())
+        return fail(Errc::invalid, "column " + column.name + ": the key is empty; correct it, or use another --key");
+      ++column.nulls;
+    } else if (!is_valid_utf8(*field) || !take_value(column, *field, rows.line(), options)) {
+      if (column.declared || !is_valid_utf8(*field))
+        TRY_STATUS(value_of(field, {.name = column.name}, *native_type(column.type), options));
+      has_misfit = true;
+    }
+  }
+  survey.misfit_rows += has_misfit ? 1 : 0;
+  return {};
+}
+
+}  // namespace
+
+bool is_code(std::string_view text) {
+  return text.starts_with('+') || (text.size() > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9');
+}
+
+bool fits(const std::string& text, TypeKind kind, const FileOptions& options) {
+  return value_as(kind, text, options).has_value();
+}
+
+Result<Survey> read_sample(const SurveyInput& input) {
+  TRY(Rows rows, Rows::open(input));
+  Survey survey{.is_annotated = rows.source().annotated().has_value()};
+  while (survey.lines.size() + rows.rejected() < kSampleRowsMax || survey.lines.empty()) {
+    TRY(const bool has_row, rows.next());
+    if (!has_row || (rows.source().record().end > kSampleBytesMax && !survey.lines.empty())) break;
+    if (survey.is_annotated) return survey;
+    add_new_columns(rows.source(), survey);
+    if (survey.lines.empty() && repeats_header(rows, survey)) continue;
+    TRY_STATUS(check_index(rows));
+    survey.has_row_numbers |= rows.source().fields().front().is_index && rows.source().record().fields.front();
+    survey.lines.push_back(rows.line());
+    for (size_t i = 0; i < survey.columns.size(); ++i) {
+      const std::optional<std::string>& field = rows.field(i);
+      const bool is_null = !field || input.options.is_null(*field) || without_blanks(*field).empty();
+      survey.columns[i].values.push_back(is_null ? std::nullopt : field);
+    }
+  }
+  if (!survey.lines.empty()) return survey;
+  if (rows.rejected() > 0) return fail(Errc::invalid, "no row can be read; " + rows.first_problem());
+  if (!input.is_all) return fail(Errc::invalid, "no row ends in the first part of the input; import it from a file");
+  if (!survey.is_annotated && rows.source().columns().empty())
+    return fail(Errc::invalid, "no field of the file has a name; name the fields with --columns NAME,...");
+  return fail(Errc::invalid, "the file has no rows");
+}
+
+Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const Key& key) {
+  TRY(Rows rows, Rows::open(input));
+  RepeatCounter keys;
+  while (true) {
+    TRY(const bool has_row, rows.next());
+    if (!has_row) break;
+    add_new_columns(rows.source(), survey);
+    ++survey.rows;
+    if (const Status taken = take_row(rows, survey, key, input.options); !taken) {
+      TRY_STATUS(rows.reject(taken.error().detail));
+    } else if (const auto hash = hash_of_key(key, rows, survey, input.options); hash && !key.empty()) {
+      keys.add(*hash);
+    }
+  }
+  add_new_columns(rows.source(), survey);  // of a last block without rows
+  survey.rejected_rows = rows.rejected();
+  if (const auto& annotated = rows.source().annotated())
+    for (size_t i = 0; i < survey.columns.size(); ++i) survey.columns[i].declared = annotated->added()[i];
+  return keys.finish();
+}
+
+Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const Key& key,
+                                            const Key& more) {
+  TRY(Rows rows, Rows::open(input));
+  std::vector<RepeatCounter> counters;
+  for (size_t i = 0; i <= more.size(); ++i) counters.emplace_back(RepeatCounter::kRunHashes / (1 + more.size() / 2));
+  while (true) {
+    TRY(const bool has_row, rows.next());
+    if (!has_row) break;
+    std::optional<uint64_t> hash = hash_of_key(key, rows, survey, input.options);
+    for (size_t i = 0; hash && i <= more.size(); ++i) {
+      counters[i].add(*hash);
+      if (i < more.size()) hash = hash_with(*hash, more[i], rows, survey, input.options).value_or(*hash);
+    }
+  }
+  std::vector<uint64_t> repeats;
+  for (RepeatCounter& counter : counters) {
+    TRY(const uint64_t count, counter.finish());
+    repeats.push_back(count);
+  }
+  return repeats;
+}
+
+}  // namespace ringlet::cli
