@@ -7,6 +7,7 @@
 #pragma once
 
 #include "core/membership/data_safety.h"
+#include "core/ring/peer_health.h"
 
 namespace ringlet {
 
@@ -16,5 +17,8 @@ std::vector<std::string> change_blockers(const RingState& state);
 // Errc::invalid, naming the down nodes, if `node` could not get through the state `change`: joining, replacing or leaving.
 // A joining node has no tokens yet, so it may need any range.
 Status check_change_can_finish(const RingState& state, const RingNode& node, RingNode::State change);
+
+// Errc::invalid if some keyspace would have no quorum without the node that leaves, in all or in its data center.
+Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving, const PeerHealth& health);
 
 }  // namespace ringlet

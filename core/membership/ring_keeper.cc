@@ -24,32 +24,6 @@ std::string how_to_replace(const std::string& address) {
          "` on a node of the ring prints a token with which a node with an empty --data can replace it";
 }
 
-// A keyspace of which no quorum could answer any more, in all or in the data centre of the node that leaves.
-Status check_enough_stay(const Ring& ring, const Schema& schema, const RingNode& leaving, const PeerHealth& health) {
-  std::string down;
-  for (const RingNode& node : ring.nodes())
-    if (health.is_down(node.id)) down += (down.empty() ? "" : ", ") + node.address;
-  for (const auto& [name, keyspace] : schema.keyspaces) {
-    const ReplicationFactors factors = ReplicationFactors::of(keyspace->replication);
-    const uint32_t copies = factors.in(leaving.data_center);
-    const auto stays = [&](const RingNode& node) {
-      return node.id != leaving.id && node.state == State::normal && !health.is_down(node.id) &&
-             (!factors.by_data_center || node.data_center == leaving.data_center);
-    };
-    const auto staying = static_cast<uint32_t>(std::ranges::count_if(ring.nodes(), stays));
-    if (keyspace->tables.empty() || copies == 0 || staying > copies / 2) continue;
-    return fail(
-        Errc::invalid,
-        "keyspace " + name + " has a replication factor of " + std::to_string(copies) +
-            (factors.by_data_center ? " in " + leaving.data_center : "") + ", and only " + std::to_string(staying) +
-            (down.empty() ? " nodes would remain, too few for a quorum: add another node first, or lower the "
-                            "factor with ALTER KEYSPACE"
-                          : " of the remaining nodes would be up, too few for a quorum: start " + down +
-                                " first. To remove a node that is down instead, run `ringlet decommission ADDRESS`"));
-  }
-  return {};
-}
-
 const RingNode* find_node(const Ring& ring, const std::string& which) {
   const auto is_meant = [&](const RingNode& node) { return node.address == which || to_string(node.id) == which; };
   const auto found = std::ranges::find_if(ring.nodes(), is_meant);
