@@ -207,6 +207,7 @@ TEST_SUITE("auto_snapshot_sim") {
       require_ok(co_await run(driver, "TRUNCATE k.a"));
       const RestoreRequest back{.snapshot = kept(world)[0]};
       const std::string folder = sstable_folder(driver.node().catalog().schema()->table("k", "a")->id);
+      driver.allow_mismatches();
       int flips = 100;
       world.disk.on_operation = [&](DiskOp op) {
         if (op != DiskOp::truncate) return;  // a copy ends with that, and is then read back
