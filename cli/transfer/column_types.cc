@@ -8,6 +8,7 @@ namespace {
 
 constexpr size_t kSecondsDigits = 10, kMillisecondsDigits = 13;
 constexpr std::string_view kDigits = "0123456789";
+constexpr std::string_view kNumberMarks = "0123456789.,-' \u00A0\u202F\u2009\u2212\u2019";
 constexpr const char* kCorrectAdvice = "; correct it, or add --null if it stands for a missing value";
 constexpr const char* kTextAdvice = "; or, to keep it as text, name the primary key with --key";
 
@@ -39,6 +40,16 @@ bool begins_with_date(const SurveyedColumn& sample, const FileOptions& options) 
   if (first == sample.values.end() || is_digits(**first)) return false;
   const auto value = value_of(*first, {}, *native_type(TypeKind::timestamp), options);
   return !value && value.error().detail.contains("add --date-format") && value.error().detail.contains("%Y");
+}
+
+// Such as 21.5 kWh or $4.25.
+bool is_number_with_unit(const std::string& text, const FileOptions& options) {
+  constexpr size_t kUnitBytesMax = 6;
+  const size_t begin = text.find_first_of(kDigits);
+  if (begin == text.npos) return false;
+  const std::string number = text.substr(begin, text.find_last_of(kDigits) + 1 - begin);
+  return text.size() - number.size() <= kUnitBytesMax && !is_digits(number) &&
+         cli::fits(number, TypeKind::double_, options);
 }
 
 // With advice; empty if the value fits.
@@ -86,7 +97,7 @@ Status check_notation(const SurveyedColumn& sample, const FileOptions& options) 
   const bool is_date = names_time(sample.name) || begins_with_date(sample, options);
   const auto has_form = [is_date](const std::optional<std::string>& text) {
     return text && text->find_first_of(kDigits) != text->npos &&
-           (is_date || text->find_first_not_of("0123456789.,-' ") == text->npos);
+           (is_date || text->find_first_not_of(kNumberMarks) == text->npos);
   };
   if (2 * static_cast<size_t>(std::ranges::count_if(sample.values, has_form)) <= sample.values.size()) return {};
   const TypeKind kind = is_date ? TypeKind::timestamp : TypeKind::double_;
@@ -133,7 +144,7 @@ std::optional<OddValue> odd_value_of(const SurveyedColumn& sample, const Survey&
       if (!text) continue;
       ++present;
       const bool is_fit = text->find_first_of(kDigits) != text->npos && cli::fits(*text, kind, options);
-      fitting += is_fit ? 1 : 0;
+      fitting += is_fit || (kind == TypeKind::double_ && is_number_with_unit(*text, options)) ? 1 : 0;
       if (!is_fit && !misfit) misfit = row;
       if (is_fit && !code && (is_code(without_blanks(*text)) || text->size() > kExactDigits)) code = row;
     }

@@ -38,12 +38,12 @@ CsvReader::Scan CsvReader::scan_quoted(size_t& at, uint64_t& lines, std::string&
 
 // To the delimiter, the line's end or the end of the file.
 CsvReader::Scan CsvReader::scan_plain(size_t& at, std::string& field) {
-  const char stops[] = {format_.delimiter, '\n', format_.quote, format_.escape};
-  const std::string_view wanted(stops, format_.escape == '\0' ? 3 : 4);
+  const char escape = format_.escape == '\0' ? '\n' : format_.escape;
+  const auto is_stop = [&](char c) { return c == format_.delimiter || c == '\n' || c == format_.quote || c == escape; };
   while (true) {
-    const size_t stop = buffer_.find_first_of(wanted, at);
-    if (stop == Bytes::npos && !finished_) return Scan::cut_short;
-    const size_t end = std::min(stop, buffer_.size());
+    size_t end = at;
+    while (end < buffer_.size() && !is_stop(buffer_[end])) ++end;  // find_first_of() makes a call for each byte
+    if (end == buffer_.size() && !finished_) return Scan::cut_short;
     field.append(buffer_, at, end - at);
     at = end;
     if (end == buffer_.size() || buffer_[end] == format_.delimiter || buffer_[end] == '\n') return Scan::whole;
@@ -70,13 +70,16 @@ CsvReader::Scan CsvReader::scan_record(size_t& at, uint64_t& lines) {
         return scan;
       }
     }
-    problem_ = quoted ? "unexpected text after a closing quote (use --cqlsh for files written by cqlsh's COPY TO)"
-                      : "unexpected quote in an unquoted field";
     std::string& plain = quoted ? rest : field;
-    if (const Scan scan = scan_plain(at, plain); scan != Scan::whole) return scan;
+    const Scan scan = scan_plain(at, plain);
+    if (scan == Scan::cut_short) return scan;
     const bool ends_record = at == buffer_.size() || buffer_[at] == '\n';
     if (ends_record && plain.ends_with('\r')) plain.pop_back();
-    if (!rest.empty()) return Scan::bad;
+    if (scan == Scan::bad || !rest.empty()) {
+      problem_ = quoted ? "unexpected text after a closing quote (use --cqlsh for files written by cqlsh's COPY TO)"
+                        : "unexpected quote in an unquoted field";
+      return Scan::bad;
+    }
     record_.fields.push_back(quoted || !field.empty() ? std::optional(std::move(field)) : std::nullopt);
     if (at == buffer_.size()) return Scan::whole;
     ++at;
@@ -109,7 +112,9 @@ CsvReader::Next CsvReader::next() {
   }
   while (true) {
     if (begin_ == buffer_.size()) return finished_ ? Next::end : Next::more_bytes;
-    record_ = {{}, line_, offset_, offset_};
+    record_.fields.clear();
+    record_.line = line_;
+    record_.begin = record_.end = offset_;
     size_t at = begin_;
     uint64_t lines = 0;
     const Scan scan = scan_record(at, lines);

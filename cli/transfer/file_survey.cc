@@ -11,7 +11,7 @@
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kSampleRowsMax = 50'000, kSampleBytesMax = 4u << 20;
+constexpr size_t kSampleRowsMax = 50'000, kSampleBytesMax = 4u << 20, kTitleLinesMax = 30;
 
 // The rows of a file by its own columns. Those that no table could take are skipped and counted.
 class Rows {
@@ -82,9 +82,8 @@ class Rows {
 
   std::string advice_on_fields() const {
     const size_t names_count = source_.header().size(), fields = source_.record().fields.size();
-    if (names_count == 0 || source_.annotated() || fields < names_count || !field_of_.empty() || rejected_ > 0)
-      return {};
-    if (fields == names_count + 1 && names_count > 1)
+    if (names_count == 0 || source_.annotated() || fields < names_count || line() > kTitleLinesMax) return {};
+    if (fields == names_count + 1 && names_count > 1 && field_of_.empty())
       return "; if the rows begin with a row name, as R writes them, add --columns '," + names() + "' --skip-header";
     return "; skip a title with --skip-lines, or name the fields with --columns and --skip-header";
   }
@@ -99,6 +98,15 @@ class Rows {
 Result<std::optional<Bytes>> value_as(TypeKind kind, const std::optional<std::string>& field,
                                       const FileOptions& options) {
   return value_of(field, {}, *native_type(kind), options, false);
+}
+
+// Most values of a file are such as -12 or 21.5, and need no conversion to be checked.
+bool is_short_number(std::string_view text, bool may_have_fraction) {
+  if (text.starts_with('-')) text.remove_prefix(1);
+  if (text.empty() || text.size() > kExactDigits || text.front() == '.' || text.back() == '.') return false;
+  for (const char c : text)
+    if ((c < '0' || c > '9') && !(c == '.' && std::exchange(may_have_fraction, false))) return false;
+  return true;
 }
 
 void add_new_columns(const ImportSource& source, Survey& survey) {
@@ -133,6 +141,8 @@ std::optional<uint64_t> hash_with(uint64_t hash, KeyPart part, const Rows& rows,
   const std::optional<std::string>& field = rows.field(part.column);
   if (part.is_nanos) return hash64(std::to_string(field ? nanos_of(options.forms, *field) : 0), hash);
   if (column.type == TypeKind::text && !field && survey.is_annotated) return hash64({}, hash);
+  if (column.type == TypeKind::text && field && !options.of_cqlsh && !options.is_null(*field))
+    return hash64(*field, hash);
   const auto value = value_as(column.type, field, options);
   if (!value || !*value) return std::nullopt;
   return hash64(**value, hash);
@@ -146,13 +156,14 @@ std::optional<uint64_t> hash_of_key(const Key& key, const Rows& rows, const Surv
 }
 
 // Whether the value fits the column, which may become a double for it.
-bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, const FileOptions& options) {
+bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, bool is_known_to_fit,
+                const FileOptions& options) {
   const auto remember = [&](OddValue& first) {
     if (first.line == 0) first = {line, text};
   };
   if (column.type == TypeKind::text) return true;
   const std::string_view word = without_blanks(text);
-  if (fits(text, column.type, options)) {
+  if (is_known_to_fit || fits(text, column.type, options)) {
     if (column.type == TypeKind::timestamp) column.has_nanos |= nanos_of(options.forms, word) != 0;
     if (column.type != TypeKind::bigint) return true;
     column.has_long_integer |= word.size() > kExactDigits;
@@ -170,17 +181,18 @@ bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, 
 }
 
 // An error: the import would reject the row whatever the types.
-Status take_row(const Rows& rows, Survey& survey, const Key& key, const FileOptions& options) {
+Status take_row(const Rows& rows, Survey& survey, const Key& key, bool does_key_fit, const FileOptions& options) {
   bool has_misfit = false;
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
     const std::optional<std::string>& field = rows.field(i);
     if (column.declared && describes_query(column.name)) continue;
+    const bool is_key = std::ranges::find(key, KeyPart{i}) != key.end();
     if (!field || options.is_null(*field) || (column.type != TypeKind::text && without_blanks(*field).empty())) {
-      if (std::ranges::find(key, KeyPart{i}) != key.end())
+      if (is_key)
         return fail(Errc::invalid, "column " + column.name + ": the key is empty; correct it, or use another --key");
       ++column.nulls;
-    } else if (!is_valid_utf8(*field) || !take_value(column, *field, rows.line(), options)) {
+    } else if (!is_valid_utf8(*field) || !take_value(column, *field, rows.line(), is_key && does_key_fit, options)) {
       if (column.declared || !is_valid_utf8(*field))
         TRY_STATUS(value_of(field, {.name = column.name}, *native_type(column.type), options));
       has_misfit = true;
@@ -197,6 +209,10 @@ bool is_code(std::string_view text) {
 }
 
 bool fits(const std::string& text, TypeKind kind, const FileOptions& options) {
+  const bool is_plain = !options.forms.decimal_comma && options.forms.thousands == '\0';
+  if (is_plain && (kind == TypeKind::bigint || kind == TypeKind::double_) &&
+      is_short_number(text, kind == TypeKind::double_))
+    return true;
   return value_as(kind, text, options).has_value();
 }
 
@@ -234,9 +250,10 @@ Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const Key&
     if (!has_row) break;
     add_new_columns(rows.source(), survey);
     ++survey.rows;
-    if (const Status taken = take_row(rows, survey, key, input.options); !taken) {
+    const auto hash = hash_of_key(key, rows, survey, input.options);
+    if (const Status taken = take_row(rows, survey, key, hash.has_value(), input.options); !taken) {
       TRY_STATUS(rows.reject(taken.error().detail));
-    } else if (const auto hash = hash_of_key(key, rows, survey, input.options); hash && !key.empty()) {
+    } else if (hash && !key.empty()) {
       keys.add(*hash);
     }
   }

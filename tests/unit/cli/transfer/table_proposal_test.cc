@@ -105,6 +105,10 @@ TEST_SUITE("table_proposal") {
     for (const std::string odd : {"3.5-", "(3.5)", "off"})
       CHECK(proposed("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a," + odd).contains("'" + odd));
   }
+  TEST_CASE("numbers with units or with no-break spaces do not become text in silence") {
+    CHECK_EQ(propose_table({.text = "k,v\na,21.5 kWh\n"}, {}).value().notes.size(), 1);
+    CHECK(proposed("k;v\na;1\u00A0201,5\n").contains("add --decimal-comma"));
+  }
   TEST_CASE("nanoseconds stay a number where they already sort a series") {
     CHECK(proposed("sensor,time,x\na,1767571200000000000,1.5\na,1767571201000000000,1.5\n").contains("time bigint"));
   }
