@@ -176,7 +176,7 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
 Task<void> CatalogApplier::complete_column_snapshots(SchemaRef before, std::vector<TableRef> changed) {
   for (const TableRef& after : changed) {
     const TableRef table = before->table(after->id);
-    if (newest_drop(*table, *after) == kNoTimestamp) continue;
+    if (drop_times(*table, *after).empty()) continue;
     std::vector<std::string> names = take_notes(table->id, true);
     if (after->next_column_id == table->next_column_id) co_await complete_snapshots(std::move(names), table, before);
   }
