@@ -304,9 +304,7 @@ Result<Key> draft(Columns& columns, const FileOptions& options, const ProposalWi
   for (SurveyedColumn& column : columns) column.type = type_of(column, options);
   if (!wishes.key.empty()) return named_key(columns, wishes);
   for (const SurveyedColumn& column : columns) TRY_STATUS(check_notation(column, options));
-  TRY(Key key, sampled_key(columns, wishes));
-  TRY_STATUS(check_series(columns, key, wishes, options));
-  return key;
+  return sampled_key(columns, wishes);
 }
 
 }  // namespace
@@ -333,11 +331,13 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   if (survey.is_annotated) return propose_for_annotated(input, survey, wishes);
   TableProposal proposal;
   TRY(Key key, draft(survey.columns, input.options, wishes));
-  if (wishes.key.empty() && input.options.forms.dates.empty() &&
-      has_fine_time_in_partition(survey.columns, key, wishes)) {
-    input.options.forms.dates = "%s%f";
-    proposal.needed_flags = "--date-format %s%f";
-    TRY(key, draft(survey.columns, input.options, wishes));
+  // An awkward key loses no row, and scripts rely on the table that they have always got. So these are notes and not errors.
+  if (wishes.key.empty()) {
+    if (const Status sensible = check_series(survey.columns, key, wishes, input.options); !sensible)
+      proposal.notes.push_back(sensible.error().detail);
+    if (input.options.forms.dates.empty() && has_fine_time_in_partition(survey.columns, key, wishes))
+      proposal.notes.emplace_back(
+          "the time is a number in the partition key; add --date-format %s%f to make it sort a series");
   }
   const auto key_types = [&] {
     std::vector<TypeKind> types;

@@ -93,7 +93,7 @@ struct Rollup {
   std::string select_end;      //   stream                          its last position
   std::string
       select_changes;  //   stream, after, through          series, ticks, operation, timestamp, TTL, the key cells,
-      //                                   not null for each input set, then for each missing column set
+  //                                   not null for each input set, then for each missing column set
   std::string select_rows;  //   series, from, to                ticks, the cells above, the tags
   std::string
       select_window;  //   series, beginning               samples, the outputs, the tally if it has one, the write timestamp

@@ -83,7 +83,7 @@ def create_reads_nanoseconds_and_several_nulls():
     done(cql("DROP KEYSPACE IF EXISTS cli_fine"))
     text = "time,x\n1767571200000000100,unknown\n1767571200000000200,unavailable\n1767571200001000000,0.5\n"
     flags = ["--null", "unknown", "--null", "unavailable"]
-    refused(load("cli_fine.t", text, *flags), "add --date-format %s%f --set series=NAME")
+    assert "add --date-format %s%f" in done(load("cli_fine.as_before", text, *flags)).err
     assert "cut" not in done(load("cli_fine.t", text, *flags, "--date-format", "%s%f", "--set", "series=a")).err
     assert [(row["time"][-7:], row["nanos"], row["x"]) for row in rows("SELECT * FROM cli_fine.t")] == [
         ("00.001Z", 0, 0.5), ("00.000Z", 200, None), ("00.000Z", 100, None)]

@@ -100,10 +100,11 @@ TEST_SUITE("table_proposal") {
     CHECK(proposed(",Year,temp\n2026-01-05 10:00:00-07:00,2026,20.5\n").contains("--columns 'NAME,year,temp'"));
     CHECK_EQ(propose_table({.text = ",k,v\n0,a,1\n"}, {}).value().notes.size(), 1);
   }
-  TEST_CASE("neither a time of day nor an odd reading names a series") {
-    CHECK(proposed("day,clock,temp\n2026-01-05,10:00,20.5\n").contains("--key 'day,clock'"));
+  TEST_CASE("a time of day or an odd reading in the partition key gets a note") {
+    const auto note = [](const std::string& text) { return propose_table({.text = text}, {}).value().notes.at(0); };
+    CHECK(note("day,clock,temp\n2026-01-05,10:00,20.5\n").contains("--key 'day,clock'"));
     for (const std::string odd : {"3.5-", "(3.5)", "off"})
-      CHECK(proposed("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a," + odd).contains("'" + odd));
+      CHECK(note("ts,sensor,temp\n2026-01-05,a,1.5\n2026-01-06,a,2.5\n2026-01-07,a," + odd).contains("'" + odd));
   }
   TEST_CASE("numbers with units or with no-break spaces do not become text in silence") {
     CHECK_EQ(propose_table({.text = "k,v\na,21.5 kWh\n"}, {}).value().notes.size(), 1);
