@@ -176,9 +176,13 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
 Task<void> CatalogApplier::complete_column_snapshots(SchemaRef before, std::vector<TableRef> changed) {
   for (const TableRef& after : changed) {
     const TableRef table = before->table(after->id);
-    if (drop_times(*table, *after).empty()) continue;
+    const auto stays = [&after](const Column* column) { return after->find(column->id) != nullptr; };
+    if (std::ranges::all_of(table->star(), stays)) continue;
     std::vector<std::string> names = take_notes(table->id, true);
-    if (after->next_column_id == table->next_column_id) co_await complete_snapshots(std::move(names), table, before);
+    if (names.empty() || after->next_column_id != table->next_column_id) continue;
+    auto wait = [&](Shard& shard) { return wait_for_logged_writes(shard.engine, node_.env.clock, table->id); };
+    co_await node_.shards->visit_all(wait);
+    co_await complete_snapshots(std::move(names), table, before);
   }
 }
 

@@ -90,6 +90,7 @@ Status Engine::join_group(const Mutation& mutation, WriteWaiter& waiter) {
   }
   if (filling_.empty()) write_wanted_.notify_all();
   filling_.add(mutation, store, waiter);
+  ++store->writes_begun;
   return {};
 }
 
@@ -136,6 +137,7 @@ void Engine::finish(WriteGroup& group, const Status& status) {
     expect(i + 2 * kAhead, false);
     expect(i + kAhead, true);
     const WriteGroup::Write& write = group.writes()[i];
+    ++(*write.store)->writes_ended;
     if (!status) {
       write.waiter->written(status);
       continue;

@@ -96,10 +96,11 @@ struct TableStore {
   size_t row_bytes = 0;                                            // the largest mean row size of any file
   size_t largest_block_bytes = 0;                                  // of any file; 0: none is large
   std::shared_ptr<RowCache> rows;
-  std::shared_ptr<const ValueIndex> index;  // null: the table has none
-  ChangeFeed* feed = nullptr;               // null: nobody follows the writes
-  StoreRef change_log;                      // null: the table has none
-  ChangeStream stream;                      // of a change log: the partition that this shard writes
+  std::shared_ptr<const ValueIndex> index;      // null: the table has none
+  ChangeFeed* feed = nullptr;                   // null: nobody follows the writes
+  StoreRef change_log;                          // null: the table has none
+  ChangeStream stream;                          // of a change log: the partition that this shard writes
+  uint64_t writes_begun = 0, writes_ended = 0;  // at the commit log, which answers them in order
   bool dropped = false;
   bool sealed = false;  // it takes no more writes, because it is dropped or about to be
   std::vector<std::function<Task<Status>(std::vector<ManifestFile>)>> truncation_savers;  // see save_next_truncation()

@@ -122,4 +122,15 @@ Task<void> seal_table(Engine& engine, TableId table) {
   if (const auto lock = co_await engine.lock_table(table)) lock->store()->sealed = true;
 }
 
+Task<void> wait_for_logged_writes(Engine& engine, const Clock& clock, TableId table) {
+  constexpr Duration kWaitMax = seconds(5), kBetweenLooks = millis(1);
+  const auto lock = co_await engine.lock_table(table);
+  if (!lock) co_return;
+  const TableStore& store = *lock->store();
+  const uint64_t begun = store.writes_begun;
+  const Instant deadline = clock.now() + kWaitMax;
+  while (store.writes_ended < begun && clock.now() < deadline)
+    co_await Executor::current()->sleep_until(clock.now() + kBetweenLooks);
+}
+
 }  // namespace ringlet

@@ -50,7 +50,7 @@ class Truncation {
   LogPosition flushed_through_, log_end_;
 };
 
-// Both run on the shard's executor, and do nothing if there is no such table.
+// These run on the shard's executor, and do nothing if there is no such table.
 
 // The table's next Engine::truncate() passes the files that go to `saver` before it commits, and fails if `saver` does. A truncation uses
 // up the newest saver, so one that a failed statement has left behind does not displace a later one.
@@ -59,5 +59,7 @@ Task<void> save_next_truncation(Engine& engine, TableId table, TruncationSaver s
 // Rejects all writes from now on, also those that are on their way to the commit log, so that a flush has every acknowledged one.
 // REQUIRES: the catalog has removed the table.
 Task<void> seal_table(Engine& engine, TableId table);
+// Waits, for a few seconds at most, until the commit log has answered the table's writes that are on their way to it now.
+Task<void> wait_for_logged_writes(Engine& engine, const Clock& clock, TableId table);
 
 }  // namespace ringlet

@@ -10,6 +10,7 @@
 namespace ringlet::sim {
 namespace {
 
+constexpr Duration kDiskStep = millis(3);  // otherwise a simulated snapshot takes no time
 constexpr const char* kReplace = "restore --replace";
 constexpr const char* kDropColumn = "ALTER TABLE k.t DROP v";
 
@@ -122,6 +123,7 @@ TEST_SUITE("late_writes_sim") {
           NodeDriver driver(world);
           require_ok(co_await driver.start(2));
           require_ok(co_await driver.make({table_of(1, "t", native_type(TypeKind::int_))}));
+          world.background.starve(kDiskStep);
           CqlClient client(world, driver);
           Database database{[&client](size_t via, std::string text) { return client.run(std::move(text), via % 2); },
                             [&driver](auto work) { return run_on_node(driver.node(), std::move(work)); }, world.clock};
@@ -137,6 +139,7 @@ TEST_SUITE("late_writes_sim") {
         INFO(loss);
         run_cluster(seed, {}, [&loss](SimCluster& cluster) -> Task<void> {
           Database database = co_await three_nodes(cluster);
+          for (size_t machine = 0; machine < 3; ++machine) cluster.world(machine).background.starve(kDiskStep);
           co_await lose_under_writers(database, loss);
         });
       }
@@ -162,15 +165,13 @@ TEST_SUITE("late_writes_sim") {
       Database database = co_await three_nodes(cluster);
       co_await write_some(database);
       require_ok(co_await database.ask(take_base));
-      cluster.world(2).disk.plan(
-          {.kind = FaultKind::lose, .op = DiskOp::write, .for_good = true, .path_contains = "sstables/"});
+      require_ok(cluster.world(2).disk.remove("snapshots/base/manifest"));
       const auto replace = [](Node& node) -> Task<Status> {
         RestoreRequest request{.snapshot = "base", .replace = true};
         CO_TRY_STATUS(co_await node.ring_snapshots().restore(std::move(request)));
         co_return Status{};
       };
       CHECK_FALSE(co_await database.ask(replace));
-      cluster.world(2).disk.clear_faults();
       co_await wait_for(database.clock, seconds(5));
       const auto only_base = [](Node& node) -> Task<Status> {
         CO_TRY(const auto all, co_await node.ring_snapshots().list());
