@@ -2,6 +2,8 @@
 #include "cli/transfer/annotated_csv.h"
 
 #include <algorithm>
+#include <bit>
+#include <charconv>
 
 #include "cli/transfer/foreign_forms.h"
 #include "core/base/numbers.h"
@@ -40,6 +42,14 @@ bool is_annotated(BytesView text) {
 
 bool describes_query(std::string_view name) {
   return name == kInfluxResult || name == "_table" || name == "_start" || name == "_stop";
+}
+
+bool is_exact_as_double(std::string_view integer) {
+  constexpr int kMantissaBits = 53;
+  if (integer.starts_with('-')) integer.remove_prefix(1);
+  uint64_t size = 0;
+  const auto parsed = std::from_chars(integer.begin(), integer.end(), size);
+  return parsed.ec != std::errc::result_out_of_range && std::bit_width(size) - std::countr_zero(size) <= kMantissaBits;
 }
 
 Result<AnnotatedCsv::Line> AnnotatedCsv::take(const CsvRecord& record) {
@@ -129,6 +139,11 @@ Result<std::vector<FileField>> AnnotatedCsv::map_to(std::span<const TableColumn>
     }
     if (!column)
       return fail(Errc::invalid, column_named(field.name, columns).error().detail + std::string(kSkipColumnsAdvice));
+    if (const std::string& first = field_of_column_.try_emplace(columns[*column].name, field.name).first->second;
+        first != field.name)
+      return fail(Errc::invalid, "the fields " + quoted_excerpt(first) + " and " + quoted_excerpt(field.name) +
+                                     " would share the column " + columns[*column].name +
+                                     "; rename one in the export's query");
     if (is_mapped(*column)) return fail(Errc::invalid, "two fields map to column " + columns[*column].name);
     if (columns[*column].is_key() && !field.fallback) field.fallback = "";
     mapped.push_back({column});

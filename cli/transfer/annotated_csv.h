@@ -2,10 +2,12 @@
 //
 // Always holds
 //   - a field goes to the column NAME_TYPE, such as _value_text, if there is one, and otherwise to the column NAME
+//   - fields with different names never share a column, not even in different blocks
 //   - a key column that a row lacks gets the empty text, which is what InfluxDB means by a missing tag
 //   - the leading fields `result` and `table` are called _result and _table, because tags can have those names too
 #pragma once
 
+#include <map>
 #include <span>
 
 #include "cli/transfer/import_columns.h"
@@ -17,6 +19,8 @@ inline constexpr std::string_view kInfluxTime = "_time", kInfluxResult = "_resul
 
 bool is_annotated(BytesView text);            // the beginning of a file
 bool describes_query(std::string_view name);  // _result, _table, _start and _stop, which a table need not have
+
+bool is_exact_as_double(std::string_view integer);
 
 struct AnnotatedField {
   std::string name;
@@ -51,6 +55,7 @@ class AnnotatedCsv {
   Texts datatypes_, groups_, defaults_, header_;
   bool expects_header_ = false, is_error_ = false;
   std::vector<AnnotatedField> fields_, added_;
+  std::map<std::string, std::string> field_of_column_;  // over all blocks
   std::optional<size_t> time_field_;
   CsvRecord row_;
 };

@@ -202,6 +202,7 @@ Status Importer::begin_block() {
   TRY_STATUS(prepare_rows(*client_));
   const AnnotatedCsv& annotated = *source_.annotated();
   std::string skipped;
+  integers_as_doubles_.clear();
   for (size_t i = 0, value = 0; i < source_.fields().size(); ++i) {
     const AnnotatedField& field = annotated.fields()[i];
     if (!source_.fields()[i].column) {
@@ -209,12 +210,29 @@ Status Importer::begin_block() {
       continue;
     }
     const Type& type = *file_.types[value++];
+    if (type.kind == TypeKind::double_ && (field.type == TypeKind::bigint || field.type == TypeKind::varint))
+      integers_as_doubles_.push_back(i);
     if (i >= annotated.width())
       tell_once("rows without " + field.name + " get an empty text in that key column");
     else if (type.kind != field.type)
-      tell_once(to_cql(*native_type(field.type)) + " values of " + field.name + " are stored as " + to_cql(type));
+      tell_once(to_cql(*native_type(field.type)) + " values of " + field.name +
+                " have no column of their own, and must fit " + to_cql(type));
   }
   if (!skipped.empty()) tell_once("the fields that describe the query are not imported: " + skipped);
+  return {};
+}
+
+Status Importer::check_integers() const {
+  for (const size_t i : integers_as_doubles_) {
+    const std::optional<std::string>& text = source_.record().fields[i];
+    if (!text || is_exact_as_double(*text)) continue;
+    const AnnotatedField& field = source_.annotated()->fields()[i];
+    const std::string type = to_cql(*native_type(field.type));
+    return fail(Errc::invalid,
+                source_.input().name() + ": line " + std::to_string(source_.record().line) + ": a double would round " +
+                    quoted_excerpt(*text) + ". The import stopped there; add the " + type + " column " +
+                    quote_if_needed(column_name_of(field.name) + '_' + type) + " to the table, and repeat it");
+  }
   return {};
 }
 
@@ -246,7 +264,9 @@ Result<int64_t> Importer::timestamp_of(uint64_t row) {
   if (!time) return mark_.first_timestamp + static_cast<int64_t>(row);
   if (horizon_ && row % kRowsPerHorizon == kRowsPerHorizon - 1)
     horizon_ = std::max(horizon_, retention_horizon_of(*client_, table_));
-  if (const Status kept = check_horizon(source_); !kept) {
+  Status kept = check_horizon(source_);
+  if (kept) kept = check_integers();
+  if (!kept) {
     TRY_STATUS(drain());
     return fail(kept.error());
   }

@@ -83,6 +83,7 @@ class Importer {
   void tell_once(const std::string& text);
   bool has_own_timestamps() const { return goes_on_ || source_.annotated(); }
   Status check_horizon(const ImportSource& source) const;
+  Status check_integers() const;
   Status check_file_against_horizon() const;
   Result<int64_t> timestamp_of(uint64_t row);
   Status report_repeats();
@@ -112,6 +113,7 @@ class Importer {
   std::optional<CqlClient> client_;
   TableFacts facts_;
   std::vector<TableColumn> source_columns_;  // the table's, as the source is to see them
+  std::vector<size_t> integers_as_doubles_;  // fields of that block
   uint64_t block_ = 0;                       // of the source, for which the statements are prepared
   FileColumns file_;
   std::optional<size_t> nanos_field_;            // the field whose nanoseconds fill the last of file_.columns

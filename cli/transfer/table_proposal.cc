@@ -121,7 +121,13 @@ Result<Key> annotated_key(const Columns& columns) {
   auto time = index_of(columns, kInfluxTime);
   if (!time) time = index_of(columns, "_stop");
   if (time) key.push_back({*time});
-  if (time && columns[*time].has_nanos && !index_of(columns, kNanosColumn)) key.push_back({*time, true});
+  if (time && columns[*time].has_nanos) {
+    if (index_of(columns, kNanosColumn))
+      return fail(
+          Errc::invalid,
+          "its times need the column nanos, which is also a field's name; rename that field in the export's query");
+    key.push_back({*time, true});
+  }
   if (key.empty()) return fail(Errc::invalid, "it has no _time and no tags; name the primary key with --key NAME,...");
   return key;
 }

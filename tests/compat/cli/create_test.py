@@ -112,6 +112,23 @@ def annotated_csv_keeps_all_rows():
 
 
 @test
+def annotated_csv_merges_and_rounds_nothing():
+    """Tags that would share a column are rejected, and so is an integer that a double column would round."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_flux_odd"))
+    row = "2020-01-01T01:00:00.000001Z,{},temp,,a"
+    for first, second in (("Room", "room"), ("a-b", "a_b")):
+        refused(load("cli_flux_odd.t", block("double", [first], [row.format(1)]) + block("double", [second], [row.format(2)])), "would share")
+    refused(load("cli_flux_odd.t", block("double", ["nanos"], [row.format(1)])), "column nanos")
+    done(load("cli_flux_odd.t", block("double", ["room"], [row.format(1.5)])))
+    done(load("cli_flux_odd.t", block("long", ["room"], [row.format(2**60)])))
+    large = block("long", ["room"], [row.format(2**53 + 1)])
+    refused(load("cli_flux_odd.t", large), "would round", '"_value_bigint"')
+    done(cql('ALTER TABLE cli_flux_odd.t ADD "_value_bigint" bigint'))
+    done(load("cli_flux_odd.t", large))
+    assert rows('SELECT "_value_bigint" AS n FROM cli_flux_odd.t') == [{"n": 2**53 + 1}]
+
+
+@test
 def annotated_csv_stops_at_the_horizon():
     """A file with a row below the retention horizon writes nothing, and a pipe stops at that row."""
     done(cql("DROP KEYSPACE IF EXISTS cli_flux_old; CREATE KEYSPACE cli_flux_old WITH replication = "
