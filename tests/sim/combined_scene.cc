@@ -181,7 +181,10 @@ Task<size_t> Scene::pick() {
     for (size_t m = 0; m < cluster.size(); ++m) {
       if (!has_power(m)) continue;
       ++running;
-      if (cluster.node(m).node().catalog().schema()->version == newest_schema_->version) current.push_back(m);
+      // A node that has just started may still be applying what its catalog has; `ringlet serve` admits no client until then.
+      Shards& shards = cluster.node(m).node().shards();
+      const Shard& last = shards[ShardId{static_cast<uint16_t>(shards.count() - 1)}];
+      if (last.schema->version == newest_schema_->version) current.push_back(m);
     }
     if (running > cluster.size() / 2 && !current.empty()) co_return current[below(current.size())];
     if (has_failed()) break;
