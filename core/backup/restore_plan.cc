@@ -59,6 +59,34 @@ Status check_same_columns(const Table& from, const Table& to, bool is_same = fal
   return {};
 }
 
+// Whether adding and dropping columns can have turned `earlier` into `later`. A column's ID is never used for another name.
+bool descends_from(const Table& later, const Table& earlier) {
+  const auto is_kept_or_dropped = [&](const Column& column) {
+    const Column* kept = later.find(column.id);
+    if (kept == nullptr) return later.dropped_at(column.id) > earlier.dropped_at(column.id);
+    return kept->name == column.name && kept->kind == column.kind && same_type(*kept->type, *column.type);
+  };
+  const auto is_known = [&](const DroppedColumn& gone) { return later.dropped_at(gone.id) >= gone.dropped_at; };
+  return later.next_column_id >= earlier.next_column_id && std::ranges::all_of(earlier.statics, is_kept_or_dropped) &&
+         std::ranges::all_of(earlier.regulars, is_kept_or_dropped) && std::ranges::all_of(earlier.dropped, is_known);
+}
+
+// The nodes of a ring may have saved different versions of a table, because it was being altered or one of them was behind. The first
+// node creates the table from its own version, and a node with a later one brings the columns up to date.
+Status follow_latest_columns(const Table& from, const Table& made, std::vector<CatalogChange>& changes) {
+  TRY_STATUS(check_same_keys(from, made));
+  if (descends_from(made, from)) return {};
+  if (!descends_from(from, made)) return check_same_columns(from, made);
+  auto table = std::make_shared<Table>(made);
+  table->statics = from.statics;
+  table->regulars = from.regulars;
+  table->dropped = from.dropped;
+  table->next_column_id = from.next_column_id;
+  std::erase_if(table->indexes, [&from](const TableIndex& index) { return from.find(index.column) == nullptr; });
+  changes.push_back(PutTable{std::move(table)});
+  return {};
+}
+
 bool is_recreated(const Table& from, const Table& there, const DroppedTables& dropped) {
   return dropped.contains(from.id) && there.id != from.id && full_name(there) == full_name(from) &&
          !is_data_set(there.id);
@@ -127,6 +155,7 @@ Result<RestoreTarget> target_of(const TableRef& from, const RestoreRequest& requ
     TRY_STATUS(check_same_columns(*from, *there, is_made || target.renumbered));
     target.to = target.undoes_drop ? with_saved_options(*there, *from) : nullptr;
     if (!target.to) target.to = there;
+    target.is_new = is_made && !target.undoes_drop && !check_same_columns(*from, *there);
     if (request.of_ring && request.replace && !is_made) return emptied(std::move(target), there, id);
   } else {
     TRY(target.to, new_table(*from, keyspace, name, schema, id));
@@ -228,6 +257,10 @@ Result<CatalogCommand> restore_schema(const SnapshotManifest& snapshot, const st
   std::set<std::string> keyspaces;
   for (const RestoreTarget& target : targets) {
     const TableRef there = schema.table(target.to->keyspace, target.to->name);
+    if (there && there->id == target.to->id && target.is_new && !target.instead_of) {
+      TRY_STATUS(follow_latest_columns(*target.from, *there, command.changes));
+      continue;
+    }
     if (there && there->id == target.to->id) {
       TRY_STATUS(check_same_columns(*target.from, *there, target.instead_of || target.renumbered));
       if (const TableRef changed = target.undoes_drop ? with_saved_options(*there, *target.from) : nullptr)

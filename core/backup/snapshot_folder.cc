@@ -52,6 +52,20 @@ Status remove_half(Disk& disk, const std::string& name) {
   return remove_tree(disk, snapshot_folder(name), unfinished_path(name));
 }
 
+// The nodes may have saved different versions of the schema. The latest version of a table describes the files of all of them.
+SchemaRef with_later_tables(const Schema& known, const Schema& other) {
+  auto schema = std::make_shared<Schema>(known);
+  for (const auto& [name, theirs] : other.keyspaces) {
+    KeyspaceRef& slot = schema->keyspaces[name];
+    auto keyspace = std::make_shared<Keyspace>(slot ? *slot : *theirs);
+    keyspace->types.insert(theirs->types.begin(), theirs->types.end());
+    for (const auto& [table_name, table] : theirs->tables)
+      if (TableRef& own = keyspace->tables[table_name]; !own || own->version < table->version) own = table;
+    slot = std::move(keyspace);
+  }
+  return schema;
+}
+
 std::unexpected<Error> no_such(const std::string& name) {
   return fail(Errc::not_found, "there is no snapshot " + name);
 }
@@ -158,6 +172,7 @@ Result<SnapshotManifest> read_snapshot_with_parts(Disk& disk, const std::string&
     if (!there) break;
     TRY(const SnapshotManifest manifest, read_snapshot(disk, snapshot_part(name, part)));
     for (const SnapshotFile& file : manifest.files) whole.files.emplace_back(file).part = part;
+    whole.schema = with_later_tables(*whole.schema, *manifest.schema);
   }
   return whole;
 }

@@ -72,6 +72,29 @@ TEST_SUITE("restore_plan") {
     CHECK(again->changes.empty());
   }
 
+  TEST_CASE("nodes that saved different versions of a table restore the latest columns, whichever comes first") {
+    Table altered = plain_table(1, "t");
+    altered.dropped = {{ColumnId{2}, "a", altered.regulars[0].type, ColumnKind::regular, Timestamp{7}}};
+    altered.regulars = {altered.regulars[1],
+                        Column{ColumnId{4}, "c", native_type(TypeKind::int_), ColumnKind::regular, 0}};
+    altered.next_column_id = ColumnId{5};
+    const std::vector parts{snapshot_of(schema_of({plain_table(1, "t")})), snapshot_of(schema_of({altered}))};
+    const RestoreRequest request{.snapshot = "s", .of_ring = id_of(50)};
+    for (const bool plans_late : {false, true})
+      for (const size_t first : {0u, 1u}) {
+        SchemaRef schema = std::make_shared<Schema>();
+        for (const size_t node : {first, 1 - first}) {
+          const auto plan = plan_restore(parts[node], request, plans_late ? *schema : kNothing, new_id);
+          REQUIRE(plan);
+          const auto command = restore_schema(parts[node], *plan, *schema);
+          REQUIRE(command);
+          if (!command->changes.empty()) schema = apply(*schema, *command).value();
+        }
+        CHECK_EQ(schema->table("ks", "t")->find("a"), nullptr);
+        CHECK_NE(schema->table("ks", "t")->find("c"), nullptr);
+      }
+  }
+
   TEST_CASE("a table of the same columns takes the files; one of other columns, keys or types is refused in words") {
     const SnapshotManifest snapshot = snapshot_of(schema_of({plain_table(1, "t")}));
     const RestoreRequest all{.snapshot = "s"};
