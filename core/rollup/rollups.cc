@@ -11,6 +11,7 @@
 #include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/retention/scoped_hold.h"
 #include "core/rollup/rollup_window.h"
 
 namespace ringlet {
@@ -217,7 +218,15 @@ Task<void> Rollups::run() {
     if (work.next_pass <= clock.now()) {
       const bool was_done = work.done.has_value();
       co_await add_missing_columns(target, work);
+      const TableRef source = source_of(*target);
+      const bool ages_out = source && retention_limits(source->options).max_age_seconds != 0;
+      const uint64_t written_before = work.written;
+      // The periodic commit log may still lose a window that was just written, so its rows stay until the log is synced.
+      std::optional<ScopedHold> hold;
+      if (ages_out) hold.emplace(node_.retention_holds(), source->id, needed_from(source->id));
       const Status passed = co_await pass(target, work);
+      if (ages_out && work.written != written_before) std::ignore = co_await node_.log().sync();
+      hold.reset();
       count_wait(*target, work);
       const std::string trouble = passed || task().is_stopping() ? "" : passed.error().detail;
       if (work.trouble.empty() && !trouble.empty())
