@@ -99,7 +99,8 @@ void Model::clear(int64_t now, const std::string& column) {
   writes_.push_back({.time = {now, now}, .running_time = INT64_MIN, .is_acknowledged = true});
   for (auto& [key, row] : rows_)
     for (auto& [name, history] : row)
-      if (column.empty() || name == column) history.push_back({.write = writes_.size() - 1, .is_local = true});
+      if (column.empty() || name == column)
+        history.push_back({.write = writes_.size() - 1, .is_local = true, .is_clearing = true});
 }
 
 Model Model::backup(int64_t began) const {
@@ -133,7 +134,7 @@ std::vector<const std::string*> Model::allowed(const History& history, const Rea
     const bool may_be_dead = !version.value || write.expiry().from - slack <= reading.time.to;
     if (version.value && write.expiry().to + slack > reading.time.from) values.push_back(&*version.value);
     if (may_be_dead || (version.retired_at != kEndOfTime && !reading.is_forwarded)) values.push_back(nullptr);
-    if (write.is_sure() && !(may_be_dead && reading.may_miss_deletions && !version.is_local)) return values;
+    if (write.is_sure() && !(may_be_dead && reading.may_miss_deletions && !version.is_clearing)) return values;
   }
   values.push_back(nullptr);
   return values;

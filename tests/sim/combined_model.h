@@ -49,7 +49,8 @@ struct Version {
   size_t write = 0;
   Cell value;  // nullopt: a deletion
   double number = 0;
-  bool is_local = false;  // it comes from TRUNCATE, DROP or a restore, which uplinks and roll-ups do not follow
+  bool is_local = false;     // it comes from TRUNCATE, DROP or a restore, which uplinks and roll-ups do not follow
+  bool is_clearing = false;  // it is the TRUNCATE or DROP itself, which no replica can miss
   int64_t retired_at = kEndOfTime;  // retention may have removed it since then
   bool is_retired_by_size = false;
 };
