@@ -32,17 +32,22 @@ Timestamp Rollups::needed_by_peers(const Table& target, const Work& work) {
 Task<Result<bool>> Rollups::has_emptied_stream(const Rollup& rollup, Work& work, size_t streams) {
   if (streams >= node_.shards().count()) co_return false;
   bool has_emptied = false;
+  size_t shards_with_changes = 0;
   auto look = [&](Shard& shard) -> Task<Status> {
     auto counts = shard.engine.table_counts();
     const TableCounts &log = counts[rollup.log->id], &source = counts[rollup.source->id];
-    if (log.sstables != 0 || log.memtable_partitions != 0) co_return Status{};
+    if (log.sstables != 0 || log.memtable_partitions != 0) {
+      ++shards_with_changes;
+      co_return Status{};
+    }
     const auto [before, is_first] = work.empty_at.try_emplace(shard.id, 0);
     has_emptied |= std::exchange(before->second, log.flushes) != log.flushes;
     has_emptied |= is_first && (source.sstables != 0 || source.memtable_partitions != 0);
     co_return Status{};
   };
   CO_TRY_STATUS(co_await node_.shards().run_on_all(look));
-  co_return has_emptied;
+  // A change that came just after the read hides whether its stream had been emptied.
+  co_return has_emptied || shards_with_changes > streams;
 }
 
 // The spans are read after the changes and before the streams' beginnings. So a change that the pass has missed is in a span, and a
