@@ -43,9 +43,9 @@ def block(datatype, tags, lines):
 def create_keeps_a_file_sorted_by_series():
     """A label that changes only after the sample joins the key of a file, and fails the import of a pipe."""
     done(cql("DROP KEYSPACE IF EXISTS cli_whole"))
-    dice = random.Random(1)  # long remarks fill the sample with few rows; the commit log would compress equal ones
+    rng = random.Random(1)  # long remarks fill the sample with few rows; the commit log would compress equal ones
     text = "time,value,field,remark,sensor_id\n" + "".join(
-        f"{1767571200000 + i},{i}.5,{field},{dice.randbytes(2000).hex()},north\n"
+        f"{1767571200000 + i},{i}.5,{field},{rng.randbytes(2000).hex()},north\n"
         for field in ("humidity", "temperature") for i in range(1100))
     for table, content in (("cli_whole.plain", text), ("cli_whole.packed", gzip.compress(text.encode()))):
         created = done(load(table, content))
