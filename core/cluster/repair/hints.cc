@@ -247,11 +247,12 @@ Task<void> Hints::forget_oldest(NodeId node) {
   co_await run_on(env_.background, drop);
 }
 
-// A file that cannot be removed now is sent again after the next start.
+// A file that cannot be removed now is sent again after the next start. The removal is synced, because a hint that returns with a power
+// cut can bring back a row whose tombstone has been purged since.
 void Hints::drop_oldest(const NodeId& node) {
   OfNode& of = nodes_[node];
   const auto [number, bytes] = of.files.front();
-  (void)env_.disk.remove(path_of(node, number));
+  if (env_.disk.remove(path_of(node, number))) (void)env_.disk.sync_directory(folder_of(node));
   MUST(bytes_ >= bytes);
   bytes_ -= bytes;
   of.files.pop_front();

@@ -89,6 +89,26 @@ TEST_SUITE("hints") {
     });
   }
 
+  TEST_CASE("delivered hints do not return after a power cut") {
+    for (uint64_t seed = 1; seed <= 8; ++seed)
+      sim::run_sim(seed, [](sim::SimWorld& world) -> Task<void> {
+        require_ok(world.disk.make_directory("hints"));
+        require_ok(world.disk.sync_directory(""));
+        Hints before(world.env);
+        co_await keep(before, node_of(1), "a");
+        CHECK_EQ(keys_of(co_await before.oldest(node_of(1))), "a ");
+        co_await before.forget_oldest(node_of(1));
+        world.disk.crash();
+        co_await before.stop();
+        world.restart(0);
+
+        Hints after(world.env);
+        require_ok(co_await after.open());
+        CHECK((co_await after.missed_by()).empty());
+        co_await after.stop();
+      });
+  }
+
   TEST_CASE("what comes within a second shares one sync") {
     sim::run_sim(1, [](sim::SimWorld& world) -> Task<void> {
       require_ok(world.disk.make_directory("hints"));
