@@ -24,6 +24,8 @@ class ChangeFeed {
   virtual std::vector<std::string> begin_flush(const TableRef& table, const Memtable* memtable) = 0;
   virtual void flushed(const TableRef& table, const Memtable* memtable,
                        const SstableReader& file) = 0;  // and committed
+  // The table has unlinked files, so second names for them now take space of their own.
+  virtual void unlinked() = 0;
   // A restore has added rows on any shard. Only shard 0's feed hears of it (restore_notice.h).
   virtual void restored(const Table& table, Bytes mark) = 0;
 

@@ -3,6 +3,7 @@
 
 #include "core/data/keys.h"
 #include "core/env/run_on.h"
+#include "core/storage/change_feed.h"
 #include "core/storage/engine.h"
 #include "core/storage/index/filter_slices.h"
 #include "core/storage/sstable/write_attempts.h"
@@ -123,6 +124,7 @@ Task<void> FileStore::unlink(TableId table, std::vector<FileId> dead) {
     if (!dead.empty() && !disk.sync_directory(sstable_folder(table))) dead.clear();
   };
   co_await run_on(shard_.env.background, remove_all);
+  if (const StoreRef store = shard_.find(table); store && store->feed != nullptr) store->feed->unlinked();
   if (!dead.empty()) (void)co_await shard_.local.forget_dead(std::move(dead));
 }
 

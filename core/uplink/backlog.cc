@@ -272,6 +272,10 @@ std::vector<UplinkBacklog::FilePart> UplinkBacklog::files() const {
   return all;
 }
 
+void UplinkBacklog::check_limits_now() {
+  if (!files().empty()) keeper_.wake();
+}
+
 Task<void> UplinkBacklog::look_after_files() {
   const Clock& clock = here_.env.clock;
   count_waiting_time();

@@ -110,6 +110,7 @@ class UplinkBacklog {
   // --- what happens to the tables (core/storage/change_feed.h) --------------------------------------------------------
   void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end);
   void flushed(const TableRef& table, const Memtable* memtable, const SstableReader& file);
+  void check_limits_now();
 
   // --- for the sender -------------------------------------------------------------------------------------------------
   Instant cover(

@@ -49,6 +49,10 @@ void Uplinks::OfShard::flushed(const TableRef& table, const Memtable* memtable, 
   for (const One& one : all) one.backlog->flushed(table, memtable, file);
 }
 
+void Uplinks::OfShard::unlinked() {
+  for (const One& one : all) one.backlog->check_limits_now();
+}
+
 void Uplinks::OfShard::restored(const Table& table, Bytes mark) {
   MUST(on_restore != nullptr);
   on_restore(table.keyspace + "." + table.name, std::move(mark));

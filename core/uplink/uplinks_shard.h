@@ -28,6 +28,7 @@ class Uplinks::OfShard final : public ChangeFeed {
   void written(const TableRef& table, const Memtable* memtable, BytesView mutation, LogPosition end) override;
   std::vector<std::string> begin_flush(const TableRef& table, const Memtable* memtable) override;
   void flushed(const TableRef& table, const Memtable* memtable, const SstableReader& file) override;
+  void unlinked() override;
   void restored(const Table& table, Bytes mark) override;
 
   UplinkShard here;

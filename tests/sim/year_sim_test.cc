@@ -381,6 +381,7 @@ class Year {
     CHECK_LE(site_.incomplete_windows(),
              is_calm() ? 0 : (exact_windows_ / 100) + (uint64_t{2} * kSensors * misleadings_));
     CHECK_LE(site_.peak_table_bytes, kTableBytesMax * 12 / 10);
+    CHECK_LE(site_.peak_disk_bytes, kDiskBytes / 10 * 9);
 
     // The run has reached what it is meant to check.
     CHECK_GE(site_.peak_table_bytes, kTableBytesMax * 9 / 10);
