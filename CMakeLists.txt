@@ -54,7 +54,7 @@ ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/tim
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
                                         core/cluster core/uplink core/backup core/node core/ingest thirdparty::sodium)
 ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
-ringlet_folder(core/rollup LINKS core/base core/env core/data core/storage core/meta core/retention core/query core/node)
+ringlet_folder(core/rollup LINKS core/base core/env core/data core/storage core/meta core/retention core/ring core/query core/node)
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/retention core/meta core/shard core/ring core/query core/uplink
                                  core/recovery core/backup core/membership core/node)
 ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health

@@ -222,7 +222,7 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
       for (const auto& [table, horizon] : before)
         if (!horizons_.contains(table)) parts_.holds.forget(table);
       for (const auto& [table, horizon] : horizons_)
-        if (horizon > parts_.holds.horizon(table)) parts_.holds.raise(table, horizon);
+        if (horizon > parts_.holds.horizon(table)) parts_.holds.raise(table, horizon, source == Source::own_limits);
       std::erase_if(warned_of_eviction_, [this](const auto& one) { return !schema().table(one.first); });
       co_await publish(has_stored);
     }

@@ -33,10 +33,9 @@ class RetentionHolds {
   void remove(RetentionHold& hold) { std::erase(holds_, &hold); }  // before the hold is destroyed
 
   // Rows whose newest write is older than this are gone. It rises before they do. kNoTimestamp: the table has no horizon.
-  Timestamp horizon(const TableId& table) const {
-    const auto found = horizons_.find(table);
-    return found == horizons_.end() ? kNoTimestamp : found->second;
-  }
+  Timestamp horizon(const TableId& table) const { return of(table).current; }
+  // The same, without what peers have raised since the start.
+  Timestamp own_horizon(const TableId& table) const { return of(table).own; }
 
   // The rest is for Retention.
   Timestamp needed_from(const TableId& table, bool has_change_log) const {
@@ -45,12 +44,22 @@ class RetentionHolds {
     for (const RetentionHold* hold : holds_) oldest = std::min(oldest, hold->needed_from(table));
     return oldest;
   }
-  void raise(const TableId& table, Timestamp horizon) { horizons_[table] = horizon; }
+  void raise(const TableId& table, Timestamp horizon, bool is_own = true) {
+    horizons_[table] = {horizon, is_own ? horizon : own_horizon(table)};
+  }
   void forget(const TableId& table) { horizons_.erase(table); }
 
  private:
+  struct Horizon {
+    Timestamp current = kNoTimestamp, own = kNoTimestamp;
+  };
+  Horizon of(const TableId& table) const {
+    const auto found = horizons_.find(table);
+    return found == horizons_.end() ? Horizon{} : found->second;
+  }
+
   std::vector<RetentionHold*> holds_;
-  std::map<TableId, Timestamp> horizons_;
+  std::map<TableId, Horizon> horizons_;
 };
 
 }  // namespace ringlet

@@ -8,7 +8,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kRollupRecordsVersion = 2;
+constexpr uint8_t kRollupRecordsVersion = 3;
 
 }  // namespace
 
@@ -39,6 +39,7 @@ Bytes encode_rollup_records(const RollupRecords& records) {
       out.signed_vint(stream);
       out.signed_vint(position);
     }
+    out.signed_vint(record.accounted_at.raw);
   }
   return bytes;
 }
@@ -48,7 +49,7 @@ Result<RollupRecords> decode_rollup_records(BytesView bytes) {
   const uint8_t version = in.u8();
   if (version < 1 || version > kRollupRecordsVersion)
     return fail(Errc::corrupt,
-                "metadata.db: the roll-up records have version " + std::to_string(version) + ", not 1 or 2");
+                "metadata.db: the roll-up records have version " + std::to_string(version) + ", not 1 to 3");
   RollupRecords records;
   for (uint64_t left = in.unsigned_vint(); left > 0; --left) {
     const BytesView id = in.bytes(sizeof(TableId));
@@ -64,6 +65,7 @@ Result<RollupRecords> decode_rollup_records(BytesView bytes) {
       const int64_t stream = in.signed_vint();
       record.accounted[stream] = in.signed_vint();
     }
+    if (version >= 3) record.accounted_at.raw = in.signed_vint();
   }
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up records are corrupt");
   return records;

@@ -1,10 +1,10 @@
 // RollupRecord: what a node remembers about a roll-up beside its cursors, in the setting "rollup_records" of metadata.db. Pure.
 //
-// Version 2
+// Version 3
 //   u8 version, vint n, n x (target's id, vint incomplete windows, vint seconds waited,
 //                            vint marks x u64, vint counted windows x u32,
-//                            vint streams x (signed vint stream, signed vint position))
-// Version 1 lacks the streams.
+//                            vint streams x (signed vint stream, signed vint position), signed vint their time)
+// Version 2 lacks the time, and version 1 the streams too.
 //
 // Earlier releases do not read this setting, so no format version gates it.
 #pragma once
@@ -29,6 +29,7 @@ struct RollupRecord {
   ColumnMarks columns;           // whose values up to the stored cursors are in the target
   // By stream: changes up to here are in the target, or their loss is counted. Unlike a cursor, this outlasts a scan and an empty stream.
   std::map<int64_t, int64_t> accounted;
+  Timestamp accounted_at{0};  // the changes behind those positions arrived after this time
   friend bool operator==(const RollupRecord&, const RollupRecord&) = default;
 };
 using RollupRecords = std::map<TableId, RollupRecord>;  // by target

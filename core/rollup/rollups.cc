@@ -305,8 +305,7 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   const bool is_whole = !std::exchange(work.has_log_gap, false);
   const Timestamp unread_from = std::exchange(work.unread_from, began);
   if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
-    count_omission(work, number_bytes(unread_from.raw),
-                   "windows may be missing: retention removed rows of the source before they were read");
+    count_omission(work, number_bytes(unread_from.raw), kRemovedUnread);
   ColumnMarks new_columns = rollup.coverage.marks();
   const ColumnMarks known = std::exchange(work.columns, new_columns);
   std::erase_if(new_columns, [&known](ColumnMark mark) { return known.contains(mark); });

@@ -68,6 +68,8 @@ class Rollups final : public RetentionHold {
 
  private:
   static constexpr int64_t kGraceMs = 2000;  // for rows of a window's last moment
+  static constexpr const char* kRemovedUnread =
+      "windows may be missing: retention removed rows of the source before they were read";
 
   struct Pending {                                   // a window that waits
     Instant latest;                                  // when it is written at the latest
@@ -108,9 +110,11 @@ class Rollups final : public RetentionHold {
     bool has_log_gap = false;            // until a scan begins for it
     bool has_stale_plan = false;         // the source got a column while the log was read, so the pass is repeated
     StreamPositions accounted, accounted_settling;  // become record.accounted as `read` and `settling` become `done`
+    Timestamp settling_read_at{0};                  // becomes record.accounted_at with them
     // Of the values that only a scan can find, because the log dropped their changes or the target lacked their columns.
     std::optional<int64_t> unwatched_expiry_us;
-    std::map<ShardId, uint64_t> empty_at;  // the log's flushes on each shard, when its stream was last seen empty
+    Timestamp dropped_from = kNothingNeeded;  // the oldest write whose change was dropped before the first pass
+    std::map<ShardId, uint64_t> empty_at;     // the log's flushes on each shard, when its stream was last seen empty
   };
   struct Page {
     std::vector<Cells> rows;
@@ -151,7 +155,9 @@ class Rollups final : public RetentionHold {
   void note_caught_up(Work& work);
   static Timestamp needed_by_peers(const Table& target, const Work& work);
   Task<Result<bool>> has_emptied_stream(const Rollup& rollup, Work& work, size_t streams);
-  Task<Result<bool>> note_dropped_expiry(const Rollup& rollup, Work& work);  // true: changes with a TTL were dropped
+  Task<Result<bool>> note_dropped_expiry(const Rollup& rollup, Work& work);  // true: a span was dropped
+  Timestamp answerable_horizon(const Table& source) const;
+  static void begin_settling(Work& work, Instant settled_at);
   static void note_unwatched(Work& work, int64_t expires_us);
   static void account_for(Work& work, const StreamPositions& positions);
   void advance_cursors(const Rollup& rollup, Work& work, Instant written_through);

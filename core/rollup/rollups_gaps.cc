@@ -4,6 +4,7 @@
 #include "core/base/planted.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/ring/consistency.h"
 #include "core/rollup/rollups.h"
 
 namespace ringlet {
@@ -71,6 +72,8 @@ Task<Result<bool>> Rollups::note_dropped_expiry(const Rollup& rollup, Work& work
   for (const ExpirySpan& span : spans) {
     const int64_t expires_us = std::clamp<int64_t>(span.earliest.raw, 0, INT64_MAX / 1'000'000) * 1'000'000;
     if (!is_new || expires_us >= work.new_since.raw) note_unwatched(work, expires_us);
+    if (!is_new && work.unread_from == kNoTimestamp)
+      work.dropped_from = std::min(work.dropped_from, std::max(span.oldest, work.record.accounted_at));
     account_for(work, {{span.stream, span.last}});
   }
   co_return !spans.empty();
@@ -90,25 +93,38 @@ void Rollups::account_for(Work& work, const StreamPositions& positions) {
 // Runs after a pass that leaves no scan. Unwatched values are safe once the windows of the scan that followed them are written.
 void Rollups::advance_cursors(const Rollup& rollup, Work& work, Instant written_through) {
   const Clock& clock = node_.env().clock;
+  if (const Timestamp from = std::exchange(work.dropped_from, kNothingNeeded);
+      from < answerable_horizon(*rollup.source))
+    count_omission(work, number_bytes(from.raw), kRemovedUnread);
   if (work.unwatched_expiry_us && *work.unwatched_expiry_us <= clock.wall().raw)
     count_omission(
         work, "ttl" + number_bytes(*std::exchange(work.unwatched_expiry_us, std::nullopt)),
         "windows may be incomplete: values with a TTL may have expired before they were counted, because the "
         "change log dropped them unread or the roll-up lacked their columns. Raise the TTL or the log's limits");
-  if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) {
-    work.settling = work.read;
-    work.accounted_settling = work.accounted;
-    work.settled_at = written_through;
-  }
+  if (work.windows.empty() || PLANTED(rollup_cursor_ahead)) begin_settling(work, written_through);
   if (work.settling && work.settled_at <= written_through) {
     work.done = std::exchange(work.settling, {});
+    // The time follows only new positions, so that an idle roll-up has nothing to store.
+    if (work.record.accounted != work.accounted_settling) work.record.accounted_at = work.settling_read_at;
     work.record.accounted = work.accounted_settling;
     if (!rollup.takes_all_columns || rollup.coverage.missing.empty()) work.unwatched_expiry_us.reset();
   }
-  if (work.settling || work.windows.empty()) return;
+  if (!work.settling && !work.windows.empty()) begin_settling(work, clock.now() + millis(rollup.every_ms + kGraceMs));
+}
+
+void Rollups::begin_settling(Work& work, Instant settled_at) {
   work.settling = work.read;
   work.accounted_settling = work.accounted;
-  work.settled_at = clock.now() + millis(rollup.every_ms + kGraceMs);
+  work.settling_read_at = work.unread_from;
+  work.settled_at = settled_at;
+}
+
+// A horizon that other replicas raised while this node was down does not count here: they had the same changes in their own logs.
+Timestamp Rollups::answerable_horizon(const Table& source) const {
+  const KeyspaceRef keyspace = node_.catalog().schema()->keyspace(source.keyspace);
+  const bool has_other_replicas = !node_.is_alone() && keyspace && replication_factor(keyspace->replication) > 1;
+  const RetentionHolds& holds = node_.retention_holds();
+  return has_other_replicas ? holds.own_horizon(source.id) : holds.horizon(source.id);
 }
 
 }  // namespace ringlet

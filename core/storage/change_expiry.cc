@@ -10,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kExpirySpansVersion = 1;
+constexpr uint8_t kExpirySpansVersion = 2;
 
 double positions_between(int64_t from, int64_t to) {
   return std::abs(static_cast<double>(to) - static_cast<double>(from));
@@ -23,24 +23,30 @@ void ExpirySpan::include(const ExpirySpan& other) {
   first = std::min(first, other.first);
   last = std::max(last, other.last);
   earliest = std::min(earliest, other.earliest);
+  oldest = std::min(oldest, other.oldest);
 }
 
 std::string expiry_spans_setting(const TableId& log, ShardId shard) {
   return "change_expiry/" + to_hex(log.bytes()) + "/" + std::to_string(shard.raw);
 }
 
-Seconds earliest_expiry(BytesView body) {
+std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position, bool has_retention) {
   static_assert(kNoExpiry > Seconds{0});
-  Seconds earliest = kNoExpiry;
+  const ExpirySpan lasting{stream, position, position, kNoExpiry};
+  ExpirySpan span = lasting;
+  const auto note = [&span, has_retention](Timestamp written, Seconds expires) {
+    span.earliest = std::min(span.earliest, expires);
+    if (has_retention) span.oldest = std::min(span.oldest, written);
+  };
   MutationReader mutation(body);
   for (RangeWrite range; mutation.next_range(range);) continue;
   for (BytesView position, row; mutation.next_row(position, row);) {
     RowReader values(row);
-    earliest = std::min(earliest, values.liveness().expires);
+    if (const Liveness& live = values.liveness(); !live.none()) note(live.at, live.expires);
     for (CellView cell; values.next(cell);)
-      if (cell.kind == CellKind::expiring) earliest = std::min(earliest, cell.local);
+      if (cell.kind != CellKind::tombstone) note(cell.at, cell.kind == CellKind::expiring ? cell.local : kNoExpiry);
   }
-  return earliest;
+  return span == lasting ? std::nullopt : std::optional(span);
 }
 
 void append_span(ExpirySpans& spans, const ExpirySpan& span) {
@@ -73,19 +79,22 @@ Bytes encode_expiry_spans(const ExpirySpans& spans) {
   out.u8(kExpirySpansVersion);
   out.unsigned_vint(spans.size());
   for (const ExpirySpan& span : spans)
-    for (const int64_t field : {span.stream, span.first, span.last, span.earliest.raw}) out.signed_vint(field);
+    for (const int64_t field : {span.stream, span.first, span.last, span.earliest.raw, span.oldest.raw})
+      out.signed_vint(field);
   return bytes;
 }
 
 Result<ExpirySpans> decode_expiry_spans(BytesView bytes) {
   ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kExpirySpansVersion)
+  const uint8_t version = in.u8();
+  if (version < 1 || version > kExpirySpansVersion)
     return fail(Errc::corrupt,
-                "metadata.db: a change log's expiry spans have version " + std::to_string(version) + ", not 1");
+                "metadata.db: a change log's expiry spans have version " + std::to_string(version) + ", not 1 or 2");
   ExpirySpans spans;
   for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
     ExpirySpan& span = spans.emplace_back();
     for (int64_t* field : {&span.stream, &span.first, &span.last, &span.earliest.raw}) *field = in.signed_vint();
+    if (version >= 2) span.oldest.raw = in.signed_vint();
   }
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: a change log's expiry spans are corrupt");
   return spans;

@@ -1,13 +1,14 @@
-// ExpirySpan: which parts of a change log hold writes with a TTL, and when the first of those expires. Pure.
+// ExpirySpan: a part of a change log with writes that a TTL or retention may remove, and when the first of those goes. Pure.
 //
-// The flush of a change log commits its span in a setting of metadata.db, so the span outlasts both the changes and the expired values.
-// A reader that has missed changes can therefore tell whether a value may have expired unseen.
+// The flush of a change log commits its span in a setting of metadata.db, so the span outlasts both the changes and the removed values.
+// A reader that has missed changes can therefore tell whether a value may have gone unseen.
 //
-// Version 1: u8 version, vint n, n x (signed vints: stream, first, last, earliest expiry).
+// Version 2: u8 version, vint n, n x (signed vints: stream, first, last, earliest expiry, oldest timestamp). Version 1 lacks the last.
 // Earlier releases do not read this setting, so no format version gates it.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,8 +20,9 @@
 namespace ringlet {
 
 struct ExpirySpan {
-  int64_t stream = 0, first = 0, last = 0;  // the positions of the first and the last change with a TTL
+  int64_t stream = 0, first = 0, last = 0;  // the positions of the first and the last such change
   Seconds earliest;
+  Timestamp oldest{INT64_MAX};            // of the writes to a table with retention
   void include(const ExpirySpan& other);  // REQUIRES: it has the same stream
   friend bool operator==(const ExpirySpan&, const ExpirySpan&) = default;
 };
@@ -31,8 +33,8 @@ inline constexpr size_t kExpirySpansMax = 16;
 
 std::string expiry_spans_setting(const TableId& log, ShardId shard);
 
-// When the first row or value of this mutation expires, or kNoExpiry. Static columns do not count.
-Seconds earliest_expiry(BytesView body);
+// The span of one mutation, or none if neither a TTL nor retention can remove its rows. Static columns do not count.
+std::optional<ExpirySpan> span_of_change(BytesView body, int64_t stream, int64_t position, bool has_retention);
 
 // Beyond kExpirySpansMax, two neighbors are merged, so that older spans are longer.
 void append_span(ExpirySpans& spans, const ExpirySpan& span);

@@ -184,8 +184,9 @@ size_t log_change(TableStore& base, BytesView body, LogPosition end, Timestamp n
   if (end <= log.flushed_through) return 0;  // a replay: the log was flushed, and its base table was not
   const Mutation rows = change_rows(*base.table, body, log.stream, end, now);
   if (rows.empty()) return 0;
-  if (const Seconds expires = earliest_expiry(body); expires != kNoExpiry)
-    log.note_expiry({ByteReader(log.stream.key).big<int64_t>(), change_position(end), change_position(end), expires});
+  const auto stream = ByteReader(log.stream.key).big<int64_t>();
+  if (const auto span = span_of_change(body, stream, change_position(end), base.retention.limits.any()))
+    log.note_expiry(*span);
   Bytes prefix;
   append_partition_prefix(rows.token, rows.partition_key, prefix);
   const size_t before = log.active->bytes();

@@ -451,6 +451,22 @@ TEST_CASE("sim: a roll-up counts changes that the log dropped unread only if one
     });
 }
 
+TEST_CASE("sim: a roll-up counts rows that left both the source and the change log before a restart") {
+  for (const int rows : {40, 300})
+    on_rolled_up_site([rows](RolledUpSite& s) -> Task<void> {
+      co_await s.begin("'max_bytes': '1M'");
+      co_await s.site.cql.must("ALTER TABLE k.r WITH cdc = {'enabled': true, 'ttl': 60}");
+      co_await s.rollups->stop();
+      for (int i = 0; i < rows; ++i) co_await s.write(s.first_ms - (60 * kMinuteMs) + i, "", 8000);
+      co_await s.site.sleep(seconds(600));
+      CHECK_EQ(co_await s.site.numbers("SELECT count(*) FROM k.r_cdc_log"), Numbers{0});
+      s.start_rollups();
+      co_await s.site.sleep(seconds(130));
+      CHECK_EQ(co_await s.sums() == Numbers{rows}, rows == 40);
+      CHECK_EQ(s.status().incomplete_windows, rows == 40 ? 0 : 1);
+    });
+}
+
 TEST_CASE("sim: a roll-up counts a value that expired while the ring could not add its column") {
   run_cluster(1, {.machines = 3, .factor = 1, .services = true}, [](SimCluster& cluster) -> Task<void> {
     const RolledUpRing ring{cluster};

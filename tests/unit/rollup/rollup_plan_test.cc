@@ -31,8 +31,12 @@ TEST_CASE("a roll-up's record keeps its bytes, and one that is cut short is reje
   REQUIRE(from_hex("01" + fields, version_1));
   CHECK(decode_rollup_records(version_1).value() == records);
   records.begin()->second.accounted = {{3, 4}};
+  Bytes version_2;
+  REQUIRE(from_hex("02" + fields + "010608", version_2));
+  CHECK(decode_rollup_records(version_2).value() == records);
+  records.begin()->second.accounted_at = Timestamp{5};
   const Bytes stored = encode_rollup_records(records);
-  CHECK_EQ(to_hex(stored), "02" + fields + "010608");
+  CHECK_EQ(to_hex(stored), "03" + fields + "0106080a");
   CHECK(decode_rollup_records(stored).value() == records);
   for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_rollup_records(stored.substr(0, n)).has_value());
 }

@@ -8,9 +8,10 @@
 namespace ringlet {
 
 TEST_CASE("a change log's expiry spans keep their bytes, and those that are cut short are rejected") {
-  const ExpirySpans spans = {{1, 2, 3, Seconds{4}}};
+  const ExpirySpans spans = {{1, 2, 3, Seconds{4}, Timestamp{5}}};
   const Bytes stored = encode_expiry_spans(spans);
-  CHECK_EQ(to_hex(stored), "010102040608");
+  CHECK_EQ(to_hex(stored), "0201020406080a");
+  CHECK(decode_expiry_spans("\x01\x01\x02\x04\x06\x08").value() == ExpirySpans{{1, 2, 3, Seconds{4}}});
   CHECK(decode_expiry_spans(stored).value() == spans);
   for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_expiry_spans(stored.substr(0, n)).has_value());
 }
