@@ -3,6 +3,7 @@
 //
 // Version 1: u8 version, the entry of the rows, vint n, n x (sized name of a source column, its entry).
 // An entry: u8 mask, then a vint for each field of Counted whose bit is set. The other fields are as in the entry of the rows, where they are 0.
+// Version 2, from format version 3 on, has the same layout and may also have `span` and `expires`.
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "core/base/types.h"
 
 namespace ringlet {
 
@@ -22,6 +24,8 @@ struct Counted {
   uint64_t digest = 0;   // XOR of the hashes of their keys
   uint64_t witness = 0;  // 32 bits of the hash of the one that goes first: by expiry, then by write timestamp
   uint64_t newest = 0;   // the highest write timestamp, as two's complement
+  uint64_t span = 0;     // 1 + how much lower the lowest write timestamp is; 0: not recorded
+  uint64_t expires = 0;  // the second in which the first one expires; 0: none does, or not recorded
   friend bool operator==(const Counted&, const Counted&) = default;
 };
 
@@ -41,18 +45,24 @@ class Recount {
     std::optional<int64_t> written;  // none: a row without values
     int32_t ttl = INT32_MAX;         // seconds left
   };
-  explicit Recount(const Counted& before) : before_(before) {}
+  // Without the present time, `span` and `expires` are not recorded.
+  explicit Recount(const Counted& before, std::optional<Seconds> time = {}) : before_(before), time_(time) {}
   void add(const Item& item);
 
   const Counted& counted() const { return now_; }
   bool has_newer() const { return has_newer_; }  // something was written after the earlier count
-  // Something that was counted before has expired or was deleted. An overwritten value is still there.
-  bool has_lost() const;
+  // Something that was counted before has expired or was deleted. An overwritten value is still there. Among many newer items that
+  // cannot be proven, and then it counts as lost if its TTL or the source's retention horizon has reached it.
+  bool has_lost(Timestamp horizon = kNoTimestamp) const;
 
  private:
+  void note_limits(const Item& item);
+  bool may_have_been_removed(Timestamp horizon) const;
   uint64_t reduced(uint64_t hash) const;
 
   Counted before_, now_;
+  std::optional<Seconds> time_;
+  int64_t oldest_ = INT64_MAX;
   std::pair<int32_t, int64_t> witness_rank_;
   bool has_witness_ = false, has_newer_ = false;
   uint64_t unchanged_ = 0, unchanged_digest_ = 0;

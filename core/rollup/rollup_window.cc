@@ -50,13 +50,13 @@ void RollupWindow::FloatingSum::add(double value) {
 }
 double RollupWindow::FloatingSum::total() const { return std::isnan(sum) ? plain : sum; }
 
-RollupWindow::RollupWindow(const Rollup& rollup, Cells stored)
+RollupWindow::RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time)
     : rollup_(rollup),
       stored_(std::move(stored)),
       tally_(rollup.has_tally && !stored_.empty() ? tally_in(stored_.end()[-2]) : std::nullopt),
-      rows_(counted_before(nullptr)) {
+      rows_(counted_before(nullptr), time) {
   for (const Rollup::Input& input : rollup.inputs) {
-    Values& values = columns_.emplace_back(Recount(counted_before(&input)));
+    Values& values = columns_.emplace_back(Recount(counted_before(&input), time));
     if (is_exact(*input.type)) values.exact.emplace();
   }
 }
@@ -148,7 +148,7 @@ bool RollupWindow::seems_lost(const Rollup::Input& input, const Values& values) 
   });
 }
 
-RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
+RollupWindow::Outcome RollupWindow::finish(bool may_be_cut, Timestamp horizon) const {
   constexpr const char* kNotAdded = "late values were not added to a window whose earlier values are gone";
   const Counted& rows = rows_.counted();
   const bool is_stored = !stored_.empty();
@@ -157,7 +157,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
     return {.omission = rows_.has_newer() ? kNotAdded : ""};
 
   Outcome outcome;
-  const bool lost_rows = tally_ && rows_.has_lost();
+  const bool lost_rows = tally_ && rows_.has_lost(horizon);
   if (lost_rows && rows_.has_newer()) outcome.omission = kNotAdded;
   Tally tally{.rows = lost_rows ? tally_->rows : rows, .columns = {}};
   // The entries of other columns stay: the source may get such a column back, or another node may know it already.
@@ -169,7 +169,7 @@ RollupWindow::Outcome RollupWindow::finish(bool may_be_cut) const {
     const Values& values = columns_[i];
     const auto is_set = [this](const Rollup::Output& output) { return stored_[output.cell].has_value(); };
     const bool has_history = lost_rows || has_stored_aggregate(input);
-    const bool keeps = has_history && (tally_ ? values.recount.has_lost() : seems_lost(input, values));
+    const bool keeps = has_history && (tally_ ? values.recount.has_lost(horizon) : seems_lost(input, values));
     bool differs = false;
     for (const Rollup::Output& output : input.outputs) {
       MUST(output.cell == row.size());

@@ -14,8 +14,8 @@ namespace ringlet {
 
 class RollupWindow {
  public:
-  // `stored`: the result of Rollup::select_window, or empty. `rollup` outlives this.
-  RollupWindow(const Rollup& rollup, Cells stored);
+  // `stored`: the result of Rollup::select_window, or empty. `rollup` outlives this. `time`: see Recount.
+  RollupWindow(const Rollup& rollup, Cells stored, std::optional<Seconds> time);
   void add(const Cells& row);  // of Rollup::select_rows, in the source's order
 
   struct Outcome {
@@ -24,7 +24,7 @@ class RollupWindow {
     std::string omission;        // not empty: why the row lacks something that the source has
   };
   // `may_be_cut`: retention may have removed rows that the stored row counts.
-  Outcome finish(bool may_be_cut) const;
+  Outcome finish(bool may_be_cut, Timestamp horizon) const;
 
  private:
   // Kahan's sum, as in the CQL function sum().

@@ -26,6 +26,7 @@ constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows ar
 constexpr Duration kRestoreCheckEvery = seconds(1);
 constexpr int kScanPagesAtOnce = 100;
 constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
+constexpr FormatVersion kTallyLimitsFormat{3};
 // Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
 constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
 constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
@@ -471,7 +472,9 @@ Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, Bytes
   Cells stored = before.rows.empty() ? Cells() : std::move(before.rows.front());
   const int64_t stored_at = stored.empty() ? INT64_MIN : number_in(stored.back());
   ExpiryCheck expiry(rollup, pending.expiring, stored);
-  RollupWindow sum(rollup, std::move(stored));
+  const bool records_limits = node_.catalog().format() >= kTallyLimitsFormat;
+  RollupWindow sum(rollup, std::move(stored),
+                   records_limits ? std::optional(to_seconds(node_.env().clock.wall())) : std::nullopt);
   Cells tags;
   Page page;
   do {
@@ -487,7 +490,7 @@ Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, Bytes
   const Timestamp horizon = node_.retention_holds().horizon(rollup.source->id);
   const bool begins_below = timestamp_of(beginning_of(window)) < horizon;
   const bool is_stored = stored_at != INT64_MIN;
-  RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw);
+  RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw, horizon);
   // After a restart, changes are noted again that the stored row already has.
   const bool is_news = stored_at < pending.newest;
   const int64_t longest_wait_ms = rollup.every_ms + kGraceMs + (kPassEveryMost.nanos / 1'000'000);

@@ -1,4 +1,4 @@
-// The bytes of a roll-up's tally (frozen, version 1), and its test for lost values.
+// The bytes of a roll-up's tally (frozen), and its test for lost values.
 #include "core/rollup/rollup_tally.h"
 
 #include <doctest/doctest.h>
@@ -15,6 +15,32 @@ TEST_CASE("a roll-up's tally is read again, and nothing that is cut short") {
   const Tally read = decode_tally(stored).value();
   CHECK((read.rows == rows && read.of("temp") == rows && read.of("vib") == vib));
   for (size_t n = 0; n < stored.size(); ++n) CHECK_FALSE(decode_tally(stored.substr(0, n)).has_value());
+}
+
+TEST_CASE("a tally with the oldest write and the first expiry has version 2") {
+  const Tally tally{.rows = {.count = 1, .span = 2, .expires = 3}, .columns = {}};
+  CHECK_EQ(to_hex(encode_tally(tally)), "026101020300");
+  CHECK(decode_tally(encode_tally(tally)).value().rows == tally.rows);
+}
+
+TEST_CASE("among a hundred late values, a recount still notices one that retention or its TTL has removed") {
+  const auto item = [](int key, int64_t written, int32_t ttl = INT32_MAX) {
+    return Recount::Item{.key_hash = hash64(std::to_string(key)), .written = written, .ttl = ttl};
+  };
+  Recount first({}, Seconds{1000});
+  first.add(item(0, 10, 60));
+  first.add(item(1, 20, 50));
+  const auto recount_at = [&](Seconds time) {
+    Recount again(first.counted(), time);
+    for (int key = 1; key <= 100; ++key) again.add(item(key, 100));  // the first to expire is overwritten
+    return again;
+  };
+  CHECK(recount_at(Seconds{1001}).has_lost(Timestamp{11}));
+  CHECK(recount_at(Seconds{1060}).has_lost());
+
+  Recount whole = recount_at(Seconds{1001});
+  whole.add(item(0, 100));
+  CHECK_FALSE(whole.has_lost(Timestamp{10}));
 }
 
 TEST_CASE("a recount finds a lost value among any mix of kept, overwritten and late ones") {
