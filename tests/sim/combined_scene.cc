@@ -107,6 +107,7 @@ Task<void> Scene::end_node(size_t m) {
       model.lose_unsynced(running_time() - (machine.log_period->nanos / 1000) - kSyncTime, now());
   };
   if (!is_cut) cluster.world(m).disk.clear_faults();
+  may_have_lost_unsynced |= machine.log_period && is_cut;
   lose_unsynced();
   machine.back_at = now() + (chance(50) ? 0 : static_cast<int64_t>(dice.below(400)) * kSecond);
   if (is_cut)

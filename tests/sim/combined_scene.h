@@ -89,7 +89,8 @@ class Scene {
   std::vector<std::function<void(Node&)>> before_node_ends;
   Limits limits;
   int64_t highest_horizon = INT64_MIN;
-  bool purges_early = false;  // tombstones may have been purged within the seed's time
+  bool purges_early = false;            // tombstones may have been purged within the seed's time
+  bool may_have_lost_unsynced = false;  // a node with a periodic log has lost power
   bool needs_change_log = false;
   std::string violation;
 

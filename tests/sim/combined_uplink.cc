@@ -47,7 +47,7 @@ class UplinkFeature final : public Feature {
     drained_at_.push_back(scene_.now());
     co_await scene_.sleep(seconds(2));  // a value that expired while it waited lives for a second there
     const int64_t began = scene_.now();
-    const Rows there = co_await read_target("t");
+    const Rows there = co_await read_target("SELECT * FROM k.t");
     judge(there, {.time = {began, scene_.now()}, .is_forwarded = true}, report.losses.rows + report.refused_rows);
     if (tables_.size() > 1) co_await check_rollup();
   }
@@ -151,11 +151,11 @@ class UplinkFeature final : public Feature {
 
   // --- checks -----------------------------------------------------------------------------------------------------------
 
-  Task<Rows> read_target(std::string table) {
+  Task<Rows> read_target(std::string query) {
     Executor& caller = *Executor::current();
     co_await cloud_.site.world.shards.front()->hop();
     Records records;
-    const Status read = co_await select_on(cloud_.site.node.node(), {"SELECT * FROM k." + table}, records);
+    const Status read = co_await select_on(cloud_.site.node.node(), {std::move(query)}, records);
     co_await caller.hop();
     if (!read) scene_.violate("the target can be read", read.error().detail);
     co_return scene_.rows_in(records, scene_.model);
@@ -209,6 +209,20 @@ class UplinkFeature final : public Feature {
     add_figure("combined: rows missing at the target, and counted", missing.size());
   }
 
+  // A periodic log can lose the last version of a window after the target has got it.
+  Task<std::set<RowKey>> windows_lost_after_sending() {
+    std::set<RowKey> newer;
+    if (!scene_.may_have_lost_unsynced) co_return newer;
+    const std::string query =
+        "SELECT " + scene_.key() + ", time, writetime(samples) AS written FROM k." + tables_.back();
+    const Rows here = co_await scene_.read({query}, scene_.model), there = co_await read_target(query);
+    for (const auto& [key, cells] : here) {
+      const std::string *const own = value_in(here, key, "written"), *const sent = value_in(there, key, "written");
+      if (own != nullptr && sent != nullptr && integer_of(*sent) > integer_of(*own)) newer.insert(key);
+    }
+    co_return newer;
+  }
+
   // The roll-up's table holds all of its windows. It may write one again at any time, so a difference must persist.
   Task<void> check_rollup() {
     if (limits_days()) co_return;
@@ -216,11 +230,13 @@ class UplinkFeature final : public Feature {
     for (int tries = 0; tries < 3; ++tries) {
       const Rows here = co_await scene_.read({"SELECT * FROM k." + tables_.back()}, scene_.model);
       std::ignore = co_await drain();
-      const Rows there = co_await read_target(tables_.back());
+      const Rows there = co_await read_target("SELECT * FROM k." + tables_.back());
+      const std::set<RowKey> newer_there = co_await windows_lost_after_sending();
       difference.clear();
       for (const auto& [key, cells] : here)
         for (const auto& [name, value] : cells)
-          if (const std::string* const arrived = value_in(there, key, name); arrived == nullptr || *arrived != value)
+          if (const std::string* const arrived = value_in(there, key, name);
+              arrived == nullptr || (*arrived != value && !newer_there.contains(key)))
             difference = name + " of " + key.series + " at " + shown_time(std::max<int64_t>(key.time_ms, 0) * 1000);
       if (difference.empty()) co_return;
     }
