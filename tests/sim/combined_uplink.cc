@@ -179,10 +179,29 @@ class UplinkFeature final : public Feature {
     return !is_tombstone || (!scene_.purges_early && write.time.from >= scene_.highest_horizon);
   }
 
+  // Overwriting a collection deletes its old elements. If that tombstone is purged before it is sent, the target merges both values, and
+  // the row must be counted like any other missed deletion.
+  bool is_merged(const std::string& column, const History& history, const std::string* value) const {
+    const auto known = scene_.model.columns.find(column);
+    if (!scene_.purges_early || value == nullptr || history.size() < 2 || known == scene_.model.columns.end())
+      return false;
+    const std::string_view type = known->second.type->name;
+    const auto is_shorter = [value](const Version& one) { return one.value && one.value->size() < value->size(); };
+    return (type.starts_with("set<") || type.starts_with("map<") || type.starts_with("list<")) &&
+           std::ranges::count(history, *value, &Version::value) == 0 && std::ranges::any_of(history, is_shorter);
+  }
+
+  Rows without_merged(Rows rows) const {
+    for (const auto& [key, row] : scene_.model.rows())
+      for (const auto& [name, history] : row)
+        if (is_merged(name, history, value_in(rows, key, name))) rows[key].erase(name);
+    return rows;
+  }
+
   void judge(const Rows& there, const Reading& reading, uint64_t counted) {
     const Model& model = scene_.model;
     std::ignore = scene_.reading_since(reading.time.from);
-    if (const std::string invented = model.first_invented(there); !invented.empty())
+    if (const std::string invented = model.first_invented(without_merged(there)); !invented.empty())
       scene_.violate("the target has only what was written", invented);
     std::set<RowKey> missing;  // a deletion counts as one row, however many it covers
     std::string example;
@@ -194,7 +213,8 @@ class UplinkFeature final : public Feature {
         const auto owed = std::ranges::find_if(history.rbegin(), history.rend(), is_owed);
         if (owed == history.rend()) continue;
         const Write& write = model.write_of(*owed);
-        const bool holds = is_held(history, *owed, reading), is_older = write.time.from < added_at_;
+        const bool holds = is_held(history, *owed, reading) && !is_merged(name, history, value),
+                   is_older = write.time.from < added_at_;
         if (write.time.from < model.columns.at(name).added_at || (is_older && (first_round_ == 0 || !holds))) continue;
         if (example.empty()) example = model.describe(key, name, value);
         if (holds && !has_waited_too_long(write))
