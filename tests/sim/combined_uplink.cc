@@ -185,9 +185,8 @@ class UplinkFeature final : public Feature {
     const auto known = scene_.model.columns.find(column);
     if (!scene_.purges_early || value == nullptr || history.size() < 2 || known == scene_.model.columns.end())
       return false;
-    const std::string_view type = known->second.type->name;
     const auto is_shorter = [value](const Version& one) { return one.value && one.value->size() < value->size(); };
-    return (type.starts_with("set<") || type.starts_with("map<") || type.starts_with("list<")) &&
+    return known->second.type->kind == ColumnType::Kind::collection &&
            std::ranges::count(history, *value, &Version::value) == 0 && std::ranges::any_of(history, is_shorter);
   }
 
