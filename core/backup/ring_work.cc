@@ -4,14 +4,12 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/base/checksum.h"
 #include "core/cluster/rpc/messages.h"
+#include "core/env/peer_envelope.h"
 
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kVersion = 1;
-constexpr size_t kChecksumBytes = 4;
 constexpr uint8_t kHasUntil = 1 << 5, kHasNotes = 1 << 2;
 
 // A code on the wire is its place here: frozen. Every conflict travels as busy, and any other code that is not here as the first.
@@ -20,12 +18,11 @@ constexpr Errc kCodes[] = {Errc::io,       Errc::not_found, Errc::exists,  Errc:
 
 template <class Body>
 Bytes framed(size_t kind, Body body) {
-  Bytes bytes(kChecksumBytes, '\0');
+  Bytes bytes = begin_envelope(PeerTag::snapshots);
   ByteWriter out(bytes);
-  out.u8(kVersion);
   out.u8(static_cast<uint8_t>(kind + 1));
   body(out);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kVersion));
+  seal_envelope(bytes);
   return bytes;
 }
 
@@ -33,9 +30,9 @@ std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer's snapsh
 
 // The kind, from 0.
 Result<uint8_t> open_frame(ByteReader& in) {
-  const auto checksum = in.little<uint32_t>();
-  if (in.bad() || checksum != checksum32(in.rest(), kVersion)) return malformed();
-  if (in.u8() != kVersion) return fail(Errc::corrupt, "a peer's snapshot message has an unsupported version");
+  const auto body = open_envelope(in.rest(), PeerTag::snapshots);
+  if (!body) return malformed();
+  in = *body;
   return static_cast<uint8_t>(in.u8() - 1);
 }
 
@@ -181,10 +178,7 @@ Bytes encode_ring_question(const RingQuestion& question) {
   });
 }
 
-bool is_ring_question(BytesView bytes) {
-  static_assert(kVersion != kMessageVersion);  // both stand behind the checksum
-  return bytes.size() > kChecksumBytes && bytes[kChecksumBytes] == kVersion;
-}
+bool is_ring_question(BytesView bytes) { return tag_of(bytes) == PeerTag::snapshots; }
 
 Result<RingQuestion> decode_ring_question(BytesView bytes) {
   ByteReader in(bytes);

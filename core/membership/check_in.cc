@@ -3,15 +3,13 @@
 
 #include <algorithm>
 
-#include "core/base/checksum.h"
-#include "core/meta/node_service.h"
+#include "core/env/peer_envelope.h"
 
 namespace ringlet {
 
 Bytes encode_check_in(const CheckIn& message) {
-  Bytes bytes(kPeerMessageTagOffset, '\0');
+  Bytes bytes = begin_envelope(PeerTag::check_in);
   ByteWriter out(bytes);
-  out.u8(kCheckInTag);
   out.u8(static_cast<uint8_t>(message.kind));
   out.u8(static_cast<uint8_t>(message.standing));
   out.big(message.run);
@@ -22,7 +20,7 @@ Bytes encode_check_in(const CheckIn& message) {
   out.signed_vint(message.wall.raw);
   out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0));
   encode_epoch(message.epoch, out);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kPeerMessageTagOffset), kCheckInTag));
+  seal_envelope(bytes);
   return bytes;
 }
 
@@ -30,9 +28,9 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   constexpr size_t kAddressBytesMax = 300;
   constexpr int64_t kWallMax = INT64_MAX / 4;  // so that differences cannot overflow
   const auto malformed = [] { return fail(Errc::corrupt, "a peer's check-in is malformed"); };
-  ByteReader in(bytes);
-  const auto checksum = in.little<uint32_t>();
-  if (in.bad() || checksum != checksum32(in.rest(), kCheckInTag) || in.u8() != kCheckInTag) return malformed();
+  const auto body = open_envelope(bytes, PeerTag::check_in);
+  if (!body) return malformed();
+  ByteReader in = *body;
   CheckIn message;
   message.kind = CheckIn::Kind{in.u8()};
   message.standing = Standing{in.u8()};
@@ -52,9 +50,7 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   return message;
 }
 
-bool is_check_in(BytesView bytes) {
-  return bytes.size() > kPeerMessageTagOffset && static_cast<uint8_t>(bytes[kPeerMessageTagOffset]) == kCheckInTag;
-}
+bool is_check_in(BytesView bytes) { return tag_of(bytes) == PeerTag::check_in; }
 
 Standing judge_standing(const Ring& ring, const Epoch& epoch, const NodeId& node, const CheckIn& request) {
   const EpochOrder order = compare_epochs(epoch, request.epoch);

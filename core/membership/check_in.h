@@ -13,8 +13,6 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kCheckInTag = 0x7e;
-
 // What a peer says of the node that asked.
 enum class Standing : uint8_t {
   member,

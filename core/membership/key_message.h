@@ -12,8 +12,6 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kKeyMessageTag = static_cast<uint8_t>(ServiceTag::keys);
-
 Bytes encode_key_message(std::string_view text);
 Result<std::string> decode_key_message(BytesView bytes);  // Errc::corrupt
 

@@ -188,7 +188,7 @@ Task<RingAuthority> RingKeys::obtain(std::string certificate) {
   co_return RingAuthority{};
 }
 
-std::optional<ServiceTag> RingKeys::message_tag() const { return ServiceTag::keys; }
+std::optional<PeerTag> RingKeys::message_tag() const { return PeerTag::keys; }
 
 Task<Bytes> RingKeys::answer(PeerRequest request) {
   const auto certificate = decode_key_message(request.bytes);

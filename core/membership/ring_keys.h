@@ -47,7 +47,7 @@ class RingKeys final : public NodeService {
   Task<Status> prepare_authority() { return change_authority(false); }
   Task<Status> rotate_authority() { return change_authority(true); }
 
-  std::optional<ServiceTag> message_tag() const override;
+  std::optional<PeerTag> message_tag() const override;
   Task<Bytes> answer(PeerRequest request) override;
 
  private:

@@ -1,14 +1,14 @@
 // The bytes of version messages. The checksum is filled in last.
 #include "core/membership/version_messages.h"
 
-#include "core/base/checksum.h"
 #include "core/cluster/rpc/messages.h"
+#include "core/env/peer_envelope.h"
 
 namespace ringlet {
 namespace {
 
 enum class Kind : uint8_t { describe = 1, prepare = 2, description = 3, rejection = 4 };
-constexpr size_t kChecksumBytes = 4, kReleaseBytesMax = 64;
+constexpr size_t kReleaseBytesMax = 64;
 constexpr uint8_t kOnTrial = 1;
 
 std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer's version message is malformed"); }
@@ -45,9 +45,8 @@ Result<VersionMessage> read_body(Kind kind, ByteReader& in) {
 }  // namespace
 
 Bytes encode_version_message(const VersionMessage& message) {
-  Bytes bytes(kChecksumBytes, '\0');
+  Bytes bytes = begin_envelope(PeerTag::versions);
   ByteWriter out(bytes);
-  out.u8(kVersionMessageTag);
   out.u8(static_cast<uint8_t>(message.index() + 1));  // the variant lists its types in the order of Kind
   if (const auto* prepare = std::get_if<PrepareFormat>(&message)) out.unsigned_vint(prepare->version.raw);
   if (const auto* version = std::get_if<NodeVersion>(&message)) {
@@ -57,15 +56,14 @@ Bytes encode_version_message(const VersionMessage& message) {
     out.u8(version->is_on_trial ? kOnTrial : 0);
   }
   if (const auto* rejection = std::get_if<VersionRejection>(&message)) out.sized_bytes(rejection->reason);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kVersionMessageTag));
+  seal_envelope(bytes);
   return bytes;
 }
 
 Result<VersionMessage> decode_version_message(BytesView bytes) {
-  ByteReader in(bytes);
-  const auto checksum = in.little<uint32_t>();
-  if (in.bad() || checksum != checksum32(in.rest(), kVersionMessageTag) || in.u8() != kVersionMessageTag)
-    return malformed();
+  const auto body = open_envelope(bytes, PeerTag::versions);
+  if (!body) return malformed();
+  ByteReader in = *body;
   const auto kind = static_cast<Kind>(in.u8());
   TRY(VersionMessage message, read_body(kind, in));
   if (in.bad()) return malformed();
@@ -81,8 +79,6 @@ Result<VersionMessage> decode_version_response(BytesView bytes) {
   return VersionRejection{error->detail};
 }
 
-bool is_version_message(BytesView bytes) {
-  return bytes.size() > kChecksumBytes && static_cast<uint8_t>(bytes[kChecksumBytes]) == kVersionMessageTag;
-}
+bool is_version_message(BytesView bytes) { return tag_of(bytes) == PeerTag::versions; }
 
 }  // namespace ringlet

@@ -18,8 +18,6 @@
 
 namespace ringlet {
 
-inline constexpr uint8_t kVersionMessageTag = 0x80;
-
 // The defaults describe a node of release 0.1.0.
 struct NodeVersion {
   std::string release = "0.1.0";

@@ -8,24 +8,12 @@
 #include <optional>
 
 #include "core/env/net.h"
+#include "core/env/peer_envelope.h"
 #include "core/env/service.h"
 
 namespace ringlet {
 
 struct CatalogState;
-
-// Every peer message of Traffic::data or Traffic::bulk has a u32 checksum and then one byte that says whose message it is.
-inline constexpr size_t kPeerMessageTagOffset = 4;
-
-// The values of that byte for services. Lower values belong to core/cluster, core/backup, net/admin and core/membership.
-enum class ServiceTag : uint8_t {
-  retention = 0x81,
-  uplinks = 0x82,
-  backups = 0x83,
-  data_sets = 0x84,
-  rollups = 0x85,
-  keys = 0x8A
-};
 
 class NodeService : public Service {
  public:
@@ -35,7 +23,7 @@ class NodeService : public Service {
 
   // Peer requests that carry this tag go to answer(). Send them with Env::net.call(), gated by Catalog::format(). A peer whose service
   // has not started responds with a rejection of core/cluster, which does not carry the tag.
-  virtual std::optional<ServiceTag> message_tag() const { return std::nullopt; }
+  virtual std::optional<PeerTag> message_tag() const { return std::nullopt; }
   // The sender is a member of the ring. Its bytes may still be malformed, and an error is part of the response.
   virtual Task<Bytes> answer(PeerRequest /*request*/) { co_return Bytes(); }
 };

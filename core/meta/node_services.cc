@@ -8,7 +8,7 @@ namespace ringlet {
 void NodeServices::subscribe_at_start(NodeService& service) {
   add_steps({.start = [this, &service]() -> Task<Status> {
     subscribers_.push_back(&service);
-    if (const std::optional<ServiceTag> tag = service.message_tag()) {
+    if (const std::optional<PeerTag> tag = service.message_tag()) {
       const NodeService* const earlier = by_tag_[static_cast<uint8_t>(*tag)].exchange(&service);
       MUST(earlier == nullptr);
     }
@@ -23,8 +23,8 @@ Task<void> NodeServices::catalog_changed(const CatalogState& before, const Catal
 }
 
 NodeService* NodeServices::receiver_of(const PeerRequest& request) const {
-  if (request.bytes.size() <= kPeerMessageTagOffset) return nullptr;
-  return by_tag_[static_cast<uint8_t>(request.bytes[kPeerMessageTagOffset])].load(std::memory_order_acquire);
+  const std::optional<PeerTag> tag = tag_of(request.bytes);
+  return tag ? by_tag_[static_cast<uint8_t>(*tag)].load(std::memory_order_acquire) : nullptr;
 }
 
 Task<Bytes> NodeServices::answer(PeerRequest request) {

@@ -1,14 +1,12 @@
 // Encodes, decodes and sends the messages. A peer's bad bytes are an error.
 #include "core/uplink/messages.h"
 
-#include "core/base/checksum.h"
+#include "core/env/peer_envelope.h"
 #include "core/env/task_group.h"
-#include "core/meta/node_service.h"
 
 namespace ringlet {
 namespace {
 
-constexpr auto kTag = static_cast<uint8_t>(ServiceTag::uplinks);
 constexpr uint8_t kMessageVersion = 1, kAnswerKind = 0xFF;
 constexpr uint8_t kKnown = 1, kFailing = 2, kCopying = 4;
 constexpr uint8_t kChecked = 1, kNeedsOperator = 2;
@@ -22,20 +20,17 @@ constexpr uint64_t UplinkReport::* kCounts[] = {
     &UplinkReport::keep_bytes,          &UplinkReport::stalled_seconds};
 
 Bytes begin_message(uint8_t kind) {
-  Bytes bytes(kPeerMessageTagOffset, '\0');
-  for (const uint8_t byte : {kTag, kMessageVersion, kind}) ByteWriter(bytes).u8(byte);
+  Bytes bytes = begin_envelope(PeerTag::uplinks);
+  for (const uint8_t byte : {kMessageVersion, kind}) ByteWriter(bytes).u8(byte);
   return bytes;
-}
-
-void seal_message(Bytes& bytes) {
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kPeerMessageTagOffset), kTag));
 }
 
 std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer's message about an uplink is malformed"); }
 
 Result<uint8_t> read_kind(ByteReader& in) {
-  const auto checksum = in.little<uint32_t>();
-  if (in.bad() || checksum != checksum32(in.rest(), kTag) || in.u8() != kTag) return malformed();
+  const auto body = open_envelope(in.rest(), PeerTag::uplinks);
+  if (!body) return malformed();
+  in = *body;
   if (const uint8_t version = in.u8(); version != kMessageVersion)
     return fail(Errc::invalid, "a peer's message about an uplink has version " + std::to_string(version) +
                                    ", and this node reads version " + std::to_string(kMessageVersion));
@@ -86,7 +81,7 @@ Bytes encode_uplink_question(const UplinkQuestion& question) {
     out.signed_vint(bound);
   out.unsigned_vint(question.receipts.hashes.size());
   for (const uint64_t hash : question.receipts.hashes) out.big(hash);
-  seal_message(bytes);
+  seal_envelope(bytes);
   return bytes;
 }
 
@@ -124,7 +119,7 @@ Bytes encode_uplink_answer(const UplinkAnswer& answer) {
   }
   encode_report(answer.report, out);
   out.sized_bytes(answer.text);
-  seal_message(bytes);
+  seal_envelope(bytes);
   return bytes;
 }
 

@@ -1,6 +1,6 @@
 // What the nodes of a ring ask each other about an uplink. They are sent from format version 2 on, as Traffic::bulk.
 //
-// Both messages, version 1: u32 checksum of the rest (little-endian), u8 ServiceTag::uplinks, u8 version, then
+// Both messages, version 1: u32 checksum of the rest (little-endian), u8 PeerTag::uplinks, u8 version, then
 //   question  u8 kind, u64 uplink ID, table, u8 deep, signed vint first and last token and timestamp, vint n, n x u64 hash
 //   answer    u8 0xFF, u8 flags (bit 0 known, 1 failing, 2 copying), vint near age in microseconds, rows spilled, signed vint floor, vint
 //             settled, vint n, n bits (lowest first), the report's members in the order of messages.cc, text

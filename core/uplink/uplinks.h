@@ -99,7 +99,7 @@ class Uplinks final : public NodeService, private RetentionHold {
 
   // Streaming or repair is about to write these to the node, which need not send those that are in no node's backlog. From any shard.
   Task<void> before_copy(NodeId to, const std::vector<Mutation>& mutations);
-  std::optional<ServiceTag> message_tag() const override { return ServiceTag::uplinks; }
+  std::optional<PeerTag> message_tag() const override { return PeerTag::uplinks; }
   Task<Bytes> answer(PeerRequest request) override;
 
  private:

@@ -1,46 +1,38 @@
-// Both kinds share the checksum and the version.
+// Both kinds share one envelope.
 #include "net/admin/relay_message.h"
 
-#include "core/base/checksum.h"
+#include "core/env/peer_envelope.h"
 
 namespace ringlet::http {
 namespace {
 
-constexpr size_t kChecksumBytes = 4;
 constexpr uint8_t kRequest = 1, kResponse = 2;
 constexpr uint64_t kStatusMin = 200, kStatusMax = 599;
 
 Bytes begin_message(uint8_t kind) {
-  Bytes bytes(kChecksumBytes, '\0');
-  ByteWriter out(bytes);
-  out.u8(kRelayVersion);
-  out.u8(kind);
+  Bytes bytes = begin_envelope(PeerTag::relay);
+  ByteWriter(bytes).u8(kind);
   return bytes;
 }
 
-void seal(Bytes& bytes) {
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kRelayVersion));
-}
-
 bool begins_as(uint8_t kind, ByteReader& in) {
-  const auto checksum = in.little<uint32_t>();
-  return !in.bad() && checksum == checksum32(in.rest(), kRelayVersion) && in.u8() == kRelayVersion && in.u8() == kind;
+  const auto body = open_envelope(in.rest(), PeerTag::relay);
+  if (body) in = *body;
+  return body && in.u8() == kind;
 }
 
 std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer sent a malformed admin message"); }
 
 }  // namespace
 
-bool is_relay_message(BytesView bytes) {
-  return bytes.size() > kChecksumBytes && static_cast<uint8_t>(bytes[kChecksumBytes]) == kRelayVersion;
-}
+bool is_relay_message(BytesView bytes) { return tag_of(bytes) == PeerTag::relay; }
 
 Bytes encode_relayed(const Request& request) {
   Bytes bytes = begin_message(kRequest);
   ByteWriter out(bytes);
   for (const std::string* text : {&request.method, &request.path, &request.query, &request.body})
     out.sized_bytes(*text);
-  seal(bytes);
+  seal_envelope(bytes);
   return bytes;
 }
 
@@ -49,7 +41,7 @@ Bytes encode_relayed(const Response& response) {
   ByteWriter out(bytes);
   out.unsigned_vint(static_cast<uint64_t>(response.status));
   out.sized_bytes(response.body);
-  seal(bytes);
+  seal_envelope(bytes);
   return bytes;
 }
 

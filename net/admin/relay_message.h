@@ -13,9 +13,7 @@
 
 namespace ringlet::http {
 
-inline constexpr uint8_t kRelayVersion = 65;
-
-bool is_relay_message(BytesView bytes);  // by its version alone
+bool is_relay_message(BytesView bytes);  // by its tag
 
 Bytes encode_relayed(const Request& request);  // headers are not relayed
 Bytes encode_relayed(const Response& response);

@@ -2,8 +2,8 @@
 // decodes is encoded and decoded again.
 #include <cstdint>
 
-#include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/env/peer_envelope.h"
 #include "net/admin/relay_message.h"
 
 using namespace ringlet;
@@ -12,7 +12,7 @@ using namespace ringlet::http;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Bytes bytes(4, '\0');
   bytes.append(reinterpret_cast<const char*>(data), size);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kRelayVersion));
+  if (size > 0) seal_envelope(bytes);
   if (const auto request = decode_relayed_request(bytes)) {
     const auto again = decode_relayed_request(encode_relayed(*request));
     MUST(again && again->path == request->path && again->body == request->body);

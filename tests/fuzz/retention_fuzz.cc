@@ -4,6 +4,7 @@
 #include "core/base/must.h"
 #include "core/cluster/rpc/messages.h"
 #include "core/data/retention_limits.h"
+#include "core/env/peer_envelope.h"
 #include "core/retention/retention_record.h"
 
 using namespace ringlet;
@@ -16,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto message = decode_message(with_horizons(encode_done({}), Horizons(record->horizons), true));
     MUST(message && message->retention.horizons == record->horizons);
   }
-  std::ignore = decode_message(Bytes(4, '\0') + static_cast<char>(kHorizonEnvelopeTag) + bytes);
+  std::ignore = decode_message(begin_envelope(PeerTag::horizons) + bytes);
   for (const char* key : {"max_bytes", "max_age"}) {
     const auto limits = parse_retention({{key, bytes}});
     if (!limits) continue;

@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     MUST(decode_progress(encode_progress(*progress, kNewestFormat)) == progress.value());
 
   Bytes message;
-  ByteWriter(message).little(checksum32(input, static_cast<uint8_t>(ServiceTag::uplinks)));
+  ByteWriter(message).little(checksum32(input, static_cast<uint8_t>(PeerTag::uplinks)));
   message += input;
   if (const auto question = decode_uplink_question(message))
     MUST(decode_uplink_question(encode_uplink_question(*question)) == question.value());

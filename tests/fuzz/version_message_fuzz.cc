@@ -2,8 +2,8 @@
 #include <cstdint>
 
 #include "core/access/waiting_password.h"
-#include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/env/peer_envelope.h"
 #include "core/membership/check_in.h"
 #include "core/membership/version_messages.h"
 
@@ -12,10 +12,9 @@ using namespace ringlet;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Bytes bytes(4, '\0');
   bytes.append(reinterpret_cast<const char*>(data), size);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kVersionMessageTag));
+  if (size > 0) seal_envelope(bytes);
   if (const auto message = decode_version_response(bytes))
     MUST(decode_version_message(encode_version_message(*message)).value() == *message);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(4), kCheckInTag));
   if (const auto message = decode_check_in(bytes)) MUST(decode_check_in(encode_check_in(*message)).value() == *message);
   if (const auto waiting = decode_waiting_password(BytesView(bytes).substr(4)))
     MUST(decode_waiting_password(encode_waiting_password(*waiting)).value() == *waiting);

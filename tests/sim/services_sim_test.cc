@@ -18,7 +18,7 @@ class EntryWatcher final : public NodeService {
     if (value_in(before) != value_in(after)) changes_ += value_in(before) + ">" + value_in(after) + " ";
     co_return;
   }
-  std::optional<ServiceTag> message_tag() const override { return ServiceTag::retention; }
+  std::optional<PeerTag> message_tag() const override { return PeerTag::retention; }
   Task<Bytes> answer(PeerRequest) override {
     CHECK(node_.env().shards.front()->is_current());
     co_return changes_;
@@ -73,7 +73,7 @@ TEST_SUITE("services_sim") {
           CO_TRY_STATUS(co_await node.catalog().propose(std::move(command)));
         }
         Bytes message(kPeerMessageTagOffset, '\0');
-        message.push_back(static_cast<char>(ServiceTag::retention));
+        message.push_back(static_cast<char>(PeerTag::retention));
         for (const Traffic traffic : {Traffic::data, Traffic::bulk}) {
           CO_TRY(const Bytes response,
                  co_await node.env().net.call(watcher, traffic, message, node.env().clock.now() + seconds(1)));

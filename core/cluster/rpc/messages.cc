@@ -9,6 +9,7 @@
 #include "core/cluster/rpc/read_bounds.h"
 #include "core/cluster/rpc/row_questions.h"
 #include "core/data/keys.h"
+#include "core/env/peer_envelope.h"
 
 namespace ringlet {
 namespace {
@@ -41,7 +42,8 @@ constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;       
 constexpr uint8_t kOnePartition = 1, kStaticRow = 2, kReversed = 4, kFirstApart = 8, kDigest = 16;  // of a read
 constexpr uint8_t kPageReversed = 1, kMore = 2;                                                     // of a page
 constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16;            // of a welcome
-constexpr size_t kChecksumBytes = 4, kAddressBytesMax = 300;
+constexpr auto kTraceEnvelopeTag = static_cast<uint8_t>(PeerTag::trace);  // its checksum leaves out the tag
+constexpr size_t kAddressBytesMax = 300;
 
 // A code on the wire is its place here: frozen. Every conflict travels as stale_ring, and any other code that is not here as the first.
 constexpr Errc kCodes[] = {Errc::io,         Errc::corrupt,      Errc::no_space,   Errc::timeout,
@@ -50,14 +52,13 @@ constexpr Errc kCodes[] = {Errc::io,         Errc::corrupt,      Errc::no_space,
 
 template <class Body>
 Bytes message(Kind kind, const KnownVersions& known, Body body) {
-  Bytes bytes(kChecksumBytes, '\0');
+  Bytes bytes = begin_envelope(PeerTag::replicas);
   ByteWriter out(bytes);
-  out.u8(kMessageVersion);
   out.u8(static_cast<uint8_t>(kind));
   out.unsigned_vint(known.ring.raw);
   out.unsigned_vint(known.schema.raw);
   body(out);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kMessageVersion));
+  seal_envelope(bytes);
   return bytes;
 }
 
@@ -423,25 +424,25 @@ Bytes encode_refusal(const KnownVersions& known, const Error& error) {
 }
 
 Bytes with_horizons(BytesView message, const Horizons& horizons, bool lists_them) {
-  Bytes bytes(kChecksumBytes, '\0');
+  Bytes bytes = begin_envelope(PeerTag::horizons);
   bytes.reserve(16 + (lists_them ? horizons.encoded().size() : 0) + message.size());
   ByteWriter out(bytes);
-  out.u8(kHorizonEnvelopeTag);
   out.little(horizons.digest());
   lists_them ? out.bytes(horizons.encoded()) : encode_horizons({}, out);
-  store_little(bytes.data(), checksum32(BytesView(bytes).substr(kChecksumBytes), kHorizonEnvelopeTag));
+  seal_envelope(bytes);
   out.bytes(message);
   return bytes;
 }
 
 static Result<PeerMessage> decode_bare_message(BytesView bytes) {
-  ByteReader in(bytes);
-  const auto checksum = in.little<uint32_t>();
-  const BytesView checked = in.rest();
-  const uint8_t version = in.u8();
-  if (in.bad() || checksum != checksum32(checked, version)) return malformed("checksum mismatch");
-  if (version != kMessageVersion)
-    return malformed("version " + std::to_string(version) + ", this node speaks " + std::to_string(kMessageVersion));
+  static_assert(static_cast<uint8_t>(PeerTag::replicas) == kMessageVersion);
+  const PeerTag tag = tag_of(bytes).value_or(PeerTag::replicas);
+  const auto body = open_envelope(bytes, tag);
+  if (!body) return malformed("checksum mismatch");
+  if (tag != PeerTag::replicas)
+    return malformed("version " + std::to_string(static_cast<int>(tag)) + ", this node speaks " +
+                     std::to_string(kMessageVersion));
+  ByteReader in = *body;
   const auto kind = static_cast<Kind>(in.u8());
   PeerMessage message;
   message.known.ring = RingVersion{in.unsigned_vint()};
@@ -563,15 +564,12 @@ static Result<PeerMessage> decode_traced_message(BytesView bytes) {
 }
 
 Result<PeerMessage> decode_message(BytesView bytes) {
-  if (bytes.size() <= kChecksumBytes || static_cast<uint8_t>(bytes[kChecksumBytes]) != kHorizonEnvelopeTag)
-    return decode_traced_message(bytes);
-  ByteReader in(bytes);
-  const auto checksum = in.little<uint32_t>();
-  in.u8();
+  if (tag_of(bytes) != PeerTag::horizons) return decode_traced_message(bytes);
+  ByteReader in(bytes.substr(kPeerMessageTagOffset + 1));
   HorizonNote note{.digest = in.little<uint64_t>()};
   TRY(note.horizons, decode_horizons(in));
-  const BytesView envelope = bytes.substr(kChecksumBytes, bytes.size() - kChecksumBytes - in.left());
-  if (checksum != checksum32(envelope, kHorizonEnvelopeTag)) return malformed("checksum mismatch");
+  if (!open_envelope(bytes.substr(0, bytes.size() - in.left()), PeerTag::horizons))
+    return malformed("checksum mismatch");
   TRY(PeerMessage message, decode_traced_message(in.rest()));
   message.retention = std::move(note);
   return message;

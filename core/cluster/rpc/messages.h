@@ -53,8 +53,6 @@
 namespace ringlet {
 
 inline constexpr uint8_t kMessageVersion = 4;
-inline constexpr uint8_t kHorizonEnvelopeTag = 0x30;
-inline constexpr uint8_t kTraceEnvelopeTag = 0x31;
 
 inline constexpr size_t kPaxosStepsMax = 64;
 
