@@ -123,6 +123,22 @@ TEST_CASE(
   });
 }
 
+TEST_CASE("sim: an update of one static column keeps the others, also in a partition without rows") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_age': '100s'");
+    co_await g.run("ALTER TABLE k.r ADD t int static");
+    co_await g.run("UPDATE k.r SET s = 1 WHERE p = 0");
+    co_await g.flush();
+    co_await g.pass(seconds(80));
+    co_await g.run("UPDATE k.r SET t = 2 WHERE p = 0");
+    co_await g.flush();
+    co_await g.pass(seconds(70));
+    co_await g.expect("SELECT s, t FROM k.r", {1, 2});
+    co_await g.pass(seconds(100));
+    co_await g.expect("SELECT s, t FROM k.r", {});
+  });
+}
+
 TEST_CASE("sim: retention removes rows whole, and none comes back") {
   for (const uint64_t seed : seeds(3, 1))
     on_gateway(seed, {.shards = 2}, [](Gateway& g) -> Task<void> {

@@ -47,13 +47,15 @@ class Witnesses {
   Witnesses(std::unique_ptr<FragmentStream> stream, Timestamp horizon)
       : stream_(std::move(stream)), horizon_(horizon) {}
 
-  // Moves to the partition's first row at or after `position`. Returns false if the turn ran out first.
-  Result<bool> seek(BytesView prefix, BytesView position, uint32_t& turn) {
+  // Moves to the partition's first row at or after `position`. Without one, its static row will do. Returns false if the turn ran out first.
+  Result<bool> seek(BytesView prefix, std::optional<BytesView> position, uint32_t& turn) {
     while (!is_at_end_) {
       if (has_current_) {
         const auto order = BytesView(prefix_) <=> prefix;
         if (order > 0) break;
-        if (order == 0 && is_kept_row_ && current_.position >= position) break;
+        if (order == 0 && is_kept_row_ &&
+            (!position || (current_.kind == Fragment::Kind::row && current_.position >= *position)))
+          break;
         if (order < 0) stream_->skip_partition();
       }
       has_current_ = false;
@@ -64,7 +66,8 @@ class Witnesses {
       if (step != Step::fragment) continue;
       has_current_ = true;
       if (current_.kind == Fragment::Kind::partition) prefix_ = current_.prefix;
-      is_kept_row_ = current_.kind == Fragment::Kind::row && !is_below_horizon(current_.row, horizon_);
+      const bool is_row = current_.kind == Fragment::Kind::row || current_.kind == Fragment::Kind::static_row;
+      is_kept_row_ = is_row && !is_below_horizon(current_.row, horizon_);
     }
     is_found_ = !is_at_end_ && BytesView(prefix_) == prefix;
     return true;
@@ -104,7 +107,8 @@ class CutStream final : public FragmentStream {
       }
       if (witnesses_) {
         const bool has_position = current_.kind == Fragment::Kind::row || current_.kind == Fragment::Kind::marker;
-        TRY(const bool is_there, witnesses_->seek(prefix_, has_position ? current_.position : BytesView(), turn));
+        TRY(const bool is_there,
+            witnesses_->seek(prefix_, has_position ? std::optional<BytesView>(current_.position) : std::nullopt, turn));
         if (!is_there || turn == 0) return Step::blocked;
         --turn;
       }

@@ -1,7 +1,7 @@
 // A stream without what retention has removed. Reads use it to hide rows, and cuts use it to rewrite files, so both agree.
 //
 //   rows                  go whole: a row stays if its newest timestamp is in the kept range, or if a witness has it
-//   static rows and       outside the kept range, they stay as long as their partition has a row
+//   static rows and       outside the kept range, they stay as long as their partition has a row, or a static row that is kept
 //   partition tombstones
 //   range tombstones      outside the kept range, they stay as long as they cover a row, whose old cells another replica may still have
 #pragma once
