@@ -93,8 +93,10 @@ Task<void> HintSender::send_one(NodeId node, Mutation mutation, bool& all) {
   if (index && (is_among(nodes.owners) || is_among(nodes.joining))) {
     sent = co_await replicas_.write(placement->ring().node(*index), mutation, deadline, Traffic::bulk);
     if (sent) co_await complete_hinted_rows(replicas_, placement, mutation, this);
-    // Where the range moves, its transfer may have passed this partition: who takes over needs the write, too.
-    for (const NodeIndex taker : sent&& is_among(nodes.owners) ? nodes.joining : std::span<const NodeIndex>()) {
+    // While the range moves, its transfer may have passed this partition. The new owners need the write too, before and after they take
+    // over the reads.
+    const std::span<const NodeIndex> others = is_among(nodes.owners) ? nodes.joining : nodes.owners;
+    for (const NodeIndex taker : sent ? others : std::span<const NodeIndex>()) {
       const RingNode& other = placement->ring().node(taker);
       if (co_await replicas_.write(other, mutation, deadline, Traffic::bulk)) continue;
       if (!co_await replicas_.store_hint(other, mutation, Hints::Until::taken)) all = false;
