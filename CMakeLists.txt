@@ -45,7 +45,7 @@ ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/
 ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
                                  core/recovery)
 ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/storage core/meta core/backup)
-ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp core/local core/raft core/meta core/access core/shard core/ring
+ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/access core/shard core/ring
                                      core/cluster core/query core/recovery core/backup)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
                                core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)

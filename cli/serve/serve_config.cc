@@ -151,6 +151,7 @@ Result<NodeOptions> node_options(const ServeConfig& config) {
   info.rack = config.rack;
   info.is_witness = config.witness;
   info.is_export_only = config.export_only;
+  options.is_restored = config.restored;
   info.address = !config.advertise.empty()      ? config.advertise
                  : config.listen == "localhost" ? "127.0.0.1"
                                                 : config.listen;

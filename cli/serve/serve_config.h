@@ -20,7 +20,7 @@ struct ServeConfig {
   uint16_t peer_port = 7000;  // 0: none, and nobody can join
   uint16_t mqtt_port = 0;     // 0: no listener
   std::string join, token;    // HOST:PORT of a node whose ring this one joins at its first start, and the invitation
-  bool witness = false, export_only = false;
+  bool witness = false, export_only = false, restored = false;
   std::string memory = "256M";
   uint16_t shards = 0;      // 0: cores - 1, as far as the memory goes; at least 1
   bool must_exist = false;  // a data directory without a node in it is an error

@@ -20,6 +20,9 @@ constexpr Setting kSettings[] = {
     {kKept, "export-only", &C::export_only, "",
      "contact no other node and serve this node's own rows read-only, to export them after it was removed from its "
      "ring"},
+    {kKept, "restored", &C::restored, "",
+     "declare that --data is an older copy, so that the node catches up with its ring before it votes or counts toward "
+     "a quorum; use it for one start"},
     {kReached, "listen", &C::listen, "HOST", "address or host name to listen on for CQL clients and other nodes"},
     {kReached, "http-listen", &C::http_listen, "HOST",
      "address for the web console and the admin API (default: --listen if that is a loopback address, otherwise "

@@ -19,6 +19,12 @@ class PeerFence {
   // Whether the process was paused, and has not asked its peers since. It must then acknowledge nothing before await_check().
   virtual bool was_paused() const = 0;
   virtual Task<void> await_check(Instant deadline) = 0;
+
+  // Whether this run has compared itself with what the peer has seen of it, and has asked all other peers too. Until then the node may be
+  // an older copy, and must not count toward that peer's quorums.
+  virtual bool is_verified_with(ShardId shard, const NodeId& peer) const = 0;
+  virtual Task<void> verify_with(NodeId peer, Instant deadline) = 0;  // tries to
+  virtual Task<void> announce_progress() = 0;
 };
 
 }  // namespace ringlet

@@ -98,7 +98,10 @@ void WriteRound::copied(NodeIndex replica, const Result<Timestamp>& outcome) {
   const RingNode& node = placement->ring().node(replica);
   if (client != nullptr && context != nullptr && context->trace != nullptr) [[unlikely]]
     context->trace->event("Replica " + node.address + (outcome ? " acknowledged the write" : " missed the write"));
-  if (own == replica) own.reset();
+  if (own == replica) {
+    own.reset();
+    replicas.view().note_durable_write();
+  }
   if (open[replica.raw] && lag_bytes > 0) replicas.load().remove_lag(node.id, lag_bytes);
   open.reset(replica.raw);
   if (outcome) {

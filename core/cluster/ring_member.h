@@ -59,6 +59,11 @@ struct RingMember {
   std::atomic<bool> is_too_old{false};      // its data directory, a copy: the node counts as let go
   std::atomic<bool> was_let_go{false};      // while it did not answer: a peer with a newer ring has said so
   std::atomic<bool> is_cut_off{false};      // from peers that may still be serving
+  std::atomic<bool> has_diverged{false};    // two members' catalogs contradict each other
+  std::atomic<bool> wants_progress{false};  // the next durable write calls PeerFence::announce_progress()
+  bool counts_for_quorums() const {
+    return !has_diverged.load(std::memory_order_relaxed) && !generations.has_to_fetch();
+  }
   // Rows of ranges that have gone to others, and logged batches that are half done: no repair brings deletions to either.
   bool holds_old_writes(RingVersion ring) const { return has_left_batches || cleaned_up_ring < ring.raw; }
   std::atomic<bool> has_left_batches{true};

@@ -43,11 +43,31 @@ Status ShardView::check_member(Consistency level) const {
   const RingMember& member = context_.member;
   if (!member.info.is_witness && !ring()->has_left(member.info.host_id) && !is_declared_dead() &&
       !member.was_let_go.load(std::memory_order_relaxed))
-    return {};
+    return level == Consistency::any || level == Consistency::one || level == Consistency::local_one
+               ? Status{}
+               : check_counts(level);
   auto left = unavailable(level, 1, 0);
   left.error().detail = member.info.is_witness ? "this node is a witness and stores no rows: connect to a data node"
                                                : "this node has left its ring: connect to another node";
   return left;
+}
+
+Status ShardView::check_counts(Consistency level) const {
+  const RingMember& member = context_.member;
+  if (member.counts_for_quorums() || PLANTED(older_copy_counts)) return {};
+  auto stopped = unavailable(level, 1, 0);
+  stopped.error().detail =
+      member.has_diverged
+          ? "the ring's catalogs have diverged, so it serves only at ONE: `ringlet status` names the way out"
+          : "node " + member.info.address +
+                " was started from an older copy of its data directory and has not caught up: use another node";
+  return stopped;
+}
+
+void ShardView::note_durable_write() const {
+  RingMember& member = context_.member;
+  if (member.wants_progress.load(std::memory_order_relaxed) && member.wants_progress.exchange(false))
+    context_.background.spawn(member.fence->announce_progress());
 }
 
 Task<Status> ShardView::confirm_member(Consistency level, Instant deadline) const {

@@ -30,7 +30,10 @@ class ShardView {
   Task<PlacementRef> placement_after(PlacementRef old, TableId table, Instant deadline);
   bool is_owner(const Placement& placement, Token token) const;  // whether reads of the token go to this node
 
-  Status check_member(Consistency level) const;  // Errc::unavailable once this node has left its ring
+  // Errc::unavailable once this node has left its ring, and for levels above ONE unless check_counts() succeeds.
+  Status check_member(Consistency level) const;
+  Status check_counts(Consistency level) const;  // fails for an older copy, and while the ring's catalogs have diverged
+  void note_durable_write() const;               // peers soon learn how far this node's log is
   // After a pause, waits until the peers have said whether this node is still a member. Errc::unavailable if it is not.
   Task<Status> confirm_member(Consistency level, Instant deadline) const;
   // Before a request is served. Errc::stale_ring unless this shard has the sender's ring and at least its schema.

@@ -416,6 +416,9 @@ Found memory_near_cap(Facts facts) {
 constinit const std::array<FindingKind, kFindingKinds> kFindings = {
     {{"left_ring", left_ring},
      {"ring_looks_here", ring_looks_here},
+     {"catalogs_diverged", catalogs_diverged},
+     {"rival_ring", rival_ring},
+     {"older_copy", older_copy},
      {"disk_full", disk_full},
      {"disk_guardrail", disk_guardrail, true},
      {"disk_silent", disk_silent, true},

@@ -103,6 +103,22 @@ Task<Status> forecast_with_retention(Node& node, HealthFacts& facts) {
   co_return Status{};
 }
 
+void note_histories(Peers& peers, const Ring& ring, const std::string& own_address, HealthFacts& facts) {
+  const HistoryGuard& history = peers.fence().history();
+  const auto add_addresses = [&ring](const auto& ids, std::vector<std::string>& addresses) {
+    for (const NodeId& id : ids)
+      if (const auto index = ring.find(id)) addresses.push_back(ring.node(*index).address);
+  };
+  if (history.is_copy()) facts.older_copies.push_back(own_address);
+  add_addresses(history.abstaining_peers(), facts.older_copies);
+  facts.has_diverged = history.split().has_diverged;
+  add_addresses(history.split().other_side, facts.other_side);
+  if (const auto rival = peers.fence().rival()) {
+    facts.rival = rival->address;
+    facts.was_rival_recovered = rival->was_recovered;
+  }
+}
+
 }  // namespace
 
 HealthMonitor::HealthMonitor(Node& node, HostProbe& probe, CertificateTeller certificate)
@@ -295,6 +311,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   }
   facts.is_export_only = node_.info().is_export_only;
   if (const RingRef ring = co_await node_.catalog().ring(); ring && !facts.is_export_only) {
+    if (Peers* const peers = node_.membership().peers()) note_histories(*peers, *ring, node_.info().address, facts);
     facts.short_keyspaces = keyspaces_without_quorum(*node_.catalog().schema(), ring->nodes());
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {

@@ -49,9 +49,55 @@ std::string joined(const std::string& first, const std::string& second) {
 
 }  // namespace
 
+std::optional<Finding> catalogs_diverged(const HealthFacts& facts) {
+  if (!facts.has_diverged || facts.has_left_ring) return {};
+  const std::string sides = facts.other_side.empty()
+                                ? "Two other nodes have different histories"
+                                : "This node's history differs from that of " + name_list(facts.other_side);
+  return Finding{.level = HealthLevel::bad,
+                 .title = "The ring's catalogs have diverged.",
+                 .means = sides +
+                          ", because a node was started from an older copy of its data directory. Both sides serve "
+                          "only at ONE, change no schema and purge no tombstones.",
+                 .todo =
+                     "Choose the side whose tables and rows you want to keep. Stop one of its data nodes, run `ringlet "
+                     "ring recover --data DIR` there and start it again. Then save the other side's rows with `ringlet "
+                     "serve --export-only`.",
+                 .is_local = false};
+}
+
+std::optional<Finding> rival_ring(const HealthFacts& facts) {
+  if (facts.rival.empty() || facts.has_left_ring) return {};
+  const std::string recovered = facts.was_rival_recovered ? facts.rival : "this node's ring";
+  const std::string majority = facts.was_rival_recovered ? "this node" : facts.rival;
+  return Finding{.level = HealthLevel::bad,
+                 .title = "A recovery has made two rings of one.",
+                 .means = "The majority around " + majority + " kept running while " + recovered +
+                          " was recovered without it. Each ring accepts writes that the other never gets.",
+                 .todo =
+                     "Stop the ring that you do not want, and save its rows with `ringlet serve --export-only`. "
+                     "If you keep the majority, remove the stopped nodes there with `ringlet decommission ADDRESS`.",
+                 .is_local = false};
+}
+
+std::optional<Finding> older_copy(const HealthFacts& facts) {
+  if (facts.older_copies.empty() || facts.has_left_ring || facts.has_diverged) return {};
+  return Finding{
+      .level = HealthLevel::bad,
+      .title = "A node was started from an older copy of its data directory: " + name_list(facts.older_copies) + ".",
+      .means =
+          "It has forgotten writes or votes, so it neither votes nor counts toward a quorum until it has "
+          "caught up.",
+      .todo =
+          "Start all other nodes, and it catches up by itself. If that does not help or they are "
+          "permanently lost, stop the data node with the newest data and run `ringlet ring recover "
+          "--data DIR` there.",
+      .is_local = false};
+}
+
 std::optional<Finding> data_unavailable(const HealthFacts& facts) {
   const StrandedRows& rows = facts.ring.unavailable;
-  if (rows.tables.empty()) return {};
+  if (rows.tables.empty() || facts.has_diverged) return {};
   const long percent = std::max(1L, std::lround(rows.share * 100));
   return Finding{.level = HealthLevel::bad,
                  .title = "Some rows have no live replica.",
@@ -65,7 +111,7 @@ std::optional<Finding> data_unavailable(const HealthFacts& facts) {
 
 std::optional<Finding> majority_lost(const HealthFacts& facts) {
   const DataSafety& ring = facts.ring;
-  if (ring.has_majority) return {};
+  if (ring.has_majority || facts.has_diverged) return {};
   const std::string voters = ring.voters == 1
                                  ? "Its only voting node is down: "
                                  : std::to_string(ring.down_voters.size()) + " of its " + std::to_string(ring.voters) +
@@ -83,7 +129,7 @@ std::optional<Finding> majority_lost(const HealthFacts& facts) {
 
 std::optional<Finding> nodes_silent(const HealthFacts& facts) {
   const std::vector<std::string>& nodes = facts.silent_nodes;
-  if (nodes.empty()) return {};
+  if (nodes.empty() || facts.has_diverged) return {};
   const bool is_all_available = facts.ring.unavailable.tables.empty();  // otherwise that finding has the advice
   return Finding{.level = HealthLevel::warn,
                  .title = (nodes.size() == 1 ? "A node is down: " : counted(nodes.size(), "node") + " are down: ") +
@@ -118,7 +164,7 @@ std::optional<Finding> single_replica(const HealthFacts& facts) {
 
 std::optional<Finding> one_current_copy(const HealthFacts& facts) {
   const std::optional<PairSafety>& pair = facts.ring.pair;
-  if (!pair || pair->second_copy == RingNode::Copy::current) return {};
+  if (!pair || pair->second_copy == RingNode::Copy::current || facts.has_diverged) return {};
   if (pair->is_first_down)
     return Finding{
         .level = HealthLevel::bad,

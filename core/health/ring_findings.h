@@ -6,6 +6,9 @@
 
 namespace ringlet {
 
+std::optional<Finding> catalogs_diverged(const HealthFacts& facts);
+std::optional<Finding> rival_ring(const HealthFacts& facts);
+std::optional<Finding> older_copy(const HealthFacts& facts);
 std::optional<Finding> data_unavailable(const HealthFacts& facts);
 std::optional<Finding> majority_lost(const HealthFacts& facts);
 std::optional<Finding> nodes_silent(const HealthFacts& facts);

@@ -71,9 +71,14 @@ struct HealthFacts {
 
   bool has_left_ring = false;
   bool is_export_only = false;
-  std::vector<std::string> short_keyspaces;         // the ring has too few nodes for their quorums
-  std::string stop_reason;                          // why its peers have rejected this node, and what to do
-  std::vector<std::string> rejected_nodes;          // each a sentence without its full stop
+  std::vector<std::string> short_keyspaces;  // the ring has too few nodes for their quorums
+  std::string stop_reason;                   // why its peers have rejected this node, and what to do
+  std::vector<std::string> rejected_nodes;   // each a sentence without its full stop
+  std::vector<std::string> older_copies;     // addresses of nodes that have not caught up
+  bool has_diverged = false;
+  std::vector<std::string> other_side;              // addresses
+  std::string rival;                                // a node of the other ring that a recovery has made
+  bool was_rival_recovered = false;                 // otherwise this node's side was
   std::map<std::string, int64_t> overruled_clocks;  // seconds ahead of the ring's time, by address
   // A ring's nodes look here for one of theirs: what that means, and what to do.
   std::optional<std::pair<std::string, std::string>> looked_for;

@@ -20,6 +20,7 @@ Bytes encode_check_in(const CheckIn& message) {
   out.signed_vint(message.wall.raw);
   out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0));
   encode_epoch(message.epoch, out);
+  if (message.status) encode_member_status(*message.status, out);
   seal_envelope(bytes);
   return bytes;
 }
@@ -44,7 +45,8 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   message.is_clock_trusted = (flags & 1) != 0;
   message.is_clock_confirmed = (flags & 2) != 0;
   TRY(message.epoch, decode_epoch(in));
-  if (message.kind > CheckIn::Kind::reply || message.standing > Standing::clone ||
+  if (!in.done()) message.status = decode_member_status(in);
+  if (in.bad() || message.kind > CheckIn::Kind::reply || message.standing > Standing::clone ||
       std::max(message.address.size(), message.twin.size()) > kAddressBytesMax)
     return malformed();
   return message;

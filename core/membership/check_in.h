@@ -5,10 +5,11 @@
 //
 // Message: u32 checksum of what follows (little-endian, seeded with the tag), u8 tag 0x7e, u8 kind, u8 standing, 8 bytes run (big-endian),
 // sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 flags (bit 0 it is trusted, 1 confirmed),
-// the epoch (epoch.h).
+// the epoch (epoch.h), [the status (member_status.h)].
 #pragma once
 
 #include "core/membership/epoch.h"
+#include "core/membership/member_status.h"
 #include "core/meta/ring.h"
 
 namespace ringlet {
@@ -40,6 +41,7 @@ struct CheckIn {
   bool is_clock_trusted = false;
   Epoch epoch{};
   bool is_clock_confirmed = false;  // it is trusted, and still shows the time that a trusted majority had
+  std::optional<MemberStatus> status{};
   bool operator==(const CheckIn&) const = default;
 };
 

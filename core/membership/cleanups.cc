@@ -34,6 +34,8 @@ bool covers(const std::vector<TokenSpan>& outer, const std::vector<TokenSpan>& i
 
 Status check_may_drop(const CleanupParts& parts, const Table& table) {
   if (parts.stopping) return fail(Errc::cancelled, "the node is shutting down");
+  if (parts.catalog.is_frozen())
+    return fail(Errc::busy, "the ring's catalogs have diverged: run the cleanup after `ringlet ring recover`");
   if (parts.snapshots.is_restoring() && !parts.is_handed_over)
     return fail(Errc::busy, "a restore is in progress: run the cleanup when it has finished");
   const KeyspaceRef keyspace = parts.catalog.schema()->keyspace(table.keyspace);

@@ -18,7 +18,11 @@ constexpr Duration kCheckAgainAfter = millis(110);
 // Peers need two missed heartbeats before a node can be removed.
 constexpr int64_t kLeaseMicros = 1'800'000;
 static_assert(kLeaseMicros < PeerState::kMissedHeartbeatsUntilDown * kPeerGreetingMillis * 1000);
-constexpr int kUnreachedUntilCutOff = 2;
+constexpr int kUnreachedUntilCutOff = 2, kFailuresUntilClosed = 2;
+constexpr Duration kComparisonLasts = seconds(2);  // of a peer that this node hears but cannot reach
+constexpr Duration kLeaderLasts = seconds(10), kRivalLasts = seconds(60);
+// Peers hear of the first write after so long at once. So they know of writes that a copy lacks, however soon the node is killed.
+constexpr Duration kAnnounceEvery = millis(250);
 
 std::string reason_to_stop(const CheckIn& reply, bool is_witness) {
   const std::string remedy =
@@ -40,28 +44,34 @@ Task<Status> check_not_removed(LocalStore& local) {
   co_return reason ? fail(Errc::config, *std::move(reason)) : Status{};
 }
 
-Fence::Fence(Env& env, LocalStore& local, Catalog& catalog, RingMember& member)
-    : env_(env),
-      local_(local),
-      catalog_(catalog),
+Fence::Fence(const HistoryGuard::Parts& parts, RingMember& member)
+    : env_(parts.env),
+      local_(parts.local),
+      catalog_(parts.catalog),
       member_(member),
-      run_(env.rng.stream("run")->next() | 1),
-      gates_(env.shards.size()),
-      task_(env.clock, kTickEvery, [this] { return tick(); }) {
+      run_(env_.rng.stream("run")->next() | 1),
+      history_(parts, member),
+      gates_(env_.shards.size()),
+      task_(env_.clock, kTickEvery, [this] { return tick(); }) {
   member.fence = this;
-  catalog.send_only_to([this](const NodeId& peer) { return is_open(ShardId{0}, peer); });
+  catalog_.send_only_to([this](const NodeId& peer) { return may_send_raft(peer); });
 }
 
 Task<Status> Fence::open() {
   CO_TRY(epoch_, co_await load_epoch(local_));
+  CO_TRY_STATUS(co_await history_.open(epoch_));
+  if (member_.generations.has_earlier_run()) lease_end_us_ = INT64_MIN;  // a restart counts as a pause
   co_await publish();
   co_return Status{};
 }
 
 void Fence::start(Replicas& replicas) {
   replicas_ = &replicas;
+  history_.start(replicas);
   task_.start(PeriodicTask::FirstRun::now);
 }
+
+bool Fence::may_send_raft(const NodeId& peer) const { return is_open(ShardId{0}, peer) && !member_.has_diverged; }
 
 void Fence::stop() {
   task_.stop();
@@ -86,19 +96,43 @@ Task<void> Fence::tick() {
     co_await check_after_pause();
   else
     renew_lease();
-  checked_.notify_all();
   std::erase_if(peers_, [this](const auto& peer) { return !replicas_->ring()->find(peer.first); });
   review_peers();
-  for (const NodeId& id : peers_to_ask())
-    if (const Peer& peer = peers_[id]; !peer.is_checking && (!peer.is_open || env_.clock.now() >= peer.check_at))
+  checked_.notify_all();
+  const Instant now = env_.clock.now();
+  if (catalog_.leader()) had_leader_at_ = now;
+  const bool announces = std::exchange(announces_, false);
+  if (announces) announce_again_at_ = now + kAnnounceEvery;
+  if (now >= announce_again_at_)
+    member_.wants_progress = true;
+  else
+    task_.run_by(announce_again_at_);
+  const Sighting own = history_.own();
+  const RingRef ring = replicas_->ring();
+  for (const NodeId& id : peers_to_ask()) {
+    const Peer& peer = peers_[id];
+    const auto index = ring->find(id);
+    const bool has_news = peer.told != own && index && !ring->node(*index).is_witness();
+    if (!peer.is_checking && (!peer.is_open || now >= peer.check_at || (announces && has_news)))
       checks_.spawn(check_periodically(id));
+  }
+  checks_.spawn(history_.store());
 }
 
 Task<void> Fence::check_periodically(NodeId peer) {
   peers_[peer].is_checking = true;
   peers_[peer].check_at = env_.clock.now() + kCheckInEvery;
+  peers_[peer].told = history_.own();
   (void)co_await ask(peer, CheckIn::Kind::request, env_.clock.now() + kCheckInTimeout);
   peers_[peer].is_checking = false;
+}
+
+Task<void> Fence::announce_progress() {
+  const auto wake = [this] {
+    announces_ = true;
+    task_.wake();
+  };
+  co_await run_on(*env_.shards.front(), wake);
 }
 
 // --- pauses ----------------------------------------------------------------------------------------------------------
@@ -117,15 +151,29 @@ Task<void> Fence::await_check(Instant deadline) {
   co_await run_on(*env_.shards.front(), wait);
 }
 
+Task<void> Fence::verify_with(NodeId peer, Instant deadline) {
+  co_await await_check(deadline);
+  const auto verify = [&]() -> Task<void> {
+    if (!history_.has_compared(peer) && replicas_->ring()->find(peer))
+      std::ignore = co_await ask(peer, CheckIn::Kind::request, std::min(deadline, env_.clock.now() + kCheckInTimeout));
+    co_await publish();
+  };
+  co_await run_on(*env_.shards.front(), verify);
+}
+
 // The new lease counts from before the questions, so that a second pause during them is noticed too.
 Task<void> Fence::check_after_pause() {
   const int64_t lease_end_us = env_.clock.system_wall().raw + kLeaseMicros;
+  history_.note_pause();
+  history_.review_votes(true);
+  co_await publish();
   std::vector<NodeId> peers = peers_to_ask();
   const auto is_down = [this](const NodeId& peer) { return replicas_->health().is_down(peer); };
   if (!std::ranges::all_of(peers, is_down)) std::erase_if(peers, is_down);
   TaskGroup asking;
   for (const NodeId& peer : peers) asking.spawn(check_until(peer, env_.clock.now() + kCheckInTimeout));
   co_await asking.join();
+  if (const auto reply = std::exchange(deferred_rejection_, std::nullopt)) co_await take_rejection(*reply);
   lease_end_us_ = lease_end_us;
 }
 
@@ -140,7 +188,7 @@ Task<void> Fence::check_until(NodeId peer, Instant deadline) {
 
 // --- check-ins -------------------------------------------------------------------------------------------------------
 
-CheckIn Fence::own_message(CheckIn::Kind kind) const {
+CheckIn Fence::own_message(CheckIn::Kind kind, const NodeId& peer) const {
   // A node that was decommissioned still replies as a member, but its peers need not report it as an intruder.
   const bool has_left = kind != CheckIn::Kind::reply && replicas_->ring()->has_left(member_.info.host_id);
   return {.kind = kind,
@@ -151,7 +199,8 @@ CheckIn Fence::own_message(CheckIn::Kind kind) const {
           .wall = env_.clock.system_wall(),
           .is_clock_trusted = env_.clock.system_trusted(),
           .epoch = epoch_,
-          .is_clock_confirmed = env_.clock.system_trusted() && env_.clock.ring_time() && !env_.clock.uses_ring_time()};
+          .is_clock_confirmed = env_.clock.system_trusted() && env_.clock.ring_time() && !env_.clock.uses_ring_time(),
+          .status = history_.status_for(peer)};
 }
 
 Task<Status> Fence::check_in(NodeId peer) {
@@ -163,12 +212,18 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
   const auto closed = [] { return fail(Errc::unavailable, "the two nodes do not accept each other as members"); };
   if (replicas_ == nullptr || !stop_reason_.empty() || epoch_.lost.contains(id)) co_return closed();
   const Instant sent = env_.clock.now();
-  auto bytes = co_await env_.net.call(id, Traffic::data, encode_check_in(own_message(kind)), deadline);
+  auto bytes = co_await env_.net.call(id, Traffic::data, encode_check_in(own_message(kind, id)), deadline);
   Peer& peer = peers_[id];
   const bool is_reached =
       bytes || bytes.error().code == Errc::unauthorized || bytes.error().payload.get<ConnectionRefused>() != nullptr;
   peer.unreached = is_reached ? 0 : std::min(peer.unreached + 1, kUnreachedUntilCutOff);
   peer.wall_offset_us.reset();
+  peer.failures = bytes ? 0 : std::min(peer.failures + 1, kFailuresUntilClosed);
+  if (peer.failures == kFailuresUntilClosed) {
+    peer.is_open = false;
+    if (env_.clock.now() - peer.compared_at > kComparisonLasts) history_.note_unreachable(id);
+    co_await publish();
+  }
   if (!bytes) co_return fail(std::move(bytes).error());
   if (is_check_in(*bytes)) {
     CO_TRY(const CheckIn reply, decode_check_in(*bytes));
@@ -186,6 +241,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
   } else {  // release 0.1.0
     peer.run = 0;
     peer.is_open = true;
+    history_.compare(id, std::nullopt);
   }
   review_peers();
   co_await publish();
@@ -196,12 +252,55 @@ Task<void> Fence::take_reply(NodeId peer, const CheckIn& reply) {
   const bool has_left = replicas_->ring()->has_left(member_.info.host_id);  // by its own decommission
   const EpochOrder order = compare_epochs(epoch_, reply.epoch);
   const bool may_judge = order == EpochOrder::same || order == EpochOrder::behind;
-  if (reply.standing >= Standing::removed && may_judge && !has_left) co_return co_await stop_serving(reply);
+  if (reply.standing >= Standing::removed && may_judge && !has_left) {
+    peers_[peer].is_open = false;
+    if (reply.standing == Standing::lost && was_paused())
+      deferred_rejection_ = reply;
+    else
+      co_await take_rejection(reply);
+    co_return;
+  }
   if (reply.standing == Standing::member || order == EpochOrder::ahead || order == EpochOrder::rival)
     co_await follow_epoch(peer, reply);
+  if (reply.standing == Standing::member) compare_histories(peer, reply);
   if (!reply.twin.empty()) report("A clone of this node was started at " + reply.twin + " and was rejected");
   const bool has_refused = reply.epoch.pending.contains(member_.info.host_id) && epoch_.ids != reply.epoch.ids;
   peers_[peer].is_open = reply.run != 0 && reply.standing != Standing::other_epoch && !has_refused;
+}
+
+void Fence::compare_histories(const NodeId& peer, const CheckIn& message) {
+  if (message.run == 0 || compare_epochs(epoch_, message.epoch) != EpochOrder::same) return;
+  const bool is_first = !history_.has_compared(peer);
+  history_.compare(peer, message.status);
+  peers_[peer].compared_at = env_.clock.now();
+  history_.review_votes(was_paused());
+  if (is_first) peers_[peer].check_at = {};  // the peer records this run only from a message that says so
+}
+
+bool Fence::has_running_majority() const {
+  const auto reached = static_cast<size_t>(
+      std::ranges::count_if(peers_, [this](const auto& peer) { return may_send_raft(peer.first); }));
+  return had_leader_at_ && env_.clock.now() - *had_leader_at_ < kLeaderLasts &&
+         2 * (reached + 1) > replicas_->ring()->nodes().size();
+}
+
+Task<void> Fence::take_rejection(const CheckIn& reply) {
+  const bool is_new_recovery = reply.standing == Standing::lost && reply.epoch.ids.size() > epoch_.ids.size();
+  const auto& rejected = history_.split().rejected_recovery;
+  const bool is_known = is_new_recovery && rejected && std::ranges::count(reply.epoch.ids, *rejected) > 0;
+  if (!is_new_recovery || member_.has_diverged || (!is_known && !has_running_majority()) ||
+      PLANTED(minority_stops_majority))
+    co_return co_await stop_serving(reply);
+  if (!is_known) history_.reject_recovery(reply.epoch.ids[epoch_.ids.size()]);
+  if (!rival())
+    env_.log.error("ring", "node " + reply.address +
+                               " was recovered with `ringlet ring recover` while the majority kept running: this node "
+                               "stays with the majority. Stop that node");
+  rival_ = {reply.address, true, env_.clock.now()};
+}
+
+std::optional<Fence::Rival> Fence::rival() const {
+  return rival_ && env_.clock.now() - rival_->seen_at < kRivalLasts ? rival_ : std::nullopt;
 }
 
 Task<void> Fence::follow_epoch(NodeId peer, const CheckIn& message) {
@@ -228,6 +327,7 @@ Task<void> Fence::follow_epoch(NodeId peer, const CheckIn& message) {
   }
   if (next != epoch_ && (co_await store_epoch(local_, next) || !is_survivor)) {
     epoch_ = std::move(next);
+    history_.note_epoch(epoch_);
     co_await publish();
     if (is_survivor)
       env_.log.warning("ring", "the ring was recovered after it lost its majority: this node follows into epoch " +
@@ -248,12 +348,15 @@ Task<void> Fence::stop_serving(const CheckIn& reply) {
 
 Task<void> Fence::publish() {
   co_await publishing_.acquire();
-  Gate gate{{}, epoch_.lost, !stop_reason_.empty()};
+  Gate gate{{}, epoch_.lost, {}, !stop_reason_.empty()};
+  gate.excluded.insert(history_.split().other_side.begin(), history_.split().other_side.end());
   gate.excluded.insert(epoch_.pending.begin(), epoch_.pending.end());
   if (PLANTED(epochs_not_compared)) gate.excluded = epoch_.lost;
   for (const auto& [id, peer] : peers_)
     if ((peer.is_open || PLANTED(epochs_not_compared)) && !gate.is_stopped && !gate.excluded.contains(id))
       gate.open.insert(id);
+  for (const auto& [id, peer] : peers_)
+    if (history_.has_compared(id)) gate.compared.insert(id);
   if (gate != gates_.front())
     for (size_t shard = 0; shard < gates_.size(); ++shard) {
       const auto set = [&] { gates_[shard] = gate; };
@@ -265,6 +368,7 @@ Task<void> Fence::publish() {
 // --- the ring's time, and whether this node is cut off ------------------------------------------------------------------
 
 void Fence::review_peers() {
+  history_.review_votes(was_paused());
   Clock& clock = env_.clock;
   const std::vector<NodeId> ids = peers_to_ask();
   std::vector<NodeClock> clocks;

@@ -1,11 +1,14 @@
 // Fence: keeps a node that may be wrong from doing harm. It checks in with every peer once a second (check_in.h), and so learns whether it
-// was removed, whether it is a clone, whether the ring was recovered, and what time the ring has.
+// was removed, whether it is a clone, whether the ring was recovered, and what time the ring has. history_guard.h
+// judges the rest of those messages.
 //
 // Always holds
 //   - a peer gets no Raft message, heartbeat or request before it has accepted this run, so a clone changes nothing there
-//   - after a pause nothing is acknowledged until the peers have replied or a second has passed
+//   - the same holds after a time without contact, in which the two catalogs may have diverged
+//   - after a restart or a pause nothing is acknowledged and no vote is given until the peers have replied or a second has passed
 //   - a survivor stores a new epoch before it shows it, and from then on ignores the lost nodes
 //   - a removal is stored, so the node does not serve after a restart without peers. Being a clone lasts for this run only
+//   - a recovery does not stop a node whose side has a leader and most of the ring's nodes
 // Used on shard 0's executor, except where a function says otherwise. fence_answers.cc has the side that judges the peers.
 #pragma once
 
@@ -13,6 +16,7 @@
 #include "core/cluster/replicas.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/check_in.h"
+#include "core/membership/history_guard.h"
 #include "core/meta/catalog.h"
 
 namespace ringlet {
@@ -22,7 +26,7 @@ Task<Status> check_not_removed(LocalStore& local);
 
 class Fence final : public PeerFence {
  public:
-  Fence(Env& env, LocalStore& local, Catalog& catalog, RingMember& member);
+  Fence(const HistoryGuard::Parts& parts, RingMember& member);
 
   Task<Status> open();
   void start(Replicas& replicas);
@@ -33,6 +37,11 @@ class Fence final : public PeerFence {
   Task<Status> check_in(NodeId peer) override;
   bool was_paused() const override;
   Task<void> await_check(Instant deadline) override;
+  bool is_verified_with(ShardId shard, const NodeId& peer) const override {
+    return gates_[shard.raw].compared.contains(peer) && !was_paused();
+  }
+  Task<void> verify_with(NodeId peer, Instant deadline) override;
+  Task<void> announce_progress() override;
 
   // On any shard's executor: whether a request must go to answer() instead of its usual receiver.
   bool intercepts(ShardId shard, const PeerRequest& request) const;
@@ -44,18 +53,28 @@ class Fence final : public PeerFence {
   const Epoch& epoch() const { return epoch_; }
   const std::string& stop_reason() const { return stop_reason_; }  // with the remedy; empty while this node is a member
   std::vector<std::string> rejections() const;                     // of other processes, in the last hour
+  const HistoryGuard& history() const { return history_; }
+  // A node that has lately shown that a recovery made two rings of one.
+  struct Rival {
+    std::string address;
+    bool was_recovered = false;  // its side; otherwise this node's was
+    Instant seen_at{};
+  };
+  std::optional<Rival> rival() const;
   // Seconds by which the machines' clocks are ahead of the ring's time, for those that it overrules. By address.
   std::map<std::string, int64_t> overruled_clocks() const;
 
  private:
   struct Gate {
-    std::set<NodeId> open, excluded;
+    std::set<NodeId> open, excluded, compared;
     bool is_stopped = false;
     bool operator==(const Gate&) const = default;
   };
   struct Peer {
     bool is_open = false, is_checking = false;
-    Instant check_at{};
+    Instant check_at{}, compared_at{};
+    int failures = 0;                       // check-ins in a row without a reply; counted up to 2
+    Sighting told{};                        // of this node, in the last request
     int unreached = 0;                      // check-ins in a row that did not reach its machine; counted up to 2
     std::optional<int64_t> wall_offset_us;  // its machine's clock minus Clock::now(); none while it does not reply
     bool is_clock_trusted = false;
@@ -78,10 +97,14 @@ class Fence final : public PeerFence {
   Task<Status> ask(NodeId peer, CheckIn::Kind kind, Instant deadline);
   Task<void> take_reply(NodeId peer, const CheckIn& reply);
   Task<void> follow_epoch(NodeId peer, const CheckIn& message);
+  Task<void> take_rejection(const CheckIn& reply);
+  bool has_running_majority() const;
+  bool may_send_raft(const NodeId& peer) const;
+  void compare_histories(const NodeId& peer, const CheckIn& message);
   Task<void> stop_serving(const CheckIn& reply);
   void review_peers();
   Task<void> publish();
-  CheckIn own_message(CheckIn::Kind kind) const;
+  CheckIn own_message(CheckIn::Kind kind, const NodeId& peer) const;
   std::vector<NodeId> peers_to_ask() const;
 
   // fence_answers.cc
@@ -95,6 +118,7 @@ class Fence final : public PeerFence {
   RingMember& member_;
   Replicas* replicas_ = nullptr;  // null until start()
   const uint64_t run_;
+  HistoryGuard history_;
   Epoch epoch_;
   Semaphore epoch_change_{1};
   std::map<NodeId, Peer> peers_;
@@ -102,6 +126,11 @@ class Fence final : public PeerFence {
   Semaphore publishing_{1};
   std::atomic<int64_t> lease_end_us_{INT64_MAX};  // by the machine's wall clock, which also counts a suspend
   Event checked_;
+  std::optional<CheckIn> deferred_rejection_;  // until the other peers have replied too
+  std::optional<Instant> had_leader_at_;
+  std::optional<Rival> rival_;
+  Instant announce_again_at_{};
+  bool announces_ = false;
   std::string stop_reason_;
   std::map<std::string, Instant> reports_;  // when each was last true
   PeriodicTask task_;

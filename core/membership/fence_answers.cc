@@ -1,4 +1,6 @@
 // The side of the fence that answers check-ins, and rejects the requests of nodes from other epochs.
+#include <algorithm>
+
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
 #include "core/membership/fence.h"
@@ -48,9 +50,15 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
       report("A clone of node " + twin + " was started at " + asked->address + " and was rejected");
     } else {
       twin = std::exchange(peers_[node].clone_address, {});
+      compare_histories(node, *asked);
+      if (peers_[node].run != asked->run) {  // it has restarted, and Raft waits for its reply
+        peers_[node].check_at = {};
+        task_.wake();
+      }
+      co_await publish();
     }
   }
-  CheckIn reply = own_message(CheckIn::Kind::reply);
+  CheckIn reply = own_message(CheckIn::Kind::reply, node);
   reply.standing = standing;
   reply.twin = std::move(twin);
   co_return encode_check_in(reply);
@@ -59,12 +67,16 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
 Bytes Fence::reject(const NodeId& node, const CheckIn& request, bool is_known) {
   if (replicas_ == nullptr) return {};
   const Standing standing = std::max(Standing::unknown, judge_standing(*replicas_->ring(), epoch_, node, request));
-  if (request.run != 0 && (standing == Standing::lost || (standing == Standing::removed && is_known)))
+  const auto rejected = request.status ? request.status->rejected_recovery : std::nullopt;
+  if (request.run != 0 && standing == Standing::lost && rejected && std::ranges::count(epoch_.ids, *rejected) > 0)
+    rival_ = {request.address, false, env_.clock.now()};
+  else if (request.run != 0 && (standing == Standing::lost || (standing == Standing::removed && is_known)))
     report("Node " + request.address + " has returned and was rejected, because " +
            (standing == Standing::lost ? "the ring was recovered without it" : "it was removed from the ring"));
-  CheckIn reply = own_message(CheckIn::Kind::reply);
+  CheckIn reply = own_message(CheckIn::Kind::reply, node);
   reply.standing = standing;
   reply.epoch = {.ids = epoch_.ids};
+  reply.status.reset();
   return encode_check_in(reply);
 }
 

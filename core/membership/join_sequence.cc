@@ -91,6 +91,7 @@ Task<Status> Membership::wait_for_schema(Instant deadline) {
     bool is_removed = has_schema && is_released(*ring, parts_.catalog.members(), info.host_id);
     if (has_schema || clock.now() >= check_removal_at) {
       if (peers != nullptr && co_await peers->detector().check_removed()) is_removed = true;
+      if (peers != nullptr) co_await peers->member().fence->await_check(deadline);
       check_removal_at = clock.now() + kRemovalCheckPause;
     }
     if (peers != nullptr && peers->member().is_too_old) co_return fail(Errc::config, too_old_copy(info.address));

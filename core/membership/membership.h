@@ -24,6 +24,7 @@
 namespace ringlet {
 
 struct Admission;
+class CompactionBudget;
 class Invitations;
 class LeftBatches;
 class MissedNode;
@@ -55,9 +56,11 @@ class Membership final : public Service {
     LeftBatches& left_batches;
     NodeServices& services;
     const PurgeClock& purge_clock;
+    CommitLog& log;
+    CompactionBudget& budget;
     CommitLog* periodic_log;   // null unless the log is synced periodically; Paxos then syncs it itself
     std::string seed_address;  // where to look for the ring if no known peer responds; may be empty
-    bool is_new_node, stopped_cleanly;
+    bool is_new_node, stopped_cleanly, is_declared_copy;
     RingListener on_ring_event;
     CopyObserver before_copy;
   };

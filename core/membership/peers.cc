@@ -31,7 +31,6 @@ Task<Status> Peers::take_part(RingRef ring) {
   if (!member_.join_trace)
     member_.join_trace = [this](const Uuid& session) { return std::make_unique<Trace>(env_, session, ""); };
   if (!sender_) CO_TRY_STATUS(co_await member_.hints.open());
-  if (!sender_) CO_TRY_STATUS(co_await member_.generations.open(local_));
   if (!sender_) CO_TRY_STATUS(co_await cleanups_.open());
   if (!sender_) CO_TRY_STATUS(co_await fence_.open());
   // The hints that a node has kept for the others go with that node.
@@ -83,6 +82,8 @@ Task<void> Peers::join() {
   co_await fence_.join();
   co_await watch_.join();
   co_await behind_.join();
+  member_.generations.store_sightings_soon();
+  co_await member_.generations.keep_up(local_);
   if (ask_for_repairs_at_ != kNever) co_await ask_for_repairs();
   auto settle = [this](Shard& shard) { return coordinators_[shard.id.raw]->replicas()->stop(); };
   co_await shards_.visit_all(settle);
@@ -105,11 +106,18 @@ Task<void> Peers::watch() {
   co_await member_.generations.keep_up(local_);
 }
 
+// A catalog that was not compared yet must not change this one. Its sender still gets a receipt.
+Task<Bytes> Peers::hear_raft(ShardId here, PeerRequest request) {
+  if (fence_.was_paused()) co_await fence_.await_check(request.deadline);
+  if (!fence_.is_verified_with(here, request.from)) request.bytes.clear();
+  co_return co_await catalog_.hear(std::move(request));
+}
+
 Task<Bytes> Peers::answer(PeerRequest request) {
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
   if (fence_.intercepts(ShardId{here}, request)) return fence_.answer(std::move(request));
-  if (request.traffic == Traffic::control) return catalog_.hear(std::move(request));
+  if (request.traffic == Traffic::control) return hear_raft(ShardId{here}, std::move(request));
   if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
   if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
   if (services_.accepts(request)) return services_.answer(std::move(request));

@@ -25,20 +25,20 @@ namespace ringlet {
 class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
-  Peers(Env& env, Shards& shards, const Coordinators& coordinators, Catalog& catalog, LocalStore& local,
-        RingSnapshots& snapshots, PeerService& versions, NodeServices& services, const NodeInfo& own, PaxosMedium paxos)
-      : env_(env),
+  Peers(const HistoryGuard::Parts& parts, Shards& shards, const Coordinators& coordinators, RingSnapshots& snapshots,
+        PeerService& versions, NodeServices& services, const NodeInfo& own, PaxosMedium paxos)
+      : env_(parts.env),
         shards_(shards),
         coordinators_(coordinators),
-        catalog_(catalog),
-        local_(local),
+        catalog_(parts.catalog),
+        local_(parts.local),
         snapshots_(snapshots),
         versions_(versions),
         services_(services),
-        member_(env, own, paxos, local.reserve(), catalog),
-        fence_(env, local, catalog, member_),
-        cleanups_(env, local, catalog, shards, snapshots, member_),
-        watch_(env.clock, seconds(1), [this] { return watch(); }) {}
+        member_(env_, own, paxos, local_.reserve(), catalog_),
+        fence_(parts, member_),
+        cleanups_(env_, local_, catalog_, shards, snapshots, member_),
+        watch_(env_.clock, seconds(1), [this] { return watch(); }) {}
 
   void observe_copies(CopyObserver observer) { member_.before_copy = std::move(observer); }
   Task<Status> take_part(RingRef ring);  // or in a newer version of it. REQUIRES: this node is in it
@@ -56,6 +56,7 @@ class Peers final : public PeerService {
 
  private:
   Task<void> watch();
+  Task<Bytes> hear_raft(ShardId here, PeerRequest request);
   Task<void> ask_for_repairs();
 
   Env& env_;

@@ -33,6 +33,26 @@ Status check_reply(const RecoveryFacts& facts, const std::string& address, const
   return {};
 }
 
+const MemberStatus* status_of(const RecoveryFacts& facts, const NodeId& id) {
+  const auto found = facts.replies.find(id);
+  return found != facts.replies.end() && found->second && found->second->status ? &*found->second->status : nullptr;
+}
+
+bool is_other_side(const RecoveryFacts& facts, const NodeId& id) {
+  const MemberStatus* const status = status_of(facts, id);
+  return facts.split.other_side.contains(id) || (status != nullptr && status->is_other_side);
+}
+
+bool has_diverged(const RecoveryFacts& facts) {
+  return facts.split.has_diverged ||
+         std::ranges::any_of(facts.replies, [&](const auto& reply) { return is_other_side(facts, reply.first); });
+}
+
+bool abstains(const RecoveryFacts& facts, const NodeId& id) {
+  const MemberStatus* const status = status_of(facts, id);
+  return id == facts.self ? facts.is_copy : status != nullptr && status->abstains;
+}
+
 Result<std::set<NodeId>> find_survivors(const RecoveryFacts& facts) {
   const Ring& ring = *facts.catalog.ring;
   std::set<NodeId> survivors{facts.self};
@@ -47,7 +67,9 @@ Result<std::set<NodeId>> find_survivors(const RecoveryFacts& facts) {
               "' does not name exactly one node. Run the command without options to list the addresses and IDs");
     survivors.insert(std::ranges::find_if(ring.nodes(), is_meant)->id);
   }
-  std::erase_if(survivors, [&](const NodeId& id) { return is_being_removed(ring.node(*ring.find(id))); });
+  std::erase_if(survivors, [&](const NodeId& id) {
+    return is_being_removed(ring.node(*ring.find(id))) || is_other_side(facts, id);
+  });
   return survivors;
 }
 
@@ -56,16 +78,17 @@ Status check_recovery_is_needed(const RecoveryFacts& facts, const std::set<NodeI
   const auto address_of = [&](const NodeId& id) { return ring.node(*ring.find(id)).address; };
   for (const auto& [id, reply] : facts.replies)
     if (survivors.contains(id)) TRY_STATUS(check_reply(facts, address_of(id), reply));
-  if (!facts.epoch.ids.empty() && facts.voters == std::set{facts.self})
+  const bool is_split = has_diverged(facts);
+  if (!facts.epoch.ids.empty() && facts.voters == std::set{facts.self} && !is_split && !facts.is_copy)
     return fail(Errc::invalid,
                 "the ring needs no recovery, because it was already recovered and this node has its only vote: start "
                 "this node");
   // A node whose metadata.db was rebuilt knows no voters, and has lost its own vote.
   const auto votes = [&](const NodeId& id) {
-    return facts.voters.empty() ? id != facts.self : facts.voters.contains(id);
+    return (facts.voters.empty() ? id != facts.self : facts.voters.contains(id)) && !abstains(facts, id);
   };
   const size_t voters = facts.voters.empty() ? ring.nodes().size() : facts.voters.size();
-  if (2 * static_cast<size_t>(std::ranges::count_if(survivors, votes)) > voters)
+  if (!is_split && 2 * static_cast<size_t>(std::ranges::count_if(survivors, votes)) > voters)
     return fail(
         Errc::invalid,
         "the ring needs no recovery, because the surviving nodes have a majority of its votes. Start them, and then "

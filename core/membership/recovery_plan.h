@@ -3,11 +3,13 @@
 // Always holds
 //   - no survivor loses a token range, so every row that a survivor owns stays readable
 //   - lost nodes that own ranges are marked dead, and the running ring then removes them as `decommission` would
-//   - there is no plan while the survivors are a majority, or if one that responds knows more than this node
+//   - there is no plan while the survivors are a majority, or if one that responds knows more than this node. An older copy has no vote
+//   - if the catalogs have diverged, this node's side survives whatever its size, and the other side is lost
 #pragma once
 
 #include "core/membership/check_in.h"
 #include "core/membership/data_safety.h"
+#include "core/membership/ring_split.h"
 #include "core/meta/catalog_command.h"
 
 namespace ringlet {
@@ -19,6 +21,8 @@ struct RecoveryFacts {
   Epoch epoch;
   std::map<NodeId, std::optional<CheckIn>> replies;  // of the nodes that respond; release 0.1.0 has no check-in
   std::vector<std::string> named;                    // further survivors, by address or ID
+  RingSplit split{};
+  bool is_copy = false;  // this directory is known to be an older one
 };
 
 struct RecoveryPlan {

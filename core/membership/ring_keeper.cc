@@ -284,7 +284,7 @@ void RingKeeper::show_disks() {
 // Where the ring cannot do that now: at the next look.
 Task<void> RingKeeper::replace_self(RingRef ring) {
   const auto at = ring->find(info_.host_id);
-  if (info_.is_witness) replicas_->member().generations.is_fetching();  // Raft brings all that it lacks
+  if (info_.is_witness && catalog_.is_current()) replicas_->member().generations.is_fetching();  // it has no rows
   if (!at || ring->node(*at).state != State::normal) co_return;
   placing_ = true;
   RingNode own = ring->node(*at);

@@ -36,7 +36,10 @@ Task<Result<std::unique_ptr<Catalog>>> Catalog::open(Env& env, LocalStore& local
   catalog->set_state(std::move(state));
   catalog->in_force_ = catalog->state_;
   catalog->commands_since_snapshot_ = stored.commands.size();
+  CO_TRY(const auto history, co_await local.setting(kHistorySetting));
+  if (history) catalog->history_ = CatalogHistory::decode(*history).value_or(CatalogHistory{});
   CO_TRY_STATUS(co_await catalog->wake_raft());
+  catalog->history_stored_through_ = catalog->applied_.at.index;
   co_return catalog;
 }
 
@@ -58,6 +61,9 @@ Task<Status> Catalog::wake_raft() {
   applied_ = stored.applied;
   raft_ = std::make_unique<raft::Raft>(self_, std::move(stored), dice_->next());
   members_ = raft_->members();
+  history_.move_to(applied_.at, state_.schema->version);
+  stored_term_ = ballot_.term;
+  log_end_ = raft_->last();
   co_return Status{};
 }
 
@@ -109,6 +115,7 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
     steps_.release();
     if (outcome) co_return Status{};
     if (!fits) co_return fail(fits.error());
+    if (is_frozen() && !under_way) co_return fail(Errc::invalid, frozen_because_);
     const bool later = !asked && (asked.error().code == Errc::unavailable || asked.error().code == Errc::busy);
     if (!asked && !later) co_return asked;
     under_way |= asked.has_value();
@@ -129,6 +136,7 @@ Task<Status> Catalog::propose_until_known(const CatalogCommand& command, BytesVi
 // REQUIRES: steps_ is held.
 Task<Status> Catalog::step(raft::Input input) {
   if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+  if (is_frozen() && !std::holds_alternative<raft::Tick>(input)) co_return fail(Errc::unavailable, frozen_because_);
   if (!raft_) {  // the medium may hold the last step though storing it has failed
     CO_TRY(const LocalStore::Catalog committed, co_await local_.catalog());
     CO_TRY(CatalogState state, replay(committed));
@@ -136,6 +144,7 @@ Task<Status> Catalog::step(raft::Input input) {
     CO_TRY_STATUS(co_await wake_raft());
   }
   const bool was_alone = raft_->is_alone();
+  raft_->set_vote_floor(is_frozen() ? raft::kVoteForNone : vote_floor_);
   raft::Output output = raft_->step(input);
   const auto applied = apply_committed(state_, output);
   Status stored = applied ? Status{} : fail(applied.error());
@@ -147,6 +156,9 @@ Task<Status> Catalog::step(raft::Input input) {
     co_return stored;
   }
   set_state(applied->state);
+  history_.follow(output, *applied);
+  stored_term_ = ballot_.term;
+  log_end_ = raft_->last();
   if (members_ != raft_->members()) members_ = raft_->members();
   for (raft::Outgoing& outgoing : output.send) post(std::move(outgoing));
   if (was_alone && !raft_->is_alone()) pace_.notify_all();

@@ -21,6 +21,7 @@
 #include "core/env/task_group.h"
 #include "core/local/local_store.h"
 #include "core/meta/applied_commands.h"
+#include "core/meta/catalog_history.h"
 
 namespace ringlet {
 
@@ -70,7 +71,18 @@ class Catalog {
   const raft::Members& members() const { return members_; }
   bool proposes() const { return !proposals_.empty(); }  // somebody here waits for a change
 
+  // --- for a ring in which a member may have started from an older copy of its directory, on the same executor -----------
+  const CatalogHistory& history() const { return history_; }
+  raft::Term stored_term() const { return stored_term_; }
+  raft::Position log_end() const { return log_end_; }
+  bool is_current() const { return raft_ && raft_->is_current(); }
+  void set_vote_floor(raft::Position floor) { vote_floor_ = floor; }  // see raft.h
+  // While there is a reason, nothing is proposed or applied, and proposals fail with it.
+  void freeze(std::string reason) { frozen_because_ = std::move(reason); }
+  bool is_frozen() const { return !frozen_because_.empty(); }
+
  private:
+  static constexpr const char* kHistorySetting = "catalog-history";
   using Outcome = std::optional<Result<SchemaRef>>;
 
   Catalog(Env& env, LocalStore& local, NodeId self, FirstStart first);
@@ -84,6 +96,7 @@ class Catalog {
 
   // catalog_peers.cc
   Task<void> keep_time();
+  Task<void> store_history();
   Task<Status> take(raft::Input input);
   void post(raft::Outgoing outgoing);
   Task<void> deliver(NodeId to, Bytes message);
@@ -107,6 +120,14 @@ class Catalog {
   std::map<Uuid, Outcome> proposals_;  // that somebody waits for, by the id in their entry
   std::optional<NodeId> leader_;
   Event news_;  // of proposals, or of who leads
+
+  // These three never show what a failed step did not store.
+  CatalogHistory history_;
+  raft::Term stored_term_;
+  raft::Position log_end_;
+  raft::LogIndex history_stored_through_;  // it is stored about a second later, and not at all on a lone node
+  raft::Position vote_floor_ = raft::kVoteForAny;
+  std::string frozen_because_;
 
   CarryOut carry_out_;
   std::function<Task<void>()> spread_;

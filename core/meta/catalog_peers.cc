@@ -14,7 +14,7 @@ namespace {
 
 constexpr const char* kReceipt = "\1";
 constexpr int64_t kHandOverEverySeconds = 4;
-constexpr uint64_t kTicksBetweenPings = 20;
+constexpr uint64_t kTicksBetweenPings = 20, kTicksBetweenHistoryWrites = 10;
 constexpr const char* kPing = "?";  // no Raft message, so it only gets a receipt
 
 // Each of the other voters in turn, since one may be dead, or as new as this node. None for most of the time, in which the ring can work.
@@ -54,7 +54,15 @@ Task<void> Catalog::keep_time() {
     }
     const bool woken = co_await pace_.wait_until(env_.clock.now() + millis(kRaftTickMillis));
     if (!woken) (void)co_await take(raft::Tick{});
+    if (ticks % kTicksBetweenHistoryWrites == 0 && history_stored_through_ != history_.newest().applied.index)
+      behind_.spawn(store_history());
   }
+}
+
+// After a failure the next entry tries again. Until then, a restart only forgets some positions that could have shown a divergence.
+Task<void> Catalog::store_history() {
+  history_stored_through_ = history_.newest().applied.index;
+  std::ignore = co_await local_.set_setting(kHistorySetting, history_.encode());
 }
 
 Task<Status> Catalog::take(raft::Input input) {

@@ -24,6 +24,7 @@ struct NodeOptions {
   bool login_required = false;        // others can reach the node: nobody is let in before it has an administrator
   std::string admin_password;         // of the role `admin`, which is made where there is no role yet; empty: it is not
   uint32_t auto_snapshot_hours = 24;  // for which dropped and truncated data is kept; 0: not at all
+  bool is_restored = false;           // the directory is an older copy, whether or not a peer can know
   RingEntry join = {};  // `through` and `token` of a node that shall join a ring; a later start needs neither
   VersionOptions versions = {};
   void (*trim_heap)() = nullptr;  // returns freed memory to the system, from any thread

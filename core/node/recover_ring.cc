@@ -63,7 +63,8 @@ Task<Status> store_recovery(LocalStore& local, NodeId self, StoredRing stored, c
   encode_command(plan.command, command);
   raft::encode_state({start.term, {}}, {start, {{self}, {}}}, state);
   CO_TRY_STATUS(co_await store_epoch(local, plan.epoch));
-  co_return co_await local.edit_catalog(std::move(edit));
+  CO_TRY_STATUS(co_await local.edit_catalog(std::move(edit)));
+  co_return co_await accept_copy(local);
 }
 
 }  // namespace
@@ -75,6 +76,8 @@ Task<Result<RecoveryPlan>> recover_ring(Env& env, RecoveryRequest request) {
     CO_TRY(StoredRing stored, co_await read_stored_ring(local));
     RecoveryFacts facts{self, stored.applied.state, stored.raft.applied.members.voters, {}, {}, request.survivors};
     CO_TRY(facts.epoch, co_await load_epoch(local));
+    CO_TRY(facts.split, co_await load_ring_split(local, facts.epoch.ids.size()));
+    CO_TRY(facts.is_copy, co_await is_known_copy(local));
     if (facts.catalog.ring) {
       CO_TRY_STATUS(co_await request.connect(self, facts.catalog));
       co_await probe_survivors(env, facts);

@@ -154,10 +154,13 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .left_batches = *node.left_batches,
                           .services = node.services,
                           .purge_clock = node.clock_mark->purge_clock(),
+                          .log = *node.log,
+                          .budget = *node.compaction_budget,
                           .periodic_log = node.options.log.mode == LogMode::periodic ? node.log.get() : nullptr,
                           .seed_address = asked.empty() ? entry.through : asked,
                           .is_new_node = node.start_facts.is_new,
                           .stopped_cleanly = node.start_facts.ended_in_order,
+                          .is_declared_copy = node.options.is_restored,
                           .on_ring_event = [&node](const RingEvent& event) { node.client_events.announce(event); },
                           .before_copy =
                               [&node](NodeId to, const std::vector<Mutation>& mutations) {

@@ -86,6 +86,10 @@ void Raft::take(const NodeId&, const Forward& forward) {
   output_.refused.reset();
 }
 
+bool Raft::is_current() const {
+  return leader() && committed_ >= leader_committed_ && log_.term_at(committed_) == ballot_.term;
+}
+
 std::optional<NodeId> Raft::leader() const {
   if (leads()) return self_;
   const Following* following = std::get_if<Following>(&role_);

@@ -25,6 +25,13 @@ namespace ringlet::raft {
 inline constexpr int kHeartbeatTicks = 2;
 inline constexpr int kElectionTicks = 10;  // without a leader, and up to twice as many by chance: an election
 
+// For Raft::set_vote_floor().
+inline constexpr Position kVoteForAny{}, kVoteForNone{LogIndex{UINT64_MAX}, Term{UINT64_MAX}};
+// Whether a log that ends at `one` is at least as up to date as one that ends at `other`.
+constexpr bool reaches(const Position& one, const Position& other) {
+  return one.term != other.term ? one.term > other.term : one.index >= other.index;
+}
+
 struct Tick {};  // some time has passed, always the same
 struct Received {
   NodeId from;
@@ -68,6 +75,11 @@ class Raft {
  public:
   Raft(NodeId self, Stored stored, uint64_t seed);
   Output step(const Input& input);
+
+  // A member that may have forgotten entries which it acknowledged cannot judge candidates by its own log. It votes only for one whose log
+  // reaches `floor`, and that includes itself.
+  void set_vote_floor(Position floor) { vote_floor_ = floor; }
+  bool is_current() const;  // it has all that its present leader has committed in its term
 
   Term term() const { return ballot_.term; }
   std::optional<NodeId> leader() const;
@@ -142,6 +154,8 @@ class Raft {
   Ballot ballot_, stored_ballot_;
   Log log_;
   LogIndex committed_, applied_;
+  LogIndex leader_committed_;  // the highest that any leader has reported
+  Position vote_floor_ = kVoteForAny;
   std::variant<Following, Canvassing, Leading> role_;
   int ticks_ = 0;     // since the leader was heard of; of a leader, since it counted who is there
   int patience_ = 0;  // so many ticks without a leader: an election

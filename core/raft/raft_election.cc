@@ -44,7 +44,7 @@ void Raft::judge(const NodeId& from, Term term, const AskVote& ask) {
   if (term > ballot_.term && !ask.trial) follow(term, std::nullopt);
   const bool is_free = (ask.trial && term > ballot_.term) || ballot_.vote == from || (!ballot_.vote && !leader());
   const Position last = log_.last();
-  const bool knows_enough = std::tie(ask.last.term, ask.last.index) >= std::tie(last.term, last.index);
+  const bool knows_enough = reaches(ask.last, last) && reaches(ask.last, vote_floor_);
   const bool granted = is_free && knows_enough;
   if (granted && !ask.trial) {
     ballot_.vote = from;

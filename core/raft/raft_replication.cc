@@ -122,6 +122,7 @@ void Raft::take(const NodeId& from, const Appended& appended) {
 void Raft::take(const NodeId& from, const Append& append) {
   if (leads()) return;  // nobody else leads in this term
   follow(ballot_.term, from);
+  leader_committed_ = std::max(leader_committed_, append.committed);
   const LogIndex before = append.before.index;
   if (before < committed_) return send(from, {ballot_.term, Appended{true, committed_, {}}});
   if (!log_.holds(append.before)) {

@@ -5,6 +5,7 @@
 #include "core/base/must.h"
 #include "core/env/peer_envelope.h"
 #include "core/membership/check_in.h"
+#include "core/membership/ring_split.h"
 #include "core/membership/version_messages.h"
 
 using namespace ringlet;
@@ -18,5 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto message = decode_check_in(bytes)) MUST(decode_check_in(encode_check_in(*message)).value() == *message);
   if (const auto waiting = decode_waiting_password(BytesView(bytes).substr(4)))
     MUST(decode_waiting_password(encode_waiting_password(*waiting)).value() == *waiting);
+  const BytesView input = BytesView(bytes).substr(4);
+  if (const auto split = decode_ring_split(input)) MUST(decode_ring_split(encode_ring_split(*split)).value() == *split);
+  if (const auto progress = decode_stored_progress(input))
+    MUST(decode_stored_progress(encode_stored_progress(*progress)).value() == *progress);
+  if (const auto history = CatalogHistory::decode(input))
+    MUST(CatalogHistory::decode(history->encode()).value().encode() == history->encode());
   return 0;
 }

@@ -219,6 +219,7 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"join", kJoin},
       {"token", kJoin},
       {"witness", "a witness stores no rows; witness_sim_test.cc has its rings"},
+      {"restored", "older_copy_sim_test.cc has the directories that go back"},
       {"export-only", "such a node takes no writes and runs no services"},
       {"finalize-after-hours", "a new node has the newest format; upgrade_sim_test.cc begins with older ones"},
       {"name", kLabel},

@@ -152,6 +152,30 @@ TEST_CASE("sim: the only current node reports a start from an old copy, and can 
   });
 }
 
+TEST_CASE("sim: the only current node does not go on from an old copy without its partner, until it is recovered") {
+  in_pair([](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await scene.run(0, "UPDATE k.t SET v = 1 WHERE k = 0");
+    co_await lose_partner(scene, 1);
+    co_await cluster.crash(0);
+    DiskState copy = survivor_of(cluster.world(0).disk.state(), 0);
+    co_await cluster.wake(0, 0);
+    co_await scene.pass(seconds(5));
+    co_await cluster.crash(0);
+    co_await scene.pass(seconds(5));  // the witness stops leading
+    cluster.world(0).disk.restart(std::move(copy));
+    co_await cluster.wake(0, 0);
+    co_await scene.pass(seconds(15));
+    CHECK(has_logged(cluster, 0, "is an older copy"));
+    co_await expect_unavailable(scene, 0, "SELECT v FROM k.t WHERE k = 0");
+    co_await cluster.shut_down(0);
+    CHECK(co_await recover_on(cluster, 0));
+    co_await cluster.wake(0, 0);
+    co_await settle(cluster, 2);
+    co_await scene.expect(0, "SELECT v FROM k.t", {1}, Consistency::one);
+  });
+}
+
 TEST_CASE("sim: a returning node is current only when it has every row and deletion") {
   in_pair([](StatementScene& scene) -> Task<void> {
     SimCluster& cluster = scene.cluster;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/cluster/stamp_gossip.h"
+#include "core/meta/catalog.h"
 
 namespace ringlet {
 namespace {
@@ -18,20 +19,21 @@ int64_t shortest_gc_grace_seconds(const Schema& schema) {
   return shortest;
 }
 
-// A peer that knows a generation which this node lacks proves that the node was started from an old copy of its data directory. The node
-// then repairs itself, unless the copy is so old that it could bring deleted rows back.
-void check_generation(ShardContext& context, Timestamp known_to_peer) {
+constexpr FormatVersion kProgressFormat{3};  // every member sends its generation in its check-ins
+
+}  // namespace
+
+void declare_older_copy(const ShardContext& context, Timestamp lacking, bool is_age_known) {
   RingMember& member = context.member;
-  Generations& generations = member.generations;
-  if (context.home.raw != 0 || member.is_too_old || !lacks(generations.own(), known_to_peer)) return;
-  if (!may_hold_deleted_rows(generations.own(), known_to_peer, context.env.clock.wall(),
+  MUST(context.home.raw == 0);
+  if (member.is_too_old) return;
+  if (!is_age_known || member.info.is_witness ||
+      !may_hold_deleted_rows(member.generations.own(), lacking, context.env.clock.wall(),
                              shortest_gc_grace_seconds(*context.shard().schema)))
-    return generations.hear_of_lack(known_to_peer);
+    return member.generations.hear_of_lack(lacking);
   member.is_too_old = member.was_let_go = true;
   context.env.log.error("ring", too_old_copy(member.info.address));
 }
-
-}  // namespace
 
 Greeting make_greeting(const ShardContext& context, const Ring& ring) {
   const NodeInfo& self = context.member.info;
@@ -39,7 +41,8 @@ Greeting make_greeting(const ShardContext& context, const Ring& ring) {
   Greeting greeting;
   if (index && !ring.node(*index).is_at(self.address, self.peer_port))
     greeting.address = peer_address(self.address, self.peer_port);
-  if (context.home.raw == 0) greeting.generations = context.member.generations.own();
+  if (context.home.raw == 0 && context.member.catalog.format() < kProgressFormat)
+    greeting.generations = context.member.generations.own();
   return greeting;
 }
 
@@ -73,7 +76,8 @@ PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
       .holds_old_writes = welcome.holds_old_writes,
       .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
   record_peer_stamp(context, welcome.newest);
-  check_generation(context, welcome.lacking);
+  if (context.home.raw == 0 && lacks(context.member.generations.own(), welcome.lacking))
+    declare_older_copy(context, welcome.lacking, true);
   return report;
 }
 

@@ -16,4 +16,8 @@ Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId
 // On the sender. Applies what concerns this node, and returns what the peer reports about itself.
 PeerReport apply_welcome(ShardContext& context, const Welcome& welcome);
 
+// On shard 0: this directory is a copy from before the generation `lacking`, or from within it if its age is not known. The node then
+// fetches what it lacks, unless the copy is so old that it could bring deleted rows back.
+void declare_older_copy(const ShardContext& context, Timestamp lacking, bool is_age_known);
+
 }  // namespace ringlet

@@ -6,6 +6,7 @@
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 #include "core/cluster/page_digest.h"
+#include "core/cluster/peer_fence.h"
 #include "core/cluster/remote_read.h"
 #include "core/cluster/replica_trace.h"
 #include "core/cluster/replicated_count.h"
@@ -26,6 +27,15 @@ Task<Result<Bytes>> reject_reply_as_request() { co_return fail(Errc::corrupt, "a
 // The holder of a logged batch need not own any of its partitions, so any version of the ring will do.
 bool needs_same_ring(const PeerMessage& message) {
   return !std::holds_alternative<BatchBegun>(message.body) && !std::holds_alternative<BatchDone>(message.body);
+}
+
+// Whether the answer depends on what this node has acknowledged before. Repair and streaming take whatever a node has.
+bool needs_earlier_writes(const PeerMessage& message, Traffic traffic) {
+  const auto& body = message.body;
+  return traffic == Traffic::data &&
+         (std::holds_alternative<PageCommand>(body) || std::holds_alternative<RowsAsked>(body) ||
+          std::holds_alternative<paxos::Request>(body) || std::holds_alternative<PaxosSteps>(body) ||
+          std::holds_alternative<CountCommand>(body));
 }
 
 // The error for a request during which the ring changed, or nullopt if its reply stays valid. A write can be repeated under the new ring.
@@ -99,6 +109,14 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
     co_return horizons_.add_to_reply(
         retention, co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring));
 
+  if (PeerFence& fence = *context_.member.fence; needs_earlier_writes(*message, request.traffic)) {
+    if (!fence.is_verified_with(context_.home, request.from))
+      co_await fence.verify_with(request.from, request.deadline);
+    if (!fence.is_verified_with(context_.home, request.from))
+      co_return refuse({Errc::unavailable, "this node has just started and cannot reach the requesting node", {}});
+    if (context_.member.generations.has_to_fetch())
+      if (const Status counts = view_.check_counts(Consistency::quorum); !counts) co_return refuse(counts.error());
+  }
   if (PLANTED(older_schema_is_good_enough)) sender.schema = std::min(sender.schema, view_.known().schema);
   if (view_.is_behind(sender)) co_await view_.catch_up(sender, request.deadline);
   if (horizons_.has_higher(retention)) co_await horizons_.adopt(retention);
@@ -116,6 +134,7 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
     co_await store_replica_trace(replicas_, *trace);
   }
   if (!reply) co_return refuse(reply.error());
+  if (on_ring_change) view_.note_durable_write();  // a write or a step of Paxos
   if (const Status same = on_ring_change ? view_.check_ring_unchanged(sender.ring, *on_ring_change) : Status{}; !same)
     co_return encode_refusal({RingVersion{context_.member.newest_ring.load()}, view_.known().schema}, same.error());
   co_return horizons_.add_to_reply(retention, *std::move(reply));

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/storage/log/log_leader.h"
+#include "core/storage/log/log_progress.h"
 #include "core/storage/log/log_replay.h"
 
 namespace ringlet {
@@ -26,6 +27,7 @@ class NodeCommitLog final : public CommitLog {
   Task<Status> stop() override;
   Counts counts() const override;
   std::string trouble() const override { return leader_.trouble(); }
+  LogProgress progress() const { return {found_, leader_.synced()}; }
 
  private:
   // One place to lead from for every executor: a coroutine that sleeps until its executor's thread finds the log idle.
@@ -52,6 +54,7 @@ class NodeCommitLog final : public CommitLog {
   LogRequestList waiting_;  // the leader's: taken from the queue and not yet answered
   LogLeader leader_;
   std::vector<Pump> pumps_;
+  LogPosition found_;
 
   // Mode periodic; all of it belongs to the first shard's thread.
   Task<void> periodic_;
@@ -86,6 +89,10 @@ Task<Result<std::optional<SegmentId>>> NodeCommitLog::replay(Replay replay, LogR
   }
   CO_TRY(const LogReplayed found, co_await replay_log(work));
   leader_.continue_after(found.end);
+  found_ = found.end;
+  // The last segment with records may have been released, just after its successor was made.
+  if (list && !list->empty() && list->rbegin()->first.raw > found.end.segment.raw + 1)
+    found_ = {list->rbegin()->first, 0};
   leader_.files().note_synced(found.end.segment, found.end.offset);  // replay has synced it
   const LogList now = leader_.files().needed();
   if (list != now) CO_TRY_STATUS(co_await store_log_list(local_, now));
@@ -236,6 +243,10 @@ void NodeCommitLog::end_nap() {
 }
 
 }  // namespace
+
+LogProgress progress_of(const CommitLog& log) {
+  return static_cast<const NodeCommitLog&>(log).progress();  // NOLINT(*-static-cast-downcast): the only implementation
+}
 
 Task<Result<LogPosition>> CommitLog::append_one(TableId table, ShardId shard, BytesView record, bool durable,
                                                 const RequestContext* context) {

@@ -436,7 +436,14 @@ void LogLeader::ask_for_flushes(const std::vector<SegmentId>& segments) {
 void LogLeader::publish() {
   MUST(tail_.segment().raw < uint64_t{1} << 32);
   end_.store(tail_.segment().raw << 32 | tail_.end(), std::memory_order_release);
+  if (tail_.open() && tail_.synced() > 0)
+    synced_.store(tail_.segment().raw << 32 | tail_.synced(), std::memory_order_release);
   has_unsynced_.store(tail_.unsynced_bytes() != 0, std::memory_order_relaxed);
+}
+
+LogPosition LogLeader::synced() const {
+  const uint64_t packed = synced_.load(std::memory_order_acquire);
+  return {SegmentId{packed >> 32}, packed & UINT32_MAX};
 }
 
 LogPosition LogLeader::end() const {

@@ -42,6 +42,7 @@ class LogLeader {
   std::function<void(TableId, ShardId)> on_pressure;
   LogCounters counters;
   LogPosition end() const;                                                             // any thread
+  LogPosition synced() const;                                                          // any thread; of this run
   bool has_unsynced() const { return has_unsynced_.load(std::memory_order_relaxed); }  // any thread, about now
   std::string trouble() const;                                                         // any thread
 
@@ -92,7 +93,7 @@ class LogLeader {
   bool look_wanted_ = false;
   bool lists_lost_ = false;  // metadata.db lists segments that are lost
   std::atomic<LogRelease*> releases_{nullptr};
-  std::atomic<uint64_t> end_{0};  // segment << 32 | offset
+  std::atomic<uint64_t> end_{0}, synced_{0};  // segment << 32 | offset
   std::atomic<bool> has_unsynced_{false};
   std::atomic<bool> in_trouble_{false};
   mutable std::atomic_flag trouble_busy_;  // guards the words

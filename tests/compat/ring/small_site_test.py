@@ -197,6 +197,32 @@ def wrong_nodes():
 
 
 @test
+def older_copy():
+    """a data node that goes back to a snapshot of itself does not take over, and catches up when its partner returns"""
+    with Ring(3, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, two, third = ring.members
+        until("all vote", lambda: all(node.get("votes") for node in nodes(one).values()) and third.address in nodes(one))
+        session = with_table(ring, one, 2)
+        two.send(signal.SIGSTOP)
+        shutil.copytree(two.data, f"{two.data}.copy")
+        two.send(signal.SIGCONT)
+        until("both copies are current", lambda: states(one)[two.address] == "up" and not lagging(one))
+        for i in range(50):
+            until("a write succeeds", lambda i=i: error_of(session, f"INSERT INTO shop.orders (id) VALUES ({i})") is None)
+        one.kill()
+        two.kill()
+        shutil.rmtree(two.data)
+        shutil.move(f"{two.data}.copy", two.data)
+        two.start("--restored")
+        assert two.address in findings(two)["older_copy"]["title"]
+        assert cql(two, "CONSISTENCY QUORUM; SELECT count(*) FROM shop.orders").code == 1
+        one.start()
+        until("it has caught up", lambda: states(two)[two.address] == "up" and not lagging(two) and "older_copy" not in findings(two))
+        one.kill()
+        until("it serves every row", lambda: "50" in cql(two, "CONSISTENCY QUORUM; SELECT count(*) FROM shop.orders").out.split())
+
+
+@test
 def cut_off():
     """a node that is cut from its peers sends drivers elsewhere for QUORUM, and still serves ONE"""
     if not members.CAN_CUT:

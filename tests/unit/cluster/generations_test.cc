@@ -16,6 +16,18 @@ TEST_SUITE("generations") {
     CHECK(decode_generations(encode_generations({{Timestamp{3}, Timestamp{1}}, {}})).own.empty());
   }
 
+  TEST_CASE("the stored progress keeps its bytes, and any higher figure is beyond it") {
+    const Progress progress{2, 3, 4, 5};
+    const StoredProgress stored{{{Timestamp{1}, progress}}, {{Uuid{{7}}, {Timestamp{6}, {}}}}, Timestamp{8}};
+    const Bytes bytes = encode_stored_progress(stored);
+    CHECK_EQ(to_hex(bytes), "0110010202030405070000000000000000000000000000000c00000000");
+    CHECK(decode_stored_progress(bytes).value() == stored);
+    CHECK_FALSE(decode_stored_progress(bytes.substr(0, bytes.size() - 1)));
+    for (const Progress beyond : {Progress{3, 0, 0, 0}, {2, 4, 0, 0}, {0, 0, 5, 0}, {0, 0, 0, 6}})
+      CHECK(beyond.is_beyond(progress));
+    CHECK_FALSE(Progress{1, 9, 4, 5}.is_beyond(progress));
+  }
+
   TEST_CASE("a copy lacks what began after the copy was made, and a peer that was away for long accuses nobody") {
     const GenerationList list{hour(10), hour(11), hour(20)};
     CHECK(lacks(list, hour(15)));

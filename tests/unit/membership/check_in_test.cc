@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "core/membership/ring_split.h"
 #include "core/ring/current_copies.h"
 #include "core/ring/majority_time.h"
 #include "core/ring/restart_plan.h"
@@ -36,6 +37,58 @@ TEST_CASE("a check-in has these bytes, and a damaged one is rejected") {
            "00004");
   CHECK(decode_check_in(bytes).value() == message);
   for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_check_in(bytes.substr(0, size)));
+}
+
+TEST_CASE("a check-in's status follows the fields of earlier releases") {
+  CheckIn message;
+  const Bytes without = encode_check_in(message);
+  message.status = {.own = {Timestamp{1}, {2, 3, 4, 5}},
+                    .seen = {Timestamp{6}, {}},
+                    .catalog = {{raft::LogIndex{7}, raft::Term{8}}, SchemaVersion{9}, 10},
+                    .log_end = {raft::LogIndex{11}, raft::Term{12}},
+                    .has_compared = true,
+                    .is_other_side = true,
+                    .rejected_recovery = Uuid{{13}}};
+  const Bytes bytes = encode_check_in(message);
+  CHECK_EQ(to_hex(bytes.substr(4)), to_hex(without.substr(4)) +
+                                        "19"
+                                        "0202030405"
+                                        "0c00000000"
+                                        "0708090000000a"
+                                        "0b0c"
+                                        "0d000000000000000000000000000000");
+  CHECK(decode_check_in(bytes).value() == message);
+}
+
+TEST_CASE("the record of a split ring keeps its bytes, and one that is cut within an ID is rejected") {
+  const RingSplit split{1, true, {Uuid{{2}}}, Uuid{{3}}};
+  const Bytes bytes = encode_ring_split(split);
+  CHECK_EQ(to_hex(bytes),
+           "010103"
+           "03000000000000000000000000000000"
+           "02000000000000000000000000000000");
+  CHECK(decode_ring_split(bytes).value() == split);
+  for (const size_t size : {0, 2, 3, 10, 30}) CHECK_FALSE(decode_ring_split(bytes.substr(0, size)));
+}
+
+TEST_CASE("a catalog's history keeps its bytes, and contradicts another outcome of an index that it has") {
+  const auto at = [](uint64_t index, uint64_t term, uint64_t version, uint32_t command = 0) {
+    return CatalogPosition{{raft::LogIndex{index}, raft::Term{term}}, SchemaVersion{version}, command};
+  };
+  Bytes stored;
+  REQUIRE(
+      from_hex("01"
+               "05020300000009"
+               "06020300000009",
+               stored));
+  CatalogHistory history = CatalogHistory::decode(stored).value();
+  CHECK_EQ(history.encode(), stored);
+  for (const auto& same : {at(5, 2, 3, 9), at(6, 2, 3), at(4, 1, 1), at(7, 9, 9)})
+    CHECK_FALSE(history.contradicts(same));
+  for (const auto& other : {at(5, 3, 3, 9), at(5, 2, 4), at(6, 2, 3, 8)}) CHECK(history.contradicts(other));
+  history.move_to(at(5, 2, 3).applied, SchemaVersion{3});
+  CHECK(history.newest() == at(5, 2, 3, 9));
+  CHECK_FALSE(CatalogHistory::decode(stored.substr(0, 5)));
 }
 
 TEST_CASE("a witness and a lagging copy are stored in the state byte of their nodes") {

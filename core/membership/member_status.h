@@ -1,0 +1,29 @@
+// MemberStatus: the part of a check-in by which members compare their histories (history_guard.h). Releases before 0.3.0 neither send
+// nor read it.
+//
+// Encoding: u8 flags (bit 0 has compared, 1 abstains, 2 has diverged, 3 is on the other side, 4 a rejected recovery follows), two sightings
+// (core/cluster/progress.h), a position (core/meta/catalog_history.h), vint index and vint term of the log's end, [16 bytes recovery].
+#pragma once
+
+#include "core/cluster/progress.h"
+#include "core/meta/catalog_history.h"
+
+namespace ringlet {
+
+struct MemberStatus {
+  Sighting own{};   // of the sender
+  Sighting seen{};  // what the sender has seen of the receiver
+  CatalogPosition catalog{};
+  raft::Position log_end{};
+  bool has_compared = false;                // with what the receiver had seen of it, so `own` may replace that
+  bool abstains = false;                    // the sender is an older copy that lacks the catalog's latest entries
+  bool has_diverged = false;                // the sender knows that two members' catalogs contradict each other
+  bool is_other_side = false;               // the sender's and the receiver's do
+  std::optional<Uuid> rejected_recovery{};  // by a minority, while the sender's side kept running
+  bool operator==(const MemberStatus&) const = default;
+};
+
+void encode_member_status(const MemberStatus& status, ByteWriter& out);
+MemberStatus decode_member_status(ByteReader& in);  // the caller checks in.bad()
+
+}  // namespace ringlet
