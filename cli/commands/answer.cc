@@ -1,7 +1,10 @@
 // Where the answer lacks what `print` takes from it, the process ends with a sentence and exit code 1: the JSON library cannot throw.
 #include "cli/commands/answer.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 
@@ -45,6 +48,15 @@ std::vector<std::string> split_list(const std::string& list, char between) {
 Status whole_name(const std::string& full) {
   if (!full.starts_with('.') && !full.ends_with('.')) return {};
   return fail(Errc::invalid, "'" + printable(full) + "' is not a valid name: use KEYSPACE.TABLE or KEYSPACE");
+}
+
+bool has_operator() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
+
+bool operator_confirms(const std::string& question) {
+  if (!has_operator()) return true;
+  std::fprintf(stderr, "%s [y/N] ", question.c_str());
+  std::array<char, 64> line{};
+  return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
 }
 
 }  // namespace ringlet::cli

@@ -16,6 +16,10 @@ using Json = nlohmann::json;
 // The exit code. `print` gets the answer parsed; where it asks for what is not there, that is an error in words.
 int print_answer(const Result<std::string>& answer, bool as_json, const std::function<void(const Json&)>& print);
 
+// Asks "QUESTION [y/N]" if a person is at the terminal. True without asking otherwise, so that scripts go on.
+bool operator_confirms(const std::string& question);
+bool has_operator();
+
 // "keyspace.table", or "keyspace" (no table then).
 std::pair<std::string, std::string> split_name(const std::string& full);
 std::vector<std::string> split_list(const std::string& list, char between = ',');  // "": nothing

@@ -94,7 +94,19 @@ Result<std::string> fetch_authority(const AdminOptions& admin) {
   return unverified;
 }
 
+// A repeated rotation would lock out the clients that were prepared for the first one.
+bool is_rotation_wanted(const AdminOptions& admin) {
+  if (admin.json || !has_operator()) return true;
+  const Json json = Json::parse(ask_admin(admin.address, "GET", "/api/v1/certificates").value_or(""), nullptr, false);
+  return !json.is_object() || json.value("next_sha256", Json()) != "" ||
+         operator_confirms("No CA is prepared, so every TLS client is locked out until it gets the new one. Continue?");
+}
+
 int run(const CertWork& work) {
+  if (work.action == "rotate-ca" && !is_rotation_wanted(work.admin))
+    return fail_with({Errc::cancelled,
+                      "the CA was not changed: `ringlet cert prepare-ca` lets clients trust the next one first",
+                      {}});
   if (work.action == "authority") return print_answer(fetch_authority(work.admin), work.admin.json, print_authority);
   const auto answer = work.action.empty() ? ask_admin(work.admin.address, "GET", "/api/v1/certificates")
                                           : ask_admin(work.admin.address, "POST", "/api/v1/certificates",

@@ -1,7 +1,4 @@
 // ringlet clock: what the node knows of the time, an operator's word for it, and data from a future that was none.
-#include <unistd.h>
-
-#include <array>
 #include <cstdio>
 #include <ranges>
 
@@ -53,20 +50,12 @@ bool warn_of_uplinks(const Json& clock) {
   return true;
 }
 
-// True without asking unless a person is at the terminal.
-bool operator_continues(const ClockWork& work) {
-  if (work.admin.json || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1) return true;
-  std::fputs("Are steps 1 to 3 done? [y/N] ", stderr);
-  std::array<char, 64> line{};
-  return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
-}
-
 int repair(const ClockWork& work) {
   bool has_warned = false;
   const auto clock = ask_admin(work.admin.address, "GET", "/api/v1/clock?uplinks=true");
   const int code = print_answer(clock, false, [&has_warned](const Json& json) { has_warned = warn_of_uplinks(json); });
   if (code != kDone) return code;
-  if (has_warned && !operator_continues(work))
+  if (has_warned && !work.admin.json && !operator_confirms("Are steps 1 to 3 done?"))
     return fail_with({Errc::cancelled, "nothing was repaired: run this command again after step 3", {}});
   return work_on_tables(work.admin, {"timestamps", "checked for future timestamps in"});
 }
