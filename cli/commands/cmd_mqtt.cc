@@ -44,10 +44,11 @@ void print_rules(const Json& json) {
     rows.push_back(
         {text_of(rule, "filter"),
          text_of(rule, "keyspace") + "." + (rule.at("table").is_null() ? "MEASUREMENT" : text_of(rule, "table")),
-         text_of(rule, "format"), grouped(count_of(rule, "stored")), grouped(count_of(rule, "rejected"))});
+         text_of(rule, "format"), grouped(count_of(rule, "stored")), grouped(count_of(rule, "rejected")),
+         text_of(rule, "consistency")});
   std::string text = json.value("created", false) ? "created the table\n" : "";
   text += rows.empty() ? "there are no MQTT rules\n"
-                       : text_table({"filter", "table", "format", "stored", "rejected"}, rows);
+                       : text_table({"filter", "table", "format", "stored", "rejected", "consistency"}, rows);
   if (json.at("port").is_null())
     text += "this node does not listen for MQTT: start it with --mqtt-port 1883\n";
   else
