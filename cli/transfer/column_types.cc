@@ -2,6 +2,7 @@
 #include "cli/transfer/column_types.h"
 
 #include "cli/transfer/import_values.h"
+#include "cli/transfer/value_advice.h"
 
 namespace ringlet::cli {
 namespace {
@@ -39,7 +40,7 @@ bool begins_with_date(const SurveyedColumn& sample, const FileOptions& options) 
   const auto first = std::ranges::find_if(sample.values, [](const auto& text) { return text.has_value(); });
   if (first == sample.values.end() || is_digits(**first)) return false;
   const auto value = value_of(*first, {}, *native_type(TypeKind::timestamp), options);
-  return !value && value.error().detail.contains("add --date-format") && value.error().detail.contains("%Y");
+  return !value && options.forms.dates.empty() && is_date_with_full_year(**first);
 }
 
 // Such as 21.5 kWh or $4.25.

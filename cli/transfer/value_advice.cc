@@ -34,12 +34,13 @@ std::string date_format_for(const std::string& day, const Type& type, const std:
   return {};
 }
 
-std::string date_advice(const Type& type, const std::string& text) {
-  constexpr size_t kSerialDigits = 5;
-  const size_t leading_digits = std::min(text.find_first_not_of(kDigits), text.size());
-  if (leading_digits == kSerialDigits && text.find_first_not_of("0123456789.,") == text.npos)
-    return "; if this is a spreadsheet's day number, format the column as a date and save the file again";
-  const auto flag = [](const std::string& format) { return "--date-format '" + format + "'"; };
+struct DateFormats {
+  std::string format{};  // empty: none reads the text
+  std::string other{};   // if two do: `format` has the day first, and this one has `other_first`
+  const char* other_first = "";
+};
+
+DateFormats date_formats_for(const Type& type, const std::string& text) {
   for (const char* separator : {"/", "-"}) {
     for (const char* year : {"%Y", "%y"}) {
       const std::string end = std::string(separator) + year;
@@ -48,16 +49,33 @@ std::string date_advice(const Type& type, const std::string& text) {
       const std::string year_first =
           date_format_for(std::string("%y") + separator + "%m" + separator + "%d", type, text);
       if (!day_first.empty() && month_first.empty() && !year_first.empty() && *separator == '-')
-        return "; add " + flag(day_first) + " if the day comes first, or " + flag(year_first) + " if the year does";
-      if (!day_first.empty() && !month_first.empty())
-        return "; add " + flag(day_first) + " if the day comes first, or " + flag(month_first) + " if the month does";
-      if (!day_first.empty() || !month_first.empty()) return "; add " + flag(day_first + month_first);
+        return {day_first, year_first, "year"};
+      if (!day_first.empty() && !month_first.empty()) return {day_first, month_first, "month"};
+      if (!day_first.empty() || !month_first.empty()) return {day_first + month_first};
     }
   }
   for (const char* day : {"%d.%m.%Y", "%d.%m.%y", "%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d", "%d %b %Y", "%d-%b-%Y",
                           "%b %d, %Y", "%Y%m%d", "%s.%f"})
-    if (const std::string format = date_format_for(day, type, text); !format.empty()) return "; add " + flag(format);
-  return "; write dates as 2026-12-31 23:59:00, or describe the file's format with --date-format";
+    if (const std::string format = date_format_for(day, type, text); !format.empty()) return {format};
+  return {};
+}
+
+bool is_day_number(const std::string& text) {
+  constexpr size_t kSerialDigits = 5;
+  const size_t leading_digits = std::min(text.find_first_not_of(kDigits), text.size());
+  return leading_digits == kSerialDigits && text.find_first_not_of("0123456789.,") == text.npos;
+}
+
+std::string date_advice(const Type& type, const std::string& text) {
+  if (is_day_number(text))
+    return "; if this is a spreadsheet's day number, format the column as a date and save the file again";
+  const auto flag = [](const std::string& format) { return "--date-format '" + format + "'"; };
+  const DateFormats found = date_formats_for(type, text);
+  if (found.format.empty())
+    return "; write dates as 2026-12-31 23:59:00, or describe the file's format with --date-format";
+  if (found.other.empty()) return "; add " + flag(found.format);
+  return "; add " + flag(found.format) + " if the day comes first, or " + flag(found.other) + " if the " +
+         found.other_first + " does";
 }
 
 std::string number_advice(const Type& type, const std::string& text) {
@@ -112,6 +130,11 @@ bool holds_numbers(const Type& type) {
 }
 
 }  // namespace
+
+bool is_date_with_full_year(const std::string& text) {
+  const std::string word(without_blanks(text));
+  return !is_day_number(word) && date_formats_for(*native_type(TypeKind::timestamp), word).format.contains("%Y");
+}
 
 std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text) {
   const std::string word(without_blanks(text));

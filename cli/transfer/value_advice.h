@@ -13,6 +13,8 @@ namespace ringlet::cli {
 // "; add --decimal-comma", or empty where no flag would help. A suggested format is one that reads `text`.
 std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text);
 
+bool is_date_with_full_year(const std::string& text);  // under a format that advice_for() would suggest
+
 // Whether the value of a first field without a name may be the number that pandas and R give each row.
 bool is_row_number(std::string_view text);
 

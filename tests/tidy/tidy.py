@@ -6,10 +6,10 @@ tidy.py [WORD]: only the rules whose name contains WORD. Ends with "N passed, N 
 
 import sys
 
-from rules import files, layers, layout, manual, names, seams, wording
+from rules import errors, files, layers, layout, manual, names, seams, wording
 from tree import Tree
 
-RULES = [*layout.RULES, *layers.RULES, *seams.RULES, *names.RULES, *files.RULES, *manual.RULES, *wording.RULES]
+RULES = [*layout.RULES, *layers.RULES, *seams.RULES, *names.RULES, *errors.RULES, *files.RULES, *manual.RULES, *wording.RULES]
 
 
 def self_test(rule, folders):
