@@ -8,6 +8,7 @@
 #include "cli/client/text_table.h"
 #include "cli/command.h"
 #include "cli/rolling/restart_operation.h"
+#include "cli/rolling/ring_lock.h"
 #include "cli/rolling/update_operation.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
@@ -94,6 +95,8 @@ Status roll(const AdminOptions& admin, const RollingOptions& options, const Word
             Json& nodes) {
   TRY(const RingClient ring, RingClient::connect(admin.address));
   TRY(const auto operation, make(ring));
+  RingLock lock(ring);
+  if (!options.dry_run) TRY_STATUS(lock.acquire());
   Rolling rolling(ring, *operation, options);
   const Status done = plan_and_run(rolling, *ring.ring(), words, !admin.json, options.dry_run);
   for (const RollingStep& step : rolling.steps()) nodes.push_back(step_json(*ring.ring(), step));

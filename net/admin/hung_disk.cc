@@ -12,11 +12,13 @@ Duration monitor_lag(const Clock& clock, const HealthMonitor& monitor) {
 
 }  // namespace
 
+bool is_disk_late(const Clock& clock, const HealthMonitor& monitor) { return monitor_lag(clock, monitor) > kLateAfter; }
+
 bool is_disk_hung(const Clock& clock, const HealthMonitor& monitor) { return monitor_lag(clock, monitor) > kHungAfter; }
 
 Task<Status> wait_for_disk(const Clock& clock, const HealthMonitor& monitor) {
   const Instant wait_at_least = clock.now() + kLateAfter;
-  while (monitor_lag(clock, monitor) > kLateAfter) {
+  while (is_disk_late(clock, monitor)) {
     if (is_disk_hung(clock, monitor) && clock.now() >= wait_at_least)
       co_return fail(
           Errc::unavailable,

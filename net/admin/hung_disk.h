@@ -6,6 +6,7 @@
 
 namespace ringlet::http {
 
+bool is_disk_late(const Clock& clock, const HealthMonitor& monitor);  // a request should do without it if it can
 bool is_disk_hung(const Clock& clock, const HealthMonitor& monitor);
 // Waits a limited time for the monitor to catch up. Errc::unavailable if it does not.
 Task<Status> wait_for_disk(const Clock& clock, const HealthMonitor& monitor);

@@ -14,6 +14,8 @@
 #include "core/ring/token_allocator.h"
 #include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
+#include "net/admin/hung_disk.h"
+#include "net/admin/maintenance_lock.h"
 #include "net/admin/version_report.h"
 
 namespace ringlet::http {
@@ -26,7 +28,8 @@ Task<Json> own_facts(Node& node) {
   const NodeInfo& info = node.info();
   // The disk is asked where waiting harms no request.
   const auto measure = [&] { return node.env().disk.space(); };
-  const Result<DiskSpace> disk = co_await run_on(node.env().local, measure);
+  Result<DiskSpace> disk = fail(Errc::timeout, "the disk is not responding");
+  if (!is_disk_late(node.env().clock, node.service<HealthMonitor>())) disk = co_await run_on(node.env().local, measure);
   Json json = {{"name", info.name},
                {"rack", info.rack},
                {"data_center", info.data_center},
@@ -122,7 +125,11 @@ Task<Response> rebalance(const Request& request, Node& node) {
   co_return co_await show_ring(node);
 }
 
-Task<Response> finalize(Node& node) {
+Task<Response> finalize(Node& node, const MaintenanceLock& maintenance) {
+  if (maintenance.is_held(node.env().clock.now()))
+    co_return refuse(409,
+                     "cannot finalize during a rolling restart or update, which may be taking a node back: try again "
+                     "when that command has ended, or 15 seconds after it was killed");
   const auto active = co_await node.version_gate().finalize();
   if (!active) co_return refuse(active.error());
   co_return co_await show_ring(node);
@@ -178,7 +185,7 @@ Task<Response> let_go(const Request& request, Node& node) {
 
 }  // namespace
 
-void add_ring_requests(Routes& routes, Node& node) {
+void add_ring_requests(Routes& routes, Node& node, const MaintenanceLock& maintenance) {
   routes.add(
       RouteSpec("GET", "/api/v1/ring", Need::login, "Lists the ring's nodes as this node sees them.")
           .exposed_for(Exposure::monitoring)
@@ -215,7 +222,7 @@ void add_ring_requests(Routes& routes, Node& node) {
                        "Finalizes an [upgrade](upgrade.md) once every node supports the new format version. After "
                        "that, no node can return to the previous release.")
                  .returns("The same as `GET /api/v1/ring`."),
-             [&node](const Request&) { return finalize(node); });
+             [&node, &maintenance](const Request&) { return finalize(node, maintenance); });
   routes.add(
       RouteSpec("POST", "/api/v1/invitations", Need::administrator, "Creates a join token for `ringlet serve --join`.")
           .field("uses", "integer", "Nodes that can join with it, from 1 (the default) to 256.")

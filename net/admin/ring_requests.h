@@ -12,6 +12,9 @@
 
 namespace ringlet::http {
 
-void add_ring_requests(Routes& routes, Node& node);  // the node outlives every request
+class MaintenanceLock;
+
+// All outlive every request.
+void add_ring_requests(Routes& routes, Node& node, const MaintenanceLock& maintenance);
 
 }  // namespace ringlet::http

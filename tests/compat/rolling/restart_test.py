@@ -6,6 +6,7 @@ import shutil
 import signal
 import socket
 import struct
+from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import mixed_ring_test  # noqa: F401
@@ -38,6 +39,26 @@ def under_load():
         assert ring.starts() == [2, 2, 2]
         assert all(member.runs() and member.executes(replacement) for member in ring.members)
         assert all(member.words().count("stopped cleanly") == 1 for member in ring.members)
+
+
+@test
+def one_at_a_time():
+    """A second rolling restart and a finalize are rejected while one runs, and its lock ends with it"""
+    with InstalledRing() as ring:
+        one, two, _ = ring.members
+        began, go_on = ring.path / "began", ring.path / "go_on"
+        command = f"touch {began}; until [ -e {go_on} ]; do sleep 0.1; done; exit 1"
+        with ThreadPoolExecutor() as pool:
+            first = pool.submit(restart, one, "--command", command)
+            try:
+                until("the first run has the lock", began.exists)
+                refused(two.ask("ring", "finalize"), "during a rolling restart")
+                refused(restart(two), "another `ringlet ring restart`")
+            finally:
+                go_on.touch()
+        assert first.result().code == 1
+        assert ring.starts() == [1, 1, 1]
+        done(two.ask("ring", "finalize"))
 
 
 @test
