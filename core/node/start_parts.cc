@@ -82,7 +82,8 @@ void make_flash_meter(NodeParts& node) {
 PeerClocks peer_clocks(NodeParts& node, bool was_in_ring) {
   const Replicas* const replicas = node.coordinators.front()->replicas();
   if (replicas == nullptr) return {.is_in_ring = was_in_ring || node.membership->entry().has_to_ask()};
-  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1};
+  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1,
+                    .has_newer_schema = !replicas->view().has_caught_up()};
   for (const RingNode& peer : replicas->ring()->nodes()) {
     const PeerState& state = replicas->health().state(peer.id);
     if (peer.id == node.info.host_id || !state.report_is_fresh || state.is_silent) continue;

@@ -105,6 +105,7 @@ void Retention::read_clocks() {
   // The purge clock counts whole seconds.
   age_time_ = std::min(wall, Timestamp{(parts_.purge_clock.now(clock).raw + 1) * kSecondMicros});
   const PeerClocks peers = parts_.peer_clocks();
+  lacks_schema_ = peers.has_newer_schema;
   const auto alone_ran_until = peers.is_in_ring ? std::nullopt : std::optional(age_time_);
   if (clock_history_.observe({wall, monotonic, newest, is_behind, is_trusted, alone_ran_until})) is_stored_ = false;
   const Timestamp agreed = agreed_time_.advance(age_time_, peers.is_in_ring ? peers.latest : age_time_, monotonic);
@@ -130,6 +131,7 @@ HorizonMap Retention::horizons_by_age() {
     const int64_t step = slice_bounds(limits, 1).micros;
     if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
     if (!parts_.env.clock.trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
+    if (lacks_schema_) continue;
     const Timestamp aged =
         clock_history_.aged_below(age_time_, static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
     const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));

@@ -3,6 +3,7 @@
 // Always holds
 //   - a horizon only rises, and lasts as long as its table ID
 //   - only the table's own limits raise it, here or on a peer; the disk's free space is never an input
+//   - max_age waits while a peer has a newer schema
 //   - it never passes the time that the node can rely on, so a wrong clock does not hide the writes that follow its correction
 //   - a horizon that this node raises is in metadata.db before it takes effect. A peer's takes effect even if it cannot be stored, but no
 //     file is cut until it is
@@ -24,7 +25,8 @@ class PurgeClock;
 
 struct PeerClocks {
   bool is_in_ring = false;
-  std::optional<Timestamp> latest;  // among the peers that respond
+  std::optional<Timestamp> latest{};  // among the peers that respond
+  bool has_newer_schema = false;      // one of them, which may have raised max_age or added a roll-up
 };
 
 class Retention final : public NodeService, public HorizonKeeper {
@@ -71,7 +73,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   Semaphore raising_{1};
   PeriodicTask looks_;
   TaskGroup watchers_;
-  bool is_started_ = false;
+  bool is_started_ = false, lacks_schema_ = false;
 };
 
 }  // namespace ringlet

@@ -55,6 +55,22 @@ TEST_CASE("sim: retention in a ring removes rows whole while nodes come and go")
   });
 }
 
+TEST_CASE("sim: a node that missed a higher max_age does not apply the old one when it returns") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    co_await scene.run(0, create_table("'max_age': '60s'"));
+    co_await scene.run(0, "INSERT INTO k.r (p, c, a) VALUES (1, 0, 7)", Consistency::all);
+    co_await scene.cluster.crash(2);
+    co_await scene.pass(seconds(5));
+    co_await scene.run(0, "ALTER TABLE k.r WITH retention = {'max_age': '1d'}");
+    co_await scene.pass(seconds(100));
+    co_await scene.cluster.crash(0);
+    co_await scene.pass(seconds(5));  // without a leader, the schema takes a few seconds to arrive
+    co_await scene.cluster.wake(2, 0);
+    co_await scene.pass(seconds(20));
+    co_await scene.expect(1, "SELECT a FROM k.r", {7});
+  });
+}
+
 TEST_CASE("sim: replicas that missed the update which kept a row get the whole row back") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     co_await scene.run(0, create_table("'max_age': '160s'"));
