@@ -198,7 +198,8 @@ Found clock_behind(Facts facts) {
   if (!facts.clock_behind) return {};
   return finding(HealthLevel::warn, "The clock is behind the data.",
                  "Stored writes have timestamps later than this machine's clock, so rows may expire late.",
-                 "Set the system clock. `ringlet clock` shows the details.");
+                 "Set the system clock. If it is right and was ahead before, run `ringlet clock trust` and then "
+                 "`ringlet clock repair`. `ringlet clock` shows the details.");
 }
 
 Found clocks_differ(Facts facts) {

@@ -89,9 +89,9 @@ std::optional<Finding> older_copy(const HealthFacts& facts) {
           "It has forgotten writes or votes, so it neither votes nor counts toward a quorum until it has "
           "caught up.",
       .todo =
-          "Start all other nodes, and it catches up by itself. If that does not help or they are "
-          "permanently lost, stop the data node with the newest data and run `ringlet ring recover "
-          "--data DIR` there.",
+          "Start all other nodes, and it catches up by itself. Remove one that is permanently lost with `ringlet "
+          "decommission ADDRESS`. If the ring has no majority for that, stop the data node with the newest data and "
+          "run `ringlet ring recover --data DIR` there.",
       .is_local = false};
 }
 

@@ -173,7 +173,8 @@ Task<void> Fence::check_after_pause() {
   TaskGroup asking;
   for (const NodeId& peer : peers) asking.spawn(check_until(peer, env_.clock.now() + kCheckInTimeout));
   co_await asking.join();
-  if (const auto reply = std::exchange(deferred_rejection_, std::nullopt)) co_await take_rejection(*reply);
+  if (const auto reply = std::exchange(deferred_rejection_, std::nullopt))
+    co_await take_rejection(reply->first, reply->second);
   lease_end_us_ = lease_end_us;
 }
 
@@ -255,9 +256,9 @@ Task<void> Fence::take_reply(NodeId peer, const CheckIn& reply) {
   if (reply.standing >= Standing::removed && may_judge && !has_left) {
     peers_[peer].is_open = false;
     if (reply.standing == Standing::lost && was_paused())
-      deferred_rejection_ = reply;
+      deferred_rejection_ = {peer, reply};
     else
-      co_await take_rejection(reply);
+      co_await take_rejection(peer, reply);
     co_return;
   }
   if (reply.standing == Standing::member || order == EpochOrder::ahead || order == EpochOrder::rival)
@@ -284,7 +285,7 @@ bool Fence::has_running_majority() const {
          2 * (reached + 1) > replicas_->ring()->nodes().size();
 }
 
-Task<void> Fence::take_rejection(const CheckIn& reply) {
+Task<void> Fence::take_rejection(NodeId peer, const CheckIn& reply) {
   const bool is_new_recovery = reply.standing == Standing::lost && reply.epoch.ids.size() > epoch_.ids.size();
   const auto& rejected = history_.split().rejected_recovery;
   const bool is_known = is_new_recovery && rejected && std::ranges::count(reply.epoch.ids, *rejected) > 0;
@@ -296,10 +297,11 @@ Task<void> Fence::take_rejection(const CheckIn& reply) {
     env_.log.error("ring", "node " + reply.address +
                                " was recovered with `ringlet ring recover` while the majority kept running: this node "
                                "stays with the majority. Stop that node");
-  rival_ = {reply.address, true, env_.clock.now()};
+  rival_ = {reply.address, true, env_.clock.now(), peer};
 }
 
 std::optional<Fence::Rival> Fence::rival() const {
+  if (rival_ && rival_->was_recovered && !replicas_->ring()->find(rival_->node)) return std::nullopt;
   return rival_ && env_.clock.now() - rival_->seen_at < kRivalLasts ? rival_ : std::nullopt;
 }
 

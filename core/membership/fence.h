@@ -59,6 +59,7 @@ class Fence final : public PeerFence {
     std::string address;
     bool was_recovered = false;  // its side; otherwise this node's was
     Instant seen_at{};
+    NodeId node{};
   };
   std::optional<Rival> rival() const;
   // Seconds by which the machines' clocks are ahead of the ring's time, for those that it overrules. By address.
@@ -97,7 +98,7 @@ class Fence final : public PeerFence {
   Task<Status> ask(NodeId peer, CheckIn::Kind kind, Instant deadline);
   Task<void> take_reply(NodeId peer, const CheckIn& reply);
   Task<void> follow_epoch(NodeId peer, const CheckIn& message);
-  Task<void> take_rejection(const CheckIn& reply);
+  Task<void> take_rejection(NodeId peer, const CheckIn& reply);
   bool has_running_majority() const;
   bool may_send_raft(const NodeId& peer) const;
   void compare_histories(const NodeId& peer, const CheckIn& message);
@@ -126,7 +127,7 @@ class Fence final : public PeerFence {
   Semaphore publishing_{1};
   std::atomic<int64_t> lease_end_us_{INT64_MAX};  // by the machine's wall clock, which also counts a suspend
   Event checked_;
-  std::optional<CheckIn> deferred_rejection_;  // until the other peers have replied too
+  std::optional<std::pair<NodeId, CheckIn>> deferred_rejection_;  // until the other peers have replied too
   std::optional<Instant> had_leader_at_;
   std::optional<Rival> rival_;
   Instant announce_again_at_{};

@@ -118,6 +118,9 @@ raft::Position HistoryGuard::floor_for_copy() const {
 void HistoryGuard::review_votes(bool is_checking) {
   std::erase_if(peers_, [this](const auto& peer) { return !replicas_->ring()->find(peer.first); });
   const bool is_copy = member_.generations.has_to_fetch() || member_.is_too_old;
+  const Ring& ring = *replicas_->ring();
+  const auto own = ring.find(member_.info.host_id);
+  is_catching_up_ = (was_copy_ || is_catching_up_) && own && ring.node(*own).state == RingNode::State::replacing;
   if (!std::exchange(was_copy_, is_copy) && is_copy) {
     abstains_ = true;
     if (!member_.is_too_old)

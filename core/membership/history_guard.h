@@ -45,7 +45,7 @@ class HistoryGuard {
   void reject_recovery(const Uuid& id) { split_.rejected_recovery = id; }
   void review_votes(bool is_checking);  // with the peers, after a start or a pause
 
-  bool is_copy() const { return member_.generations.has_to_fetch(); }
+  bool is_copy() const { return was_copy_ || is_catching_up_; }
   const RingSplit& split() const { return split_; }
   std::vector<NodeId> abstaining_peers() const;
 
@@ -64,7 +64,7 @@ class HistoryGuard {
   std::map<NodeId, Peer> peers_;  // those that respond
   RingSplit split_, stored_split_;
   bool is_storing_ = false;
-  bool abstains_ = false, was_copy_ = false;
+  bool abstains_ = false, was_copy_ = false, is_catching_up_ = false;
 };
 
 }  // namespace ringlet

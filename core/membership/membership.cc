@@ -132,7 +132,8 @@ Task<Bytes> Membership::reject_outsider(PeerRequest request) {
     };
     co_return co_await run_on(*parts_.env.shards.front(), reject);
   }
-  if (replicas->ring()->find(request.from)) co_return Bytes();
+  // The replica service would reject a version message as release 0.1.0 does.
+  if (replicas->ring()->find(request.from) || is_version_message(request.bytes)) co_return Bytes();
   co_return co_await replicas->service().respond(std::move(request));
 }
 

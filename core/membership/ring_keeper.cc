@@ -286,6 +286,12 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
   const auto at = ring->find(info_.host_id);
   if (info_.is_witness && catalog_.is_current()) replicas_->member().generations.is_fetching();  // it has no rows
   if (!at || ring->node(*at).state != State::normal) co_return;
+  // A replacement that waits for a down node would block that node's removal. The partner of a pair can be removed meanwhile.
+  RingState state = state_of(ring, {});
+  for (size_t i = 0; i < ring->nodes().size(); ++i)
+    if (replicas_->health().is_silent(ring->nodes()[i].id)) state.down.set(i);
+  if (partner_of(*ring, info_.host_id) == nullptr && !check_change_can_finish(state, ring->node(*at), State::replacing))
+    co_return;
   placing_ = true;
   RingNode own = ring->node(*at);
   own.state = State::replacing;

@@ -163,6 +163,28 @@ TEST_CASE("sim: a copy that no running member can detect waits for the others if
   });
 }
 
+TEST_CASE("sim: an older copy catches up after the removal of a dead node that it was waiting for") {
+  in_site(1, false, [](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await cluster.crash(2);
+    co_await scene.pass(seconds(5));
+    if (cluster.node(1).node().catalog().leads())
+      require_ok(co_await cluster.ask(
+          1, [&](Node& node) { return node.catalog().hand_over(cluster.node(0).node().info().host_id); }));
+    co_await scene.pass(seconds(1));
+    DiskState copy = snapshot_of(cluster, 1);
+    co_await scene.run(0, "UPDATE k.t SET v = 2 WHERE k = 0");
+    co_await start_from_copy(cluster, 1, std::move(copy));
+    co_await scene.pass(seconds(10));
+    CHECK(co_await has_finding(cluster, 1, "older_copy"));
+    require_ok(co_await cluster.let_go(0, "node 2"));
+    co_await scene.pass(seconds(10));
+    co_await settle(cluster, 2);
+    CHECK_FALSE(co_await has_finding(cluster, 1, "older_copy"));
+    co_await scene.expect(1, "SELECT v FROM k.t", {2}, Consistency::one);
+  });
+}
+
 TEST_CASE(
     "sim: after a power cut of the whole site under load, any two members serve QUORUM and nobody counts as a copy") {
   for (const uint64_t seed : seeds(6))
