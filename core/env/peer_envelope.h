@@ -50,8 +50,8 @@ inline uint32_t envelope_checksum(BytesView bytes) {
 
 inline void seal_envelope(Bytes& bytes) { store_little(bytes.data(), envelope_checksum(bytes)); }
 
-// The body. None if the bytes are corrupt or have another tag.
-inline std::optional<ByteReader> open_envelope(BytesView bytes, PeerTag tag) {
+// The body. None if the bytes are corrupt or have another tag. tag_of() checks that they hold a checksum.
+inline std::optional<ByteReader> open_envelope(BytesView bytes, PeerTag tag) {  // NOLINTNEXTLINE(*-data-usage)
   if (tag_of(bytes) != tag || load_little<uint32_t>(bytes.data()) != envelope_checksum(bytes)) return std::nullopt;
   return ByteReader(bytes.substr(kPeerMessageTagOffset + 1));
 }
