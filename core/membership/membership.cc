@@ -132,8 +132,10 @@ Task<Bytes> Membership::reject_outsider(PeerRequest request) {
     };
     co_return co_await run_on(*parts_.env.shards.front(), reject);
   }
-  // The replica service would reject a version message as release 0.1.0 does.
-  if (replicas->ring()->find(request.from) || is_version_message(request.bytes)) co_return Bytes();
+  if (replicas->ring()->find(request.from)) co_return Bytes();
+  // The replica service would call a version message corrupt, as release 0.1.0 does.
+  if (is_version_message(request.bytes))
+    co_return encode_refusal({}, {Errc::unauthorized, "the requesting node is not in the ring", {}});
   co_return co_await replicas->service().respond(std::move(request));
 }
 
