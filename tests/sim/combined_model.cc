@@ -128,13 +128,15 @@ void Model::restore(const Model& backup, int64_t now) {
 std::vector<const std::string*> Model::allowed(const History& history, const Reading& reading) const {
   const int64_t slack = reading.is_forwarded ? kForwardedTtlSlack : 0;
   std::vector<const std::string*> values;
+  bool may_be_missed = false;  // a deletion, by a replica that may have missed the writes before it too
   for (const Version& version : history | std::views::reverse) {
     if (reading.is_forwarded && version.is_local) continue;
     const Write& write = write_of(version);
     const bool may_be_dead = !version.value || write.expiry().from - slack <= reading.time.to;
     if (version.value && write.expiry().to + slack > reading.time.from) values.push_back(&*version.value);
     if (may_be_dead || (version.retired_at != kEndOfTime && !reading.is_forwarded)) values.push_back(nullptr);
-    if (write.is_sure() && !(may_be_dead && reading.may_miss_deletions && !version.is_clearing)) return values;
+    may_be_missed = !version.is_clearing && (may_be_missed || (may_be_dead && reading.may_miss_deletions));
+    if (write.is_sure() && !may_be_missed) return values;
   }
   values.push_back(nullptr);
   return values;
