@@ -238,7 +238,7 @@ TEST_CASE("sim: under load, any one, two or all members go back to snapshots, an
       co_await check_rows(load, 2);
       co_await scene.run(1, "CREATE TABLE k.b (k int PRIMARY KEY)");
       for (const size_t machine : {0, 1, 2}) CHECK_EQ(knows_table(cluster, machine, "a"), count == 1);
-      add_figure("fault: directory goes back", count);
+      add_figure("directories that went back", count);
     });
 }
 
