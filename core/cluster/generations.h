@@ -6,7 +6,7 @@
 //
 // Always holds
 //   - a generation is on the medium before anybody hears of it; where storing fails, the last one goes on
-//   - a peer says the same again until the node has compared it and stored the outcome, whoever stops meanwhile
+//   - a peer repeats what it has seen until the node has compared it and stored the outcome, also across restarts
 //   - a copy stays one until it has begun to fetch what it lacks (core/membership/ring_keeper.h)
 //   - once told, the node counts into counter shards of its own: the copy's were counted further than the copy knows
 // On shard 0's executor, but for counter_epoch() and has_to_fetch().
@@ -50,7 +50,7 @@ Task<Status> accept_copy(LocalStore& local);
 class Generations {
  public:
   Generations(Env& env, const Uuid& counter_epoch) : env_(env), counter_epoch_(counter_epoch) {}
-  Task<Status> open(LocalStore& local, Progress found);  // on the medium at the start
+  Task<Status> open(LocalStore& local, Progress found);  // what was durable at the start
   Task<void> keep_up(LocalStore& local);                 // each second, one call at a time: stores what has changed
 
   const GenerationList& own() const { return now_.own; }
@@ -77,7 +77,7 @@ class Generations {
   std::unique_ptr<Rng> dice_;
   StoredGenerations now_;
   Instant next_begins_{};
-  StoredProgress progress_;  // `lacking` is the newest generation that a peer has told of
+  StoredProgress progress_;  // `lacking` is the newest generation that a peer has reported
   Timestamp stored_lacking_{0};
   Instant store_progress_at_ = kNever;
   bool is_fetching_ = false, is_stored_ = true, has_earlier_run_ = false;
