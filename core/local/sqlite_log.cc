@@ -12,6 +12,9 @@ namespace {
 
 constexpr uint32_t kMagic = 0x377F0682, kVersion = 3007000;
 constexpr size_t kBigEndianAt = 3, kHeaderSalts = 16, kFrameCommit = 4, kFrameSalts = 8, kChecksumBytes = 8;
+constexpr size_t kSmallestSectorBytes = 512;
+static_assert((kSqliteLogHeaderBytes + kFrameSalts) % kSmallestSectorBytes != 0,
+              "the first frame has no frame before it");
 
 class LogLook {
  public:
@@ -86,13 +89,19 @@ class LogLook {
   // right of what lies between, for each frame tells its own sum. No salts: where the header is lost, they are those of two neighbours.
   bool built_upon(size_t from, std::optional<uint64_t> salts) const {
     for (size_t next = from + kSqliteFrameBytes; next + kSqliteFrameBytes <= bytes_.size(); next += kSqliteFrameBytes) {
-      const bool commits = load_big<uint32_t>(&bytes_[from + kFrameCommit]) != 0;
       const uint64_t its = salts_of(from);
-      if (commits && its == salts.value_or(its) && its == salts_of(next) && goes_on_from(sum_of_frame(from), next))
+      if (commits(from) && its == salts.value_or(its) && its == salts_of(next) &&
+          goes_on_from(sum_of_frame(from), next))
         return true;
       from = next;
     }
     return false;
+  }
+  // Where a sector ends between the commit mark and the salts, a power cut can leave an earlier round's mark in front of this round's
+  // salts. Such a mark counts only if the frame's checksum confirms it.
+  bool commits(size_t at) const {
+    if (load_big<uint32_t>(&bytes_[at + kFrameCommit]) == 0) return false;
+    return (at + kFrameSalts) % kSmallestSectorBytes != 0 || goes_on_from(sum_of_frame(at - kSqliteFrameBytes), at);
   }
   bool built_upon_in_any_way() {  // the header does not tell any more how sums are made
     bool found = false;

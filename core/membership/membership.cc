@@ -41,7 +41,10 @@ Task<Status> Membership::start() {
   co_await keys_->follow_catalog();
   RingRef ring = co_await parts_.catalog.ring();
   if (ring && is_released(*ring, parts_.catalog.members(), parts_.info.host_id))
-    co_return fail(Errc::config, "this node has left its ring: to join again, start it with an empty --data");
+    co_return fail(Errc::config,
+                   "this node has left its ring, or has a new host ID because its metadata.db was rebuilt. `serve "
+                   "--export-only` reads its rows. To join again, start it with an empty --data and a token from "
+                   "`ringlet invite`, with --replace if the ring still lists its address");
   if (!ring && entry_.is_let_in()) CO_TRY_STATUS(co_await take_part_in_admitting_ring());
   co_return co_await follow_ring(std::move(ring));
 }

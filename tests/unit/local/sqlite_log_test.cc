@@ -18,8 +18,8 @@ void add_checksum(const SqliteLogChecksum& sum, Bytes& out) {
 
 constexpr uint32_t kFrames = 4;
 
-// Frames as SQLite writes them on machines of little-endian words, each a transaction of its own.
-Bytes sound_log() {
+// Frames as SQLite writes them on machines of little-endian words, each a transaction of its own. The last transaction has `last_frames`.
+Bytes sound_log(uint32_t frames = kFrames, uint32_t last_frames = 1) {
   Bytes log;
   ByteWriter writer(log);
   for (const uint32_t word : {0x377F0682u, 3007000u, uint32_t{kSqlitePageBytes}, 1u, 0xABCDEF01u, 0x12345678u})
@@ -27,10 +27,10 @@ Bytes sound_log() {
   SqliteLogChecksum sum;
   sum.add(log, false);
   add_checksum(sum, log);
-  for (uint32_t page = 1; page <= kFrames; ++page) {
+  for (uint32_t page = 1; page <= frames; ++page) {
     Bytes header, content;
     ByteWriter(header).big(page);
-    ByteWriter(header).big(2u);  // a transaction of its own
+    ByteWriter(header).big(page > frames - last_frames && page < frames ? 0u : 2u);  // not zero in a commit
     while (content.size() < kSqlitePageBytes) ByteWriter(content).big(hash64("page", content.size() + page));
     sum.add(header, false);
     sum.add(content, false);
@@ -99,6 +99,23 @@ TEST_SUITE("sqlite_log") {
       CHECK_EQ(status.has_value(), !told);
       if (!status) CHECK_EQ(status.error().code, Errc::corrupt);
       CHECK(after == damaged);
+    }
+  }
+
+  TEST_CASE_FIXTURE(Fixture, "a sector of an unsynced transaction that kept its old bytes is no damage") {
+    constexpr size_t kSector = 512;
+    // Frame 41 is the first whose commit mark and salts lie in different sectors.
+    const Bytes written = sound_log(43, 3);
+    Bytes earlier_round = sound_log(43);
+    for (size_t at = kSqliteLogHeaderBytes; at < earlier_round.size(); at += kSqliteFrameBytes)
+      earlier_round[at + 8] ^= 0x55;
+    const size_t begin = kSqliteLogHeaderBytes + 40 * kSqliteFrameBytes;
+    for (size_t sector = begin / kSector * kSector; sector < written.size(); sector += kSector) {
+      CAPTURE(sector);
+      const size_t from = std::max(begin, sector), size = std::min(sector + kSector, written.size()) - from;
+      Bytes torn = written, after;
+      torn.replace(from, size, earlier_round, from, size);
+      CHECK(mend(torn, after).has_value());
     }
   }
 
