@@ -39,17 +39,27 @@ function(ringlet_precompiled target set)
 endfunction()
 
 set(data core/data/schema.h core/data/mutation.h core/env/env.h)
+set(storage core/storage/engine.h core/storage/sstable/sstable.h core/storage/log/commit_log.h)
 ringlet_header_set(base)
-ringlet_header_set(data    HEADERS ${data} FOR core/timestamp core/local core/raft core/meta core/ring core/access core/cassandra core/parquet core/lake core/uplink net/client net/cql)
-ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/expr/row_input.h core/cql/expr/terms.h FOR core/cql)
-ringlet_header_set(storage HEADERS core/storage/engine.h core/storage/sstable/sstable.h core/storage/log/commit_log.h FOR core/storage core/shard)
-ringlet_header_set(cluster HEADERS core/cluster/replica.h core/meta/catalog.h FOR core/cluster core/recovery core/backup core/membership core/node
-                                   core/dataset core/rollup core/health core/remote_backup core/services)
-ringlet_header_set(query   HEADERS core/cql/plan/modify_plan.h core/cql/plan/select_plan.h core/query/system/system_tables.h FOR core/query)
-ringlet_header_set(http    HEADERS core/base/json.h core/node/node.h core/query/processor.h FOR net/admin)
-ringlet_header_set(cli     HEADERS ${data} core/base/json.h FOR ringlet ringlet_cli_parts)
-ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} filesystem random doctest/doctest.h)
-ringlet_header_set(sim     EXCEPTIONS HEADERS core/node/node.h core/query/processor.h tests/sim/sim_world.h doctest/doctest.h FOR tests/sim sim_tests cql_tests)
+ringlet_header_set(data    HEADERS ${data}
+                           FOR core/timestamp core/local core/raft core/meta core/ring core/access core/cassandra core/parquet core/lake net/client
+                               net/peer)
+ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/syntax/render.h core/cql/expr/row_input.h core/cql/expr/terms.h
+                                   core/cql/expr/functions.h core/cql/plan/restrictions.h
+                           FOR core/cql)
+ringlet_header_set(storage HEADERS ${storage} FOR core/storage core/shard core/retention core/migrate)
+ringlet_header_set(cluster HEADERS core/cluster/replica.h core/cluster/replicated_write.h core/meta/catalog.h
+                           FOR core/cluster core/recovery core/backup core/membership ringlet_planted)
+ringlet_header_set(query   HEADERS core/query/prepared.h core/query/processor.h core/query/system/system_tables.h
+                           FOR core/query core/uplink core/ingest net/cql net/mqtt)
+ringlet_header_set(node    HEADERS core/base/json.h core/node/node.h core/query/processor.h
+                           FOR core/node core/dataset core/rollup core/health core/remote_backup core/services net/admin)
+ringlet_header_set(cli     HEADERS ${data} core/base/json.h cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
+                           FOR ringlet ringlet_cli_parts)
+ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} ${storage} filesystem random doctest/doctest.h)
+ringlet_header_set(sim     EXCEPTIONS HEADERS core/node/node.h core/query/processor.h tests/sim/sim_world.h tests/sim/sim_cluster.h
+                                              doctest/doctest.h
+                           FOR tests/sim sim_tests cql_tests)
 ringlet_header_set(tools   EXCEPTIONS HEADERS ${data})
 # This file asks doctest for its main function, which the precompiled header left out.
 set_source_files_properties(tests/doctest_main.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)

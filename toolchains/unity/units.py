@@ -16,7 +16,7 @@ from pathlib import Path
 
 from names import Entity, Names, read_names
 
-FILES_MAX = 16  # larger units save little more, and a change of one file compiles its whole unit
+FILES_MAX = 24  # larger units save little more, and a change of one file compiles its whole unit
 
 
 @dataclass
@@ -100,13 +100,12 @@ def write_if_changed(path: Path, text: str) -> None:
 
 def main(root: Path, sysroot: Path, listing: Path, folder: Path) -> None:
     sources = Sources(root, c_library_names(sysroot))
-    # Units stay within a folder, so that a change regroups few files and the compiler cache keeps the other units.
-    batches: defaultdict[tuple[str, str, Path], list[str]] = defaultdict(list)
+    batches: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for line in listing.read_text().splitlines():
         target, flags, path = line.split("|")
-        batches[target, flags, Path(path).parent].append(path)
+        batches[target, flags].append(path)
     calls = []
-    for (target, _, _), paths in batches.items():
+    for (target, _), paths in batches.items():
         for unit in sources.units(paths):
             if len(unit) > 1:
                 write_if_changed(folder / target / unit[0], sources.text_of(unit))
