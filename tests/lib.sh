@@ -15,6 +15,9 @@ symbolizer=$(command -v llvm-symbolizer-19 || true)
 export ASAN_OPTIONS="external_symbolizer_path=$symbolizer" UBSAN_OPTIONS="print_stacktrace=1" \
   TSAN_OPTIONS="external_symbolizer_path=$symbolizer"
 
+# keep_freed_memory: for the simulator, which otherwise spends up to a third of its time on getting the same pages from the kernel again.
+keep_freed_memory() { export GLIBC_TUNABLES=glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432:glibc.malloc.tcache_count=2000; }
+
 passed=0
 failed=0
 

@@ -5,6 +5,8 @@ Prints what a range with failures printed, the slowest cases, and last "N passed
 (a crash, a sanitizer's finding) is run again case by case, so that every other test counts. With RINGLET_FIGURES=FILE the sums of
 what the tests have tried are held to that table (tests/sim/figures.txt), as one more test.
 With RINGLET_EVERY=N only every Nth case runs, and the figures are not checked. Which cases those are changes with each commit.
+The address sanitizer records only two frames of each allocation, which saves a fifth of its time. A case that it stopped runs again with
+whole stacks; for those of a leak, run the binary directly.
 With RINGLET_HANG_SECONDS=N a range that takes longer is stopped and fails, and doctest names the case that was running.
 """
 
@@ -20,6 +22,8 @@ WORKERS = int(os.environ.get("JOBS", os.cpu_count()))
 SLOWEST_SHOWN = 10
 HANG_SECONDS = os.environ.get("RINGLET_HANG_SECONDS")
 EVERY = int(os.environ.get("RINGLET_EVERY", "1"))
+# With fewer than two frames, the sanitizer reports no leaks.
+SHORT_STACKS = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":malloc_context_size=2:allocator_release_to_os_interval_ms=-1"}
 TIMED_OUT = (124, 137)  # the exit codes of timeout(1)
 SUMMARY = re.compile(r"^\[doctest\] test cases: +\d+ \| +\d+ passed \| +(\d+) failed", re.M)
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)$", re.M)
@@ -62,23 +66,26 @@ class Totals:
                 print(output, flush=True)
 
 
-def run_range(command, first, last, totals):
+def run_range(command, first, last, totals, is_retry=False):
+    """Whether every case passed."""
     ranged = [*command, "--duration=true", f"--first={first}", f"--last={last}"]
     if HANG_SECONDS:
         ranged = ["timeout", "--foreground", "--kill-after=10", HANG_SECONDS, *ranged]
-    outcome = subprocess.run(ranged, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
+    outcome = subprocess.run(ranged, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace",
+                             env=os.environ if is_retry else {**os.environ, **SHORT_STACKS})
     if HANG_SECONDS and outcome.returncode in TIMED_OUT:
         totals.add(0, 1, f"{outcome.stdout}FAILED: cases {first} to {last} did not end within {HANG_SECONDS} s", True)
-        return
+        return False
     summary = SUMMARY.search(outcome.stdout)
-    if summary is None and last > first:
-        for case in range(first, last + 1):
-            run_range(command, case, case, totals)
-        return
+    if summary is None and not is_retry:
+        if all([run_range(command, case, case, totals, is_retry=True) for case in range(first, last + 1)]):
+            totals.add(0, 1, f"{outcome.stdout}FAILED: cases {first} to {last} ended early, although each of them passes alone", True)
+        return False
     failed = int(summary.group(1)) if summary else 1
     if outcome.returncode != 0:
         failed = max(1, failed)
     totals.add(last - first + 1 - failed, failed, outcome.stdout, failed > 0)
+    return failed == 0
 
 
 def work(command, cases, totals):

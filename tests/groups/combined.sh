@@ -3,5 +3,6 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
+keep_freed_memory
 run_counted tests/sim/combined_long.py build/release/sim_tests "${RINGLET_COMBINED_SECONDS:-7200}" "${RINGLET_COMBINED_FIRST:-1}"
 report

@@ -3,5 +3,6 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
+keep_freed_memory
 run_counted tests/planted.py build/release/planted_tests
 report

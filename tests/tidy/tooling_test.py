@@ -128,6 +128,19 @@ def hung_case():
 
 
 @test
+def early_end():
+    """cases whose process ends early run again one by one with whole stacks, and fail even if they pass then"""
+    passes = 'echo "[doctest] test cases: 1 | 1 passed | 0 failed"'
+    for second_try, last in ((passes, "1 passed, 1 failed"), ("echo whole stacks; exit 1", "0 passed, 1 failed")):
+        with Folder() as folder:
+            script = f'[ "$1" != --count ] || exec echo filters: 1\n[[ $ASAN_OPTIONS != *malloc_context_size* ]] || exit 1\n{second_try}\n'
+            write(folder, {"cases": f"#!/bin/bash\n{script}"})
+            run = subprocess.run([ROOT / "tests/spread.py", folder / "cases"], capture_output=True, text=True, timeout=60)
+        assert run.returncode == 1 and run.stdout.endswith(f"{last}\n"), run
+        assert ("whole stacks" in run.stdout) == (second_try != passes), run
+
+
+@test
 def empty_suite():
     """a suite that runs no test fails its group"""
     script = "source tests/lib.sh; run_counted echo 3 passed, 0 failed; run_counted echo 0 passed, 0 failed; report"

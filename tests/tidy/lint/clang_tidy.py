@@ -16,6 +16,7 @@ from units import Sources
 
 PASSED = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "ringlet/clang-tidy"
 CONFIGURATION = Path("tests/tidy/lint/clang-tidy.yaml")
+FILES_MAX = 48  # in one run
 COMMAND = ["clang-tidy-19", "--quiet", f"--config-file={CONFIGURATION}"]
 FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-I.", "-Ibuild/release/generated"]
 FLAGS += ["-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS", "-fno-caret-diagnostics"]
@@ -56,7 +57,7 @@ def clang_tidy(paths: list[str]) -> bool:
     # A header is checked with the first unit that includes it, or else alone.
     headers = {path for path in waiting if path.endswith(".h")}
     runs = []
-    for unit in sources.units([path for path in waiting if path not in headers]):
+    for unit in sources.units([path for path in waiting if path not in headers], FILES_MAX):
         included = headers & {file for path in unit for file in sources.with_headers(path)}
         headers -= included
         runs.append((sources.text_of(unit), [*unit, *sorted(included)]))
