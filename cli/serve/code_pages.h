@@ -1,4 +1,4 @@
-// Keeps the program's unused code out of a witness's resident memory, of which it would be most.
+// Keeps the program's unused code out of a node's resident memory, of which it would be most while the node is idle.
 //
 // On a page fault Linux also maps the cached neighbours of that page, but never beyond the end of its mapping. Giving every second
 // piece of the code another access hint makes each piece a mapping of its own.

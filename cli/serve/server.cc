@@ -56,10 +56,10 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
 Task<Status> Server::start(NodeOptions options) {
   machine_.env().clock.vouch(config_.clock_trusted);
   CO_TRY(node_, co_await Node::start(machine_.env(), std::move(options)));
-  if (node_->info().is_witness) map_only_used_code();
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
   const Status started = co_await start_services();
   if (!started) (void)co_await stop();
+  map_only_used_code();  // most of the code that has run so far does not run again
   co_return started;
 }
 

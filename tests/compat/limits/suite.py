@@ -18,7 +18,7 @@ import faults
 import largest
 import small_disk
 from checks import closed_or_refused, equal, refused, serves, test, tests
-from node import Node
+from node import BINARY, Node, free_port
 from wire import (AUTH_RESPONSE, BATCH, ERROR, EXECUTE, INVALID, ONE, OPTIONS, OVERLOADED, PREPARE, PROTOCOL_ERROR, QUERY, READ_FAILURE,
                   READY, REGISTER, RESULT, STARTUP, SUPPORTED, SYNTAX_ERROR, Client, Closed, envelope, long_string, lz4_zeros, options,
                   query, segment, startup, string_map, value)
@@ -449,7 +449,28 @@ def run_one(node, function, rng):
         raise AssertionError(f"the node's memory peaked at {peak} KiB, over its cap of {MEMORY_MIB} MiB")
 
 
-ON_OWN_NODES = (("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
+class DefaultNode(Node):
+    def command(self, shards):
+        return [BINARY, "serve", "--data", self.directory, "--cql-port", str(self.port), "--http-port", str(self.http_port),
+                "--peer-port", str(free_port())]
+
+
+def idle_node(directory, rng):
+    node = DefaultNode(os.path.join(directory, "data"))
+    node.start()
+    try:
+        deadline = time.monotonic() + 30
+        while " is ready: " not in node.last_words():  # the port opens before the start ends
+            assert time.monotonic() < deadline, node.last_words()
+            time.sleep(0.05)
+        resident = node.memory_kib("VmRSS")
+        assert resident < 12 << 10, f"{resident} KiB are resident"
+    finally:
+        node.kill()
+
+
+ON_OWN_NODES = (("an idle node with default settings has less than 12 MiB resident", idle_node),
+                ("a commit log damaged by hand is reported, and shows nothing that was not written", faults.damaged_log),
                 ("at the limit of file sizes writes are refused, reads go on, and service resumes", faults.file_size_limit),
                 ("on a full disk writes are refused, reads go on, and service resumes", faults.full_tmpfs),
                 *small_disk.TESTS,
