@@ -92,6 +92,7 @@ class RollupFeature final : public Feature {
       sum.first += status.written_windows;
       if (std::string_view(status.state) != "up to date" || status.open_windows != 0)
         sum.second = status.state + (", " + std::to_string(status.open_windows)) + " windows pending " + status.trouble;
+      if (!status.gap.empty()) sum.second = status.gap;  // a failed ALTER is retried after a minute
     }
     return sum;
   }
