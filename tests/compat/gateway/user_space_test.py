@@ -133,7 +133,7 @@ def running(*command):
             process.kill()
 
 
-def dhcp_server(box, address):
+def short_leases(box, address):
     config = box.folder / "udhcpd.conf"
     config.write_text(f"interface lan\nstart {address}\nend {address}\nlease_file /dev/null\nmin_lease 30\noption lease 30\noption subnet 255.255.255.0\n")
     return running("busybox", "udhcpd", "-f", "-a", "100", config)
@@ -143,18 +143,18 @@ def dhcp_server(box, address):
 def lost_lease():
     """When the DHCP server is gone and the lease ends, the node keeps running at its address; only another address restarts it"""
     with Box({"network.txt": ""}) as box:
-        with dhcp_server(box, box.host):
+        with short_leases(box, box.host):
             box.start().settle()
         node = box.shell("cat /run/node.pid")
         with_data(box)
         lost = box.hear("(?s)lease lost(.*?discover){4}").end()  # three attempts end in the event `leasefail`
         has_data(box)
-        with dhcp_server(box, box.host):
+        with short_leases(box, box.host):
             box.hear("(?s)lease of.*lease of", after=lost)
         has_data(box)
         assert box.shell("cat /run/node.pid") == node
         box.host = "10.25.0.3"
-        with dhcp_server(box, box.host):
+        with short_leases(box, box.host):
             box.ready(after=box.hear("at 10.25.0.3").end())
         has_data(box)
 
