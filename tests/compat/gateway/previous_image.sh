@@ -17,7 +17,7 @@ if [ ! -f "$image" ]; then
   mkdir -p "$cache"
   [ -d "$checkout/.git" ] || git clone --quiet --shared --no-checkout "$root" "$checkout"
   git -C "$checkout" -c advice.detachedHead=false checkout --quiet --force "$release"
-  RINGLET_SIGNING_KEY=$key "$checkout/firmware/build.sh" qemu-arm64 >&2
+  RINGLET_BUILT="" RINGLET_SIGNING_KEY=$key "$checkout/firmware/build.sh" qemu-arm64 >&2
   mv "$checkout/build/firmware/ringlet-qemu-arm64.img" "$image"
   rm -rf "$checkout"
 fi

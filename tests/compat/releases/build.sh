@@ -30,7 +30,7 @@ build_release() {
   # The release gets a repository of its own, because its build asks git for the commit that --version prints.
   [ -d "$checkout/.git" ] || git clone --quiet --shared --no-checkout "$root" "$checkout"
   git -C "$checkout" -c advice.detachedHead=false checkout --quiet --force "$commit"
-  "$checkout/toolchains/build.sh" release ringlet
+  RINGLET_BUILT="" "$checkout/toolchains/build.sh" release ringlet
   cp "$checkout/build/release/ringlet" "$binary.new"
   mv "$binary.new" "$binary"
   rm -rf "$checkout"
