@@ -11,7 +11,7 @@
 #include "core/ingest/limits.h"
 #include "core/ingest/schema/conversion.h"
 #include "core/ingest/schema/names.h"
-#include "core/query/authorization.h"
+#include "core/query/write_admission.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -53,7 +53,7 @@ bool is_hidden_by_topic(const Destination& to, std::string_view name, std::strin
   if (is_missing && !may_create)
     return fail(Errc::invalid, "the table " + full_name(table) + " does not exist: create it");
   if (is_missing) return {};
-  TRY_STATUS(need(schema, who, Permission::modify, table_resource(table.keyspace, table.name)));
+  TRY_STATUS(check_may_write(schema, who, table));
   return check_takes_points(table);
 }
 

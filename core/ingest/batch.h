@@ -107,6 +107,7 @@ class Batch {
   // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
   bool next(Timestamp at, Seconds now, Mutation& mutation);
   void reject_last_mutation(const Error& error);
+  const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
 
  private:
   static constexpr uint32_t kNone = UINT32_MAX;

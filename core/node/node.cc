@@ -53,6 +53,7 @@ const RebuildReport& Node::rebuild_report() const { return parts_->rebuild_repor
 
 Catalog& Node::catalog() const { return *parts_->catalog; }
 Coordinator& Node::coordinator(ShardId shard) const { return *parts_->coordinators[shard.raw]; }
+WriteAdmission& Node::admission(ShardId shard) const { return *parts_->admissions[shard.raw]; }
 QueryProcessor& Node::processor(ShardId shard) const { return *parts_->processors[shard.raw]; }
 ClientEvents& Node::client_events() const { return parts_->client_events; }
 TroubleLog& Node::troubles() const { return *parts_->troubles; }

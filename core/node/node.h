@@ -38,6 +38,7 @@ class Snapshots;
 class TroubleLog;
 class Uplinks;
 class VersionGate;
+class WriteAdmission;
 struct LoginRequest;
 struct LogReplayReport;
 struct MemoryPlan;
@@ -92,6 +93,7 @@ class Node {
   // --- requests ---
   Catalog& catalog() const;
   Coordinator& coordinator(ShardId shard) const;
+  WriteAdmission& admission(ShardId shard) const;
   QueryProcessor& processor(ShardId shard) const;
   ClientEvents& client_events() const;
   TroubleLog& troubles() const;

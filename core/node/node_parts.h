@@ -23,6 +23,7 @@
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
 #include "core/query/trouble_log.h"
+#include "core/query/write_admission.h"
 #include "core/recovery/clock_mark.h"
 #include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
@@ -84,6 +85,7 @@ struct NodeParts {
   std::unique_ptr<TroubleLog> troubles;
   std::unique_ptr<PreparedTexts> prepared;
   std::vector<std::unique_ptr<Coordinator>> coordinators;
+  std::vector<std::unique_ptr<WriteAdmission>> admissions;
   std::unique_ptr<Membership> membership;
   std::vector<std::unique_ptr<QueryProcessor>> processors;
 

@@ -128,9 +128,11 @@ void make_request_path(NodeParts& node) {
   for (uint16_t s = 0; s < node.shards->count(); ++s) {
     node.coordinators.push_back(std::make_unique<Coordinator>(node.env.clock, *node.shards, ShardId{s}));
     if (node.info.is_export_only) node.coordinators.back()->reject_writes();
+    node.admissions.push_back(
+        std::make_unique<WriteAdmission>(node.env, node.info, (*node.shards)[ShardId{s}], *node.coordinators.back()));
     node.processors.push_back(make_query_processor(
-        {node.env, *node.shards, ShardId{s}, *node.coordinators.back(), *node.catalog, *node.logins, *node.prepared,
-         node.memory.plan_bytes, node.info, *node.troubles,
+        {node.env, *node.shards, ShardId{s}, *node.coordinators.back(), *node.admissions.back(), *node.catalog,
+         *node.logins, *node.prepared, node.memory.plan_bytes, node.info, *node.troubles,
          [&node](const SchemaChange& change) { node.client_events.announce(change); },
          [&node] { node.client_events.announce_access_change(); },
          [&node](ShardId shard) { return node.client_events.clients_of(shard); },

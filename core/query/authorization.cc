@@ -5,6 +5,7 @@
 #include <concepts>
 
 #include "core/data/change_log.h"
+#include "core/query/write_admission.h"
 
 namespace ringlet {
 namespace {
@@ -57,9 +58,9 @@ Status check(const Asker& asker, const cql::SelectPlan& plan) {
                    table_resource(table.keyspace, is_change_log(table.id) ? base_name_of(table) : table.name));
 }
 Status check(const Asker& asker, const cql::ModifyPlan& plan) {
-  const std::string table = table_resource(plan.table()->keyspace, plan.table()->name);
-  TRY_STATUS(asker.has(Permission::modify, table));
-  return plan.conditional() ? asker.has(Permission::select, table) : Status{};
+  const Table& table = *plan.table();
+  TRY_STATUS(check_may_write(asker.schema, asker.who, table));
+  return plan.conditional() ? asker.has(Permission::select, table_resource(table.keyspace, table.name)) : Status{};
 }
 Status check(const Asker& asker, const PreparedBatch& batch) {
   for (const cql::ModifyPlan& plan : batch.statements) TRY_STATUS(check(asker, plan));

@@ -203,7 +203,6 @@ Task<Result<QueryResult>> Processor::run(const PreparedStatement& statement, con
   }
   WriteRequest request;
   request.replication_factor = statement.replication_factor;
-  request.guardrails = guardrails_for(client.identity);
   if (const auto* batch = std::get_if<PreparedBatch>(&statement.plan)) {
     request.is_batch = true;
     request.logged = batch->kind == cql::Batch::Kind::logged;
@@ -213,15 +212,11 @@ Task<Result<QueryResult>> Processor::run(const PreparedStatement& statement, con
   } else {
     request.parts.push_back({&std::get<cql::ModifyPlan>(statement.plan), &evaluation});
   }
-  co_return co_await write(request, options, client.clock, context);
+  co_return co_await write(request, options, client, context);
 }
 
 const Guardrails* Processor::guardrails_for(const Identity& who) {
-  const Guardrails& guardrails = services_.node.guardrails;
-  if (!guardrails.any()) return nullptr;
-  // Where passwords are off everybody is a superuser: there guardrails hold for everybody, or they would hold for nobody.
-  const Schema& known = *home().schema;
-  return known.access != nullptr && is_superuser(known, who.role) ? nullptr : &guardrails;
+  return services_.admission.author(*home().schema, who).guardrails;
 }
 
 Result<std::shared_ptr<PreparedStatement>> Processor::plan_for(const Identity& who, std::string_view text,

@@ -111,13 +111,15 @@ class QueryProcessor {
 
 class PreparedTexts;
 class TroubleLog;
+class WriteAdmission;
 
 // What a processor works with. Everything outlives it.
 struct QueryServices {
   Env& env;
   Shards& shards;
-  ShardId shard;             // where it runs
-  Coordinator& coordinator;  // of this shard
+  ShardId shard;              // where it runs
+  Coordinator& coordinator;   // of this shard
+  WriteAdmission& admission;  // of this shard
   Catalog& catalog;
   Logins& logins;
   PreparedTexts& prepared;  // the node's; on shard 0's executor

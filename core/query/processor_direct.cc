@@ -2,7 +2,6 @@
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/processor_impl.h"
-#include "core/query/timestamp_bound.h"
 
 namespace ringlet {
 namespace {
@@ -117,7 +116,7 @@ void Processor::count_direct_read(const PointRead& point, Instant begun, const C
 
 // --- writes ----------------------------------------------------------------------------------------------------------
 
-// The guardrails are those of write(). Only that can answer with their warning or error.
+// Only write() can respond with a warning or an error.
 QueryProcessor::Direct Processor::write_directly(const PreparedRef& statement, const cql::Evaluation& evaluation,
                                                  const QueryOptions& options, ClientState& client,
                                                  DirectWaiter& waiter) {
@@ -128,19 +127,18 @@ QueryProcessor::Direct Processor::write_directly(const PreparedRef& statement, c
   const Clock& clock = services_.env.clock;
   const bool timed = counts.times_next_direct();
   const Instant begun = timed ? clock.now() : Instant{};
-  const Guardrails* const guardrails = guardrails_for(client.identity);
+  WriteAdmission& admission = services_.admission;
+  const WriteAdmission::Author author = admission.author(*schema(), client.identity);
   std::vector<std::string> warnings;
   if (!modify->build_plain(evaluation, write_defaults(options, client.clock, false), plain_write_,
-                           watch_operations(guardrails, warnings)))
+                           watch_operations(author.guardrails, warnings)))
     return Direct::declined;
   Mutation& mutation = plain_write_.mutation;
-  if (guardrails != nullptr && (!warnings.empty() || needs_disk_usage(guardrails) ||
-                                disk_level_for(*modify, mutation.token, *guardrails) != DiskLevel::fine))
-    return Direct::declined;
-  if (mutation.stamp.at.raw > home().stamps.newest().raw + kClocksApartMicros &&
-      !check_timestamp(mutation.stamp.at, services_.node, clock))
-    return Direct::declined;
-  if (mutation.stamp.at < home().horizons.current->of(mutation.table)) return Direct::declined;
+  if (!warnings.empty() || admission.must_measure_disk(author)) return Direct::declined;
+  const bool is_deletion = modify->kind() == cql::ModifyPlan::Kind::delete_;
+  const auto admitted =
+      admission.admit(author, {*modify->table(), mutation.stamp.at, std::span(&mutation.token, 1), is_deletion});
+  if (!admitted || !admitted->is_plain()) return Direct::declined;
   Coordinator& coordinator = services_.coordinator;
   if (!coordinator.can_write(statement->replication_factor, options.consistency) ||
       !coordinator.can_write_directly(mutation))

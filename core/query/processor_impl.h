@@ -3,12 +3,12 @@
 
 #include "core/cql/syntax/parser.h"
 #include "core/query/ddl/schema_statements.h"
-#include "core/query/disk_usage.h"
 #include "core/query/prepared.h"
 #include "core/query/processor.h"
 #include "core/query/select.h"
 #include "core/query/system/system_tables.h"
 #include "core/query/trouble_log.h"
+#include "core/query/write_admission.h"
 #include "core/shard/statement_run.h"
 
 namespace ringlet {
@@ -24,8 +24,7 @@ struct WriteRequest {
   std::vector<Part> parts;
   bool is_batch = false, logged = false;
   uint32_t replication_factor = 1;
-  cql::TermRef timestamp, timeout;         // of BEGIN BATCH USING; evaluated with the first part's values
-  const Guardrails* guardrails = nullptr;  // null: the request's author is free of them
+  cql::TermRef timestamp, timeout;  // of BEGIN BATCH USING; evaluated with the first part's values
 };
 
 class Processor final : public QueryProcessor {
@@ -61,10 +60,8 @@ class Processor final : public QueryProcessor {
     return context.priority == Priority::interactive ? &home().requests : nullptr;
   }
   const Guardrails* guardrails_for(const Identity& who);  // null: none are set, or they are a superuser
-  bool needs_disk_usage(
-      const Guardrails* guardrails) const;  // true: disk_usage_ must be measured before the next two are asked
-  DiskLevel disk_level_for(const cql::ModifyPlan& plan, Token token, const Guardrails& guardrails);
-  Status check_guardrails(const ModifyRequest& request, std::vector<std::string>& warnings);
+  Status admit(const ModifyRequest& request, const WriteAdmission::Author& author, Timestamp horizon,
+               std::vector<std::string>& warnings);
   Direct read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation, const QueryOptions& options,
                        const ClientState& client, DirectWaiter& waiter, RowsResult& rows);
   void count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows);
@@ -85,7 +82,7 @@ class Processor final : public QueryProcessor {
   Task<Result<QueryResult>> select(const PreparedStatement& statement, const QueryOptions& options,
                                    const cql::Evaluation& evaluation, const Guardrails* guardrails,
                                    const RequestContext& context);
-  Task<Result<QueryResult>> write(const WriteRequest& request, const QueryOptions& options, ClientClock& client,
+  Task<Result<QueryResult>> write(const WriteRequest& request, const QueryOptions& options, ClientState& client,
                                   const RequestContext& context);
   // USE, DESCRIBE, roles, and all that changes the schema. `keyspace`: for names without one.
   Task<Result<QueryResult>> administer(const cql::Statement& statement, const std::string& keyspace,
@@ -108,7 +105,6 @@ class Processor final : public QueryProcessor {
   PlanCache plans_;
   uint32_t traces_writing_ = 0;
   cql::PlainWrite plain_write_;  // of execute_directly()
-  DiskUsage disk_usage_;
 };
 
 StatementKind kind_of(const cql::ModifyPlan& plan);

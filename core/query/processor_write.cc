@@ -10,7 +10,6 @@
 #include "core/query/modify.h"
 #include "core/query/processor_impl.h"
 #include "core/query/retention_rules.h"
-#include "core/query/timestamp_bound.h"
 
 namespace ringlet {
 namespace {
@@ -32,50 +31,55 @@ WriteType write_type_of(const WriteRequest& request) {
 
 }  // namespace
 
-bool Processor::needs_disk_usage(const Guardrails* guardrails) const {
-  return guardrails != nullptr && guardrails->bounds(Guardrail::data_disk_usage_percentage) &&
-         disk_usage_.is_old(services_.env.clock.now());
-}
-
-// Deletions are welcome on a full disk.
-DiskLevel Processor::disk_level_for(const cql::ModifyPlan& plan, Token token, const Guardrails& guardrails) {
-  if (!guardrails.bounds(Guardrail::data_disk_usage_percentage) || plan.kind() == cql::ModifyPlan::Kind::delete_)
-    return DiskLevel::fine;
-  return services_.coordinator.disk_level(plan.table()->id, token, disk_level(guardrails, disk_usage_.percent()));
-}
-
-Status Processor::check_guardrails(const ModifyRequest& request, std::vector<std::string>& warnings) {
-  if (request.guardrails == nullptr) return {};
-  DiskLevel fullest = DiskLevel::fine;
+// `horizon` is the highest of the request's tables, to which the node may have raised the timestamp. Each warning is given once.
+Status Processor::admit(const ModifyRequest& request, const WriteAdmission::Author& author, Timestamp horizon,
+                        std::vector<std::string>& warnings) {
+  bool is_disk_filling = false, is_below_horizon = false;
+  std::vector<Token> tokens;
+  for (const cql::BoundModify& write : request.writes) {
+    const Table& table = *write.plan->table();
+    tokens.clear();
+    for (const cql::PartitionTarget& partition : write.where.partitions) tokens.push_back(partition.token);
+    const bool is_deletion = write.plan->kind() == cql::ModifyPlan::Kind::delete_;
+    TRY(const auto admitted,
+        services_.admission.admit(author, {table, write.timestamp, tokens, is_deletion, write.timestamp == horizon}));
+    TRY_STATUS(check_retention(*write.plan));
+    is_disk_filling |= admitted.is_disk_filling;
+    if (!admitted.is_below_horizon) continue;
+    ++home().horizons.writes_below[table.id];
+    if (!std::exchange(is_below_horizon, true))
+      warnings.push_back(below_horizon_warning(table, write.timestamp, home().horizons.current->of(table.id)));
+  }
+  if (is_disk_filling) TRY_STATUS(check_disk_level(DiskLevel::warn, warnings));
+  if (author.guardrails == nullptr) return {};
   for (const cql::BoundModify& write : request.writes)
-    for (const cql::PartitionTarget& partition : write.where.partitions)
-      fullest = std::max(fullest, disk_level_for(*write.plan, partition.token, *request.guardrails));
-  TRY_STATUS(check_disk_level(fullest, warnings));
-  for (const cql::BoundModify& write : request.writes)
-    TRY_STATUS(check_written_keys(write.where, *request.guardrails, warnings));
+    TRY_STATUS(check_written_keys(write.where, *author.guardrails, warnings));
   return {};
 }
 
 Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const QueryOptions& options,
-                                           ClientClock& client, const RequestContext& context) {
+                                           ClientState& client, const RequestContext& context) {
   if (request.parts.empty()) co_return QueryResult{};
   if (const cql::ModifyPlan& first = *request.parts.front().plan;
       first.is_counter() && options.consistency == Consistency::any)
     co_return fail(Errc::invalid,
                    "Consistency level ANY is not yet supported for counter table " + first.table()->name);
+  const SchemaRef known = schema();
+  const WriteAdmission::Author author = services_.admission.author(*known, client.identity);
   ModifyRequest modify;
   modify.is_batch = request.is_batch;
   modify.logged = request.logged;
   modify.replication_factor = request.replication_factor;
   modify.mutation_bytes_max = services_.node.mutation_bytes_max();
   modify.batches = services_.node.batches;
-  modify.guardrails = request.guardrails;
+  modify.guardrails = author.guardrails;
   modify.tombstones_max = services_.node.tombstones.fail;
   modify.consistency = options.consistency;
   modify.serial_consistency = options.serial_consistency;
   modify.client_default = options.timestamp;
   const cql::Evaluation& own = *request.parts.front().evaluation;
-  cql::WriteDefaults defaults = write_defaults(options, client, std::ranges::any_of(request.parts, stamped_by_node));
+  cql::WriteDefaults defaults =
+      write_defaults(options, client.clock, std::ranges::any_of(request.parts, stamped_by_node));
   CO_TRY(const Timestamp of_batch, cql::evaluate_timestamp(request.timestamp, defaults.stamp.at, own));
   if (std::exchange(defaults.stamp.at, of_batch) != of_batch) defaults.stamp.by = StampedBy::statement;
   Timestamp horizon = kNoTimestamp;
@@ -93,16 +97,13 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
     if (std::exchange(counted, part.evaluation->values.data()) != part.evaluation->values.data())
       for (const BoundValue& value : part.evaluation->values) modify.bound_bytes += value.bytes.size();
     CO_TRY(modify.writes.emplace_back(), part.plan->bind(*part.evaluation, defaults));
-    if (modify.writes.back().timestamp != horizon)  // a horizon in the future is not the writer's fault
-      CO_TRY_STATUS(check_timestamp(modify.writes.back().timestamp, services_.node, services_.env.clock));
     give_up_after(modify.writes.back().timeout_ns, timed);
   }
   const TableId table = request.parts.front().plan->table()->id;
   const RequestTiming timing(home().requests, services_.env.clock, table, RequestKind::write);
   std::vector<std::string> warnings;
-  CO_TRY_STATUS(check_retention(modify.writes, home().horizons, warnings));
-  if (needs_disk_usage(request.guardrails)) co_await disk_usage_.look(services_.env);
-  CO_TRY_STATUS(check_guardrails(modify, warnings));
+  if (services_.admission.must_measure_disk(author)) co_await services_.admission.measure_disk();
+  CO_TRY_STATUS(admit(modify, author, horizon, warnings));
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done) std::ranges::move(warnings, std::back_inserter(done->warnings));
   if (!done && done.error().code == Errc::timeout) {
@@ -153,7 +154,6 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
     context.trace->event("Prepared the " + std::to_string(plans.size()) + " statements of the batch");
   }
   CO_TRY_STATUS(check_batch(batch.kind, plans, false));
-  request.guardrails = guardrails_for(client.identity);
   request.is_batch = true;
   request.logged = batch.kind == BatchRequest::Kind::logged;
   StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, context.memory);
@@ -162,7 +162,7 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
   for (size_t i = 0; i < plans.size(); ++i)
     request.parts.push_back({plans[i], &evaluations.emplace_back(cql::Evaluation{values[i], functions})});
   home().requests.regular += plans.size();
-  auto done = counted.ended(co_await write(request, batch.options, client.clock, context));
+  auto done = counted.ended(co_await write(request, batch.options, client, context));
   note_end(counted.begun(), *statements.front(), client, done, statements.size() - 1);
   co_return done;
 }

@@ -19,26 +19,19 @@ Status check_retention(const CatalogCommand& command, FormatVersion format) {
   return {};
 }
 
-Status check_retention(std::span<const cql::BoundModify> writes, ShardHorizons& horizons,
-                       std::vector<std::string>& warnings) {
-  bool has_warned = false;
-  for (const cql::BoundModify& write : writes) {
-    const Table& table = *write.plan->table();
-    if (write.plan->conditional() && retention_limits(table.options).any())
-      return fail(Errc::invalid, "Conditional writes are not supported on " + table.keyspace + "." + table.name +
-                                     ", because retention may remove a row while its condition is checked: leave out "
-                                     "the IF clause, or use a table without retention");
-    const Timestamp horizon = horizons.current->of(table.id);
-    if (write.timestamp >= horizon) continue;
-    ++horizons.writes_below[table.id];
-    if (std::exchange(has_warned, true)) continue;
-    warnings.push_back("The write timestamp " + std::to_string(write.timestamp.raw) +
-                       " is below the retention horizon of " + table.keyspace + "." + table.name + " (" +
-                       timestamp_text(horizon.raw / 1000) +
-                       "), so the row is not kept unless it has newer cells. Timestamps are microseconds since 1970; "
-                       "check the writer's clock");
-  }
-  return {};
+Status check_retention(const cql::ModifyPlan& plan) {
+  const Table& table = *plan.table();
+  if (!plan.conditional() || !retention_limits(table.options).any()) return {};
+  return fail(Errc::invalid, "Conditional writes are not supported on " + table.keyspace + "." + table.name +
+                                 ", because retention may remove a row while its condition is checked: leave out "
+                                 "the IF clause, or use a table without retention");
+}
+
+std::string below_horizon_warning(const Table& table, Timestamp at, Timestamp horizon) {
+  return "The write timestamp " + std::to_string(at.raw) + " is below the retention horizon of " + table.keyspace +
+         "." + table.name + " (" + timestamp_text(horizon.raw / 1000) +
+         "), so the row is not kept unless it has newer cells. Timestamps are microseconds since 1970; "
+         "check the writer's clock";
 }
 
 }  // namespace ringlet

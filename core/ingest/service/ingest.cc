@@ -12,6 +12,7 @@
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/query/write_admission.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -37,6 +38,16 @@ class PendingWrites final : public WriteWaiter {
   TaskGroup running;
   Status outcome;  // the first error
 };
+
+// Devices take no warnings, and the node has put the timestamp above the horizon.
+Status admit(WriteAdmission& admission, const WriteAdmission::Author& author, const Table& table,
+             const Mutation& mutation) {
+  TRY_STATUS(admission.admit(author, {.table = table,
+                                      .at = mutation.stamp.at,
+                                      .partitions = std::span(&mutation.token, 1),
+                                      .is_stamped_by_node = true}));
+  return {};
+}
 
 ReadCommand rows_of(const Mutation& mutation) {
   ReadCommand command{.table = mutation.table, .token = mutation.token, .range = {}, .bytes_max = kReadBytesMax};
@@ -118,8 +129,9 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     if (node_.missed_node().is_closed())
       co_return fail(Errc::unavailable,
                      "this node takes no writes, because a ring expects another node at its address");
-    batch->begin({node_.shards()[kHome].schema, &writer.identity, guardrails_for(writer.identity), &refusals,
-                  &arrivals_, bytes, reads_all, read_partitions_max_});
+    const SchemaRef& schema = node_.shards()[kHome].schema;
+    const Guardrails* const guardrails = node_.admission(kHome).author(*schema, writer.identity).guardrails;
+    batch->begin({schema, &writer.identity, guardrails, &refusals, &arrivals_, bytes, reads_all, read_partitions_max_});
     source.fill(*batch);
     const std::vector<TableNeeds> all_needs = batch->needs();
     if (all_needs.empty()) break;
@@ -258,9 +270,9 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
         coordinator.can_write(replication_factor(batch.schema().keyspace(table.keyspace)->replication), writer.level));
     shard.requests.of(table.id).counts[static_cast<size_t>(RequestKind::write)] += use.points;
   }
-  const Guardrails* guardrails = guardrails_for(writer.identity);
-  if (guardrails != nullptr && !guardrails->bounds(Guardrail::data_disk_usage_percentage)) guardrails = nullptr;
-  if (guardrails != nullptr && disk_usage_.is_old(context.clock.now())) co_await disk_usage_.look(node_.env());
+  WriteAdmission& admission = node_.admission(kHome);
+  const WriteAdmission::Author author = admission.author(batch.schema(), writer.identity);
+  if (admission.must_measure_disk(author)) co_await admission.measure_disk();
 
   const bool reads_all = co_await may_hold_future_data();
   CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));
@@ -277,7 +289,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     coordinator.start_write(mutation, writer.level, {.context = &context}, pending);
   };
   for (Mutation mutation; pending.outcome && batch.next(at, now, mutation);) {
-    Status admitted = guardrails != nullptr ? check_disks(mutation, *guardrails) : Status{};
+    Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation);
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
@@ -322,20 +334,6 @@ Timestamp Ingest::timestamp_for(const Batch& batch) {
   }
   shard.timestamps.lift_above(horizon, stamp);
   return last_timestamp_ = stamp.at;
-}
-
-// As for CQL, guardrails apply to everybody while passwords are off, and otherwise not to superusers.
-const Guardrails* Ingest::guardrails_for(const Identity& who) const {
-  const Guardrails& guardrails = node_.info().guardrails;
-  const Schema& schema = *node_.shards()[kHome].schema;
-  return !guardrails.any() || (schema.access && is_superuser(schema, who.role)) ? nullptr : &guardrails;
-}
-
-Status Ingest::check_disks(const Mutation& mutation, const Guardrails& guardrails) const {
-  const DiskLevel own = disk_level(guardrails, disk_usage_.percent());
-  const DiskLevel fullest = node_.coordinator(kHome).disk_level(mutation.table, mutation.token, own);
-  std::vector<std::string> warnings;
-  return check_disk_level(fullest, warnings);
 }
 
 SchemaPlanner Ingest::planner(const Writer& writer) const {

@@ -17,7 +17,6 @@
 #include "core/ingest/future_data.h"
 #include "core/ingest/limits.h"
 #include "core/ingest/point_source.h"
-#include "core/query/disk_usage.h"
 #include "core/ring/consistency.h"
 #include "core/storage/newest_writes.h"
 
@@ -72,8 +71,6 @@ class Ingest final : public Service {
   Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
   Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
   SchemaPlanner planner(const Writer& writer) const;
-  const Guardrails* guardrails_for(const Identity& who) const;
-  Status check_disks(const Mutation& mutation, const Guardrails& guardrails) const;
   Timestamp timestamp_for(const Batch& batch);
 
   Node& node_;
@@ -90,7 +87,6 @@ class Ingest final : public Service {
   std::vector<NewestWrites> newest_writes_;  // one for each shard
   size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
-  DiskUsage disk_usage_;
   std::array<IngestCounts, 2> counts_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;

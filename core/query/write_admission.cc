@@ -1,0 +1,69 @@
+// admit() is on the path of every write, so it allocates nothing and reads no clock for an ordinary one.
+#include "core/query/write_admission.h"
+
+#include "core/query/authorization.h"
+#include "core/timestamp/client_clock.h"
+
+namespace ringlet {
+
+Status check_may_write(const Schema& schema, const Identity& who, const Table& table) {
+  return need(schema, who, Permission::modify, table_resource(table.keyspace, table.name));
+}
+
+// While passwords are off everybody is a superuser, so guardrails then apply to everybody.
+WriteAdmission::Author WriteAdmission::author(const Schema& schema, const Identity& who) const {
+  const bool is_free = !node_.guardrails.any() || (schema.access != nullptr && is_superuser(schema, who.role));
+  return {schema, who, is_free ? nullptr : &node_.guardrails};
+}
+
+bool WriteAdmission::must_measure_disk(const Author& author) const {
+  return author.guardrails != nullptr && author.guardrails->bounds(Guardrail::data_disk_usage_percentage) &&
+         disk_usage_.is_old(env_.clock.now());
+}
+
+Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, const Write& write) {
+  TRY_STATUS(check_permission(author, write.table));
+  TRY_STATUS(check_timestamp(write));
+  Admitted admitted;
+  if (author.guardrails != nullptr) [[unlikely]] {
+    std::vector<std::string> warnings;
+    TRY_STATUS(check_disk_level(fullest_disk(*author.guardrails, write), warnings));
+    admitted.is_disk_filling = !warnings.empty();
+  }
+  admitted.is_below_horizon = write.at < shard_.horizons.current->of(write.table.id);
+  return admitted;
+}
+
+Status WriteAdmission::check_permission(const Author& author, const Table& table) {
+  const RoleId role = author.who.role;
+  if (author.schema.access == nullptr || role == kNodeItself) return {};
+  Permit& permit = permits_[(role.raw + table.id.raw[3] + table.id.raw[15]) % permits_.size()];
+  if (permit.version == author.schema.version && permit.role == role && permit.table == table.id) return {};
+  TRY_STATUS(check_may_write(author.schema, author.who, table));
+  permit = {author.schema.version, role, table.id};
+  return {};
+}
+
+// No later write wins over a timestamp from the far future, which comes from a wrong unit or a wrong clock. So it is rejected, if the node
+// knows the time and has not assigned such timestamps itself.
+Status WriteAdmission::check_timestamp(const Write& write) const {
+  if (write.is_stamped_by_node || write.at.raw <= shard_.stamps.newest().raw + kClocksApartMicros) return {};
+  const int64_t seconds_max = node_.timestamp_ahead_seconds_max;
+  if (seconds_max == 0 || write.at.raw <= env_.clock.wall().raw + seconds_max * 1'000'000 || !env_.clock.trusted())
+    return {};
+  return fail(Errc::invalid, "the timestamp " + std::to_string(write.at.raw) + " is more than " +
+                                 std::to_string(seconds_max / 3600) +
+                                 " hours in the future; timestamps are microseconds since 1970 "
+                                 "(timestamp-ahead-hours-max)");
+}
+
+DiskLevel WriteAdmission::fullest_disk(const Guardrails& guardrails, const Write& write) const {
+  DiskLevel fullest = DiskLevel::fine;
+  if (write.is_deletion || !guardrails.bounds(Guardrail::data_disk_usage_percentage)) return fullest;
+  const DiskLevel own = disk_level(guardrails, disk_usage_.percent());
+  for (const Token token : write.partitions)
+    fullest = std::max(fullest, coordinator_.disk_level(write.table.id, token, own));
+  return fullest;
+}
+
+}  // namespace ringlet
