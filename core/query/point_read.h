@@ -1,5 +1,5 @@
-// PointRead: a SELECT of one row by its whole key, carried out at once where memory holds all it needs. It belongs to one plan
-// on one shard and is used for one execution after the other, so that nothing is allocated for a row.
+// PointRead: one execution of a SELECT that names one row by its whole key. Where memory holds all that it needs, it never suspends.
+// PointReads keeps those of one plan on one shard for reuse, so that nothing is allocated for a row.
 #pragma once
 
 #include "core/cluster/coordinator.h"
@@ -16,16 +16,27 @@ class PointRead {
   explicit PointRead(std::shared_ptr<const PreparedStatement> statement);  // its plan names_one_row()
   const PreparedStatement& statement() const { return *statement_; }
   const cql::SelectPlan& plan() const { return plan_; }
-  // First bind(), then take() from a read of range(). False: something must be waited for or is unusual, as more than `tombstones_max`
-  // tombstones are; run_select() does it, or says what is wrong. `out` is filled anew, its storage used again.
+  // First bind(), then begin() with a read of range(), then take(). False: the key is unusual.
   bool bind(const cql::Evaluation& evaluation);
   Token token() const { return key_.token; }
   const ReadRange& range() const { return range_; }
-  // Other executions bind while a row is fetched, so its waiter keeps the key. restore_key() stands for bind(), and borrows `saved`.
+  // Other executions bind while a row is fetched, so its waiter keeps the key. restore_key() borrows `saved`. After restore_range() too,
+  // this execution is as it was after bind().
   void save_key(Bytes& saved) const;
   void restore_key(BytesView saved);
-  bool take(FragmentStream& stream, Seconds now, uint32_t tombstones_max, RowsResult& out);
+  void restore_range(BytesView saved);
+
+  void begin(FragmentStream& stream, Seconds now, uint32_t tombstones_max);
+  enum class Taken : uint8_t {
+    rows,     // `out` is filled, and its storage was used again
+    blocked,  // load the stream, then call again
+    unusual,  // such as a large row, many tombstones or corrupt bytes: run_select() handles it, or reports it
+  };
+  Taken take(RowsResult& out);
   uint32_t tombstones() const { return rows_.tombstones(); }  // that the last one met
+
+  // The read whose stream is blocked, while this execution waits for the disk; otherwise null.
+  std::unique_ptr<EngineRead>& blocked_read() { return blocked_read_; }
 
  private:
   const std::shared_ptr<const PreparedStatement> statement_;
@@ -35,6 +46,24 @@ class PointRead {
   LiveRows rows_;
   cql::RowInput input_;
   Bytes static_row_;
+  Seconds now_{};
+  std::unique_ptr<EngineRead> blocked_read_;  // refers to range_
+};
+
+class PointReads {
+ public:
+  explicit PointReads(const std::shared_ptr<const PreparedStatement>& statement)
+      : statement_(statement), current_(std::make_shared<PointRead>(statement)) {}
+
+  PointRead& current() { return *current_; }  // for work that does not suspend
+  std::shared_ptr<PointRead> detach();        // takes current() as it is, and puts another in its place
+  void give_back(std::shared_ptr<PointRead> read);
+
+ private:
+  static constexpr size_t kSpareMax = 8;
+  const std::shared_ptr<const PreparedStatement> statement_;
+  std::shared_ptr<PointRead> current_;
+  std::vector<std::shared_ptr<PointRead>> spare_;
 };
 
 }  // namespace ringlet

@@ -95,9 +95,9 @@ PreparedRef PlanCache::find(BytesView id) {
 void PlanCache::put(PreparedRef statement) {
   if (const auto before = plans_.find(statement->id); before != plans_.end()) forget(before);
   if (statement->bytes > bytes_max_ / 2) return;
-  std::shared_ptr<PointRead> point_read;
+  std::shared_ptr<PointReads> point_read;
   if (const auto* select = std::get_if<cql::SelectPlan>(&statement->plan); select != nullptr && select->names_one_row())
-    point_read = std::make_shared<PointRead>(statement);
+    point_read = std::make_shared<PointReads>(statement);
   bytes_ += statement->bytes;
   while (bytes_ > bytes_max_) forget(plans_.find(by_use_.front()));
   const Bytes id = statement->id;

@@ -108,7 +108,7 @@ class PlanCache {
  public:
   struct Entry {
     PreparedRef statement;
-    std::shared_ptr<PointRead> point_read;  // where the plan names one row
+    std::shared_ptr<PointReads> point_read;  // where the plan names one row
     std::list<Bytes>::iterator age;
   };
   explicit PlanCache(size_t bytes_max) : bytes_max_(bytes_max) {}

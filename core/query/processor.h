@@ -56,17 +56,20 @@ struct BatchRequest {
 };
 
 class PointRead;
+class PointReads;
 
 // Is told how a write ended that execute_directly() entered, or what other shards or nodes have of a row.
 class DirectWaiter : public WriteWaiter, public RowWaiter {
  public:
-  // All of these are filled in by execute_directly(), and all but the first only for a read that is fetching.
+  // All of these are filled in by execute_directly(), and all but the first only for a read that is fetching or blocked.
   StatementKind kind = StatementKind::other;
   bool waits_for_shard = false;  // the read is back within microseconds
   Instant begun{};               // if it is timed
   Seconds now{};
-  std::shared_ptr<PointRead> read;
-  Bytes key;  // PointRead::save_key()
+  Consistency level = Consistency::one;
+  std::shared_ptr<PointReads> read;
+  std::shared_ptr<PointRead> blocked;  // the execution that waits for the disk
+  Bytes key;                           // PointRead::save_key()
 
  protected:
   ~DirectWaiter() = default;
@@ -91,14 +94,18 @@ class QueryProcessor {
   // The short way of execute(), without a coroutine, for what has nothing to wait for, or only the log.
   //   declined  the statement is not of that kind or anything about it is unusual: nothing was done, call execute()
   //   entered   a write; `waiter` is told, perhaps before this returns
-  //   fetching  a read; `waiter` is told later, and then calls finish_read() or execute()
+  //   fetching  a read; `waiter` is told later, and then calls finish_read(), or continue_read() if it got no fragments
+  //   blocked   a read that has to wait for the disk: await continue_read()
   //   rows      `rows` is filled; its storage may be used again
   // The options may go when this returns; the client stays until the waiter is told.
-  enum class Direct : uint8_t { declined, entered, fetching, rows };
+  enum class Direct : uint8_t { declined, entered, fetching, blocked, rows };
   virtual Direct execute_directly(BytesView id, const QueryOptions& options, ClientState& client, DirectWaiter& waiter,
                                   RowsResult& rows) = 0;
   // Fills `rows` from the fragments that the waiter was given. False: nothing was done, call execute().
   virtual bool finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) = 0;
+  // Goes on with a read that is bound, and fills `rows`. False: the row is unusual, call execute(). An error is counted already.
+  virtual Task<Result<bool>> continue_read(DirectWaiter& waiter, const ClientState& client, RowsResult& rows,
+                                           const RequestContext& context) = 0;
   virtual void count_failed(const DirectWaiter& waiter, const Error& error) = 0;  // for who was told of an error
   virtual Task<Result<QueryResult>> batch(const BatchRequest& request, ClientState& client,
                                           const RequestContext& context) = 0;

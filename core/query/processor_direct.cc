@@ -1,4 +1,5 @@
 // The processor's short way: what most executions are, without a coroutine and without allocating.
+#include "core/data/keys.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/processor_impl.h"
@@ -41,6 +42,25 @@ class TimedWrite final : public WriteWaiter {
   const Instant begun_;
 };
 
+// False: the row is unusual.
+Task<Result<bool>> load_and_take(PointRead& point, FragmentStream& stream, RowsResult& rows,
+                                 const RequestContext& context) {
+  PointRead::Taken taken = PointRead::Taken::blocked;
+  while (taken == PointRead::Taken::blocked) {
+    CO_TRY_STATUS(co_await stream.load(context));
+    taken = point.take(rows);
+  }
+  co_return taken == PointRead::Taken::rows;
+}
+
+// If this node's copy is corrupt or unreadable, the slow path asks another replica or reports the damage.
+Task<Result<bool>> read_from_disk(PointRead& point, RowsResult& rows, const RequestContext& context) {
+  const std::unique_ptr<EngineRead> read = std::move(point.blocked_read());
+  Result<bool> done = co_await load_and_take(point, read->stream(), rows, context);
+  if (!done && context.check()) co_return false;
+  co_return done;
+}
+
 }  // namespace
 
 QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOptions& options, ClientState& client,
@@ -62,7 +82,7 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
 QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, const cql::Evaluation& evaluation,
                                                 const QueryOptions& options, const ClientState& client,
                                                 DirectWaiter& waiter, RowsResult& rows) {
-  PointRead& point = *entry.point_read;
+  PointRead& point = entry.point_read->current();
   const Guardrails& guardrails = services_.node.guardrails;
   if (options.page_size == 0 || options.paging_state ||
       guardrails.may_say(Guardrail::page_size, static_cast<uint64_t>(options.page_size)) ||
@@ -70,32 +90,90 @@ QueryProcessor::Direct Processor::read_directly(const PlanCache::Entry& entry, c
     return Direct::declined;
   const Clock& clock = services_.env.clock;
   const Instant begun = home().requests.times_next_direct() ? clock.now() : Instant{};
-  const auto read = services_.coordinator.read_row(point.plan().table()->id, point.token(), point.range(),
-                                                   entry.statement->replication_factor, options.consistency, waiter);
-  if (read.is_fetched) {
-    waiter.kind = StatementKind::select;
-    waiter.waits_for_shard = !read.asks_replicas;
-    waiter.begun = read.asks_replicas ? clock.now() : begun;
-    waiter.now = now_of(options);
-    waiter.read = entry.point_read;
-    point.save_key(waiter.key);
-    return Direct::fetching;
+  const TableId& table = point.plan().table()->id;
+  auto read = services_.coordinator.read_row(table, point.token(), point.range(), entry.statement->replication_factor,
+                                             options.consistency, waiter);
+  if (!read.is_fetched) {
+    if (!read.here) return Direct::declined;
+    point.begin(read.here->stream(), now_of(options), services_.node.tombstones.warn);
+    const PointRead::Taken taken = point.take(rows);
+    if (taken == PointRead::Taken::rows) {
+      count_direct_read(point, begun, client, rows);
+      return Direct::rows;
+    }
+    Engine& engine = home().engine;
+    if (taken == PointRead::Taken::unusual || engine.may_have_large_rows(table) ||
+        !engine.try_admit(*read.here, table, point.range()))
+      return Direct::declined;
   }
-  if (!read.here || !point.take(read.here->stream(), now_of(options), services_.node.tombstones.warn, rows))
-    return Direct::declined;
-  count_direct_read(point, begun, client, rows);
-  return Direct::rows;
+  waiter.kind = StatementKind::select;
+  waiter.waits_for_shard = read.is_fetched && !read.asks_replicas;
+  waiter.begun = waiter.waits_for_shard ? begun : clock.now();
+  waiter.now = now_of(options);
+  waiter.level = options.consistency;
+  waiter.read = entry.point_read;
+  point.save_key(waiter.key);
+  if (read.is_fetched) return Direct::fetching;
+  point.blocked_read() = std::move(read.here);
+  waiter.blocked = entry.point_read->detach();
+  return Direct::blocked;
 }
 
 bool Processor::finish_read(DirectWaiter& waiter, BytesView fragments, const ClientState& client, RowsResult& rows) {
-  const std::shared_ptr<PointRead> point = std::move(waiter.read);
-  MUST(point != nullptr);
-  if (point->statement().planned_at != schema()->version) return false;
-  point->restore_key(waiter.key);
+  const std::shared_ptr<PointReads> reads = std::move(waiter.read);
+  MUST(reads != nullptr);
+  PointRead& point = reads->current();
+  if (point.statement().planned_at != schema()->version) return false;
+  point.restore_key(waiter.key);
   PageStream fetched(fragments);
-  if (!point->take(fetched, waiter.now, services_.node.tombstones.warn, rows)) return false;
-  count_direct_read(*point, waiter.begun, client, rows);
+  point.begin(fetched, waiter.now, services_.node.tombstones.warn);
+  if (point.take(rows) != PointRead::Taken::rows) return false;
+  count_direct_read(point, waiter.begun, client, rows);
   return true;
+}
+
+Task<Result<bool>> Processor::continue_read(DirectWaiter& waiter, const ClientState& client, RowsResult& rows,
+                                            const RequestContext& context) {
+  const std::shared_ptr<PointReads> reads = std::move(waiter.read);
+  MUST(reads != nullptr);
+  std::shared_ptr<PointRead> point = waiter.blocked ? std::move(waiter.blocked) : reads->detach();
+  const Instant begun = waiter.begun != Instant{} ? waiter.begun : services_.env.clock.now();
+  MemoryShare reading(context.memory);
+  reading.set(kPartitionReadBytesCharged);
+  point->restore_key(waiter.key);  // the request's bytes may be gone
+  Result<bool> done = co_await (point->blocked_read() ? read_from_disk(*point, rows, context)
+                                                      : read_from_owners(*point, waiter, rows, context));
+  if (!done) {
+    Result<QueryResult> failed = fail(std::move(done).error());
+    home().requests.statements.add_failure(StatementKind::select, counted_code(failed.error()));
+    note_end(begun, point->statement(), client, failed);
+    done = fail(std::move(failed).error());
+  } else if (*done) {
+    count_direct_read(*point, begun, client, rows);
+  }
+  reads->give_back(std::move(point));
+  co_return done;
+}
+
+// After a fetch that could not be served from memory.
+Task<Result<bool>> Processor::read_from_owners(PointRead& point, const DirectWaiter& waiter, RowsResult& rows,
+                                               const RequestContext& context) {
+  const PreparedStatement& statement = point.statement();
+  const Table& table = *point.plan().table();
+  Coordinator& coordinator = services_.coordinator;
+  point.restore_range(waiter.key);
+  const Shard& owner = services_.shards[services_.shards.owner_of(token_of_prefix(point.range().first_prefix))];
+  if (statement.planned_at != schema()->version || owner.engine.may_have_large_rows(table.id) ||
+      !coordinator.gap_warning(table).empty())
+    co_return false;
+  CO_TRY(const auto read,
+         co_await coordinator.read(table, point.range(), statement.replication_factor, waiter.level, 1, context));
+  point.begin(read->stream(), waiter.now, services_.node.tombstones.warn);
+  const PointRead::Taken taken = point.take(rows);
+  Result<bool> done = taken == PointRead::Taken::rows;
+  if (taken == PointRead::Taken::blocked) done = co_await load_and_take(point, read->stream(), rows, context);
+  co_await read->close();
+  co_return done;
 }
 
 void Processor::count_direct_read(const PointRead& point, Instant begun, const ClientState& client, RowsResult& rows) {

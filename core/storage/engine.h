@@ -162,6 +162,8 @@ class Engine {
   // without waiting.
   Result<std::unique_ptr<EngineRead>> read(TableId table, const ReadRange& range);
 
+  // Reserves the memory of read_in_turn() for a read of one partition that is under way. False: there is none now.
+  bool try_admit(EngineRead& read, const TableId& table, const ReadRange& range);
   // Like read(), but first waits until there is memory for the read (read_admission.h). Errc::overloaded: there was none in
   // time. The range must outlive the read.
   Task<Result<std::unique_ptr<EngineRead>>> read_in_turn(TableId table, const ReadRange& range,
@@ -196,6 +198,10 @@ class Engine {
   Task<void> write_loop();
   void finish(WriteGroup& group, const Status& status);
   void make_visible(TableStore& store, BytesView encoded, Token token);
+  struct ReadCost {
+    size_t bytes, files;
+  };
+  ReadCost cost_of(const TableId& table, const ReadRange& range);
   void add_sources(EngineRead& read, TableStore& store, const ReadRange& range);
   void add_split_sources(EngineRead& read, const TableStore& store, const ReadRange& range);
   uint32_t find_in_files(const Files& files, const ReadRange& range);

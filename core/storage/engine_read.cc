@@ -184,9 +184,7 @@ uint32_t Engine::scan_files(const Files& files, const ReadRange& range) {
 // Reserves memory by the number of files that the read may touch. A scan holds, of each file, what was read ahead, a
 // data block and a block of each index level. A read of one partition holds little more than a stream of each: filters
 // rule most files out.
-Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, const ReadRange& range,
-                                                               const RequestContext& context) {
-  shard_->must_be_home();
+Engine::ReadCost Engine::cost_of(const TableId& table, const ReadRange& range) {
   constexpr size_t kScanFileBytes = 16u << 10, kPartitionFileBytes = 2u << 10, kPartitionBytes = 64u << 10;
   const StoreRef store = shard_->find(table);
   size_t files = 0;
@@ -197,7 +195,20 @@ Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, co
   // A row is held up to three times: as it was read, unpacked, and merged. The sum is capped so that a read that is alone always goes.
   // Large rows are admitted when a read meets them (large_blocks.h).
   const size_t rows_bytes = range.one_partition ? 3 * row_bytes : 2 * files * row_bytes;
-  bytes = std::max(bytes, std::min(bytes + rows_bytes, shard_->options.read_bytes / 2));
+  return {std::max(bytes, std::min(bytes + rows_bytes, shard_->options.read_bytes / 2)), files};
+}
+
+bool Engine::try_admit(EngineRead& read, const TableId& table, const ReadRange& range) {
+  MUST(range.one_partition && !read.memory_);
+  const size_t bytes = cost_of(table, range).bytes;
+  if (bytes <= partition_memory_.capacity()) read.memory_ = partition_memory_.try_acquire({bytes});
+  return static_cast<bool>(read.memory_);
+}
+
+Task<Result<std::unique_ptr<EngineRead>>> Engine::read_in_turn(TableId table, const ReadRange& range,
+                                                               const RequestContext& context) {
+  shard_->must_be_home();
+  const auto [bytes, files] = cost_of(table, range);
   ByteSemaphore& memory = range.one_partition ? partition_memory_ : scan_memory_;
   auto permit = bytes <= memory.capacity() ? memory.try_acquire({bytes}) : ByteSemaphore::Permit();
   if (!permit) {

@@ -74,7 +74,7 @@ struct RequestInFlight {  // one request, with the bytes that its fields view
   std::unique_ptr<Trace> trace;   // where the client asked for one
 };
 struct DirectRequest final
-    : DirectWaiter {  // a plain write, or a read of one row that waits for another shard or for replicas
+    : DirectWaiter {  // a plain write, or a read of one row that waits for another shard, replicas or the disk
   void written(const Status& status) override;
   void fetched(std::optional<BytesView> found) override;
   void timed_out(Error error) override;
@@ -144,6 +144,9 @@ class Session {
   bool take_directly(const EnvelopeHeader& header, BytesView message);
   void take_fetched(DirectRequest& read, std::optional<BytesView> fragments);
   void answer_failure(const DirectRequest& request, const Error& error);
+  Task<void> continue_read(DirectRequest& read);
+  void repeat_long_way(const DirectRequest& read);
+  RequestContext request_context();
   void end_fetch(DirectRequest& read);
   bool answer_directly(const EnvelopeHeader& header, const MetadataWish& metadata);
   void take_long_way(std::unique_ptr<RequestInFlight> request);

@@ -91,12 +91,13 @@ bool Session::take_directly(const EnvelopeHeader& header, BytesView message) {
   if (how != QueryProcessor::Direct::declined) reader_.note_good_message();
   if (how == QueryProcessor::Direct::entered) return true;
   (void)bursts_.leave(waiting->burst);
-  if (how == QueryProcessor::Direct::fetching) {
+  if (how == QueryProcessor::Direct::fetching || how == QueryProcessor::Direct::blocked) {
     waiting->message = message;
     const BytesView id = request.result_metadata_id;
     const auto id_at = static_cast<size_t>(id.empty() ? 0 : id.data() - message.data());
     waiting->metadata = {BytesView(waiting->message).substr(id_at, id.size()), request.skip_metadata};
     if (waiting->waits_for_shard) ++fetching_;
+    if (how == QueryProcessor::Direct::blocked) in_flight_.spawn(continue_read(*waiting));
     return true;
   }
   const bool answered = how == QueryProcessor::Direct::rows &&
@@ -115,19 +116,42 @@ bool Session::answer_directly(const EnvelopeHeader& header, const MetadataWish& 
 }
 
 void Session::take_fetched(DirectRequest& read, std::optional<BytesView> fragments) {
-  const bool answered = fragments && host_.processor.finish_read(read, *fragments, client_, host_.rows) &&
-                        answer_directly(read.header, read.metadata);
-  if (!answered) {
-    auto request = new_request();
-    request->header = read.header;
-    request->message = request->held = read.message;
-    take_long_way(std::move(request));
+  if (!fragments) {
+    if (std::exchange(read.waits_for_shard, false)) --fetching_;
+    if (!out_.empty()) send_soon();
+    return in_flight_.spawn(continue_read(read));
+  }
+  if (!host_.processor.finish_read(read, *fragments, client_, host_.rows) ||
+      !answer_directly(read.header, read.metadata))
+    repeat_long_way(read);
+  end_fetch(read);
+}
+
+Task<void> Session::continue_read(DirectRequest& read) {
+  const RequestContext context = request_context();
+  RowsResult rows;
+  const Result<bool> done = co_await host_.processor.continue_read(read, client_, rows, context);
+  std::swap(host_.rows, rows);
+  if (!done) {
+    ErrorContext errors;
+    errors.node_address = host_.node_address;
+    errors.consistency = read.consistency;
+    answer_error(read.header, done.error(), errors);
+  } else if (!*done || !answer_directly(read.header, read.metadata)) {
+    repeat_long_way(read);
   }
   end_fetch(read);
 }
 
+void Session::repeat_long_way(const DirectRequest& read) {
+  auto request = new_request();
+  request->header = read.header;
+  request->message = request->held = read.message;
+  take_long_way(std::move(request));
+}
+
 void Session::end_fetch(DirectRequest& read) {
-  if (read.waits_for_shard) --fetching_;
+  if (std::exchange(read.waits_for_shard, false)) --fetching_;
   read.read.reset();
   if (read.message.size() > kSpareMessageBytesMax) {
     Bytes().swap(read.message);
@@ -299,12 +323,18 @@ Status Session::decode(RequestInFlight& request, ErrorContext& errors) const {
   }
 }
 
-Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
+RequestContext Session::request_context() {
   RequestContext context{host_.env.clock};
   context.deadline = host_.env.clock.now() + kRequestTimeout;
   context.cancelled = &gone_;
+  context.memory = &host_.memory;
+  return context;
+}
+
+Task<Result<QueryResult>> Session::run_request(RequestInFlight& request) {
+  RequestContext context = request_context();
   std::optional<MemoryBudget> own_memory;
-  context.memory = request.has_large_memory ? &own_memory.emplace(host_.large_memory->capacity()) : &host_.memory;
+  if (request.has_large_memory) context.memory = &own_memory.emplace(host_.large_memory->capacity());
   context.trace = request.trace.get();
   switch (request.header.opcode()) {
     case Opcode::query:

@@ -129,9 +129,12 @@ class Bench {
   Task<void> execute(uint32_t rows) {
     while (writes_.under_way == kWritesTogether) co_await writes_.ended.wait();
     ++writes_.under_way;
-    const auto how = processor_.execute_directly(id_, options_, client_, writes_, answer_);
+    auto how = processor_.execute_directly(id_, options_, client_, writes_, answer_);
     if (how == QueryProcessor::Direct::entered) co_return;
     --writes_.under_way;
+    if (how == QueryProcessor::Direct::blocked &&
+        !need(co_await processor_.continue_read(writes_, client_, answer_, context_)))
+      how = QueryProcessor::Direct::declined;
     if (how == QueryProcessor::Direct::declined) {
       QueryResult result = need(co_await processor_.execute(id_, options_, client_, context_));
       if (rows == 0) co_return;

@@ -69,9 +69,16 @@ struct Prepared {
   }
   Task<QueryProcessor::Direct> read(BytesView id, const QueryOptions& options) {
     auto how = processor.execute_directly(id, options, client, told, rows);
-    if (how != QueryProcessor::Direct::fetching) co_return how;
-    co_await told.told.wait();
-    if (!told.row) co_return QueryProcessor::Direct::declined;
+    if (how == QueryProcessor::Direct::fetching) {
+      co_await told.told.wait();
+    } else if (how != QueryProcessor::Direct::blocked) {
+      co_return how;
+    }
+    if (how == QueryProcessor::Direct::blocked || !told.row) {
+      ++continued;
+      const bool is_done = (co_await processor.continue_read(told, client, rows, context)).value();
+      co_return is_done ? QueryProcessor::Direct::rows : QueryProcessor::Direct::declined;
+    }
     const bool is_finished = processor.finish_read(told, *told.row, client, rows);
     co_return is_finished ? QueryProcessor::Direct::rows : QueryProcessor::Direct::declined;
   }
@@ -87,6 +94,7 @@ struct Prepared {
   RequestContext context;
   Told told;
   RowsResult rows;
+  int continued = 0;
 };
 
 Task<void> compare_reads(sim::SimWorld& world, Node& node, StatementNode& statements) {
@@ -141,6 +149,36 @@ Task<void> compare_reads(sim::SimWorld& world, Node& node, StatementNode& statem
     }
   }
   CHECK_GT(direct, 100);
+}
+
+// Each table has one block in one file, which no read has brought into the cache.
+Task<void> read_uncached_rows(sim::SimWorld& world, Node& node, StatementNode& statements) {
+  co_await run_all(statements,
+                   {"CREATE KEYSPACE test WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}"});
+  Prepared with(world, node);
+  for (int32_t k = 0; k < 8; ++k) {
+    const std::string table = "t" + std::to_string(k);
+    const std::string create =
+        "CREATE TABLE test." + table + " (k int, c int, s int static, v int, PRIMARY KEY (k, c))";
+    const std::string insert =
+        "INSERT INTO test." + table + " (k, c, s, v) VALUES (" + std::to_string(k) + ", 1, 2, 3)";
+    REQUIRE((co_await statements.run(create, {}, std::nullopt)).has_value());
+    REQUIRE((co_await statements.run(insert, {}, std::nullopt)).has_value());
+    const TableId table_id = node.catalog().schema()->table("test", table)->id;
+    auto flush = [&](Shard& shard) { return shard.engine.flush(table_id); };
+    REQUIRE((co_await node.shards().run_on_all(flush)).has_value());
+
+    const Bytes id = co_await with.prepare("SELECT k, c, s, v FROM " + table + " WHERE k = ? AND c = ?");
+    const std::vector<Bytes> values{int_bytes(k), int_bytes(1)};
+    const QueryOptions options = Prepared::bound(values);
+    const uint64_t reads_before = node.shards()[ShardId{0}].engine.counts().reads;
+    REQUIRE(co_await with.read(id, options) == QueryProcessor::Direct::rows);
+    CHECK_LE(node.shards()[ShardId{0}].engine.counts().reads - reads_before, 1);
+    const auto expected = co_await with.processor.execute(id, options, with.client, with.context);
+    CHECK_EQ(with.rows.row_count, 1);
+    CHECK_EQ(to_hex(with.rows.cells), to_hex(std::get<RowsResult>(expected->body).cells));
+  }
+  CHECK_EQ(with.continued, 8);
 }
 
 Task<void> write_directly(sim::SimWorld& world, Node& node, StatementNode& statements) {
@@ -222,6 +260,9 @@ TEST_SUITE("direct") {
   }
 
   TEST_CASE("a write the long way overtakes none that was sent before it the short way") { with_node(write_both_ways); }
+  TEST_CASE("a read of one row that has to wait for the disk continues, and does not start again") {
+    with_node(read_uncached_rows);
+  }
   TEST_CASE("reading one row the short way gives what the long way gives, from memtables and from sstables") {
     with_node(compare_reads);
   }
