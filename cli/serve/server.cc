@@ -135,7 +135,7 @@ Task<void> Server::let_others_join() {
 }
 
 Task<Status> Server::accept_clients() {
-  machine_.peers().divert(http::is_relay_message, admin_->relay());
+  node_->peer_router().add(PeerTag::relay, admin_->relay(), PeerRouter::Fencing::exempt);
   if (cql_) cql_->run();
   node_->ring_keeper().set_serves_clients(true);
   // Drivers must not mistake this node for a ring's missing node at the same address (core/membership/missed_node.h).

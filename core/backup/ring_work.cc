@@ -178,8 +178,6 @@ Bytes encode_ring_question(const RingQuestion& question) {
   });
 }
 
-bool is_ring_question(BytesView bytes) { return tag_of(bytes) == PeerTag::snapshots; }
-
 Result<RingQuestion> decode_ring_question(BytesView bytes) {
   ByteReader in(bytes);
   TRY(const uint8_t kind, open_frame(in));

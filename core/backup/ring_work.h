@@ -53,7 +53,6 @@ struct PartState {
 using RingAnswer = std::variant<Error, std::vector<SnapshotSummary>, PartState>;
 
 Bytes encode_ring_question(const RingQuestion& question);
-bool is_ring_question(BytesView bytes);  // and no message between replicas, which travel as Traffic::bulk, too
 Result<RingQuestion> decode_ring_question(BytesView bytes);  // Errc::corrupt
 Bytes encode_ring_answer(const RingAnswer& answer);
 Result<RingAnswer> decode_ring_answer(BytesView bytes);  // Errc::corrupt

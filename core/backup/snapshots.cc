@@ -117,7 +117,7 @@ Task<Result<SnapshotSummary>> Snapshots::take(std::string name, TableScope scope
                                          (damaged == 1 ? "it" : "them"));
   if (scope.keyspace.empty()) {
     co_await parts_.backups.base_taken(taken.backup_run);
-    co_await parts_.known_damage.accept_losses();
+    co_await parts_.on_full_snapshot();
   }
   co_return taken;
 }
@@ -355,7 +355,7 @@ Task<Result<RestoreReport>> Snapshots::restore(RestoreRequest request, BeforeCom
   if (!restored) co_return restored;
   for (const std::string& missing : restored->missing)
     parts_.env.log.warning("backup", "the restore of the snapshot " + name + " is missing " + missing);
-  for (const SnapshotTable& table : restored->tables) co_await parts_.known_damage.restored(table.id);
+  for (const SnapshotTable& table : restored->tables) co_await parts_.on_restored(table.id);
   co_return restored;
 }
 

@@ -26,7 +26,6 @@
 #include "core/local/local_store.h"
 #include "core/meta/catalog.h"
 #include "core/query/result.h"
-#include "core/recovery/known_damage.h"
 #include "core/shard/shard.h"
 
 namespace ringlet {
@@ -94,8 +93,9 @@ class Snapshots {
     Shards& shards;
     CompactionBudget& budget;
     Backups& backups;
-    KnownDamage& known_damage;
     Uuid manifest;
+    std::function<Task<void>()> on_full_snapshot;  // a person has taken one of every table
+    std::function<Task<void>(TableId)> on_restored;
     std::function<void(const SchemaChange&)> announce;
     std::function<void(std::vector<ManifestFile>)> split;  // files of another number of shards
     std::function<bool()> keeps_lost;  // is a snapshot wanted of what a restore replaces? (auto_snapshots.h)

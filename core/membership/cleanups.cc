@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "core/backup/ring_snapshots.h"
 #include "core/base/planted.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
@@ -36,7 +35,7 @@ Status check_may_drop(const CleanupParts& parts, const Table& table) {
   if (parts.stopping) return fail(Errc::cancelled, "the node is shutting down");
   if (parts.catalog.is_frozen())
     return fail(Errc::busy, "the ring's catalogs have diverged: run the cleanup after `ringlet ring recover`");
-  if (parts.snapshots.is_restoring() && !parts.is_handed_over)
+  if (parts.is_restoring() && !parts.is_handed_over)
     return fail(Errc::busy, "a restore is in progress: run the cleanup when it has finished");
   const KeyspaceRef keyspace = parts.catalog.schema()->keyspace(table.keyspace);
   if (keyspace && parts.repairs != nullptr && parts.repairs->has_to_hand_over(*keyspace))

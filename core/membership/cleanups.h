@@ -20,14 +20,13 @@
 namespace ringlet {
 
 class Repairs;
-class RingSnapshots;
 
 inline constexpr Duration kCleanupAfter = seconds(30);  // far longer than a write by the older ring can be under way
 
 struct CleanupParts {
   Catalog& catalog;
   Shards& shards;
-  const RingSnapshots& snapshots;
+  std::function<bool()> is_restoring;
   NodeId self;
   const std::atomic<bool>& stopping;
   const Repairs* repairs = nullptr;  // null: the node is alone
@@ -38,13 +37,13 @@ Task<Result<FileWorkReport>> clean_up(CleanupParts parts, TableRef table);
 
 class Cleanups {
  public:
-  Cleanups(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, const RingSnapshots& snapshots,
+  Cleanups(Env& env, LocalStore& local, Catalog& catalog, Shards& shards, std::function<bool()> is_restoring,
            RingMember& member)
       : env_(env),
         local_(local),
         member_(member),
         task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }),
-        parts_{catalog, shards, snapshots, member.info.host_id, task_.stop_flag()} {}
+        parts_{catalog, shards, std::move(is_restoring), member.info.host_id, task_.stop_flag()} {}
 
   Task<Status> open();
   void ring_changed(RingRef ring);

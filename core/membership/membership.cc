@@ -72,8 +72,8 @@ Task<Status> Membership::take_part(RingRef ring) {
     const PaxosMedium paxos{&parts_.purge_clock, parts_.periodic_log};
     const HistoryGuard::Parts history{parts_.env, parts_.local,  parts_.catalog,
                                       parts_.log, parts_.budget, parts_.is_declared_copy};
-    peers_ = std::make_unique<Peers>(history, parts_.shards, parts_.coordinators, parts_.snapshots, parts_.versions,
-                                     parts_.services, parts_.info, paxos);
+    peers_ = std::make_unique<Peers>(history, parts_.shards, parts_.coordinators, parts_.router, parts_.is_restoring,
+                                     parts_.info, paxos);
     peers_->observe_copies(parts_.before_copy);
     if (was_in_ring && !parts_.stopped_cleanly) peers_->suspect_missed_writes();
   }

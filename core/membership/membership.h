@@ -33,9 +33,9 @@ class PeerPort;
 class Peers;
 class PurgeClock;
 class Repairs;
+class PeerRouter;
 class RingKeeper;
 class RingKeys;
-class RingSnapshots;
 class VersionGate;
 
 // The setting in metadata.db that exists once the node has had peers.
@@ -51,7 +51,8 @@ class Membership final : public Service {
     NodeInfo& info;  // admission sets its cluster name
     Shards& shards;
     const std::vector<std::unique_ptr<Coordinator>>& coordinators;
-    RingSnapshots& snapshots;
+    const PeerRouter& router;
+    std::function<bool()> is_restoring;
     VersionGate& versions;
     LeftBatches& left_batches;
     NodeServices& services;

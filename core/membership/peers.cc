@@ -3,9 +3,7 @@
 
 #include <algorithm>
 
-#include "core/backup/ring_snapshots.h"
 #include "core/base/ring_limits.h"
-#include "core/membership/version_messages.h"
 #include "core/query/trace.h"
 
 namespace ringlet {
@@ -116,11 +114,12 @@ Task<Bytes> Peers::hear_raft(ShardId here, PeerRequest request) {
 Task<Bytes> Peers::answer(PeerRequest request) {
   uint16_t here = 0;
   while (!shards_[ShardId{here}].executor.is_current()) MUST(++here < shards_.count());
+  if (PeerService* const service = router_.find(request, PeerRouter::Fencing::exempt))
+    return service->answer(std::move(request));
   if (fence_.intercepts(ShardId{here}, request)) return fence_.answer(std::move(request));
   if (request.traffic == Traffic::control) return hear_raft(ShardId{here}, std::move(request));
-  if (request.traffic == Traffic::bulk && is_ring_question(request.bytes)) return snapshots_.answer(std::move(request));
-  if (is_version_message(request.bytes)) return versions_.answer(std::move(request));
-  if (services_.accepts(request)) return services_.answer(std::move(request));
+  if (PeerService* const service = router_.find(request, PeerRouter::Fencing::applies))
+    return service->answer(std::move(request));
   return coordinators_[here]->replicas()->service().respond(std::move(request));
 }
 

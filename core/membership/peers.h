@@ -2,8 +2,7 @@
 // one of them has left half done.
 //
 // Made when the node first takes part, on shard 0's executor, as all calls of this. A request of a peer is answered by the coordinator of the
-// shard that it arrives on; what is Traffic::control goes to the catalog, questions about snapshots to ring_snapshots.h, and
-// messages with a service's tag to that service.
+// shard that it arrives on; what is Traffic::control goes to the catalog, and what has a route (core/meta/peer_router.h) to its service.
 #pragma once
 
 #include <memory>
@@ -18,26 +17,24 @@
 #include "core/membership/fence.h"
 #include "core/membership/repairs.h"
 #include "core/meta/catalog.h"
-#include "core/meta/node_services.h"
+#include "core/meta/peer_router.h"
 
 namespace ringlet {
 
 class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
-  Peers(const HistoryGuard::Parts& parts, Shards& shards, const Coordinators& coordinators, RingSnapshots& snapshots,
-        PeerService& versions, NodeServices& services, const NodeInfo& own, PaxosMedium paxos)
+  Peers(const HistoryGuard::Parts& parts, Shards& shards, const Coordinators& coordinators, const PeerRouter& router,
+        std::function<bool()> is_restoring, const NodeInfo& own, PaxosMedium paxos)
       : env_(parts.env),
         shards_(shards),
         coordinators_(coordinators),
         catalog_(parts.catalog),
         local_(parts.local),
-        snapshots_(snapshots),
-        versions_(versions),
-        services_(services),
+        router_(router),
         member_(env_, own, paxos, local_.reserve(), catalog_),
         fence_(parts, member_),
-        cleanups_(env_, local_, catalog_, shards, snapshots, member_),
+        cleanups_(env_, local_, catalog_, shards, std::move(is_restoring), member_),
         watch_(env_.clock, seconds(1), [this] { return watch(); }) {}
 
   void observe_copies(CopyObserver observer) { member_.before_copy = std::move(observer); }
@@ -64,9 +61,7 @@ class Peers final : public PeerService {
   const Coordinators& coordinators_;
   Catalog& catalog_;
   LocalStore& local_;
-  RingSnapshots& snapshots_;
-  PeerService& versions_;  // version_gate.h
-  NodeServices& services_;
+  const PeerRouter& router_;
   RingMember member_;
   Fence fence_;
   Cleanups cleanups_;

@@ -4,14 +4,28 @@
 #include "core/env/run_on.h"
 
 namespace ringlet {
+namespace {
+
+class RouteToHome final : public PeerService {
+ public:
+  RouteToHome(Executor& home, NodeService& service) : home_(home), service_(service) {}
+  Task<Bytes> answer(PeerRequest request) override {
+    const auto ask = [&] { return service_.answer(std::move(request)); };
+    co_return co_await run_on(home_, ask);
+  }
+
+ private:
+  Executor& home_;
+  NodeService& service_;
+};
+
+}  // namespace
 
 void NodeServices::subscribe_at_start(NodeService& service) {
   add_steps({.start = [this, &service]() -> Task<Status> {
     subscribers_.push_back(&service);
-    if (const std::optional<PeerTag> tag = service.message_tag()) {
-      const NodeService* const earlier = by_tag_[static_cast<uint8_t>(*tag)].exchange(&service);
-      MUST(earlier == nullptr);
-    }
+    if (const std::optional<PeerTag> tag = service.message_tag())
+      router_.add(*tag, *routes_.emplace_back(std::make_unique<RouteToHome>(home_, service)));
     co_return Status{};
   }});
 }
@@ -20,18 +34,6 @@ Task<void> NodeServices::catalog_changed(const CatalogState& before, const Catal
   MUST(home_.is_current());
   for (size_t i = 0; i < subscribers_.size(); ++i)  // a service may start while a hook waits
     co_await subscribers_[i]->on_catalog_change(before, after);
-}
-
-NodeService* NodeServices::receiver_of(const PeerRequest& request) const {
-  const std::optional<PeerTag> tag = tag_of(request.bytes);
-  return tag ? by_tag_[static_cast<uint8_t>(*tag)].load(std::memory_order_acquire) : nullptr;
-}
-
-Task<Bytes> NodeServices::answer(PeerRequest request) {
-  NodeService* const receiver = receiver_of(request);
-  MUST(receiver != nullptr);
-  const auto ask = [&] { return receiver->answer(std::move(request)); };
-  co_return co_await run_on(home_, ask);
 }
 
 }  // namespace ringlet

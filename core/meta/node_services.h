@@ -2,22 +2,20 @@
 //
 // Always holds
 //   - a NodeService receives both from the moment at which its start() is called
-//   - no two services have the same message tag
-// Used on shard 0's executor, except accepts() and answer().
+// Used on shard 0's executor.
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <type_traits>
 
 #include "core/env/executor.h"
 #include "core/meta/node_service.h"
+#include "core/meta/peer_router.h"
 
 namespace ringlet {
 
 class NodeServices : private ServiceList {
  public:
-  explicit NodeServices(Executor& home) : home_(home) {}
+  NodeServices(Executor& home, PeerRouter& router) : home_(home), router_(router) {}
 
   template <class T>
   T& add(std::unique_ptr<T> service) {
@@ -38,17 +36,13 @@ class NodeServices : private ServiceList {
   // Calls each service's hook, oldest service first.
   Task<void> catalog_changed(const CatalogState& before, const CatalogState& after);
 
-  // From any shard's executor.
-  bool accepts(const PeerRequest& request) const { return receiver_of(request) != nullptr; }
-  Task<Bytes> answer(PeerRequest request);  // REQUIRES: accepts(request)
-
  private:
   void subscribe_at_start(NodeService& service);
-  NodeService* receiver_of(const PeerRequest& request) const;
 
   Executor& home_;
+  PeerRouter& router_;
   std::vector<NodeService*> subscribers_;
-  std::array<std::atomic<NodeService*>, 256> by_tag_{};  // an element is set once
+  std::vector<std::unique_ptr<PeerService>> routes_;
 };
 
 }  // namespace ringlet

@@ -65,6 +65,7 @@ AutoSnapshots& Node::auto_snapshots() const { return *parts_->auto_snapshots; }
 Backups& Node::backups() const { return *parts_->backups; }
 Uplinks& Node::uplinks() const { return *parts_->uplinks; }
 
+PeerRouter& Node::peer_router() const { return parts_->router; }
 Membership& Node::membership() const { return *parts_->membership; }
 bool Node::is_alone() const { return membership().is_alone(); }
 Repairs* Node::repairs() const { return membership().repairs(); }

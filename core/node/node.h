@@ -108,6 +108,7 @@ class Node {
   Uplinks& uplinks() const;
 
   // --- the ring ---
+  PeerRouter& peer_router() const;
   Membership& membership() const;
   bool is_alone() const;
   Repairs* repairs() const;  // null: this node is alone

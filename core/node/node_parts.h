@@ -41,7 +41,7 @@ struct NodeParts {
         info(options.info),
         tasks(env),
         client_events(env, tasks),
-        services(*env.shards.front()) {}
+        services(*env.shards.front(), router) {}
 
   Env& env;
   NodeOptions options;
@@ -54,6 +54,7 @@ struct NodeParts {
   bool has_started =
       false;  // a failed start is no clean shutdown: it has not finished the recovery from the run before
   Instant stop_deadline{};
+  PeerRouter router;
   ShardTasks tasks;
   ClientEvents client_events;
   RetentionHolds retention_holds;

@@ -18,8 +18,13 @@ Task<void> clean_up_restored(NodeParts& node, TableId id) {
   const TableRef table = node.catalog->schema()->table(id);
   if (!table || retention_limits(table->options).max_bytes == 0) co_return;
   const std::atomic<bool> never{false};
-  const CleanupParts parts{
-      *node.catalog, *node.shards, *node.ring_snapshots, node.info.host_id, never, node.membership->repairs(), true};
+  const CleanupParts parts{*node.catalog,
+                           *node.shards,
+                           [&node] { return node.ring_snapshots->is_restoring(); },
+                           node.info.host_id,
+                           never,
+                           node.membership->repairs(),
+                           true};
   if (const auto done = co_await clean_up(parts, table); !done)
     node.env.log.warning("backup", "restored rows of other nodes count toward the max_bytes of " + table->keyspace +
                                        "." + table->name + " until `ringlet cleanup` succeeds: " + done.error().detail);
@@ -39,8 +44,9 @@ void make_snapshot_parts(NodeParts& node, Uuid manifest) {
                        .shards = *node.shards,
                        .budget = *node.compaction_budget,
                        .backups = *node.backups,
-                       .known_damage = *node.known_damage,
                        .manifest = manifest,
+                       .on_full_snapshot = [&node] { return node.known_damage->accept_losses(); },
+                       .on_restored = [&node](TableId table) { return node.known_damage->restored(table); },
                        .announce = [&node](const SchemaChange& change) { node.client_events.announce(change); },
                        .split =
                            [&node](std::vector<ManifestFile> files) {
@@ -152,7 +158,8 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .info = node.info,
                           .shards = *node.shards,
                           .coordinators = node.coordinators,
-                          .snapshots = *node.ring_snapshots,
+                          .router = node.router,
+                          .is_restoring = [&node] { return node.ring_snapshots->is_restoring(); },
                           .versions = *node.version_gate,
                           .left_batches = *node.left_batches,
                           .services = node.services,
@@ -290,6 +297,9 @@ Task<Status> start_parts(NodeParts& node, OpenedStorage storage) {
   make_retention(node, storage.is_in_ring);
   make_request_path(node);
   make_membership(node, std::move(storage.ring_entry));
+
+  node.router.add(PeerTag::snapshots, *node.ring_snapshots);
+  node.router.add(PeerTag::versions, *node.version_gate);
 
   list_services(node, storage.manifest);
   co_return co_await node.services.start();

@@ -255,8 +255,9 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
     co_return co_await node_.shards().run_on_all(run);
   }
   if (work == Work::cleanup) {
-    const CleanupParts parts{node_.catalog(),      node_.shards(), node_.ring_snapshots(),
-                             node_.info().host_id, stopping_,      node_.repairs()};
+    const CleanupParts parts{
+        node_.catalog(),      node_.shards(), [this] { return node_.ring_snapshots().is_restoring(); },
+        node_.info().host_id, stopping_,      node_.repairs()};
     CO_TRY(const FileWorkReport cleaned, co_await clean_up(parts, std::move(table)));
     told.update(file_work_json(cleaned));
     co_return Status{};

@@ -19,7 +19,7 @@ class Relay final : public PeerService {
 
   Routes& routes() { return for_peers_; }
   void add_to(Routes& routes);
-  Task<Bytes> answer(PeerRequest request) override;  // REQUIRES: is_relay_message()
+  Task<Bytes> answer(PeerRequest request) override;
 
  private:
   Task<Response> forward(const Request& request);

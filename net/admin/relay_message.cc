@@ -25,8 +25,6 @@ std::unexpected<Error> malformed() { return fail(Errc::corrupt, "a peer sent a m
 
 }  // namespace
 
-bool is_relay_message(BytesView bytes) { return tag_of(bytes) == PeerTag::relay; }
-
 Bytes encode_relayed(const Request& request) {
   Bytes bytes = begin_message(kRequest);
   ByteWriter out(bytes);

@@ -13,8 +13,6 @@
 
 namespace ringlet::http {
 
-bool is_relay_message(BytesView bytes);  // by its tag
-
 Bytes encode_relayed(const Request& request);  // headers are not relayed
 Bytes encode_relayed(const Response& response);
 Result<Request> decode_relayed_request(BytesView bytes);    // Errc::corrupt

@@ -59,7 +59,7 @@ struct PeerNet::Remote {
   uint64_t keys_version = 0;
 };
 
-// Routes the requests of one connection. It decides for each, because the connection may be older than a call of trust() or divert().
+// Routes the requests of one connection. It decides for each, because the connection may be older than a call of trust().
 class PeerNet::ForPeers final : public PeerService {
  public:
   ForPeers(const PeerNet& net, PeerService& service, Remote& remote) : net_(net), service_(service), remote_(remote) {}
@@ -68,9 +68,7 @@ class PeerNet::ForPeers final : public PeerService {
       PeerService* const outsiders = standing == PeerStanding::outsider ? net_.outsiders_.load() : nullptr;
       return outsiders != nullptr ? outsiders->answer(std::move(request)) : empty_response();
     }
-    PeerService* const other = request.traffic == Traffic::bulk ? net_.diverted_.load() : nullptr;
-    PeerService& service = other != nullptr && net_.is_diverted_(request.bytes) ? *other : service_;
-    return service.answer(std::move(request));
+    return service_.answer(std::move(request));
   }
   ByteSemaphore* large_messages() override { return service_.large_messages(); }
 
@@ -148,12 +146,6 @@ void PeerNet::serve(NodeId, PeerService& service) { service_ = &service; }
 Result<std::string> PeerNet::fingerprint_of(const std::string& certificate) const {
   TRY(const CertificateFacts facts, read_certificate(certificate));
   return facts.fingerprint;
-}
-
-void PeerNet::divert(bool (*matches)(BytesView), PeerService& service) {
-  MUST(diverted_ == nullptr);
-  is_diverted_ = matches;
-  diverted_ = &service;
 }
 
 std::string PeerNet::address_of(const NodeId& peer) const {
@@ -388,7 +380,7 @@ Task<void> PeerNet::stop() {
     co_await end(*part);
   }
   co_await home.hop();
-  service_ = guests_ = outsiders_ = diverted_ = nullptr;
+  service_ = guests_ = outsiders_ = nullptr;
 }
 
 Task<void> PeerNet::end(Part& part) {

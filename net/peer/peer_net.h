@@ -49,9 +49,6 @@ class PeerNet final : public Net, public GuestNet {
   uint16_t port() const { return listener_->port(); }
   void welcome(PeerService& guests) { guests_ = &guests; }  // outlives stop()
 
-  // Bulk requests of the ring's nodes for which `matches` holds go to `service`, which outlives stop(), instead of the node. Call it once.
-  void divert(bool (*matches)(BytesView), PeerService& service);
-
   Task<Result<Bytes>> ask_as_guest(std::string address, std::string authority, Bytes question,
                                    Instant deadline) override;
   Result<std::string> fingerprint_of(const std::string& certificate) const override;
@@ -91,12 +88,11 @@ class PeerNet final : public Net, public GuestNet {
   std::unique_ptr<TcpListener> listener_;
   TaskGroup accepting_;
   size_t next_part_ = 0;
-  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, outsiders_{nullptr}, diverted_{nullptr};
-  bool (*is_diverted_)(BytesView) = nullptr;  // set before diverted_
-  std::atomic<uint64_t> certificate_{0};      // counts use()
-  std::atomic<uint64_t> keys_version_{1};     // rises with each trust()
-  Seldom tells_of_refused_{seconds(60)};      // connections
-  mutable std::mutex mutex_;                  // guards the rest
+  std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, outsiders_{nullptr};
+  std::atomic<uint64_t> certificate_{0};   // counts use()
+  std::atomic<uint64_t> keys_version_{1};  // rises with each trust()
+  Seldom tells_of_refused_{seconds(60)};   // connections
+  mutable std::mutex mutex_;               // guards the rest
   std::vector<PeerAddress> peers_;
   KeyList keys_;
   std::shared_ptr<const TlsContext> as_server_, as_client_;

@@ -515,8 +515,9 @@ TEST_CASE("sim: a cleanup right after a change of replication drops no row that 
     co_await scene.run(0, alter + "'dc0': 1}");
     const auto clean = [](Node& node) -> Task<Status> {
       const std::atomic<bool> stopping{false};
-      const CleanupParts parts{node.catalog(),      node.shards(), node.ring_snapshots(),
-                               node.info().host_id, stopping,      node.repairs()};
+      const CleanupParts parts{
+          node.catalog(),      node.shards(), [&node] { return node.ring_snapshots().is_restoring(); },
+          node.info().host_id, stopping,      node.repairs()};
       const auto done = co_await clean_up(parts, node.catalog().schema()->table("k", "t"));
       co_return done ? Status{} : fail(done.error());
     };

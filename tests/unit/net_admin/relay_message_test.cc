@@ -5,6 +5,7 @@
 
 #include "core/backup/ring_work.h"
 #include "core/cluster/rpc/messages.h"
+#include "core/env/peer_envelope.h"
 
 using namespace ringlet;
 using namespace ringlet::http;
@@ -43,8 +44,8 @@ TEST_CASE("a relayed admin message that is cut, changed or of the other kind is 
 }
 
 TEST_CASE("relayed admin messages are told apart from other peer messages") {
-  CHECK(is_relay_message(encode_relayed(sample_request())));
-  CHECK_FALSE(is_relay_message(encode_done({})));
-  CHECK_FALSE(is_relay_message(encode_ring_question(DeleteSnapshot{"daily"})));
-  CHECK_FALSE(is_relay_message(""));
+  CHECK(tag_of(encode_relayed(sample_request())) == PeerTag::relay);
+  CHECK(tag_of(encode_done({})) != PeerTag::relay);
+  CHECK(tag_of(encode_ring_question(DeleteSnapshot{"daily"})) != PeerTag::relay);
+  CHECK_FALSE(tag_of("").has_value());
 }
