@@ -34,21 +34,21 @@ ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft
 ringlet_folder(core/access LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
 ringlet_folder(core/timestamp LINKS core/base core/env core/data)
 ringlet_folder(core/shard LINKS core/base core/env core/data core/timestamp core/storage)
-ringlet_folder(core/retention LINKS core/base core/env core/data core/local core/storage core/meta core/shard)
 ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
 ringlet_folder(core/cluster LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/shard core/ring)
 ringlet_folder(core/query LINKS core/base core/env core/data core/timestamp core/cql core/local core/storage core/meta core/access core/shard core/ring
                                 core/cluster)
-ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query
-                                 core/retention)
 ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
-ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query
-                                 core/recovery)
+ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query)
 ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/storage core/meta core/backup)
 ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/access core/shard core/ring
-                                     core/cluster core/query core/recovery core/backup)
+                                     core/cluster core/query core/recovery)
 ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
-                               core/retention core/cluster core/query core/uplink core/recovery core/backup core/membership)
+                               core/cluster core/query core/recovery core/backup core/membership)
+ringlet_folder(core/retention LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/recovery
+                                    core/backup core/membership core/node)
+ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query
+                                 core/retention core/node)
 ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/timestamp core/storage core/shard core/ring core/cluster
                                  core/query core/membership core/node)
 ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
@@ -58,7 +58,7 @@ ringlet_folder(core/rollup LINKS core/base core/env core/data core/storage core/
 ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/retention core/meta core/shard core/ring core/query core/uplink
                                  core/recovery core/backup core/membership core/node)
 ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health
-                                   core/ingest)
+                                   core/ingest core/retention)
 ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
 ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
                                thirdparty::lz4)

@@ -55,7 +55,7 @@ Server::Server(Machine& machine, const ServeConfig& config, http::ProcessControl
 
 Task<Status> Server::start(NodeOptions options) {
   machine_.env().clock.vouch(config_.clock_trusted);
-  CO_TRY(node_, co_await Node::start(machine_.env(), std::move(options)));
+  CO_TRY(node_, co_await start_node(machine_.env(), std::move(options)));
   machine_.log().keep_in(config_.data + "/system.log");  // the node has locked the directory
   const Status started = co_await start_services();
   if (!started) (void)co_await stop();

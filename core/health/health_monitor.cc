@@ -283,7 +283,7 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
   facts.backups_since = backups.since;
   facts.backups_gap_why = backups.gap_why;
   facts.backups_gap_since = backups.gap_since;
-  if (const auto uplinks = co_await node_.uplinks().report()) judge_uplinks(*uplinks, facts);
+  if (const auto uplinks = co_await node_.service<Uplinks>().report()) judge_uplinks(*uplinks, facts);
   if (!node_.log().trouble().empty()) (void)co_await node_.log().sync();  // is it over? No client may be writing
   facts.write_error = node_.log().trouble();
   Executor& home = *Executor::current();

@@ -36,21 +36,6 @@ std::set<Timestamp> drop_times(const Table& before, const Table& after) {
   return times;
 }
 
-// An uplink holds unsent writes only in memory and in the commit log, which forgets them with their table's rows. A flush gives it a
-// file of its own. The rows go even if that fails, because the disk may be full.
-Task<void> flush_forwarded(NodeParts& node, std::vector<TableRef> tables) {
-  const auto lines = co_await node.uplinks->report();
-  if (!lines) co_return;
-  for (const TableRef& table : tables) {
-    const auto is_it = [&](const UplinkTable& one) {
-      return one.keyspace == table->keyspace && one.table == table->name;
-    };
-    const auto forwards = [&](const Uplinks::Line& line) { return std::ranges::any_of(line.settings->tables, is_it); };
-    auto flush = [&table](Shard& shard) -> Task<void> { std::ignore = co_await shard.engine.flush(table->id); };
-    if (std::ranges::any_of(*lines, forwards)) co_await node.shards->visit_all(flush);
-  }
-}
-
 }  // namespace
 
 void CatalogApplier::note_snapshot(const TableId& table, const std::string& name) {
@@ -88,7 +73,7 @@ Task<Result<std::string>> CatalogApplier::snapshot_before_loss(bool drop, TableS
       co_return co_await node_.auto_snapshots->before_column_drop(std::move(scope));
     }
     const std::vector<TableRef> tables = node_.snapshots->tables_in(scope).value_or(std::vector<TableRef>{});
-    co_await flush_forwarded(node_, tables);
+    co_await node_.features.before_rows_are_removed(tables);
     const Instant began = node_.env.clock.now();
     CO_TRY(std::string notice, co_await (drop ? node_.auto_snapshots->before_drop(std::move(scope))
                                               : node_.auto_snapshots->before_truncate(std::move(scope))));
@@ -153,7 +138,7 @@ Task<void> CatalogApplier::snapshot_removed(SchemaRef before, SchemaRef after, s
       for (const TableRef& table : removed) co_await seal_table(shard.engine, table->id);
     };
     co_await node_.shards->visit_all(seal);
-    co_await flush_forwarded(node_, removed);
+    co_await node_.features.before_rows_are_removed(removed);
     for (const TableRef& table : removed) {
       const std::vector<std::string> names = take_notes(table->id, false);
       if (co_await complete_snapshots(names, table, before)) continue;
@@ -230,7 +215,7 @@ Task<void> CatalogApplier::apply_schema(SchemaRef before, SchemaRef after) {
   auto change = [&](Shard& shard) -> Task<void> {
     for (const TableRef& table : difference.made) {
       shard.engine.create_table(table);
-      co_await node_.uplinks->table_made(shard, table);
+      co_await node_.features.on_table_created(shard, table);
     }
     for (const TableRef& table : difference.changed) {
       shard.engine.alter_table(table);

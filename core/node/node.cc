@@ -9,10 +9,11 @@ Node::Node(std::unique_ptr<NodeParts> parts) : parts_(std::move(parts)) {}
 
 Node::~Node() = default;
 
-Task<Result<std::unique_ptr<Node>>> Node::start(Env& env, NodeOptions options) {
+Task<Result<std::unique_ptr<Node>>> Node::start(Env& env, NodeOptions options, MakeFeatures make_features) {
   MUST(env.shards.front()->is_current());
   std::unique_ptr<Node> node(new Node(std::make_unique<NodeParts>(env, std::move(options))));
-  auto storage = co_await open_storage(*node->parts_);
+  const auto make = [&node, make_features] { make_features(*node, node->parts_->features); };
+  auto storage = co_await open_storage(*node->parts_, make);
   Status started = storage ? Status{} : fail(storage.error());
   if (storage) started = co_await start_parts(*node->parts_, *std::move(storage));
   if (!started) {
@@ -46,7 +47,6 @@ CompactionBudget& Node::compaction_budget() const { return *parts_->compaction_b
 FlashMeter& Node::flash() const { return *parts_->flash; }
 ClockMark& Node::clock_mark() const { return *parts_->clock_mark; }
 KnownDamage& Node::known_damage() const { return *parts_->known_damage; }
-RetentionHolds& Node::retention_holds() const { return parts_->retention_holds; }
 const LogReplayReport& Node::replay_report() const { return parts_->replay_report; }
 const StrayReport& Node::strays() const { return parts_->strays; }
 const RebuildReport& Node::rebuild_report() const { return parts_->rebuild_report; }
@@ -63,11 +63,11 @@ Snapshots& Node::snapshots() const { return *parts_->snapshots; }
 RingSnapshots& Node::ring_snapshots() const { return *parts_->ring_snapshots; }
 AutoSnapshots& Node::auto_snapshots() const { return *parts_->auto_snapshots; }
 Backups& Node::backups() const { return *parts_->backups; }
-Uplinks& Node::uplinks() const { return *parts_->uplinks; }
 
 PeerRouter& Node::peer_router() const { return parts_->router; }
 Membership& Node::membership() const { return *parts_->membership; }
 bool Node::is_alone() const { return membership().is_alone(); }
+bool Node::had_peers_before() const { return parts_->had_peers_before; }
 Repairs* Node::repairs() const { return membership().repairs(); }
 RingKeeper& Node::ring_keeper() const { return membership().ring_keeper(); }
 Invitations& Node::invitations() const { return membership().invitations(); }

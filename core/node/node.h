@@ -21,6 +21,7 @@ class ClockMark;
 class CommitLog;
 class CompactionBudget;
 class Coordinator;
+class EarlyFeatures;
 class FlashMeter;
 class Invitations;
 class KnownDamage;
@@ -30,13 +31,11 @@ class Membership;
 class MissedNode;
 class QueryProcessor;
 class Repairs;
-class RetentionHolds;
 class RingKeeper;
 class RingSnapshots;
 class Shards;
 class Snapshots;
 class TroubleLog;
-class Uplinks;
 class VersionGate;
 class WriteAdmission;
 struct LoginRequest;
@@ -50,8 +49,9 @@ struct StrayReport;
 
 class Node {
  public:
-  // On Env::shards[0]. The error says what is wrong and what to do; nothing runs then.
-  static Task<Result<std::unique_ptr<Node>>> start(Env& env, NodeOptions options);
+  // On Env::shards[0]. The error says what is wrong and what to do; nothing runs then. Call it through start_node() (core/services).
+  using MakeFeatures = void (*)(Node& node, EarlyFeatures& features);
+  static Task<Result<std::unique_ptr<Node>>> start(Env& env, NodeOptions options, MakeFeatures make_features);
   ~Node();
   // Stops all services. What is not flushed by the deadline stays in the commit log. Await it before the node is destroyed.
   Task<Status> stop(Instant deadline);
@@ -85,7 +85,6 @@ class Node {
   FlashMeter& flash() const;
   ClockMark& clock_mark() const;
   KnownDamage& known_damage() const;
-  RetentionHolds& retention_holds() const;
   const LogReplayReport& replay_report() const;
   const StrayReport& strays() const;
   const RebuildReport& rebuild_report() const;
@@ -105,13 +104,13 @@ class Node {
   RingSnapshots& ring_snapshots() const;
   AutoSnapshots& auto_snapshots() const;
   Backups& backups() const;
-  Uplinks& uplinks() const;
 
   // --- the ring ---
   PeerRouter& peer_router() const;
   Membership& membership() const;
   bool is_alone() const;
-  Repairs* repairs() const;  // null: this node is alone
+  bool had_peers_before() const;  // in an earlier run
+  Repairs* repairs() const;       // null: this node is alone
   RingKeeper& ring_keeper() const;
   Invitations& invitations() const;
   MissedNode& missed_node() const;

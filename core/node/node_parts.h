@@ -16,6 +16,7 @@
 #include "core/meta/node_services.h"
 #include "core/node/catalog_applier.h"
 #include "core/node/client_events.h"
+#include "core/node/early_feature.h"
 #include "core/node/flash_meter.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node_options.h"
@@ -28,9 +29,7 @@
 #include "core/recovery/foreign_files.h"
 #include "core/recovery/known_damage.h"
 #include "core/recovery/start_story.h"
-#include "core/retention/retention.h"
 #include "core/storage/sstable/large_blocks.h"
-#include "core/uplink/uplinks.h"
 
 namespace ringlet {
 
@@ -53,11 +52,11 @@ struct NodeParts {
   StrayReport strays;
   bool has_started =
       false;  // a failed start is no clean shutdown: it has not finished the recovery from the run before
+  bool had_peers_before = false;
   Instant stop_deadline{};
   PeerRouter router;
   ShardTasks tasks;
   ClientEvents client_events;
-  RetentionHolds retention_holds;
 
   // Made by open_storage().
   std::unique_ptr<DirectoryLock> lock;
@@ -71,11 +70,10 @@ struct NodeParts {
   std::unique_ptr<Backups> backups;
   std::unique_ptr<Shards> shards;
   std::unique_ptr<KnownDamage> known_damage;
-  std::unique_ptr<Uplinks> uplinks;
+  EarlyFeatures features;
 
   // Made by start_parts(). They are null in the shutdown that follows a failed open_storage().
   std::unique_ptr<Logins> logins;
-  std::unique_ptr<Retention> retention;
   std::unique_ptr<CatalogApplier> catalog_applier;
   std::unique_ptr<ForeignFiles> foreign_files;
   std::unique_ptr<Snapshots> snapshots;
@@ -97,12 +95,11 @@ struct NodeParts {
 struct OpenedStorage {
   ManifestState manifest;
   RingEntry ring_entry;
-  bool is_in_ring = false;  // the node has had peers
 };
 
 // Locks the data directory, opens metadata.db and the tables, replays the commit log and runs the engines. Each resource that it opens is
 // closed by a step in `services`, also after an error.
-Task<Result<OpenedStorage>> open_storage(NodeParts& node);
+Task<Result<OpenedStorage>> open_storage(NodeParts& node, std::function<void()> make_features);
 // Creates the parts above storage, and starts their services.
 Task<Status> start_parts(NodeParts& node, OpenedStorage storage);
 

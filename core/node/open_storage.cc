@@ -200,9 +200,7 @@ Status open_tables(NodeParts& node, const ManifestState& manifest) {
 // These parts must see the writes and flushes of the replay, so they are opened before it.
 Task<Status> open_observers(NodeParts& node, const ManifestState& manifest) {
   const SchemaRef schema = node.catalog->schema();
-  node.uplinks = std::make_unique<Uplinks>(node.env, *node.local, *node.catalog, *node.shards, node.retention_holds,
-                                           node.info.host_id, node.options.memory_bytes);
-  CO_TRY_STATUS(co_await node.uplinks->open());
+  CO_TRY_STATUS(co_await node.features.open());
   node.known_damage = std::make_unique<KnownDamage>(node.env, *node.local);
   CO_TRY_STATUS(co_await node.known_damage->load(*node.shards));
   co_return co_await node.backups->open(manifest, schema, node.shards->count(), node.options.incremental_backups);
@@ -269,15 +267,15 @@ void keep_tombstones(Shards& shards, const Schema& schema) {
 Task<Status> run_engines(NodeParts& node, OpenedStorage& storage) {
   MUST(node.log && node.processors.empty());
   // The last flush changes what these three store, so they store it after the engines have stopped.
-  node.services.add_steps({.join = [&node] { return node.uplinks->store(); }});
+  node.services.add_steps({.join = [&node] { return node.features.store(); }});
   node.services.add_steps({.join = [&node] { return store_flash_counts(node); }});
   node.services.add_steps({.join = [&node] { return node.clock_mark->store(); }});
   node.services.add_steps({.join = [&node] { return stop_engines(node); }});
 
   CO_TRY_STATUS(co_await node.clock_mark->begin(*node.shards, *node.log));  // no write before the timestamps are known
   CO_TRY(const auto in_ring, co_await node.local->setting(kInRingSetting));
-  storage.is_in_ring = in_ring.has_value();
-  if (storage.is_in_ring) keep_tombstones(*node.shards, *node.catalog->schema());
+  node.had_peers_before = in_ring.has_value();
+  if (node.had_peers_before) keep_tombstones(*node.shards, *node.catalog->schema());
   auto run = [&](Shard& shard) -> Task<Status> {
     shard.engine.run(*node.log, storage.manifest.id);
     co_return Status{};
@@ -287,8 +285,9 @@ Task<Status> run_engines(NodeParts& node, OpenedStorage& storage) {
 
 }  // namespace
 
-Task<Result<OpenedStorage>> open_storage(NodeParts& node) {
+Task<Result<OpenedStorage>> open_storage(NodeParts& node, std::function<void()> make_features) {
   OpenedStorage storage;
+  node.info.memory_bytes = node.options.memory_bytes;
   CO_TRY(node.memory, plan_memory(node.options.memory_bytes, static_cast<uint16_t>(node.env.shards.size())));
   CO_TRY_STATUS(co_await open_directory(node));
   CO_TRY_STATUS(co_await load_identity(node));
@@ -305,6 +304,7 @@ Task<Result<OpenedStorage>> open_storage(NodeParts& node) {
   CO_TRY_STATUS(co_await node.clock_mark->load(!manifest.live.empty()));
   CO_TRY_STATUS(open_tables(node, manifest));
 
+  make_features();
   CO_TRY_STATUS(co_await open_observers(node, manifest));
   CO_TRY_STATUS(co_await open_log(node, manifest));
   CO_TRY_STATUS(co_await run_engines(node, storage));

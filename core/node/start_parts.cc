@@ -85,32 +85,6 @@ void make_flash_meter(NodeParts& node) {
   node.flash = std::make_unique<FlashMeter>(std::move(sources), node.options.flash_write_budget);
 }
 
-PeerClocks peer_clocks(NodeParts& node, bool was_in_ring) {
-  const Replicas* const replicas = node.coordinators.front()->replicas();
-  if (replicas == nullptr) return {.is_in_ring = was_in_ring || node.membership->entry().has_to_ask()};
-  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1,
-                    .has_newer_schema = !replicas->view().has_caught_up()};
-  for (const RingNode& peer : replicas->ring()->nodes()) {
-    const PeerState& state = replicas->health().state(peer.id);
-    if (peer.id == node.info.host_id || !state.report_is_fresh || state.is_silent) continue;
-    const Timestamp wall{state.report.wall_offset_us + node.env.clock.now().nanos / 1000};
-    clocks.latest = std::max(clocks.latest.value_or(wall), wall);
-  }
-  return clocks;
-}
-
-void make_retention(NodeParts& node, bool was_in_ring) {
-  node.retention = std::make_unique<Retention>(
-      Retention::Parts{.env = node.env,
-                       .local = *node.local,
-                       .shards = *node.shards,
-                       .holds = node.retention_holds,
-                       .purge_clock = node.clock_mark->purge_clock(),
-                       .newest_stamp = [&node] { return node.clock_mark->newest(); },
-                       .peer_clocks = [&node, was_in_ring] { return peer_clocks(node, was_in_ring); },
-                       .holds_rows_of_others = [&node] { return node.ring_snapshots->is_committing(); }});
-}
-
 Task<Result<std::vector<SnapshotOfTable>>> snapshots_by_table(NodeParts& node) {
   const auto list = [&node] { return node.snapshots->list(); };
   CO_TRY(const auto snapshots, co_await run_on(*node.env.shards.front(), list));
@@ -146,7 +120,7 @@ void make_request_path(NodeParts& node) {
          [&node](bool drop, std::string keyspace, std::string table) {
            return node.catalog_applier->snapshot_before_loss(drop, {std::move(keyspace), std::move(table)});
          },
-         [&node] { return snapshots_by_table(node); }, [&node] { return node.uplinks->for_views(); }}));
+         [&node] { return snapshots_by_table(node); }, [&node] { return node.features.list_uplinks(); }}));
   }
 }
 
@@ -174,7 +148,7 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .on_ring_event = [&node](const RingEvent& event) { node.client_events.announce(event); },
                           .before_copy =
                               [&node](NodeId to, const std::vector<Mutation>& mutations) {
-                                return node.uplinks->before_copy(to, mutations);
+                                return node.features.before_copy(to, mutations);
                               }};
   node.membership = std::make_unique<Membership>(std::move(parts), std::move(entry));
   node.catalog->on_change(
@@ -253,9 +227,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
 
   services.add(std::make_unique<CacheLoan>(node.env.clock, *node.shards, *node.large_rows, node.memory.cache_bytes,
                                            node.options.trim_heap));
-  services.add_unowned(*node.uplinks);
   services.add_unowned(*node.clock_mark);
-  services.add_unowned(*node.retention);
+  node.features.add_to(services);
   const auto split_files = [&node, &manifest] { return node.foreign_files->split_all(manifest.live); };
   services.add_steps(*node.foreign_files, background_steps(node, *node.foreign_files, split_files));
   services.add_unowned(*node.auto_snapshots);
@@ -286,15 +259,13 @@ Task<Status> start_parts(NodeParts& node, OpenedStorage storage) {
   MUST(node.log && !node.membership);
   node.info.started = node.env.clock.wall();
   node.info.shards = node.shards->count();
-  node.info.memory_bytes = node.options.memory_bytes;
 
   node.catalog_applier = std::make_unique<CatalogApplier>(node);
   node.foreign_files = std::make_unique<ForeignFiles>(node.env, *node.local, *node.shards, storage.manifest.id);
   node.left_batches = std::make_unique<LeftBatches>(node.env, *node.shards);
-  if (storage.is_in_ring) node.left_batches->wait_for_ring();
+  if (node.had_peers_before) node.left_batches->wait_for_ring();
   make_snapshot_parts(node, storage.manifest.id);
   make_flash_meter(node);
-  make_retention(node, storage.is_in_ring);
   make_request_path(node);
   make_membership(node, std::move(storage.ring_entry));
 

@@ -42,6 +42,7 @@ class Retention final : public NodeService, public HorizonKeeper {
     std::function<bool()> holds_rows_of_others;  // a restore is sending them to their replicas, so sizes say nothing
   };
   explicit Retention(Parts parts);
+  RetentionHolds& holds() { return parts_.holds; }
 
   Task<Status> start() override;
   Task<void> stop() override;

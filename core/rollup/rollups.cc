@@ -11,6 +11,7 @@
 #include "core/meta/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/retention/retention.h"
 #include "core/retention/scoped_hold.h"
 #include "core/rollup/rollup_window.h"
 
@@ -159,12 +160,12 @@ Timestamp Rollups::needed_from(const TableId& table) const {
 // --- the loop -----------------------------------------------------------------------------------------------------------
 
 void Rollups::start() {
-  node_.retention_holds().add(*this);
+  node_.service<Retention>().holds().add(*this);
   task_.start(PeriodicTask::FirstRun::now);
 }
 
 Task<void> Rollups::stop() {
-  node_.retention_holds().remove(*this);
+  node_.service<Retention>().holds().remove(*this);
   task_.stop();
   co_await task_.join();
   if (has_loaded_) (void)co_await store();  // without it, some work is repeated
@@ -224,7 +225,7 @@ Task<void> Rollups::run() {
       const uint64_t written_before = work.written;
       // The periodic commit log may still lose a window that was just written, so its rows stay until the log is synced.
       std::optional<ScopedHold> hold;
-      if (ages_out) hold.emplace(node_.retention_holds(), source->id, needed_from(source->id));
+      if (ages_out) hold.emplace(node_.service<Retention>().holds(), source->id, needed_from(source->id));
       const Status passed = co_await pass(target, work);
       if (ages_out && work.written != written_before) std::ignore = co_await node_.log().sync();
       hold.reset();
@@ -305,7 +306,8 @@ Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
   account_for(work, ends.positions);
   const bool is_whole = !std::exchange(work.has_log_gap, false);
   const Timestamp unread_from = std::exchange(work.unread_from, began);
-  if (!is_whole && unread_from != kNoTimestamp && unread_from < node_.retention_holds().horizon(rollup.source->id))
+  if (!is_whole && unread_from != kNoTimestamp &&
+      unread_from < node_.service<Retention>().holds().horizon(rollup.source->id))
     count_omission(work, number_bytes(unread_from.raw), kRemovedUnread);
   ColumnMarks new_columns = rollup.coverage.marks();
   const ColumnMarks known = std::exchange(work.columns, new_columns);
@@ -487,7 +489,7 @@ Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, Bytes
   } while (page.next);
 
   // Taken after the reads, because it may have risen during them.
-  const Timestamp horizon = node_.retention_holds().horizon(rollup.source->id);
+  const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
   const bool begins_below = timestamp_of(beginning_of(window)) < horizon;
   const bool is_stored = stored_at != INT64_MIN;
   RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw, horizon);

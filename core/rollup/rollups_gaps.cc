@@ -4,6 +4,7 @@
 #include "core/base/planted.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
+#include "core/retention/retention.h"
 #include "core/ring/consistency.h"
 #include "core/rollup/rollups.h"
 
@@ -123,7 +124,7 @@ void Rollups::begin_settling(Work& work, Instant settled_at) {
 Timestamp Rollups::answerable_horizon(const Table& source) const {
   const KeyspaceRef keyspace = node_.catalog().schema()->keyspace(source.keyspace);
   const bool has_other_replicas = !node_.is_alone() && keyspace && replication_factor(keyspace->replication) > 1;
-  const RetentionHolds& holds = node_.retention_holds();
+  const RetentionHolds& holds = node_.service<Retention>().holds();
   return has_other_replicas ? holds.own_horizon(source.id) : holds.horizon(source.id);
 }
 

@@ -7,9 +7,10 @@
 #include "core/meta/catalog.h"
 #include "core/node/recover_role.h"
 #include "core/remote_backup/remote_backups.h"
+#include "core/retention/retention_feature.h"
 #include "core/rollup/rollups.h"
 #include "core/services/stored_secrets.h"
-#include "core/uplink/uplinks.h"
+#include "core/uplink/uplink_feature.h"
 
 namespace ringlet {
 namespace {
@@ -40,7 +41,7 @@ std::vector<std::pair<std::string, std::string>> rollup_gaps(const Rollups& roll
 }
 
 Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
-  if (dialer) co_await node.uplinks().begin(std::move(dialer));
+  if (dialer) co_await node.service<Uplinks>().begin(std::move(dialer));
   co_return Status{};
 }
 
@@ -60,7 +61,18 @@ void add_passive_services(Node& node, ServiceOptions options) {
   add_idle<ingest::MqttIngest>(node, add_idle<ingest::Ingest>(node));
 }
 
+// Uplinks start first, so that their holds are complete before retention raises a horizon.
+void make_early_features(Node& node, EarlyFeatures& features) {
+  const auto holds = std::make_shared<RetentionHolds>();
+  features.add(std::make_unique<UplinkFeature>(node, holds));
+  features.add(std::make_unique<RetentionFeature>(node, holds));
+}
+
 }  // namespace
+
+Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options) {
+  return Node::start(env, std::move(options), make_early_features);
+}
 
 void add_services(Node& node, ServiceOptions options) {
   if (node.info().is_witness || node.info().is_export_only) return add_passive_services(node, std::move(options));

@@ -1,13 +1,17 @@
-// The services that run on top of a node, in one list for `ringlet serve` and the simulator.
+// The list of features, for `ringlet serve` and the simulator.
 #pragma once
 
 #include "core/env/host_probe.h"
 #include "core/health/health_monitor.h"
 #include "core/node/node.h"
+#include "core/node/node_options.h"
 #include "core/store/object_store.h"
 #include "core/uplink/target.h"
 
 namespace ringlet {
+
+// Node::start() with the features that take part in the start (core/node/early_feature.h).
+Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options);
 
 // What the services need from the machine.
 struct ServiceOptions {

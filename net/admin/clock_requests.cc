@@ -58,7 +58,7 @@ Task<Result<bool>> has_future_data(Node& node, TableId table) {
 }
 
 Task<Result<Json>> uplinks_with_future_data(Node& node, const std::vector<TableRef>* among = nullptr) {
-  CO_TRY(const auto lines, co_await node.uplinks().report());
+  CO_TRY(const auto lines, co_await node.service<Uplinks>().report());
   Json all = Json::array();
   for (const Uplinks::Line& line : lines) {
     Json tables = Json::array();

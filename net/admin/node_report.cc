@@ -5,7 +5,9 @@
 #include "core/membership/ring_keeper.h"
 #include "core/node/flash_meter.h"
 #include "core/retention/disk_forecast.h"
+#include "core/retention/retention.h"
 #include "core/retention/retention_hold.h"
+#include "core/uplink/uplinks.h"
 #include "net/admin/hung_disk.h"
 
 namespace ringlet::http {
@@ -76,13 +78,13 @@ Task<Result<NodeReport>> Reporter::report() {
     co_return Status{};
   };
   CO_TRY_STATUS(co_await node_.shards().run_on_all(ask));
-  report.tables = table_reports(*node_.catalog().schema(), report.shards, node_.retention_holds());
+  report.tables = table_reports(*node_.catalog().schema(), report.shards, node_.service<Retention>().holds());
   CO_TRY(report.health, co_await health_.look());
   report.log = node_.log().counts();
   report.written = node_.flash().written(report.engine());
   report.last_day = node_.flash().last_day(report.written);
   report.backups = co_await node_.backups().state();
-  CO_TRY(report.uplinks, co_await node_.uplinks().report());
+  CO_TRY(report.uplinks, co_await node_.service<Uplinks>().report());
   if (const RingRef ring = co_await node_.catalog().ring(); ring && !node_.ring_keeper().is_alone())
     report.ring = ring_report(*ring, node_.ring_keeper(), node_.info().host_id);
   report.rollups = rollups_.status();

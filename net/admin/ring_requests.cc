@@ -175,7 +175,7 @@ Task<Response> let_go(const Request& request, Node& node) {
   const Json accepts = json.value("accept_data_loss", Json(false));
   if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
   if (accepts == false && !node.is_alone())
-    if (const Status sent = co_await node.uplinks().check_can_leave(json["leaves"].get<std::string>()); !sent)
+    if (const Status sent = co_await node.service<Uplinks>().check_can_leave(json["leaves"].get<std::string>()); !sent)
       co_return refuse(sent.error());
   const Status begun =
       co_await node.ring_keeper().let_go(json["leaves"].get<std::string>(), accepts.get<bool>(), unrepaired_of(node));

@@ -98,7 +98,7 @@ void hide_partition_keys(Uplinks::Line& line) {
 
 // `json`: what the response contains besides the list.
 Task<Result<std::string>> list_uplinks(Node& node, Json json = Json::object(), bool shows_keys = true) {
-  CO_TRY(auto lines, co_await node.uplinks().ring_report());
+  CO_TRY(auto lines, co_await node.service<Uplinks>().ring_report());
   if (!shows_keys)
     for (Uplinks::Line& line : lines) hide_partition_keys(line);
   json["uplinks"] = Json::array();
@@ -269,7 +269,7 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
   if (json.contains("certificate") || json.contains("key"))
     CO_TRY_STATUS(co_await run_on(node.env().asked, check_certificate));
 
-  Uplinks& uplinks = node.uplinks();
+  Uplinks& uplinks = node.service<Uplinks>();
   Json more = Json::object();
   bool checks = false;
   if (paused) {
@@ -303,12 +303,12 @@ Task<Result<std::string>> change_uplink(std::string body, Node& node) {
 Task<Result<std::string>> remove_uplink(std::string body, Node& node) {
   CO_TRY(const Json json, parse_body(body));
   CO_TRY(std::string name, string_of(json, "name"));
-  CO_TRY_STATUS(co_await node.uplinks().remove(std::move(name)));
+  CO_TRY_STATUS(co_await node.service<Uplinks>().remove(std::move(name)));
   co_return co_await list_uplinks(node);
 }
 
 Task<Result<std::string>> show_refused(std::string name, Node& node) {
-  CO_TRY(const Bytes rows, co_await node.uplinks().refused(std::move(name)));
+  CO_TRY(const Bytes rows, co_await node.service<Uplinks>().refused(std::move(name)));
   co_return dump(Json{{"refused", rows}});
 }
 

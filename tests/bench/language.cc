@@ -12,6 +12,7 @@
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/query/processor.h"
+#include "core/services/services.h"
 #include "tests/unit/os_world.h"
 
 static thread_local uint64_t allocations = 0;
@@ -157,7 +158,7 @@ Task<void> run(Env& env) {
   NodeOptions options;
   options.memory_bytes = size_t{1} << 30;
   options.log.mode = LogMode::periodic;
-  const std::unique_ptr<Node> node = need(co_await Node::start(env, std::move(options)));
+  const std::unique_ptr<Node> node = need(co_await start_node(env, std::move(options)));
   Bench bench(*node);
   co_await bench.run();
   MUST((co_await node->stop(env.clock.now() + seconds(60))).has_value());

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "core/node/node_options.h"
+#include "core/services/services.h"
 #include "tests/cql/statement_node.h"
 #include "tests/sim/sim_world.h"
 
@@ -17,7 +18,7 @@ using Work = std::function<Task<void>(sim::SimWorld&, Node&, StatementNode&)>;
 Task<void> on_node(sim::SimWorld& world, const Work& work) {
   NodeOptions options;
   options.memory_bytes = 128u << 20;
-  auto node = co_await Node::start(world.env, std::move(options));
+  auto node = co_await start_node(world.env, std::move(options));
   REQUIRE(node.has_value());
   StatementNode statements(**node);
   co_await work(world, **node, statements);

@@ -10,6 +10,7 @@
 
 #include "core/base/must.h"
 #include "core/node/node_options.h"
+#include "core/services/services.h"
 #include "tests/cql/statement_node.h"
 #include "tests/sim/sim_world.h"
 
@@ -96,7 +97,7 @@ Task<void> run_section(const std::string& file, const cqltest::File& content, co
                        sim::SimWorld& world, Mode mode) {
   NodeOptions options;
   options.memory_bytes = 128u << 20;
-  auto node = co_await Node::start(world.env, std::move(options));
+  auto node = co_await start_node(world.env, std::move(options));
   REQUIRE_MESSAGE(node.has_value(), node.error().detail);
   StatementNode statements(**node);
   for (const char* setup :

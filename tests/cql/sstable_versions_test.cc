@@ -5,6 +5,7 @@
 
 #include "core/membership/version_gate.h"
 #include "core/node/node_options.h"
+#include "core/services/services.h"
 #include "core/storage/sstable/sstable_source.h"
 #include "tests/cql/with_node.h"
 
@@ -19,7 +20,7 @@ Task<std::unique_ptr<Node>> start(sim::SimWorld& world, FormatVersion supported)
   NodeOptions options;
   options.memory_bytes = 128u << 20;
   options.versions.supported = supported;
-  co_return (co_await Node::start(world.env, std::move(options))).value();
+  co_return (co_await start_node(world.env, std::move(options))).value();
 }
 
 Task<Versions> versions_of_files(NodeScene& scene, bool compact) {

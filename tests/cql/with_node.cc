@@ -1,6 +1,7 @@
 #include "tests/cql/with_node.h"
 
 #include "core/base/must.h"
+#include "core/services/services.h"
 #include "tests/sim/node_driver.h"
 
 namespace ringlet::cqltest {
@@ -28,7 +29,7 @@ static Task<void> on_node(sim::SimWorld& world, const SceneOptions& options,
   node_options.memory_bytes = options.memory_bytes;
   node_options.info.tombstones = options.tombstones;
   node_options.info.guardrails = options.guardrails;
-  auto node = co_await Node::start(world.env, std::move(node_options));
+  auto node = co_await start_node(world.env, std::move(node_options));
   MUST(node.has_value());
   StatementNode statements(**node);
   NodeScene scene{world, **node, statements};

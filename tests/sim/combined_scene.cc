@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/meta/catalog.h"
+#include "core/retention/retention.h"
 #include "core/retention/retention_hold.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"
@@ -281,7 +282,8 @@ int64_t Scene::horizon_of(const std::string& table_name) {
   int64_t horizon = INT64_MIN;
   const TableRef found = table(table_name);
   for (size_t m = 0; found && m < cluster.size(); ++m)
-    if (cluster.is_up(m)) horizon = std::max(horizon, cluster.node(m).node().retention_holds().horizon(found->id).raw);
+    if (cluster.is_up(m))
+      horizon = std::max(horizon, cluster.node(m).node().service<Retention>().holds().horizon(found->id).raw);
   return horizon;
 }
 

@@ -71,7 +71,7 @@ class UplinkFeature final : public Feature {
   Task<void> create_tables() {
     set_trouble(false);
     co_await scene_.insist("uplink check", [](Node& node) -> Task<Status> {
-      CO_TRY(const auto checks, co_await node.uplinks().check(kUplink, true));
+      CO_TRY(const auto checks, co_await node.service<Uplinks>().check(kUplink, true));
       for (const Uplinks::TableCheck& check : checks)
         if (check.finding == Uplinks::TableCheck::Finding::missing ||
             check.finding == Uplinks::TableCheck::Finding::unreachable)
@@ -81,7 +81,7 @@ class UplinkFeature final : public Feature {
   }
 
   Task<void> copy() {
-    return scene_.insist("uplink copy", [](Node& node) { return node.uplinks().copy(kUplink); });
+    return scene_.insist("uplink copy", [](Node& node) { return node.service<Uplinks>().copy(kUplink); });
   }
 
   Task<void> add() {
@@ -93,7 +93,7 @@ class UplinkFeature final : public Feature {
     settings.is_append_only = plan_.has("uplink append-only");
     scene_.trace("uplink add");
     co_await scene_.insist("uplink add", [&settings](Node& node) -> Task<Status> {
-      CO_TRY_STATUS(co_await node.uplinks().add(settings));
+      CO_TRY_STATUS(co_await node.service<Uplinks>().add(settings));
       co_return Status{};
     });
     added_at_ = scene_.now();
@@ -109,7 +109,7 @@ class UplinkFeature final : public Feature {
       return Status{};
     };
     scene_.trace("the uplink takes " + name);
-    co_await scene_.insist("uplink set", [&edit](Node& node) { return node.uplinks().change(kUplink, edit); });
+    co_await scene_.insist("uplink set", [&edit](Node& node) { return node.service<Uplinks>().change(kUplink, edit); });
     tables_.push_back(name);
     co_await create_tables();
     co_await copy();
@@ -130,7 +130,7 @@ class UplinkFeature final : public Feature {
   Task<UplinkReport> drain() {
     Uplinks::Line line;
     const auto ask = [&line](Node& node) -> Task<Status> {
-      CO_TRY(const auto lines, co_await node.uplinks().ring_report());
+      CO_TRY(const auto lines, co_await node.service<Uplinks>().ring_report());
       if (lines.empty() ||
           !std::ranges::all_of(lines.front().nodes, [](const auto& one) { return one.report.has_value(); }))
         co_return fail(Errc::unavailable, "a node does not report the uplink");

@@ -5,6 +5,7 @@
 
 #include "core/data/keys.h"
 #include "core/query/live_rows.h"
+#include "core/services/services.h"
 
 namespace ringlet::sim {
 namespace {
@@ -40,7 +41,7 @@ Task<Status> NodeDriver::start(size_t shards) {
   world_.net.listen_on(env_->shards);
   NodeOptions options = options_;
   options.log.segment_bytes = log_segment_bytes_;
-  CO_TRY(node_, co_await Node::start(*env_, options));
+  CO_TRY(node_, co_await start_node(*env_, options));
   if (node_->membership().entry().has_to_ask()) co_return Status{};
   const Status started = co_await start_services();
   if (!started) (void)co_await stop(world_.clock.now());

@@ -1,5 +1,6 @@
 // Roll-ups of a table with retention: max_age waits for them, and what retention removes never changes a stored window.
 #include "core/meta/catalog_retry.h"
+#include "core/retention/retention.h"
 #include "core/rollup/rollups.h"
 #include "tests/sim/retention_scene.h"
 #include "tests/sim/sim_cluster.h"
@@ -261,9 +262,12 @@ TEST_CASE("sim: a window that began before the horizon is complete if its rows c
     require_ok(
         co_await s.rollups->add({"k", "r", 60, {"sum"}, {}}));  // a pass, which lets the horizon into this window
     co_await s.site.sleep(seconds(20));
-    CHECK_GT(
-        s.site.node.node().retention_holds().horizon(s.site.node.node().catalog().schema()->table("k", "r")->id).raw,
-        s.first_ms * 1000);
+    CHECK_GT(s.site.node.node()
+                 .service<Retention>()
+                 .holds()
+                 .horizon(s.site.node.node().catalog().schema()->table("k", "r")->id)
+                 .raw,
+             s.first_ms * 1000);
     co_await s.site.cql.must("ALTER TABLE k.r ADD co2 int");
     co_await s.write_co2();
     co_await s.site.sleep(seconds(100));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 
+#include "core/retention/retention.h"
 #include "core/retention/retention_hold.h"
 #include "tests/sim/cql_client.h"
 
@@ -51,7 +52,7 @@ inline void watch_peak(SimDisk& disk, uint64_t& peak) {
 
 // The horizon of k.r. It rises before any shard applies it.
 inline Timestamp horizon_of(Node& node) {
-  return node.retention_holds().horizon(node.catalog().schema()->table("k", "r")->id);
+  return node.service<Retention>().holds().horizon(node.catalog().schema()->table("k", "r")->id);
 }
 // Whether every shard applies that horizon.
 inline bool is_in_force(Node& node) {

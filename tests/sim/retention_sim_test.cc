@@ -1,5 +1,6 @@
 // Retention on one node: the limits, whole rows, wrong timestamps and clocks, power cuts and restores.
 #include "core/health/health_monitor.h"
+#include "core/retention/retention.h"
 #include "tests/sim/retention_scene.h"
 
 namespace ringlet::sim::retention {
@@ -394,7 +395,7 @@ TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
     } hold;
     co_await g.begin("'max_bytes': '1M', 'max_age': '10s'");
     const Timestamp began = hold.from = g.world.clock.wall();
-    g.driver.node().retention_holds().add(hold);
+    g.driver.node().service<Retention>().holds().add(hold);
     co_await g.write(5);
     co_await g.pass(seconds(60));
     CHECK_EQ(check_newest(co_await g.readings(), 5), 5);
@@ -402,7 +403,7 @@ TEST_CASE("sim: a hold stops the max_age of retention, but not max_bytes") {
     co_await g.write(650);
     co_await g.pass(seconds(1));
     CHECK_GT(g.horizon(), began);
-    g.driver.node().retention_holds().remove(hold);
+    g.driver.node().service<Retention>().holds().remove(hold);
     co_await g.pass(seconds(15));
     CHECK_EQ(sstable_bytes(g.world.disk), 0);
   });

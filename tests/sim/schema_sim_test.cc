@@ -6,6 +6,7 @@
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/query/processor.h"
+#include "core/services/services.h"
 #include "tests/sim/sim_world.h"
 
 using namespace ringlet;
@@ -51,7 +52,7 @@ TEST_SUITE("schema") {
   TEST_CASE("sim: statements of many connections at once all change the schema, one after the other") {
     for (const uint64_t seed : seeds(5)) {
       run_sim(seed, {.shards = 3}, [](SimWorld& world) -> Task<void> {
-        auto node = co_await Node::start(world.env, small_node());
+        auto node = co_await start_node(world.env, small_node());
         REQUIRE(node.has_value());
         REQUIRE((co_await run(**node, ShardId{0}, kCreateKs)).has_value());
         size_t done = 0;
@@ -71,7 +72,7 @@ TEST_SUITE("schema") {
       run_sim(seed, {.shards = 2}, [](SimWorld& world) -> Task<void> {
         Uuid version;
         {
-          auto node = co_await Node::start(world.env, small_node());
+          auto node = co_await start_node(world.env, small_node());
           REQUIRE(node.has_value());
           for (const char* cql :
                {kCreateKs, "CREATE TYPE ks.u (x int)", "CREATE TABLE ks.t (k int PRIMARY KEY, v frozen<u>, w int)",
@@ -82,7 +83,7 @@ TEST_SUITE("schema") {
           (void)co_await (*node)->stop(world.clock.now());
         }
         world.restart(0);
-        auto node = co_await Node::start(world.env, small_node());
+        auto node = co_await start_node(world.env, small_node());
         REQUIRE(node.has_value());
         const SchemaRef schema = (*node)->catalog().schema();
         CHECK_EQ(schema->version_uuid, version);
@@ -95,7 +96,7 @@ TEST_SUITE("schema") {
 
   TEST_CASE("sim: a new table among hundreds copies no other table, and costs the disk what it costs among few") {
     run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
-      auto node = co_await Node::start(world.env, small_node());
+      auto node = co_await start_node(world.env, small_node());
       REQUIRE(node.has_value());
       REQUIRE((co_await run(**node, ShardId{0}, kCreateKs)).has_value());
       size_t done = 0;
@@ -116,7 +117,7 @@ TEST_SUITE("schema") {
 
   TEST_CASE("sim: a schema change reaches a shard that takes no more requests") {
     run_sim(1, {.shards = 3}, [](SimWorld& world) -> Task<void> {
-      auto node = co_await Node::start(world.env, small_node());
+      auto node = co_await start_node(world.env, small_node());
       REQUIRE(node.has_value());
       Shard& busy = (*node)->shards()[ShardId{1}];
       busy.visitors += kShardRequestsMax;
@@ -137,7 +138,7 @@ TEST_SUITE("schema") {
       run_sim(nth, [&](SimWorld& world) -> Task<void> {
         NodeOptions options = small_node();
         options.auto_snapshot_hours = 0;
-        auto node = co_await Node::start(world.env, std::move(options));
+        auto node = co_await start_node(world.env, std::move(options));
         REQUIRE(node.has_value());
         const Engine& engine = (*node)->shards()[ShardId{0}].engine;
         const size_t before = engine.memtable_bytes();

@@ -35,7 +35,7 @@ struct UplinkRing {
     co_await settle(cluster, machine + 1);
   }
   Task<void> with(size_t machine, std::function<Task<Status>(Uplinks&)> work) {
-    const auto ask = [&work](Node& node) { return work(node.uplinks()); };
+    const auto ask = [&work](Node& node) { return work(node.service<Uplinks>()); };
     require_ok(co_await cluster.ask(machine, ask));
   }
   Task<void> dial(size_t machine) {

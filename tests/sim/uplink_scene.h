@@ -77,10 +77,10 @@ struct Scene {
     require_ok(added ? Status{} : fail(added.error()));
     co_await dial();
   }
-  Uplinks& uplinks() { return gateway.node.node().uplinks(); }
+  Uplinks& uplinks() { return gateway.node.node().service<Uplinks>(); }
   Task<void> dial() { return uplinks().begin(cloud.dialer()); }
   Task<Uplinks::Line> uplink() {
-    const auto lines = co_await gateway.node.node().uplinks().report();
+    const auto lines = co_await gateway.node.node().service<Uplinks>().report();
     require_ok(lines ? Status{} : fail(lines.error()));
     co_return lines->at(0);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/health/health_monitor.h"
+#include "core/uplink/uplinks.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim::uplink {
@@ -13,7 +14,7 @@ namespace {
 Task<void> everything_fails_and_comes_back(Scene& scene) {
   co_await scene.begin({}, 50);
   scene.weather = {.cut_percent = 3, .deaf_percent = 3, .twice_percent = 10};
-  require_ok(co_await scene.gateway.node.node().uplinks().copy("cloud"));
+  require_ok(co_await scene.gateway.node.node().service<Uplinks>().copy("cloud"));
   for (int i = 0; i < 600; ++i) {
     co_await scene.gateway.run(random_statement(scene.dice, scene.gateway.world.clock.wall().raw));
     const uint64_t event = roll(scene.dice, 200);
@@ -173,11 +174,11 @@ Task<void> one_row_is_refused(Scene& scene) {
   for (int i = 0; i < 10; ++i) CHECK(co_await scene.gateway.run(numbered(100 + i, "good")));
   CHECK(co_await scene.gets_through());
   CHECK_EQ((co_await scene.uplink()).report.refused_rows, 1);
-  const auto refused = co_await scene.gateway.node.node().uplinks().refused("cloud");
+  const auto refused = co_await scene.gateway.node.node().service<Uplinks>().refused("cloud");
   REQUIRE(refused.has_value());
   CHECK(refused->contains("a) VALUES (0, 0, 0, 'bad') USING TIMESTAMP"));
   CHECK_EQ((co_await content_of(scene.target)).size(), 2 * 20);
-  require_ok(co_await scene.gateway.node.node().uplinks().forget_losses("cloud"));
+  require_ok(co_await scene.gateway.node.node().service<Uplinks>().forget_losses("cloud"));
   CHECK_EQ((co_await scene.uplink()).report.refused_rows, 0);
   co_await scene.end();
 }

@@ -2,7 +2,7 @@
 //
 //   SimTarget cloud(seed, scheduler, network);
 //   co_await cloud.site.start();                         // then create the tables with cloud.site.cql
-//   co_await node.uplinks().begin(cloud.dialer());       // or ServiceOptions::dial_uplink; again after each start of the node
+//   co_await node.service<Uplinks>().begin(cloud.dialer());       // or ServiceOptions::dial_uplink; again after each start of the node
 //   cloud.weather.rejection = SimTarget::full_disk();
 #pragma once
 
@@ -13,6 +13,7 @@
 #include "core/uplink/records.h"
 #include "core/uplink/target.h"
 #include "core/uplink/target_schema.h"
+#include "core/uplink/uplinks.h"
 #include "tests/sim/site.h"
 
 namespace ringlet::sim {

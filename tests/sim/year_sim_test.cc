@@ -112,7 +112,7 @@ class Year {
     uplink.name = "cloud";
     uplink.to = {{"target", 9042}};
     uplink.tables = {{"k", "t", {"k", "t", {}}}};
-    const auto added = co_await node.uplinks().add(uplink);
+    const auto added = co_await node.service<Uplinks>().add(uplink);
     require_ok(added ? Status{} : fail(added.error()));
     site_.measure(node.catalog().schema()->table("k", "t")->id);
     co_await pass(kAfterWrites);
@@ -360,7 +360,7 @@ class Year {
     co_await pass(seconds(70));  // the last windows
     for (int sensor = 0; sensor < kSensors; ++sensor) co_await audit_readings(0, sensor);
     co_await audit_windows(round_);
-    Uplinks& uplinks = cluster_.node(0).node().uplinks();
+    Uplinks& uplinks = cluster_.node(0).node().service<Uplinks>();
     const auto lines = co_await uplinks.ring_report();
     require_ok(lines ? Status{} : fail(lines.error()));
     const uint64_t lost = lines->at(0).report.losses.rows;

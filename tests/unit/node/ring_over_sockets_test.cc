@@ -10,6 +10,7 @@
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/os/run_and_wait.h"
+#include "core/services/services.h"
 #include "tests/sim/data_model.h"
 #include "tests/unit/transport/tls_pair.h"
 
@@ -87,7 +88,7 @@ class RealNode {
     options.memory_bytes = 64u << 20;
     CHECK(machine_->peers().listen("127.0.0.1", 0));
     options.info.peer_port = machine_->peers().port();
-    node_ = (co_await Node::start(machine_->env(), std::move(options))).value();
+    node_ = (co_await start_node(machine_->env(), std::move(options))).value();
     const NodeId id = node_->info().host_id;
     const auto own = make_certificate(authority.own, {{kPeerName}, peer_identity(id), kNoEnd});
     CHECK(machine_->peers().use(own.value(), authority.own.certificate));
