@@ -1,4 +1,5 @@
 # Ringlet's build: one static library per folder of core/ and net/, whose LINKS are the table of allowed includes.
+# A folder may include what it links, and the folders that those link. It names each library that it includes itself.
 #
 # Sources are found by folder: a new file needs no line here. A folder without sources is an interface library, so that
 # links can be written before the code is. The compiler and the sysroot come from the preset (CMakePresets.json).
@@ -17,67 +18,59 @@ include(web)
 include(tzdata)
 include(unity)
 
-# --- core: the database -------------------------------------------------------------------------------------------
+# --- core: the database, from the bottom up -------------------------------------------------------------------------
 ringlet_folder(core/base)
 ringlet_folder(core/compression LINKS core/base thirdparty::snappy thirdparty::zlib thirdparty::zstd)
-ringlet_folder(core/env     LINKS core/base)
-ringlet_folder(core/os      LINKS core/base core/env)
-ringlet_folder(core/store   LINKS core/base core/env)
-ringlet_folder(core/data    LINKS core/base)
+ringlet_folder(core/env LINKS core/base)
+ringlet_folder(core/os LINKS core/env)
+ringlet_folder(core/data LINKS core/base)
 embed_tzdata(ringlet_core_data)
-ringlet_folder(core/cql     LINKS core/base core/data thirdparty::mbedtls)
-ringlet_folder(core/local   LINKS core/base core/env core/data thirdparty::sqlite)
-ringlet_folder(core/storage LINKS core/base core/compression core/env core/data core/local thirdparty::lz4)
-ringlet_folder(core/cassandra LINKS core/base core/compression core/env core/data core/cql core/storage thirdparty::lz4)
-ringlet_folder(core/raft LINKS core/base core/env)
-ringlet_folder(core/meta LINKS core/base core/env core/data core/local core/raft)
-ringlet_folder(core/access LINKS core/base core/env core/data core/meta thirdparty::mbedtls thirdparty::crypt)
-ringlet_folder(core/timestamp LINKS core/base core/env core/data)
-ringlet_folder(core/shard LINKS core/base core/env core/data core/timestamp core/storage)
-ringlet_folder(core/ring LINKS core/base core/env core/data core/raft core/meta)
-ringlet_folder(core/cluster LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/shard core/ring)
-ringlet_folder(core/query LINKS core/base core/env core/data core/timestamp core/cql core/local core/storage core/meta core/access core/shard core/ring
-                                core/cluster)
-ringlet_folder(core/recovery LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/cluster core/query)
-ringlet_folder(core/backup LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/query)
-ringlet_folder(core/migrate LINKS core/base core/env core/data core/local core/storage core/meta core/backup)
-ringlet_folder(core/membership LINKS core/base core/env core/data core/timestamp core/local core/storage core/raft core/meta core/access core/shard core/ring
-                                     core/cluster core/query core/recovery)
-ringlet_folder(core/node LINKS core/base core/env core/data core/cql core/local core/storage core/meta core/access core/shard core/ring
-                               core/cluster core/query core/recovery core/backup core/membership)
-ringlet_folder(core/retention LINKS core/base core/env core/data core/local core/storage core/meta core/shard core/ring core/cluster core/recovery
-                                    core/backup core/membership core/node)
-ringlet_folder(core/uplink LINKS core/base core/env core/data core/cql core/local core/storage core/cassandra core/meta core/ring core/shard core/query
-                                 core/retention core/node)
-ringlet_folder(core/ingest LINKS core/base core/env core/data core/meta core/timestamp core/storage core/shard core/ring core/cluster
-                                 core/query core/membership core/node)
-ringlet_folder(core/remote_backup LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/ring
-                                        core/cluster core/uplink core/backup core/node core/ingest thirdparty::sodium)
-ringlet_folder(core/dataset LINKS core/base core/env core/store core/data core/local core/storage core/meta core/access core/shard core/ring core/node)
-ringlet_folder(core/rollup LINKS core/base core/env core/data core/storage core/meta core/retention core/ring core/query core/node)
-ringlet_folder(core/health LINKS core/base core/env core/data core/local core/storage core/retention core/meta core/shard core/ring core/query core/uplink
-                                 core/recovery core/backup core/membership core/node)
-ringlet_folder(core/services LINKS core/base core/env core/store core/meta core/remote_backup core/uplink core/node core/dataset core/rollup core/health
-                                   core/ingest core/retention)
-ringlet_folder(core/parquet LINKS core/base core/env core/data core/compression thirdparty::lz4)
-ringlet_folder(core/lake LINKS core/base core/env core/data core/compression core/cql core/storage core/query core/backup core/parquet
-                               thirdparty::lz4)
+ringlet_folder(core/cql LINKS core/data thirdparty::mbedtls)
+ringlet_folder(core/time LINKS core/env core/data)
+
+ringlet_folder(core/storage/metadata LINKS core/env core/data thirdparty::sqlite)
+ringlet_folder(core/storage WITHOUT metadata shard LINKS core/compression core/time core/storage/metadata thirdparty::lz4)
+ringlet_folder(core/storage/shard LINKS core/storage)
+ringlet_folder(core/formats/cassandra LINKS core/cql core/storage thirdparty::lz4)
+ringlet_folder(core/formats/parquet LINKS core/env core/data core/compression thirdparty::lz4)
+
+ringlet_folder(core/catalog/raft LINKS core/env)
+ringlet_folder(core/catalog WITHOUT raft logins LINKS core/storage/metadata core/catalog/raft)
+ringlet_folder(core/catalog/logins LINKS core/catalog thirdparty::mbedtls thirdparty::crypt)
+ringlet_folder(core/peer LINKS core/catalog)
+ringlet_folder(core/replication/rules LINKS core/catalog)
+ringlet_folder(core/replication WITHOUT rules LINKS core/storage/shard core/peer core/replication/rules)
+ringlet_folder(core/query LINKS core/cql core/catalog/logins core/replication)
+ringlet_folder(core/snapshot LINKS core/query)
+ringlet_folder(core/membership LINKS core/query)
+ringlet_folder(core/legacy LINKS core/snapshot)
+
+ringlet_folder(core/node/startup LINKS core/query)
+ringlet_folder(core/node WITHOUT startup LINKS core/snapshot core/membership core/node/startup)
+
+ringlet_folder(core/features/stores LINKS core/env)
+ringlet_folder(core/features/retention LINKS core/node)
+ringlet_folder(core/features/uplink LINKS core/formats/cassandra core/features/retention)
+ringlet_folder(core/features/rollup LINKS core/features/retention)
+ringlet_folder(core/features/ingest LINKS core/node)
+ringlet_folder(core/features/backup LINKS core/features/stores core/features/uplink core/features/ingest thirdparty::sodium)
+ringlet_folder(core/features/dataset LINKS core/node core/features/stores)
+ringlet_folder(core/features/lake LINKS core/snapshot core/formats/parquet thirdparty::lz4)
+ringlet_folder(core/features/health LINKS core/features/uplink)
+ringlet_folder(core/features WITHOUT [a-z]+ LINKS core/features/rollup core/features/ingest core/features/backup core/features/dataset
+                                              core/features/health)
 
 # --- net: bytes in and out ----------------------------------------------------------------------------------------
-ringlet_folder(net/loop      LINKS core/base core/env)
-ringlet_folder(net/transport LINKS core/base core/env net/loop thirdparty::mbedtls thirdparty::sodium)
+ringlet_folder(net/loop LINKS core/env)
+ringlet_folder(net/transport LINKS net/loop thirdparty::mbedtls thirdparty::sodium)
 target_link_options(ringlet_net_transport INTERFACE LINKER:--wrap=mbedtls_gcm_crypt_and_tag,--wrap=mbedtls_gcm_auth_decrypt
                                                     LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
-ringlet_folder(net/peer      LINKS core/base core/env core/meta net/loop net/transport)
-ringlet_folder(net/cql       LINKS core/base core/env core/data core/meta core/access core/query core/membership core/node net/transport thirdparty::lz4)
-ringlet_folder(net/client    LINKS core/base core/env core/os core/store core/data core/access core/uplink net/cql net/loop net/transport
-                                   thirdparty::llhttp thirdparty::mbedtls)
-ringlet_folder(net/http      LINKS core/base core/env net/loop net/transport thirdparty::llhttp)
-ringlet_folder(net/mqtt      LINKS core/base core/env core/meta core/access core/ring core/query core/node core/ingest net/loop net/transport)
-ringlet_folder(net/admin LINKS core/base core/compression core/env core/data core/meta core/access core/ring core/cluster core/query core/uplink core/backup
-                               core/storage core/retention core/recovery core/membership core/node core/dataset core/rollup core/health
-                               core/store core/remote_backup core/ingest net/loop net/transport net/http)
-
+ringlet_folder(net/peer LINKS core/peer net/transport)
+ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
+ringlet_folder(net/client LINKS core/os core/features/stores core/features/uplink net/cql thirdparty::llhttp thirdparty::mbedtls)
+ringlet_folder(net/http LINKS net/transport thirdparty::llhttp)
+ringlet_folder(net/mqtt LINKS core/features/ingest net/transport)
+ringlet_folder(net/admin LINKS core/features net/http)
 embed_web(ringlet_net_admin)
 
 # --- the binary ---------------------------------------------------------------------------------------------------
@@ -86,8 +79,7 @@ file(GLOB_RECURSE cli_parts CONFIGURE_DEPENDS cli/client/*.cc cli/shell/*.cc cli
 list(APPEND cli_parts ${CMAKE_SOURCE_DIR}/cli/serve/machine.cc ${CMAKE_SOURCE_DIR}/cli/gateway/slot_state.cc
                       ${CMAKE_SOURCE_DIR}/cli/gateway/time_answer.cc ${CMAKE_SOURCE_DIR}/cli/serve/process_limits.cc
                       ${CMAKE_SOURCE_DIR}/cli/gateway/recovery_order.cc)
-ringlet_targets_of(cli_links core/node core/services core/migrate core/lake core/cassandra core/os net/client net/cql net/admin net/mqtt
-                             net/peer)
+ringlet_targets_of(cli_links core/legacy core/features/lake net/client net/admin net/mqtt net/peer)
 add_library(ringlet_cli_parts STATIC ${cli_parts})
 target_link_libraries(ringlet_cli_parts PUBLIC ${cli_links})
 ringlet_without_exceptions(ringlet_cli_parts)
@@ -101,19 +93,19 @@ endif()
 
 # --- tests --------------------------------------------------------------------------------------------------------
 # tests/sim holds the simulated seams (a library that unit tests use too) and the tests that run on them (*_test.cc).
-ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/node core/migrate core/dataset core/rollup core/health core/services)
+ringlet_folder(tests/sim EXCLUDE _test.cc LINKS core/legacy core/features)
 # tests/cql holds the format of its files (a library that unit tests use too) and what runs them (*_test.cc).
 ringlet_folder(tests/cql EXCLUDE _test.cc LINKS core/base)
 ringlet_executable(unit_tests SOURCES tests/unit/*.cc tests/doctest_main.cc LINKS ringlet_cli_parts tests/sim tests/cql)
 # Those of unit_tests that have real threads: all that the thread sanitizer can tell something about.
 ringlet_executable(thread_tests SOURCES tests/doctest_main.cc tests/unit/os/*.cc tests/unit/loop/*.cc tests/unit/transport/*.cc
-                                        tests/unit/peer/*.cc
-                                        tests/unit/local/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
+                                        tests/unit/net_peer/*.cc
+                                        tests/unit/storage/metadata/*.cc tests/unit/storage/log/*log*.cc tests/unit/storage/memory_disk.cc
                                         tests/unit/storage/compaction/compaction_pause_test.cc
                    LINKS core/storage core/os net/transport net/peer)
 # And those that another architecture can fail: the width of words, alignment, vector instructions, system calls.
 ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/*.cc tests/unit/compression/*.cc tests/unit/os/*.cc
-                                          tests/unit/loop/*.cc tests/unit/local/*.cc
+                                          tests/unit/loop/*.cc tests/unit/storage/metadata/*.cc
                                           tests/unit/transport/aes_gcm_test.cc tests/unit/transport/tls_channel_test.cc tests/unit/transport/tcp_test.cc
                                           tests/unit/data/golden_test.cc tests/unit/data/keys_test.cc tests/unit/data/text_value_test.cc
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
@@ -129,7 +121,7 @@ ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
 ringlet_cases_at(-O0 unit_tests cql_tests)
 ringlet_cases_at(-Oz sim_tests portable_tests)  # these run for longer: many seeds, or an emulator
-ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/lake core/cassandra net/cql net/admin net/mqtt net/peer
+ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/features/lake core/formats/cassandra net/cql net/admin net/mqtt net/peer
                                                       tests/sim FUZZ)
 target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sample_config.cc cli/sizes.cc)
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)

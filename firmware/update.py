@@ -17,7 +17,7 @@ TEXT_BYTES, SIGNATURE_BYTES = 4096, 512
 
 
 def format_version(name):
-    header = pathlib.Path(__file__).resolve().parents[1] / "core/meta/format_version.h"
+    header = pathlib.Path(__file__).resolve().parents[1] / "core/catalog/format_version.h"
     return re.search(name + r"\{(\d+)\}", header.read_text()).group(1)
 
 

@@ -1,7 +1,7 @@
 // A credentials file, in the INI form of ~/.aws/credentials. Pure.
 #pragma once
 
-#include "core/store/store_address.h"
+#include "core/features/stores/store_address.h"
 
 namespace ringlet::cli {
 

@@ -12,8 +12,8 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/env/read_file.h"
-#include "core/migrate/legacy_sstable.h"
-#include "core/migrate/legacy_view.h"
+#include "core/legacy/legacy_sstable.h"
+#include "core/legacy/legacy_view.h"
 #include "core/storage/log/log_replay.h"
 #include "core/storage/sstable/sstable_format.h"
 

@@ -10,9 +10,9 @@
 #include "cli/commands/snapshot_watch.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/words/usage.h"
-#include "core/backup/restore_until.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/snapshot/restore_until.h"
 
 namespace ringlet::cli {
 namespace {

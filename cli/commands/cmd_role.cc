@@ -9,7 +9,7 @@
 #include "cli/serve/data_directory.h"
 #include "cli/serve/machine.h"
 #include "core/base/json.h"
-#include "core/node/recover_role.h"
+#include "core/node/offline/recover_role.h"
 #include "core/os/run_and_wait.h"
 
 namespace ringlet::cli {

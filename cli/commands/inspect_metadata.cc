@@ -2,15 +2,15 @@
 // what that cannot read is a line of `damage`, and the rest is told all the same.
 #include "cli/commands/inspect_metadata.h"
 
-#include "core/backup/backup_log.h"
-#include "core/cluster/repair/hint_format.h"
-#include "core/cluster/repair/hints.h"
 #include "core/env/read_file.h"
-#include "core/local/disk_reserve.h"
-#include "core/local/schema_log.h"
-#include "core/local/sqlite_file.h"
-#include "core/local/sqlite_vfs.h"
-#include "core/migrate/legacy_view.h"
+#include "core/legacy/legacy_view.h"
+#include "core/replication/repair/hint_format.h"
+#include "core/replication/repair/hints.h"
+#include "core/snapshot/backup_log.h"
+#include "core/storage/metadata/disk_reserve.h"
+#include "core/storage/metadata/schema_log.h"
+#include "core/storage/metadata/sqlite_file.h"
+#include "core/storage/metadata/sqlite_vfs.h"
 
 namespace ringlet::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "cli/serve/data_directory.h"
 #include "cli/serve/machine_peer_port.h"
 #include "core/base/json.h"
-#include "core/node/recover_ring.h"
+#include "core/node/offline/recover_ring.h"
 #include "core/os/run_and_wait.h"
 
 namespace ringlet::cli {

@@ -1,4 +1,4 @@
-// `ringlet ring recover`: its flags, and its plan as text or JSON. core/node/recover_ring.h does the work.
+// `ringlet ring recover`: its flags, and its plan as text or JSON. core/node/offline/recover_ring.h does the work.
 #pragma once
 
 #include <string>

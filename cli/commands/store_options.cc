@@ -8,9 +8,9 @@
 
 #include "cli/client/store_credentials.h"
 #include "cli/client/text_input.h"
-#include "core/access/sha256.h"
 #include "core/base/json.h"
 #include "core/base/utf8.h"
+#include "core/catalog/logins/sha256.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {

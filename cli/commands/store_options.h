@@ -5,7 +5,7 @@
 
 #include "cli/commands/answer.h"
 #include "cli/words/command_line.h"
-#include "core/store/store_address.h"
+#include "core/features/stores/store_address.h"
 
 namespace ringlet::cli {
 

@@ -10,7 +10,7 @@
 #include <cstring>
 
 #include "cli/gateway/device.h"
-#include "core/access/sha256.h"
+#include "core/catalog/logins/sha256.h"
 
 namespace ringlet::cli {
 namespace {

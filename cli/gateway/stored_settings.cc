@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "cli/gateway/device.h"
-#include "core/access/sha256.h"
+#include "core/catalog/logins/sha256.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {

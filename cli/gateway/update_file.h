@@ -6,7 +6,7 @@
 //   version 0.2.0
 //   built 1798000000                  seconds since 1970, of the commit: never goes back on a gateway
 //   data-formats 1 1                  the oldest format version that it reads, and the oldest that it can go on writing
-//   newest-format 2                   the newest that it supports (core/meta/format_version.h); release 0.1.0 skips this line
+//   newest-format 2                   the newest that it supports (core/catalog/format_version.h); release 0.1.0 skips this line
 //   part OFFSET BYTES SHA256          where in a slot; one line for each part
 // The signature is ECDSA over P-256 and the SHA-256 of those 4,096 bytes. firmware/update.py writes what this reads.
 #pragma once
@@ -17,7 +17,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/meta/format_version.h"
+#include "core/catalog/format_version.h"
 
 namespace ringlet::cli {
 

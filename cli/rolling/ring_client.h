@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cli/client/admin_client.h"
-#include "core/ring/restart_plan.h"
+#include "core/replication/rules/restart_plan.h"
 
 namespace ringlet::cli {
 

@@ -1,4 +1,4 @@
-// Rolling: takes a ring through an operation that stops each node for a while, one node at a time. core/ring/restart_plan.h decides; this
+// Rolling: takes a ring through an operation that stops each node for a while, one node at a time. core/replication/rules/restart_plan.h decides; this
 // observes and waits.
 //
 // Always holds

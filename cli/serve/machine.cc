@@ -1,7 +1,7 @@
 // Members are made in the order in which they need each other. The loops' threads start last, and have ended before anything goes.
 #include "cli/serve/machine.h"
 
-#include "core/migrate/legacy_view.h"
+#include "core/legacy/legacy_view.h"
 #include "core/os/io_ring.h"
 #include "core/os/resolver.h"
 

@@ -7,7 +7,7 @@
 
 #include "cli/serve/service_manager.h"
 #include "core/base/numbers.h"
-#include "core/migrate/migration.h"
+#include "core/legacy/migration.h"
 
 namespace ringlet::cli {
 namespace {

@@ -1,4 +1,4 @@
-// Runs the migration of a data directory of release 49c4b78 (core/migrate/migration.h) as the first step of `ringlet serve`.
+// Runs the migration of a data directory of release 49c4b78 (core/legacy/migration.h) as the first step of `ringlet serve`.
 #pragma once
 
 #include <csignal>

@@ -1,7 +1,7 @@
 // The stores that a node may open: all of them, except that it writes no backups into its own data directory.
 #pragma once
 
-#include "core/store/object_store.h"
+#include "core/features/stores/object_store.h"
 
 namespace ringlet::cli {
 

@@ -4,10 +4,10 @@
 #include <cstdlib>
 
 #include "cli/serve/service_manager.h"
-#include "core/cluster/rpc/peer_places.h"
 #include "core/env/run_on.h"
 #include "core/membership/ring_keeper.h"
-#include "core/meta/admission_client.h"
+#include "core/peer/admission_client.h"
+#include "core/replication/rpc/peer_places.h"
 #include "net/transport/certificate_files.h"
 
 namespace ringlet::cli {

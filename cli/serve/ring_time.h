@@ -7,8 +7,8 @@
 
 #include "cli/serve/machine.h"
 #include "core/env/periodic_task.h"
-#include "core/meta/admission.h"
 #include "core/node/node.h"
+#include "core/peer/admission.h"
 
 namespace ringlet::cli {
 

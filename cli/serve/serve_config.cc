@@ -12,9 +12,9 @@
 #include "cli/sizes.h"
 #include "cli/version.h"
 #include "core/base/numbers.h"
-#include "core/meta/admission.h"
 #include "core/node/memory_plan.h"
 #include "core/os/resolver.h"
+#include "core/peer/admission.h"
 #include "net/client/node_address.h"
 
 namespace ringlet::cli {

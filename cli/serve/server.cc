@@ -1,4 +1,4 @@
-// Shutdown, from first to last: drain and close MQTT and HTTP, the services of core/services, CQL, certificates, the peer port, the node's own parts.
+// Shutdown, from first to last: drain and close MQTT and HTTP, the services of core/features, CQL, certificates, the peer port, the node's own parts.
 #include "cli/serve/server.h"
 
 #include "cli/gateway/time_client.h"
@@ -7,13 +7,13 @@
 #include "cli/serve/ring_time.h"
 #include "cli/serve/uplink_dialer.h"
 #include "cli/version.h"
-#include "core/health/telemetry.h"
+#include "core/features/features.h"
+#include "core/features/health/telemetry.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
-#include "core/services/services.h"
 #include "net/admin/relay_message.h"
 #include "net/client/node_address.h"
 #include "net/transport/own_hosts.h"

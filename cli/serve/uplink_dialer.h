@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/serve/machine.h"
-#include "core/uplink/target.h"
+#include "core/features/uplink/target.h"
 
 namespace ringlet::cli {
 

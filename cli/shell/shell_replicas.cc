@@ -6,7 +6,7 @@
 #include "cli/client/cell_text.h"
 #include "cli/client/text_table.h"
 #include "cli/shell/shell.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet::cli {
 namespace {

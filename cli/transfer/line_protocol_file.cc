@@ -1,7 +1,7 @@
 // The node's own parser decides whether the first line is a point.
 #include "cli/transfer/line_protocol_file.h"
 
-#include "core/ingest/line_protocol.h"
+#include "core/features/ingest/line_protocol.h"
 
 namespace ringlet::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include <algorithm>
 
 #include "cli/client/progress.h"
-#include "core/backup/snapshot_manifest.h"
 #include "core/base/limits.h"
 #include "core/env/read_file.h"
-#include "core/migrate/legacy_view.h"
+#include "core/legacy/legacy_view.h"
 #include "core/os/os_disk.h"
+#include "core/snapshot/snapshot_manifest.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/stream/merge_stream.h"
 #include "net/client/whole_file.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/cassandra/sstable_writer.h"
+#include "core/formats/cassandra/sstable_writer.h"
 
 namespace ringlet::cli {
 

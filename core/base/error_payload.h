@@ -15,7 +15,7 @@
 
 namespace ringlet {
 
-enum class Consistency : uint16_t;  // core/ring/consistency.h
+enum class Consistency : uint16_t;  // core/replication/rules/consistency.h
 
 enum class WriteType : uint8_t { simple, batch, unlogged_batch, counter, batch_log, cas };
 

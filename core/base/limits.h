@@ -86,7 +86,7 @@ inline constexpr size_t kShardsMax = 256;
 inline constexpr size_t kTraceEventsMax = 200;      // of one traced request: further ones are not in its trace
 inline constexpr size_t kTraceTextBytesMax = 1024;  // of one event or parameter: cut
 inline constexpr uint32_t kTracesWritingMax = 16;  // finished ones of a shard, not yet stored: further ones are dropped
-// --- logins (core/access) ----------------------------------------------------------------------------------------------
+// --- logins (core/catalog/logins) ----------------------------------------------------------------------------------------------
 inline constexpr int64_t kLoginSecondsMax = 10;           // from AUTHENTICATE, or a refusal, to the next answer: closed
 inline constexpr uint32_t kLoginRefusalsMax = 3;          // of one connection: closed
 inline constexpr size_t kPasswordBytesMax = 1024;         // Invalid, or wrong

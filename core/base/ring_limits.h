@@ -11,7 +11,7 @@ namespace ringlet {
 inline constexpr size_t kRingNodesMax = 256;        // of all data centres: no further node may join
 inline constexpr size_t kRingTokensMax = 1u << 16;  // of all nodes: the same
 
-// --- Raft (core/raft/raft.h) ---------------------------------------------------------------------------------------------
+// --- Raft (core/catalog/raft/raft.h) ---------------------------------------------------------------------------------------------
 inline constexpr size_t kRaftEntriesAtOnceMax = 1024;          // in one message
 inline constexpr size_t kRaftBytesAtOnceMax = 1u << 20;        // the same, but for a single larger entry
 inline constexpr size_t kRaftUncommittedBytesMax = 16u << 20;  // of a leader without a majority: no further proposals
@@ -20,7 +20,7 @@ inline constexpr int64_t kRaftTickMillis = 100;  // raft.h says how many make a 
 inline constexpr int64_t kRaftMessageMillisMax = 1000;  // on its way: then it is lost
 inline constexpr size_t kRaftHeardMax = 64;             // messages that wait while others are stored: more are lost
 
-// --- changes of schema and roles (core/meta/catalog.h) --------------------------------------------------------------------
+// --- changes of schema and roles (core/catalog/catalog.h) --------------------------------------------------------------------
 inline constexpr int64_t kCatalogSecondsMax = 8;      // that a majority is waited for: drivers give up after ten
 inline constexpr int64_t kCatalogRetryMillis = 2000;  // without news a change is proposed again
 // --- messages --------------------------------------------------------------------------------------------------------

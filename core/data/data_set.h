@@ -1,6 +1,6 @@
 // Data sets: tables that are built elsewhere, only read here, and replaced as a whole. Each set is a table of its own in the catalog,
 // with an id of its own and so a store of its own. The one that clients see has the table's name; others of the same table wait beside
-// it as `name@set`, which no CREATE TABLE can say. A switch exchanges names, and no byte of data moves (core/dataset/data_sets.h).
+// it as `name@set`, which no CREATE TABLE can say. A switch exchanges names, and no byte of data moves (core/features/dataset/data_sets.h).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Recognizes the two tables in which nodes record their own host metrics (core/health/telemetry.h). They are not user data: health and
+// Recognizes the two tables in which nodes record their own host metrics (core/features/health/telemetry.h). They are not user data: health and
 // decommission ignore them, and they stay available while a node is down. Any other table in their keyspace, such as a roll-up, is the user's.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The table extension that marks the target of a roll-up. core/rollup/rollup_plan.h describes its content.
+// The table extension that marks the target of a roll-up. core/features/rollup/rollup_plan.h describes its content.
 #pragma once
 
 namespace ringlet {

@@ -107,7 +107,7 @@ struct Keyspace {
 };
 using KeyspaceRef = std::shared_ptr<const Keyspace>;
 
-struct Access;  // core/meta/access.h
+struct Access;  // core/catalog/access.h
 
 struct Schema {
   SchemaVersion version;  // index of the last catalog command

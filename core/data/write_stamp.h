@@ -1,4 +1,4 @@
-// What a write carries about its timestamp. core/timestamp makes the decisions.
+// What a write carries about its timestamp. core/time makes the decisions.
 #pragma once
 
 #include "core/base/types.h"

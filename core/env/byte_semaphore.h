@@ -7,7 +7,7 @@
 //
 // The order of acquisition. A request may wait for a semaphore only while it holds none that is further down:
 //   1. a request or response too large for its shard   one per node    net/cql/session.h
-//   2. large writes and pages that a node coordinates  one per node    core/cluster/replication_load.h
+//   2. large writes and pages that a node coordinates  one per node    core/replication/replication_load.h
 //   3. large messages from peers, and their replies    one per node    core/env/large_message.h
 //   4. open reads, by ascending shard                  two per shard   core/storage/read_admission.h
 //   5. large rows in reads, writes and compactions     one per node    core/storage/sstable/large_blocks.h

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/data/own_telemetry.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {

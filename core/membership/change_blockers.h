@@ -1,13 +1,13 @@
 // Decides which down nodes keep a change of the topology from finishing. Pure.
 //
 // Always holds
-//   - the conditions are those of core/cluster/range_transfer.h: a range needs all of its future owners, and a majority of the owners
+//   - the conditions are those of core/replication/range_transfer.h: a range needs all of its future owners, and a majority of the owners
 //     that were not declared dead
 //   - telemetry blocks nothing
 #pragma once
 
 #include "core/membership/data_safety.h"
-#include "core/ring/peer_health.h"
+#include "core/replication/rules/peer_health.h"
 
 namespace ringlet {
 

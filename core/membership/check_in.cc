@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
 
 namespace ringlet {
 

@@ -8,9 +8,9 @@
 // the epoch (epoch.h), [the status (member_status.h)].
 #pragma once
 
+#include "core/catalog/ring.h"
 #include "core/membership/epoch.h"
 #include "core/membership/member_status.h"
-#include "core/meta/ring.h"
 
 namespace ringlet {
 

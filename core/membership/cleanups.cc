@@ -1,4 +1,4 @@
-// Two settings: the ring (core/meta/ring.h), and the ids of the tables that are owed a cleanup, 16 bytes each. The tables are stored first, so a
+// Two settings: the ring (core/catalog/ring.h), and the ids of the tables that are owed a cleanup, 16 bytes each. The tables are stored first, so a
 // power cut between the two makes the node work out the same again.
 #include "core/membership/cleanups.h"
 
@@ -8,7 +8,7 @@
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/membership/repairs.h"
-#include "core/ring/token_allocator.h"
+#include "core/replication/rules/token_allocator.h"
 
 namespace ringlet {
 namespace {

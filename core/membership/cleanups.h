@@ -11,11 +11,11 @@
 
 #include <set>
 
-#include "core/cluster/ring_member.h"
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
-#include "core/local/local_store.h"
-#include "core/meta/catalog.h"
-#include "core/shard/shard.h"
+#include "core/replication/ring_member.h"
+#include "core/storage/metadata/local_store.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet {
 

@@ -1,5 +1,5 @@
 // CopyKeeper: this node's part in a ring of two data nodes and a witness. It watches its partner, marks it stale when it fails, and sends
-// it what it missed when it is back. core/ring/current_copies.h has the rules.
+// it what it missed when it is back. core/replication/rules/current_copies.h has the rules.
 //
 // Always holds
 //   - each command is planned against the catalog version in which its ring was the newest
@@ -7,9 +7,9 @@
 // It sleeps in other rings. Used on shard 0's executor.
 #pragma once
 
+#include "core/catalog/catalog.h"
 #include "core/membership/repairs.h"
-#include "core/meta/catalog.h"
-#include "core/ring/current_copies.h"
+#include "core/replication/rules/current_copies.h"
 
 namespace ringlet {
 

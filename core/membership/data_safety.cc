@@ -4,12 +4,12 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/catalog/data_set_note.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
 #include "core/data/own_telemetry.h"
-#include "core/meta/data_set_note.h"
-#include "core/ring/current_copies.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {

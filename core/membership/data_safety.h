@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/repair/repair_marks.h"
-#include "core/meta/ring.h"
+#include "core/catalog/ring.h"
+#include "core/replication/repair/repair_marks.h"
 
 namespace ringlet {
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <vector>
 
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

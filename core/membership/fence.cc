@@ -6,8 +6,8 @@
 #include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
-#include "core/ring/majority_time.h"
-#include "core/timestamp/client_clock.h"
+#include "core/time/client_clock.h"
+#include "core/time/majority_time.h"
 
 namespace ringlet {
 namespace {

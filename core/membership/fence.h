@@ -12,12 +12,12 @@
 // Used on shard 0's executor, except where a function says otherwise. fence_answers.cc has the side that judges the peers.
 #pragma once
 
-#include "core/cluster/peer_fence.h"
-#include "core/cluster/replicas.h"
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/check_in.h"
 #include "core/membership/history_guard.h"
-#include "core/meta/catalog.h"
+#include "core/replication/peer_fence.h"
+#include "core/replication/replicas.h"
 
 namespace ringlet {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/ring/placement.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 

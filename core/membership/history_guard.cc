@@ -2,7 +2,7 @@
 #include "core/membership/history_guard.h"
 
 #include "core/base/planted.h"
-#include "core/cluster/rpc/heartbeat.h"
+#include "core/replication/rpc/heartbeat.h"
 #include "core/storage/compaction/compaction_budget.h"
 #include "core/storage/log/log_progress.h"
 

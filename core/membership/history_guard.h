@@ -9,10 +9,10 @@
 // Used on shard 0's executor. Nothing here waits but open() and store().
 #pragma once
 
-#include "core/cluster/replicas.h"
+#include "core/catalog/catalog.h"
 #include "core/membership/member_status.h"
 #include "core/membership/ring_split.h"
-#include "core/meta/catalog.h"
+#include "core/replication/replicas.h"
 
 namespace ringlet {
 

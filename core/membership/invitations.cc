@@ -4,14 +4,14 @@
 
 #include <algorithm>
 
-#include "core/access/password_hash.h"
+#include "core/catalog/logins/password_hash.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
-#include "core/timestamp/client_clock.h"
+#include "core/time/client_clock.h"
 
 namespace ringlet {
 namespace {

@@ -1,4 +1,4 @@
-// Invitations: the secrets that this node has given out, and its answers to strangers who bring one (core/meta/admission.h).
+// Invitations: the secrets that this node has given out, and its answers to strangers who bring one (core/peer/admission.h).
 //
 // Always holds
 //   - a secret lets in as many nodes as it was made for, until its time is over. Who comes again with it is let in again: an answer that
@@ -17,9 +17,9 @@
 
 #include "core/env/env.h"
 #include "core/env/event.h"
-#include "core/local/local_store.h"
-#include "core/meta/admission.h"
-#include "core/ring/node_info.h"
+#include "core/peer/admission.h"
+#include "core/replication/rules/node_info.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

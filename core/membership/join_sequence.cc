@@ -1,15 +1,15 @@
 // The join sequence of membership.h. `ringlet serve` and the simulator both run it, each with its own PeerPort.
 #include <algorithm>
 
-#include "core/cluster/replicas.h"
 #include "core/membership/membership.h"
 #include "core/membership/peer_port.h"
 #include "core/membership/peers.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
-#include "core/meta/admission_client.h"
-#include "core/ring/ring_plan.h"
+#include "core/peer/admission_client.h"
+#include "core/replication/replicas.h"
+#include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
 namespace {

@@ -1,7 +1,7 @@
 // The checksum is filled in last.
 #include "core/membership/key_message.h"
 
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
 
 namespace ringlet {
 

@@ -8,7 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/meta/node_service.h"
+#include "core/peer/node_service.h"
 
 namespace ringlet {
 

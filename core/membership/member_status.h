@@ -2,11 +2,11 @@
 // nor read it.
 //
 // Encoding: u8 flags (bit 0 has compared, 1 abstains, 2 has diverged, 3 is on the other side, 4 a rejected recovery follows), two sightings
-// (core/cluster/progress.h), a position (core/meta/catalog_history.h), vint index and vint term of the log's end, [16 bytes recovery].
+// (core/replication/progress.h), a position (core/catalog/catalog_history.h), vint index and vint term of the log's end, [16 bytes recovery].
 #pragma once
 
-#include "core/cluster/progress.h"
-#include "core/meta/catalog_history.h"
+#include "core/catalog/catalog_history.h"
+#include "core/replication/progress.h"
 
 namespace ringlet {
 

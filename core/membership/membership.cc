@@ -1,7 +1,6 @@
 // Follows the ring in the catalog. Peers is created when the node first has a ring that lists it, and is then kept for good.
 #include "core/membership/membership.h"
 
-#include "core/cluster/left_batches.h"
 #include "core/env/run_on.h"
 #include "core/membership/invitations.h"
 #include "core/membership/missed_node.h"
@@ -9,7 +8,8 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
-#include "core/ring/ring_plan.h"
+#include "core/replication/left_batches.h"
+#include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
 

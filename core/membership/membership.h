@@ -12,14 +12,14 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/coordinator.h"
-#include "core/cluster/ring_member.h"
+#include "core/catalog/catalog.h"
 #include "core/env/service.h"
 #include "core/env/task_group.h"
 #include "core/membership/ring_entry.h"
 #include "core/membership/ring_event.h"
-#include "core/meta/catalog.h"
-#include "core/ring/node_info.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/ring_member.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

@@ -2,7 +2,7 @@
 // take this node for that one: the port for CQL closes, and the operator is told what to do.
 //
 // Always holds
-//   - whoever reaches the port for peers can say so (core/meta/admission.h). So the port closes only while this node has little to lose: in the
+//   - whoever reaches the port for peers can say so (core/peer/admission.h). So the port closes only while this node has little to lose: in the
 //     first hour after it began, or while it has no tables of clients. Later the operator is told, and nothing else happens
 //   - what is closed stays closed over restarts: the way back is an empty --data
 // On shard 0's executor.
@@ -11,9 +11,9 @@
 #include <functional>
 #include <optional>
 
-#include "core/local/local_store.h"
-#include "core/meta/admission.h"
-#include "core/meta/catalog.h"
+#include "core/catalog/catalog.h"
+#include "core/peer/admission.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

@@ -2,9 +2,9 @@
 // for the operating system, and tests/sim simulates it. Used on shard 0's executor; it must outlive the node's shutdown.
 #pragma once
 
+#include "core/catalog/node_keys.h"
 #include "core/membership/invitations.h"
-#include "core/meta/guest_net.h"
-#include "core/meta/node_keys.h"
+#include "core/peer/guest_net.h"
 
 namespace ringlet {
 

@@ -2,22 +2,22 @@
 // one of them has left half done.
 //
 // Made when the node first takes part, on shard 0's executor, as all calls of this. A request of a peer is answered by the coordinator of the
-// shard that it arrives on; what is Traffic::control goes to the catalog, and what has a route (core/meta/peer_router.h) to its service.
+// shard that it arrives on; what is Traffic::control goes to the catalog, and what has a route (core/peer/peer_router.h) to its service.
 #pragma once
 
 #include <memory>
 #include <vector>
 
-#include "core/cluster/coordinator.h"
-#include "core/cluster/repair/hint_sender.h"
-#include "core/cluster/ring_member.h"
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/cleanups.h"
 #include "core/membership/copy_keeper.h"
 #include "core/membership/fence.h"
 #include "core/membership/repairs.h"
-#include "core/meta/catalog.h"
-#include "core/meta/peer_router.h"
+#include "core/peer/peer_router.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/repair/hint_sender.h"
+#include "core/replication/ring_member.h"
 
 namespace ringlet {
 

@@ -1,10 +1,10 @@
 // The catalog entry has an empty value: only its presence counts.
 #include "core/membership/rebalance.h"
 
+#include "core/catalog/catalog_retry.h"
 #include "core/env/run_on.h"
-#include "core/meta/catalog_retry.h"
 #include "core/query/system/system_tables.h"
-#include "core/ring/ring_plan.h"
+#include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
 namespace {

@@ -1,4 +1,4 @@
-// Rebalancing: the ring evens out its nodes' shares by moving the tokens of one node after another (core/ring/ring_plan.h has the steps).
+// Rebalancing: the ring evens out its nodes' shares by moving the tokens of one node after another (core/replication/rules/ring_plan.h has the steps).
 //
 // Always holds
 //   - the request is a catalog entry and the running move is part of the ring, so any leader continues after a power cut
@@ -6,9 +6,9 @@
 // Used on shard 0's executor.
 #pragma once
 
+#include "core/catalog/catalog.h"
 #include "core/membership/data_safety.h"
-#include "core/meta/catalog.h"
-#include "core/ring/peer_health.h"
+#include "core/replication/rules/peer_health.h"
 
 namespace ringlet {
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "core/ring/current_copies.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {

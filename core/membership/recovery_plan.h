@@ -1,4 +1,4 @@
-// Plans the recovery of a ring that has lost its majority, from one survivor's catalog. Pure: core/node/recover_ring.h carries it out.
+// Plans the recovery of a ring that has lost its majority, from one survivor's catalog. Pure: core/node/offline/recover_ring.h carries it out.
 //
 // Always holds
 //   - no survivor loses a token range, so every row that a survivor owns stays readable
@@ -7,10 +7,10 @@
 //   - if the catalogs have diverged, this node's side survives whatever its size, and the other side is lost
 #pragma once
 
+#include "core/catalog/catalog_command.h"
 #include "core/membership/check_in.h"
 #include "core/membership/data_safety.h"
 #include "core/membership/ring_split.h"
-#include "core/meta/catalog_command.h"
 
 namespace ringlet {
 

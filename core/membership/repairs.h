@@ -1,4 +1,4 @@
-// Repairs: keeps the replicas of this node's ranges equal (core/cluster/repair/range_repair.h), by itself and when asked.
+// Repairs: keeps the replicas of this node's ranges equal (core/replication/repair/range_repair.h), by itself and when asked.
 //
 //   by itself   each table within kRepairSecondsMax of its last repair; soon where a peer says that this node has missed writes which
 //               nobody keeps for it, and where a keyspace's replication has changed
@@ -20,11 +20,11 @@
 #include <optional>
 #include <set>
 
-#include "core/cluster/range_transfer.h"
-#include "core/cluster/repair/range_repair.h"
-#include "core/cluster/repair/repair_marks.h"
 #include "core/env/periodic_task.h"
-#include "core/local/local_store.h"
+#include "core/replication/range_transfer.h"
+#include "core/replication/repair/range_repair.h"
+#include "core/replication/repair/repair_marks.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

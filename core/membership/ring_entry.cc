@@ -1,7 +1,7 @@
 // The setting: through, token, cluster name and ring, each vint length and bytes.
 #include "core/membership/ring_entry.h"
 
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

@@ -9,9 +9,9 @@
 #include "core/env/run_on.h"
 #include "core/membership/change_blockers.h"
 #include "core/membership/rebalance.h"
-#include "core/meta/admission.h"
-#include "core/ring/current_copies.h"
-#include "core/ring/ring_plan.h"
+#include "core/peer/admission.h"
+#include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/ring_plan.h"
 
 namespace ringlet {
 namespace {

@@ -1,5 +1,5 @@
 // RingKeeper: this node's part in changes of its ring. Whoever was invited is let in here; the node that leads the catalog takes the next
-// step for who comes or leaves (core/ring/ring_plan.h); and where that is this node, or a dead one that this node acts for, it brings the
+// step for who comes or leaves (core/replication/rules/ring_plan.h); and where that is this node, or a dead one that this node acts for, it brings the
 // data to those who will own it (range_transfer.h).
 //
 // Always holds
@@ -9,18 +9,18 @@
 //   - drivers hear that a node has come or is up only when that node has just said that it serves clients
 //   - the ring has each node where that says it is: who was started at another address changes its own entry, and where that node
 //     cannot reach the leader, a node that has its word does
-//   - who was started from an older copy of its data directory (core/cluster/generations.h) replaces itself: nobody reads there until the
+//   - who was started from an older copy of its data directory (core/replication/generations.h) replaces itself: nobody reads there until the
 //     node has fetched what the others hold
 // On shard 0's executor, which owns the catalog. A node that is alone does nothing of it until it lets somebody in.
 #pragma once
 
-#include "core/cluster/range_transfer.h"
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/data_safety.h"
 #include "core/membership/ring_event.h"
-#include "core/meta/catalog.h"
 #include "core/query/disk_usage.h"
-#include "core/ring/node_info.h"
+#include "core/replication/range_transfer.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 
@@ -45,7 +45,7 @@ class RingKeeper {
   Task<Result<NodeId>> find_lost(std::string which);
   // Errc::invalid if that node cannot be replaced, or stores the last replica of any rows. `unrepaired`: see RingState.
   Task<Status> check_replacement_is_lossless(std::string which, Replications unrepaired);
-  // If that node is down and has the only current copy, makes its partner current instead (core/ring/current_copies.h).
+  // If that node is down and has the only current copy, makes its partner current instead (core/replication/rules/current_copies.h).
   Task<Status> accept_loss_of(std::string which);
   // A guest was refused. Who was at its address has lost its data, perhaps: what to do then, for both sides; empty: nobody was.
   std::string note_refused(const RingNode& guest);
@@ -64,7 +64,7 @@ class RingKeeper {
   void stay_while(std::function<bool()> must_stay) { must_stay_ = std::move(must_stay); }
 
   void set_serves_clients(bool serves);  // at first this node does not; its peers tell their drivers
-  // While it has stepped aside, the node counts as serving no clients (core/node/disk_failover.h). Any thread may read the flag.
+  // While it has stepped aside, the node counts as serving no clients (core/node/upkeep/disk_failover.h). Any thread may read the flag.
   void step_aside(bool is_aside);
   const std::atomic<bool>& has_stepped_aside() const { return has_stepped_aside_; }
 

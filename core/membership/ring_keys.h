@@ -1,4 +1,4 @@
-// RingKeys: keeps this node's keys in step with the catalog's list (core/meta/node_keys.h), and changes the ring's CA.
+// RingKeys: keeps this node's keys in step with the catalog's list (core/catalog/node_keys.h), and changes the ring's CA.
 //
 //   prepare   the catalog lists the next CA. Each signer fetches its key from a peer, and clients can be given both certificates
 //   switch    the next CA becomes the only one. Each node issues its certificates again and deletes the old key
@@ -13,10 +13,10 @@
 
 #include <functional>
 
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/peer_port.h"
-#include "core/meta/catalog.h"
-#include "core/meta/node_service.h"
+#include "core/peer/node_service.h"
 
 namespace ringlet {
 

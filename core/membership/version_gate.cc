@@ -6,8 +6,8 @@
 #include <charconv>
 
 #include "core/base/planted.h"
+#include "core/catalog/data_format.h"
 #include "core/env/run_on.h"
-#include "core/recovery/data_format.h"
 
 namespace ringlet {
 namespace {

@@ -1,4 +1,4 @@
-// VersionGate: tracks which release each node of the ring runs, and raises the ring's format version (core/meta/format_version.h).
+// VersionGate: tracks which release each node of the ring runs, and raises the ring's format version (core/catalog/format_version.h).
 //
 // Finalizing has three steps, and can be repeated after a failure at any of them:
 //   1. every node reports that it supports the version, and no gateway's firmware is on trial
@@ -15,12 +15,12 @@
 #include <map>
 #include <memory>
 
+#include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/firmware_slots.h"
 #include "core/membership/version_options.h"
 #include "core/membership/version_plan.h"
-#include "core/meta/catalog.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

@@ -1,8 +1,8 @@
 // The bytes of version messages. The checksum is filled in last.
 #include "core/membership/version_messages.h"
 
-#include "core/cluster/rpc/messages.h"
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
+#include "core/replication/rpc/messages.h"
 
 namespace ringlet {
 namespace {

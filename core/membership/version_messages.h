@@ -14,7 +14,7 @@
 #include <variant>
 
 #include "core/base/bytes.h"
-#include "core/meta/format_version.h"
+#include "core/catalog/format_version.h"
 
 namespace ringlet {
 

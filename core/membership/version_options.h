@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "core/meta/format_version.h"
+#include "core/catalog/format_version.h"
 
 namespace ringlet {
 

@@ -4,15 +4,15 @@
 #include <algorithm>
 #include <set>
 
-#include "core/backup/snapshot_folder.h"
-#include "core/backup/snapshot_turn.h"
+#include "core/catalog/schema_difference.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
 #include "core/membership/repairs.h"
-#include "core/meta/schema_difference.h"
 #include "core/node/node_parts.h"
 #include "core/node/schema_events.h"
+#include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshot_turn.h"
 #include "core/storage/truncation.h"
 
 namespace ringlet {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "core/backup/snapshots.h"
-#include "core/meta/catalog_command.h"
+#include "core/catalog/catalog_command.h"
+#include "core/snapshot/snapshots.h"
 
 namespace ringlet {
 

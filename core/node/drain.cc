@@ -4,10 +4,10 @@
 #include <algorithm>
 
 #include "core/base/ring_limits.h"
-#include "core/cluster/coordinator.h"
-#include "core/cluster/replicas.h"
 #include "core/membership/ring_keeper.h"
-#include "core/ring/current_copies.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/replicas.h"
+#include "core/replication/rules/current_copies.h"
 
 namespace ringlet {
 namespace {

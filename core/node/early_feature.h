@@ -1,5 +1,5 @@
 // EarlyFeature: a feature that takes part in the node's own start, because it must see the replay of the commit log or be in force before
-// the first request. The node knows it only through these hooks; core/services lists the features.
+// the first request. The node knows it only through these hooks; core/features lists the features.
 //
 // Always holds
 //   - the features are made when the tables are open, and their hooks are called in the order of their list
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/data/mutation.h"
-#include "core/meta/node_services.h"
+#include "core/peer/node_services.h"
 #include "core/query/system/system_tables.h"
 
 namespace ringlet {

@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "core/base/result.h"
-#include "core/local/disk_plan.h"
 #include "core/storage/engine.h"
+#include "core/storage/metadata/disk_plan.h"
 
 namespace ringlet {
 

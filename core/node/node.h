@@ -1,7 +1,7 @@
 // Node: a running database node, and the way to its parts. cli/ builds one on the machine, and tests/sim on a simulated one.
 //
 // This header only declares the parts: include the header of each part that you use. A new feature needs no line here. It adds a service
-// (core/services/services.cc), and its routes and tests reach that with service<T>().
+// (core/features/features.cc), and its routes and tests reach that with service<T>().
 // Everything here runs on shard 0's executor; each shard's parts belong to that shard.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 #include "core/base/types.h"
 #include "core/env/env.h"
-#include "core/meta/node_services.h"
+#include "core/peer/node_services.h"
 
 namespace ringlet {
 
@@ -49,7 +49,7 @@ struct StrayReport;
 
 class Node {
  public:
-  // On Env::shards[0]. The error says what is wrong and what to do; nothing runs then. Call it through start_node() (core/services).
+  // On Env::shards[0]. The error says what is wrong and what to do; nothing runs then. Call it through start_node() (core/features).
   using MakeFeatures = void (*)(Node& node, EarlyFeatures& features);
   static Task<Result<std::unique_ptr<Node>>> start(Env& env, NodeOptions options, MakeFeatures make_features);
   ~Node();

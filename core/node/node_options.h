@@ -6,7 +6,7 @@
 
 #include "core/membership/ring_entry.h"
 #include "core/membership/version_options.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 #include "core/storage/compaction/compaction_budget.h"
 #include "core/storage/log/commit_log.h"
 

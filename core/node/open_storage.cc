@@ -4,15 +4,15 @@
 // every other service has ended.
 #include <set>
 
-#include "core/backup/snapshot_folder.h"
 #include "core/base/planted.h"
 #include "core/data/value_index.h"
 #include "core/membership/peers.h"
-#include "core/node/file_guardrails.h"
 #include "core/node/node_parts.h"
-#include "core/node/usable_space.h"
-#include "core/recovery/commit_log_recovery.h"
-#include "core/recovery/host_id.h"
+#include "core/node/startup/commit_log_recovery.h"
+#include "core/node/startup/host_id.h"
+#include "core/node/upkeep/file_guardrails.h"
+#include "core/node/upkeep/usable_space.h"
+#include "core/snapshot/snapshot_folder.h"
 
 namespace ringlet {
 namespace {

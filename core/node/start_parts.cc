@@ -1,12 +1,12 @@
 // The second half of a start: creates the parts above storage, connects them, and starts them. list_services() has their order.
-#include "core/cluster/replicas.h"
 #include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
-#include "core/node/cache_loan.h"
-#include "core/node/disk_failover.h"
-#include "core/node/file_watch.h"
 #include "core/node/node_parts.h"
+#include "core/node/upkeep/cache_loan.h"
+#include "core/node/upkeep/disk_failover.h"
+#include "core/node/upkeep/file_watch.h"
+#include "core/replication/replicas.h"
 
 namespace ringlet {
 namespace {

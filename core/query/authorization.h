@@ -1,7 +1,7 @@
 // What a statement needs to be allowed, asked of who runs it. Pure. Statements about roles have rules of their own: role_statements.h.
 #pragma once
 
-#include "core/meta/access.h"
+#include "core/catalog/access.h"
 #include "core/query/prepared.h"
 
 namespace ringlet {

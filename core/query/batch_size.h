@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/cql/plan/partition_work.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

@@ -4,7 +4,7 @@
 #include "core/cql/expr/terms.h"
 #include "core/env/request_context.h"
 #include "core/env/rng.h"
-#include "core/timestamp/stamps.h"
+#include "core/time/stamps.h"
 
 namespace ringlet {
 

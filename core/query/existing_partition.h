@@ -1,8 +1,8 @@
 // From fragments that were read to what writes judge (cql::ExistingPartition).
 #pragma once
 
-#include "core/cluster/fragment_page.h"
 #include "core/cql/plan/partition_work.h"
+#include "core/replication/fragment_page.h"
 
 namespace ringlet {
 

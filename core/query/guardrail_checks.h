@@ -4,7 +4,7 @@
 #include "core/cql/plan/modify_plan.h"
 #include "core/cql/plan/select_plan.h"
 #include "core/query/ddl/schema_statements.h"
-#include "core/ring/guardrails.h"
+#include "core/replication/rules/guardrails.h"
 
 namespace ringlet {
 

@@ -9,10 +9,10 @@
 #pragma once
 
 #include "core/base/limits.h"
-#include "core/cluster/coordinator.h"
 #include "core/cql/plan/partition_work.h"
 #include "core/query/result.h"
-#include "core/ring/node_info.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

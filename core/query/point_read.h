@@ -2,10 +2,10 @@
 // PointReads keeps those of one plan on one shard for reuse, so that nothing is allocated for a row.
 #pragma once
 
-#include "core/cluster/coordinator.h"
 #include "core/cql/plan/select_plan.h"
 #include "core/query/live_rows.h"
 #include "core/query/result.h"
+#include "core/replication/coordinator.h"
 
 namespace ringlet {
 

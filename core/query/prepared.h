@@ -14,13 +14,13 @@
 #include <variant>
 #include <vector>
 
+#include "core/catalog/access.h"
 #include "core/cql/plan/modify_plan.h"
 #include "core/cql/plan/select_plan.h"
 #include "core/cql/syntax/ast.h"
-#include "core/meta/access.h"
 #include "core/query/point_read.h"
 #include "core/query/result.h"
-#include "core/shard/shard.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet {
 

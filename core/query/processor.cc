@@ -7,7 +7,6 @@
 #include "core/base/error_payload.h"
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
-#include "core/cluster/replicas.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
 #include "core/data/retention_limits.h"
@@ -18,6 +17,7 @@
 #include "core/query/guardrail_checks.h"
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
+#include "core/replication/replicas.h"
 
 namespace ringlet {
 

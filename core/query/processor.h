@@ -20,16 +20,16 @@
 #include <string_view>
 #include <variant>
 
-#include "core/access/logins.h"
-#include "core/cluster/coordinator.h"
+#include "core/catalog/catalog.h"
+#include "core/catalog/logins/logins.h"
 #include "core/env/request_context.h"
 #include "core/env/task.h"
-#include "core/meta/catalog.h"
 #include "core/query/result.h"
 #include "core/query/system/system_tables.h"
 #include "core/query/trace.h"
-#include "core/ring/node_info.h"
-#include "core/timestamp/client_clock.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/rules/node_info.h"
+#include "core/time/client_clock.h"
 
 namespace ringlet {
 

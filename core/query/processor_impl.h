@@ -9,7 +9,7 @@
 #include "core/query/system/system_tables.h"
 #include "core/query/trouble_log.h"
 #include "core/query/write_admission.h"
-#include "core/shard/statement_run.h"
+#include "core/storage/shard/statement_run.h"
 
 namespace ringlet {
 

@@ -1,7 +1,7 @@
 // Where a SELECT's fragments come from: the coordinator for stored tables, memory for virtual ones.
 #pragma once
 
-#include "core/cluster/coordinator.h"
+#include "core/replication/coordinator.h"
 
 namespace ringlet {
 

@@ -14,7 +14,7 @@
 #include "core/base/uuid.h"
 #include "core/cql/expr/bound_value.h"
 #include "core/cql/expr/result_columns.h"
-#include "core/ring/consistency.h"
+#include "core/replication/rules/consistency.h"
 
 namespace ringlet {
 

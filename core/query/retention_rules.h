@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "core/catalog/catalog_command.h"
 #include "core/cql/plan/modify_plan.h"
-#include "core/meta/catalog_command.h"
 
 namespace ringlet {
 

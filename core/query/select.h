@@ -10,7 +10,7 @@
 #include "core/cql/plan/select_plan.h"
 #include "core/query/read_source.h"
 #include "core/query/result.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

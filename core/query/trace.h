@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
-#include "core/cluster/trace_session.h"
 #include "core/data/mutation.h"
 #include "core/data/schema.h"
 #include "core/env/env.h"
 #include "core/env/request_context.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
+#include "core/replication/trace_session.h"
 
 namespace ringlet {
 

@@ -6,8 +6,8 @@
 
 #include "core/base/numbers.h"
 #include "core/cql/syntax/hide_passwords.h"
-#include "core/ring/quorum.h"
-#include "core/shard/statement_run.h"
+#include "core/replication/rules/quorum.h"
+#include "core/storage/shard/statement_run.h"
 
 namespace ringlet {
 namespace {

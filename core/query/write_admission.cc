@@ -2,7 +2,7 @@
 #include "core/query/write_admission.h"
 
 #include "core/query/authorization.h"
-#include "core/timestamp/client_clock.h"
+#include "core/time/client_clock.h"
 
 namespace ringlet {
 

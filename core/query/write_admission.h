@@ -10,10 +10,10 @@
 #include <array>
 #include <span>
 
-#include "core/cluster/coordinator.h"
-#include "core/meta/access.h"
+#include "core/catalog/access.h"
 #include "core/query/disk_usage.h"
-#include "core/ring/node_info.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

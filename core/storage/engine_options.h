@@ -7,17 +7,17 @@
 #include <utility>
 #include <vector>
 
-#include "core/local/local_store.h"
 #include "core/storage/compaction/compaction_budget.h"
-#include "core/storage/compaction/purge_clock.h"
+#include "core/storage/metadata/local_store.h"
 #include "core/storage/sstable/block_cache.h"
 #include "core/storage/sstable/sstable.h"
+#include "core/time/purge_clock.h"
 
 namespace ringlet {
 
 class ByteSemaphore;
 
-// Gives the files that flushes make a second name, for incremental backups (core/backup/backups.h).
+// Gives the files that flushes make a second name, for incremental backups (core/snapshot/backups.h).
 class FlushedFileKeeper {
  public:
   virtual ~FlushedFileKeeper() = default;

@@ -125,7 +125,7 @@ Task<Status> FileMaintenance::lower_timestamps(StoreRef store, FileWorkReport& r
   co_return Status{};
 }
 
-// Rewrites the table's files one by one. It skips foreign files, which core/recovery/foreign_files.h splits and scrubs.
+// Rewrites the table's files one by one. It skips foreign files, which core/node/startup/foreign_files.h splits and scrubs.
 Task<Status> FileMaintenance::rewrite(StoreRef store, FileWork what, const Owned& owned, FileWorkReport& report) {
   CO_TRY(const CompactionOptions options, parse_compaction_options(store->table->options.compaction));
   for (const PlanFile& file : plan_files(shard_, *store)) {

@@ -3,8 +3,8 @@
 
 #include "core/base/error_payload.h"
 #include "core/env/run_on.h"
-#include "core/local/disk_plan.h"
 #include "core/storage/engine.h"
+#include "core/storage/metadata/disk_plan.h"
 
 namespace ringlet {
 

@@ -11,8 +11,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/local/local_store.h"
 #include "core/storage/log/commit_log.h"
+#include "core/storage/metadata/local_store.h"
 #include "core/storage/table_lock.h"
 
 namespace ringlet {

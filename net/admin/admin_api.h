@@ -4,8 +4,8 @@
 // Requests and answers are JSON; an error is {"error": "..."} with a status of 4xx or 5xx.
 #pragma once
 
-#include "core/dataset/data_sets.h"
-#include "core/health/health_monitor.h"
+#include "core/features/dataset/data_sets.h"
+#include "core/features/health/health_monitor.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
 #include "net/admin/maintenance_lock.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/json.h"
-#include "core/store/store_address.h"
+#include "core/features/stores/store_address.h"
 #include "net/admin/answers.h"
 #include "net/admin/relay.h"
 #include "net/transport/peer_host.h"

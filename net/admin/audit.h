@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "core/access/logins.h"
+#include "core/catalog/logins/logins.h"
 #include "net/http/http.h"
 
 namespace ringlet::http {

@@ -6,7 +6,7 @@
 //        "prepare-ca" and "rotate-ca" change the CA of the whole ring (core/membership/ring_keys.h)
 #pragma once
 
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
 #include "net/admin/routes.h"
 #include "net/transport/certificate_keeper.h"
 

@@ -1,12 +1,12 @@
-// Requests about the clock: each a few calls of core/recovery/clock_mark.h.
+// Requests about the clock: each a few calls of core/node/startup/clock_mark.h.
 #include "net/admin/clock_requests.h"
 
 #include <algorithm>
 
 #include "core/base/json.h"
-#include "core/recovery/clock_mark.h"
+#include "core/features/uplink/uplinks.h"
+#include "core/node/startup/clock_mark.h"
 #include "core/storage/table_store.h"
-#include "core/uplink/uplinks.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {

@@ -2,7 +2,7 @@
 #include "net/admin/compaction_report.h"
 
 #include "core/base/json.h"
-#include "core/node/flash_meter.h"
+#include "core/node/upkeep/flash_meter.h"
 #include "net/admin/answers.h"
 
 namespace ringlet::http {

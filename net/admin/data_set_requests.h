@@ -1,4 +1,4 @@
-// Data sets: which there are, and what is done with them (core/dataset/data_sets.h).
+// Data sets: which there are, and what is done with them (core/features/dataset/data_sets.h).
 //
 //   GET    /api/v1/datasets            {"sets": [{"keyspace", "table", "name", "state": in use, loading, ready, kept or refused, "source",
 //                                      "files", "files_done", "bytes", "bytes_done", "problem",
@@ -10,7 +10,7 @@
 //   DELETE /api/v1/datasets            {"keyspace", "table", "name"}: {"name"}
 #pragma once
 
-#include "core/dataset/data_sets.h"
+#include "core/features/dataset/data_sets.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

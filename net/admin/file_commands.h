@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "core/dataset/data_sets.h"
+#include "core/features/dataset/data_sets.h"
 #include "net/admin/node_report.h"
 #include "net/admin/routes.h"
 

@@ -3,14 +3,14 @@
 
 #include <algorithm>
 
-#include "core/access/api_tokens.h"
-#include "core/access/logins.h"
 #include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/catalog/catalog.h"
+#include "core/catalog/logins/api_tokens.h"
+#include "core/catalog/logins/logins.h"
 #include "core/membership/ring_keeper.h"
-#include "core/meta/catalog.h"
 #include "core/node/node.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/transport/peer_host.h"
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <cmath>
 
-#include "core/access/logins.h"
 #include "core/base/json.h"
+#include "core/catalog/logins/logins.h"
 #include "core/membership/ring_keeper.h"
-#include "core/node/flash_meter.h"
-#include "core/ring/node_info.h"
+#include "core/node/upkeep/flash_meter.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
 

@@ -1,4 +1,4 @@
-// How the node is, by one judgement (core/health): GET
+// How the node is, by one judgement (core/features/health): GET
 //
 //   /api/v1/health     everything that was found, with what to do
 //   /api/v1/history    ?step=1|12|288|2016&last=N: the newest points of the charts, null where nothing is known; and what was
@@ -9,7 +9,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

@@ -2,7 +2,7 @@
 // a monitor that has fallen behind shows that such a request would wait too. On shard 0's executor.
 #pragma once
 
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
 
 namespace ringlet::http {
 

@@ -1,9 +1,9 @@
 // Every metric that the node exports. Names and labels are a public interface: add to them, but never rename or remove one.
 #include "net/admin/metric_table.h"
 #include "core/data/retention_limits.h"
-#include "core/ingest/service/mqtt_ingest.h"
-#include "core/node/flash_meter.h"
-#include "core/recovery/clock_mark.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/node/startup/clock_mark.h"
+#include "core/node/upkeep/flash_meter.h"
 #include "core/storage/sstable/stray_files.h"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The ring's MQTT rules at /api/v1/mqtt, and this node's rejected messages at /api/v1/mqtt/rejected.
 #pragma once
 
-#include "core/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

@@ -2,12 +2,12 @@
 #include "net/admin/node_report.h"
 
 #include "core/env/run_on.h"
+#include "core/features/retention/disk_forecast.h"
+#include "core/features/retention/retention.h"
+#include "core/features/retention/retention_hold.h"
+#include "core/features/uplink/uplinks.h"
 #include "core/membership/ring_keeper.h"
-#include "core/node/flash_meter.h"
-#include "core/retention/disk_forecast.h"
-#include "core/retention/retention.h"
-#include "core/retention/retention_hold.h"
-#include "core/uplink/uplinks.h"
+#include "core/node/upkeep/flash_meter.h"
 #include "net/admin/hung_disk.h"
 
 namespace ringlet::http {

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "core/backup/backups.h"
 #include "core/env/host_probe.h"
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/rollup/rollups.h"
+#include "core/features/uplink/uplinks.h"
 #include "core/node/node.h"
-#include "core/rollup/rollups.h"
-#include "core/uplink/uplinks.h"
+#include "core/snapshot/backups.h"
 
 namespace ringlet::http {
 

@@ -1,11 +1,11 @@
 // Relayed requests travel as bulk traffic: a piece of a firmware update must not delay heartbeats or clients.
 #include "net/admin/relay.h"
 
-#include "core/cluster/coordinator.h"
-#include "core/cluster/replicas.h"
+#include "core/catalog/catalog.h"
 #include "core/env/run_on.h"
 #include "core/membership/version_messages.h"
-#include "core/meta/catalog.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/replicas.h"
 #include "net/admin/answers.h"
 #include "net/admin/relay_message.h"
 

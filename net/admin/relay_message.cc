@@ -1,7 +1,7 @@
 // Both kinds share one envelope.
 #include "net/admin/relay_message.h"
 
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
 
 namespace ringlet::http {
 namespace {

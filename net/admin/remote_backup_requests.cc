@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
-#include "core/backup/auto_snapshots.h"
-#include "core/backup/restore_until.h"
 #include "core/base/json.h"
 #include "core/data/time_text.h"
+#include "core/features/backup/remote_backups.h"
+#include "core/features/backup/sealed_object.h"
 #include "core/node/node.h"
-#include "core/remote_backup/remote_backups.h"
-#include "core/remote_backup/sealed_object.h"
+#include "core/snapshot/auto_snapshots.h"
+#include "core/snapshot/restore_until.h"
 #include "net/admin/answers.h"
 #include "net/admin/store_field.h"
 

@@ -1,11 +1,11 @@
-// The report holds what a rolling restart needs to know of each node (NodeCondition in core/ring/restart_plan.h).
+// The report holds what a rolling restart needs to know of each node (NodeCondition in core/replication/rules/restart_plan.h).
 #include "net/admin/restart_requests.h"
 
 #include "core/base/json.h"
-#include "core/cluster/coordinator.h"
-#include "core/cluster/replicas.h"
 #include "core/env/run_on.h"
 #include "core/membership/missed_node.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/replicas.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 

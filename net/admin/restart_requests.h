@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

@@ -1,4 +1,4 @@
-// Roll-ups: tables that hold a row for each window of time of another (core/rollup/rollups.h).
+// Roll-ups: tables that hold a row for each window of time of another (core/features/rollup/rollups.h).
 //
 //   GET    /api/v1/rollups   {"rollups": [{"keyspace", "table", "into", "every_seconds", "state": filling, up to date or waiting,
 //                            "written_windows", "open_windows", "trouble"}]}; the others answer the same
@@ -6,7 +6,7 @@
 //   DELETE /api/v1/rollups   {"keyspace", "table": the one that is filled}
 #pragma once
 
-#include "core/rollup/rollups.h"
+#include "core/features/rollup/rollups.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/access/password_hash.h"
+#include "core/catalog/logins/password_hash.h"
 #include "net/http/limits.h"
 
 namespace ringlet::http {

@@ -11,8 +11,8 @@
 #include <map>
 #include <string>
 
+#include "core/catalog/access.h"
 #include "core/env/env.h"
-#include "core/meta/access.h"
 
 namespace ringlet::http {
 

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "core/backup/auto_snapshots.h"
-#include "core/backup/restore_until.h"
-#include "core/backup/ring_snapshots.h"
-#include "core/backup/snapshot_folder.h"
 #include "core/base/json.h"
 #include "core/data/time_text.h"
+#include "core/snapshot/auto_snapshots.h"
+#include "core/snapshot/restore_until.h"
+#include "core/snapshot/ring_snapshots.h"
+#include "core/snapshot/snapshot_folder.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 

@@ -1,10 +1,11 @@
 // The node's numbers as JSON.
 #include "net/admin/status_requests.h"
 
-#include "core/backup/auto_snapshots.h"
 #include "core/base/json.h"
-#include "core/node/flash_meter.h"
 #include "core/node/memory_plan.h"
+#include "core/node/startup/rebuild.h"
+#include "core/node/upkeep/flash_meter.h"
+#include "core/snapshot/auto_snapshots.h"
 #include "core/storage/sstable/stray_files.h"
 #include "net/admin/answers.h"
 #include "net/admin/clock_requests.h"

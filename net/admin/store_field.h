@@ -1,7 +1,7 @@
 // The `store` member of a request's body: how to reach a location. The audit log never shows it.
 #pragma once
 
-#include "core/store/store_address.h"
+#include "core/features/stores/store_address.h"
 #include "net/admin/json_body.h"
 
 namespace ringlet::http {

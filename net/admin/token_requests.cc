@@ -1,9 +1,9 @@
 // Each request responds with the list of tokens.
 #include "net/admin/token_requests.h"
 
-#include "core/access/api_tokens.h"
 #include "core/base/json.h"
-#include "core/meta/catalog_retry.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/catalog/logins/api_tokens.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 

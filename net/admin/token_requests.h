@@ -1,4 +1,4 @@
-// API tokens (core/access/api_tokens.h) at /api/v1/tokens. A secret is in the response that creates it, and nowhere else.
+// API tokens (core/catalog/logins/api_tokens.h) at /api/v1/tokens. A secret is in the response that creates it, and nowhere else.
 #pragma once
 
 #include "core/node/node.h"

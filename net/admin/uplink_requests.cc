@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "core/access/logins.h"
 #include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/catalog/logins/logins.h"
 #include "core/env/run_on.h"
-#include "core/uplink/uplinks.h"
+#include "core/features/uplink/uplinks.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/transport/tls_context.h"

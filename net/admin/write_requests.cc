@@ -5,7 +5,7 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/compression/gzip_stream.h"
-#include "core/ingest/schema/names.h"
+#include "core/features/ingest/schema/names.h"
 #include "net/admin/answers.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"

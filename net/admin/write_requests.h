@@ -6,7 +6,7 @@
 //   - a body is stored in slices as it arrives, so its size does not matter for memory. A line that is cut short is never stored
 #pragma once
 
-#include "core/ingest/service/ingest.h"
+#include "core/features/ingest/service/ingest.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {

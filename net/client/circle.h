@@ -1,7 +1,7 @@
 // Would rows come back that an uplink sends? Equal writes would then go round for ever. Pure.
 #pragma once
 
-#include "core/uplink/records.h"
+#include "core/features/uplink/records.h"
 #include "net/client/cql_codec.h"
 
 namespace ringlet::client {

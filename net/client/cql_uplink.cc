@@ -6,7 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/data/value.h"
-#include "core/uplink/target_schema.h"
+#include "core/features/uplink/target_schema.h"
 #include "net/client/circle.h"
 #include "net/client/type_match.h"
 #include "net/transport/tcp.h"

@@ -7,8 +7,8 @@
 #include <map>
 #include <memory>
 
-#include "core/uplink/records.h"
-#include "core/uplink/target.h"
+#include "core/features/uplink/records.h"
+#include "core/features/uplink/target.h"
 #include "net/client/cql_link.h"
 #include "net/loop/loop_executor.h"
 #include "net/transport/tls_client.h"

@@ -3,7 +3,7 @@
 // Always holds: an error keeps its code, and one that is not about the store's directory is not changed.
 #pragma once
 
-#include "core/store/object_store.h"
+#include "core/features/stores/object_store.h"
 
 namespace ringlet::client {
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "core/access/password_hash.h"
-#include "core/access/sha256.h"
 #include "core/base/must.h"
+#include "core/catalog/logins/password_hash.h"
+#include "core/catalog/logins/sha256.h"
 #include "core/data/time_text.h"
 
 namespace ringlet::client {

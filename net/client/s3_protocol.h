@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "core/store/object_store.h"
+#include "core/features/stores/object_store.h"
 #include "net/client/http_client.h"
 
 namespace ringlet::client {

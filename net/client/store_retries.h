@@ -6,7 +6,7 @@
 #include <chrono>
 #include <optional>
 
-#include "core/store/object_store.h"
+#include "core/features/stores/object_store.h"
 
 namespace ringlet::client {
 

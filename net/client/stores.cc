@@ -10,9 +10,9 @@
 #include <ctime>
 
 #include "core/base/utf8.h"
+#include "core/features/stores/disk_store.h"
 #include "core/os/os_disk.h"
 #include "core/os/os_error.h"
-#include "core/store/disk_store.h"
 #include "net/client/gateway_store.h"
 #include "net/client/s3_protocol.h"
 #include "net/client/store_retries.h"

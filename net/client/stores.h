@@ -3,7 +3,7 @@
 // Credentials come from the address alone: never from this process's environment or a metadata service.
 #pragma once
 
-#include "core/store/object_store.h"
+#include "core/features/stores/object_store.h"
 
 namespace ringlet::client {
 

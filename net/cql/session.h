@@ -108,7 +108,7 @@ struct SessionHost {
   ByteSemaphore* large_memory = nullptr;  // null: `memory` is enough for the largest request
   ShardId shard{0};
   std::function<bool()> is_cut_off = {};                 // from the ring's other nodes
-  const std::atomic<bool>* has_stepped_aside = nullptr;  // core/node/disk_failover.h
+  const std::atomic<bool>* has_stepped_aside = nullptr;  // core/node/upkeep/disk_failover.h
 };
 
 class Session {

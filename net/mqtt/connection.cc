@@ -1,10 +1,10 @@
 // All messages that arrive while earlier ones are being stored become the next batch.
 #include "net/mqtt/connection.h"
 
-#include "core/access/api_tokens.h"
-#include "core/access/logins.h"
 #include "core/base/checksum.h"
-#include "core/ingest/limits.h"
+#include "core/catalog/logins/api_tokens.h"
+#include "core/catalog/logins/logins.h"
+#include "core/features/ingest/limits.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "net/mqtt/limits.h"

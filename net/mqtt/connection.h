@@ -7,7 +7,7 @@
 //   - what is buffered is charged to Ingest::buffers(). When that is used up, the socket is not read
 #pragma once
 
-#include "core/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
 #include "net/mqtt/packet.h"
 #include "net/mqtt/sessions.h"
 #include "net/transport/seldom.h"

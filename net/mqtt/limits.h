@@ -1,4 +1,4 @@
-// The limits of the MQTT listener. Those of packets, topics and payloads are in core/ingest/limits.h.
+// The limits of the MQTT listener. Those of packets, topics and payloads are in core/features/ingest/limits.h.
 #pragma once
 
 #include <cstddef>

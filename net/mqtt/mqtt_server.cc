@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/node/node.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 #include "net/mqtt/limits.h"
 
 namespace ringlet::mqtt {

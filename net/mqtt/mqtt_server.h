@@ -14,7 +14,7 @@ inline constexpr Duration kStopWithin = millis(500);
 
 class MqttServer {
  public:
-  // The node has the services of core/ingest. Errc::locked if the port is taken.
+  // The node has the services of core/features/ingest. Errc::locked if the port is taken.
   static Result<std::unique_ptr<MqttServer>> open(Node& node, LoopExecutor& loop, const std::string& host,
                                                   uint16_t port, TlsServer& tls);
   uint16_t port() const { return listener_->port(); }

@@ -5,7 +5,7 @@
 
 #include "core/base/must.h"
 #include "core/base/utf8.h"
-#include "core/ingest/limits.h"
+#include "core/features/ingest/limits.h"
 #include "net/mqtt/limits.h"
 
 namespace ringlet::mqtt {

@@ -1,4 +1,4 @@
-// How messages stand in a connection between two nodes. What they say is their users' (core/cluster/rpc/messages.h).
+// How messages stand in a connection between two nodes. What they say is their users' (core/replication/rpc/messages.h).
 //
 // Frame, version 1 (little-endian): u32 length of what follows it; u8 kind: 1 request, 2 answer; u32 call; a request: u8 traffic,
 // u32 milliseconds that its caller will wait; then the message.

@@ -1,8 +1,8 @@
 // PeerNet: core/env/net.h over TCP, each connection under mutual TLS.
 //
 // Always holds
-//   - a request is sent to a node, or reaches the service, only while the list of keys makes that node a member (core/meta/node_keys.h)
-//   - a connection without a node's certificate is a guest, who may ask for admission (core/meta/admission.h) and nothing else: for some seconds, a few at a time
+//   - a request is sent to a node, or reaches the service, only while the list of keys makes that node a member (core/catalog/node_keys.h)
+//   - a connection without a node's certificate is a guest, who may ask for admission (core/peer/admission.h) and nothing else: for some seconds, a few at a time
 //   - each shard has connections of its own, one for each class of traffic: none waits for another's. They are made when first needed,
 //     and made again after a failure, not more often than ten times a second
 //   - a peer that is gone without a word is noticed within kPeerSilenceSeconds
@@ -16,9 +16,9 @@
 #include <mutex>
 #include <vector>
 
+#include "core/catalog/node_keys.h"
 #include "core/env/log.h"
-#include "core/meta/guest_net.h"
-#include "core/meta/node_keys.h"
+#include "core/peer/guest_net.h"
 #include "net/peer/peer_connection.h"
 #include "net/transport/certificate.h"
 #include "net/transport/seldom.h"

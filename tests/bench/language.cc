@@ -9,10 +9,10 @@
 #include <ctime>
 #include <limits>
 
+#include "core/features/features.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/query/processor.h"
-#include "core/services/services.h"
 #include "tests/unit/os_world.h"
 
 static thread_local uint64_t allocations = 0;

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/env/task_group.h"
-#include "core/local/local_store.h"
 #include "core/os/io_ring.h"
 #include "core/os/os_clock.h"
 #include "core/os/os_disk.h"
@@ -22,6 +21,7 @@
 #include "core/os/run_and_wait.h"
 #include "core/os/worker_executor.h"
 #include "core/storage/log/commit_log.h"
+#include "core/storage/metadata/local_store.h"
 #include "net/loop/loop_executor.h"
 
 using namespace ringlet;

@@ -1,11 +1,11 @@
 // How a node says that it is, while it serves.
 #include <doctest/doctest.h>
 
-#include "core/backup/auto_snapshots.h"
 #include "core/base/json.h"
-#include "core/health/health_monitor.h"
-#include "core/recovery/clock_mark.h"
-#include "core/rollup/rollups.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/rollup/rollups.h"
+#include "core/node/startup/clock_mark.h"
+#include "core/snapshot/auto_snapshots.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/health_requests.h"
 #include "tests/cql/with_node.h"

@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/cql/with_node.h"
-#include "tests/unit/cluster/ring_help.h"
+#include "tests/unit/replication/ring_help.h"
 
 using namespace ringlet;
 using namespace ringlet::cqltest;

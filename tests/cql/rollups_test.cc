@@ -1,5 +1,5 @@
 // What roll-ups compute, and what they keep when the source's values expire or are deleted.
-#include "core/rollup/rollups.h"
+#include "core/features/rollup/rollups.h"
 
 #include <doctest/doctest.h>
 

@@ -9,8 +9,8 @@
 #include <sstream>
 
 #include "core/base/must.h"
+#include "core/features/features.h"
 #include "core/node/node_options.h"
-#include "core/services/services.h"
 #include "tests/cql/statement_node.h"
 #include "tests/sim/sim_world.h"
 

@@ -3,9 +3,9 @@
 
 #include <set>
 
+#include "core/features/features.h"
 #include "core/membership/version_gate.h"
 #include "core/node/node_options.h"
-#include "core/services/services.h"
 #include "core/storage/sstable/sstable_source.h"
 #include "tests/cql/with_node.h"
 

@@ -1,7 +1,7 @@
 #include "tests/cql/with_node.h"
 
 #include "core/base/must.h"
-#include "core/services/services.h"
+#include "core/features/features.h"
 #include "tests/sim/node_driver.h"
 
 namespace ringlet::cqltest {

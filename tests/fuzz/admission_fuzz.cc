@@ -2,9 +2,9 @@
 #include <cstdint>
 
 #include "core/base/must.h"
+#include "core/catalog/node_keys.h"
 #include "core/membership/key_message.h"
-#include "core/meta/admission.h"
-#include "core/meta/node_keys.h"
+#include "core/peer/admission.h"
 
 using namespace ringlet;
 

@@ -8,8 +8,8 @@
 
 #include "core/base/crc32.h"
 #include "core/base/must.h"
-#include "core/cassandra/data_stream.h"
-#include "core/cassandra/statements.h"
+#include "core/formats/cassandra/data_stream.h"
+#include "core/formats/cassandra/statements.h"
 #include "core/storage/stream/merge_stream.h"
 #include "tests/fuzz/read_only_disk.h"
 

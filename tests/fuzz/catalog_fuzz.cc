@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/meta/catalog_command.h"
+#include "core/catalog/catalog_command.h"
 
 using namespace ringlet;
 

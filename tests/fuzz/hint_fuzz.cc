@@ -1,7 +1,7 @@
 // Any bytes as a file of hints: as they are, and as the payload of a sound record, or no mutation would ever be reached.
 #include <cstdint>
 
-#include "core/cluster/repair/hints.h"
+#include "core/replication/repair/hints.h"
 
 using namespace ringlet;
 

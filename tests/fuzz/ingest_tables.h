@@ -1,4 +1,4 @@
-// Tables of several layouts for the fuzzers of core/ingest, and the checks of what a source makes of its input.
+// Tables of several layouts for the fuzzers of core/features/ingest, and the checks of what a source makes of its input.
 #pragma once
 
 #include "core/base/murmur3.h"
@@ -6,8 +6,8 @@
 #include "core/cql/syntax/parser.h"
 #include "core/data/keys.h"
 #include "core/data/value.h"
-#include "core/ingest/point_source.h"
-#include "tests/unit/ingest/ingest_kit.h"
+#include "core/features/ingest/point_source.h"
+#include "tests/unit/features/ingest/ingest_kit.h"
 
 namespace ringlet::fuzz {
 

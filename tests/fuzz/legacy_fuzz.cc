@@ -4,12 +4,12 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/local/record_log.h"
-#include "core/meta/catalog_command.h"
-#include "core/migrate/legacy_catalog.h"
-#include "core/migrate/legacy_lists.h"
-#include "core/migrate/legacy_sstable.h"
-#include "core/migrate/read_only_file.h"
+#include "core/catalog/catalog_command.h"
+#include "core/legacy/legacy_catalog.h"
+#include "core/legacy/legacy_lists.h"
+#include "core/legacy/legacy_sstable.h"
+#include "core/legacy/read_only_file.h"
+#include "core/storage/metadata/record_log.h"
 #include "core/storage/sstable/sstable_format.h"
 
 using namespace ringlet;

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/ingest/point_source.h"
+#include "core/features/ingest/point_source.h"
 #include "tests/fuzz/ingest_tables.h"
 
 using namespace ringlet;

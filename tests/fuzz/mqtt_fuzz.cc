@@ -2,9 +2,9 @@
 // among them go through rules for each kind of payload. The bytes are also tried as a filter, a stored rule and a stored token.
 #include <cstdint>
 
-#include "core/access/api_tokens.h"
 #include "core/base/must.h"
-#include "core/ingest/mqtt/message_source.h"
+#include "core/catalog/logins/api_tokens.h"
+#include "core/features/ingest/mqtt/message_source.h"
 #include "net/mqtt/packet.h"
 #include "tests/fuzz/ingest_tables.h"
 

@@ -1,5 +1,5 @@
 // Any bytes as a Parquet file: its rows, as values of several types, or an error.
-#include "core/parquet/parquet_reader.h"
+#include "core/formats/parquet/parquet_reader.h"
 #include "tests/fuzz/read_only_disk.h"
 
 using namespace ringlet;

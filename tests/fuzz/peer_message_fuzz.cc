@@ -4,8 +4,8 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/cluster/page_merge.h"
-#include "core/cluster/rpc/messages.h"
+#include "core/replication/page_merge.h"
+#include "core/replication/rpc/messages.h"
 
 using namespace ringlet;
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/raft/raft.h"
+#include "core/catalog/raft/raft.h"
 
 using namespace ringlet;
 using namespace ringlet::raft;

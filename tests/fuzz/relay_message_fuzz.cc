@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
 #include "net/admin/relay_message.h"
 
 using namespace ringlet;

@@ -4,9 +4,9 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/dataset/data_set_entries.h"
-#include "core/remote_backup/restore_mapping.h"
-#include "core/remote_backup/sealed_object.h"
+#include "core/features/backup/restore_mapping.h"
+#include "core/features/backup/sealed_object.h"
+#include "core/features/dataset/data_set_entries.h"
 
 using namespace ringlet;
 

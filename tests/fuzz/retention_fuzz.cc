@@ -2,10 +2,10 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/cluster/rpc/messages.h"
 #include "core/data/retention_limits.h"
-#include "core/env/peer_envelope.h"
-#include "core/retention/retention_record.h"
+#include "core/features/retention/retention_record.h"
+#include "core/peer/peer_envelope.h"
+#include "core/replication/rpc/messages.h"
 
 using namespace ringlet;
 

@@ -2,9 +2,9 @@
 // reached. What decodes is written and read again.
 #include <cstdint>
 
-#include "core/backup/ring_work.h"
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/snapshot/ring_work.h"
 
 using namespace ringlet;
 

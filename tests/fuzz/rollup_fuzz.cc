@@ -3,9 +3,9 @@
 #include <cstdint>
 
 #include "core/base/must.h"
-#include "core/rollup/rollup_plan.h"
-#include "core/rollup/rollup_record.h"
-#include "core/rollup/rollup_tally.h"
+#include "core/features/rollup/rollup_plan.h"
+#include "core/features/rollup/rollup_record.h"
+#include "core/features/rollup/rollup_tally.h"
 #include "core/storage/change_expiry.h"
 
 using namespace ringlet;

@@ -16,7 +16,7 @@
 #include "core/storage/sstable/sstable_format.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "tests/fuzz/read_only_disk.h"
-#include "tests/unit/shard/set_clock.h"
+#include "tests/unit/storage/shard/set_clock.h"
 
 using namespace ringlet;
 

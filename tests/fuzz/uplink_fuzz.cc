@@ -3,8 +3,8 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/meta/node_service.h"
-#include "core/uplink/messages.h"
+#include "core/features/uplink/messages.h"
+#include "core/peer/node_service.h"
 
 using namespace ringlet;
 

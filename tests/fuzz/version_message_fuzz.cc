@@ -1,12 +1,12 @@
 // Any bytes as a peer's version message or check-in, or as a waiting password. The checksum is made to hold, or nothing behind it would be reached.
 #include <cstdint>
 
-#include "core/access/waiting_password.h"
 #include "core/base/must.h"
-#include "core/env/peer_envelope.h"
+#include "core/catalog/logins/waiting_password.h"
 #include "core/membership/check_in.h"
 #include "core/membership/ring_split.h"
 #include "core/membership/version_messages.h"
+#include "core/peer/peer_envelope.h"
 
 using namespace ringlet;
 

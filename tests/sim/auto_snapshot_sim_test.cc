@@ -1,10 +1,10 @@
 // Snapshots that the node takes by itself before DROP and TRUNCATE, and when they go.
 #include <doctest/doctest.h>
 
-#include "core/backup/snapshot_folder.h"
 #include "core/base/limits.h"
 #include "core/data/time_text.h"
 #include "core/env/task_group.h"
+#include "core/snapshot/snapshot_folder.h"
 #include "core/storage/sstable/sstable.h"
 #include "core/storage/sstable/stray_files.h"
 #include "tests/sim/node_driver.h"

@@ -1,9 +1,9 @@
 // An uplink sends every row that its table still holds: after its backlog had to go, and after its target lacked a column.
 #include <algorithm>
 
-#include "core/health/health_monitor.h"
-#include "core/rollup/rollups.h"
-#include "core/shard/shard.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/rollup/rollups.h"
+#include "core/storage/shard/shard.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim::uplink {

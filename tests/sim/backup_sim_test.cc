@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
-#include "core/backup/backup_folder.h"
-#include "core/backup/snapshot_folder.h"
+#include "core/snapshot/backup_folder.h"
+#include "core/snapshot/snapshot_folder.h"
 #include "tests/sim/cuts.h"
 #include "tests/sim/snapshot_scene.h"
 

@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "core/base/ring_limits.h"
+#include "core/catalog/catalog.h"
 #include "core/env/seeded_rng.h"
-#include "core/meta/catalog.h"
 #include "tests/sim/replay_note.h"
 #include "tests/sim/sim_world.h"
 

@@ -4,7 +4,7 @@
 
 #include "core/data/value_index.h"
 #include "core/membership/repairs.h"
-#include "core/ring/quorum.h"
+#include "core/replication/rules/quorum.h"
 #include "tests/sim/cluster_trouble.h"
 #include "tests/sim/payloads.h"
 #include "tests/sim/register_oracle.h"

@@ -2,12 +2,12 @@
 // operator's mistake, one is restored in the table's place.
 #include <algorithm>
 
-#include "core/backup/backups.h"
-#include "core/backup/ring_snapshots.h"
-#include "core/meta/catalog.h"
-#include "core/remote_backup/remote_backups.h"
-#include "core/remote_backup/sealed_object.h"
-#include "core/store/disk_store.h"
+#include "core/catalog/catalog.h"
+#include "core/features/backup/remote_backups.h"
+#include "core/features/backup/sealed_object.h"
+#include "core/features/stores/disk_store.h"
+#include "core/snapshot/backups.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 

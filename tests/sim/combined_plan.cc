@@ -7,7 +7,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
-#include "core/ring/guardrails.h"
+#include "core/replication/rules/guardrails.h"
 
 namespace ringlet::sim::combined {
 namespace {

@@ -1,5 +1,5 @@
 // The roll-up of the combined simulation. An audit lets it catch up, and then judges all of its windows (combined_windows.h).
-#include "core/rollup/rollups.h"
+#include "core/features/rollup/rollups.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/combined_windows.h"
 #include "tests/sim/figures.h"

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "core/meta/catalog.h"
-#include "core/retention/retention.h"
-#include "core/retention/retention_hold.h"
+#include "core/catalog/catalog.h"
+#include "core/features/retention/retention.h"
+#include "core/features/retention/retention_hold.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "core/meta/catalog.h"
+#include "core/catalog/catalog.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 

@@ -4,7 +4,7 @@
 // --keep-days. Otherwise it must be there or be counted.
 #include <algorithm>
 
-#include "core/uplink/uplinks.h"
+#include "core/features/uplink/uplinks.h"
 #include "tests/sim/combined_features.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/uplink_target.h"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
 #include "tests/sim/figures.h"
 
 namespace ringlet::sim::combined {
@@ -111,7 +111,7 @@ std::set<int64_t> Writers::draw_times(const std::string& series, size_t count) {
   return times;
 }
 
-// Unless the key holds the whole series, a point may get a row of its own beside one with the same time (core/ingest/shared_time.h).
+// Unless the key holds the whole series, a point may get a row of its own beside one with the same time (core/features/ingest/shared_time.h).
 // So such points move to a free millisecond, and only the other ways of writing overwrite rows.
 std::set<int64_t> Writers::free_times(const std::string& series, std::set<int64_t> times, Way way) const {
   if (way == Way::cql || !has_nanos() || (way == Way::line_protocol && scene_.has_tags())) return times;

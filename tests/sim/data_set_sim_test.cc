@@ -1,11 +1,11 @@
 // Data sets on whole nodes: loaded, put in a table's place and taken back, while power fails at any moment.
 #include <doctest/doctest.h>
 
-#include "core/access/sha256.h"
+#include "core/catalog/logins/sha256.h"
 #include "core/data/data_set.h"
 #include "core/data/keys.h"
-#include "core/dataset/data_set_writer.h"
-#include "core/dataset/data_sets.h"
+#include "core/features/dataset/data_set_writer.h"
+#include "core/features/dataset/data_sets.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/snapshot_scene.h"
 

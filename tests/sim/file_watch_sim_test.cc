@@ -1,7 +1,7 @@
 // Somebody deletes files of the data directory while the node runs: it puts back what it still has, and a power cut after that loses nothing.
 #include <doctest/doctest.h>
 
-#include "core/backup/backup_folder.h"
+#include "core/snapshot/backup_folder.h"
 #include "tests/sim/file_work_scene.h"
 
 namespace ringlet::sim {

@@ -1,7 +1,7 @@
 // Line protocol and MQTT on a whole node: series that share a key and a time, and clocks that are or were wrong.
 #include <doctest/doctest.h>
 
-#include "core/ingest/service/mqtt_ingest.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
 #include "tests/sim/row_help.h"
 
 namespace ringlet::sim {

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "core/backup/ring_snapshots.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 #include "tests/sim/sim_world.h"
 
 namespace ringlet::sim {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/env/task_group.h"
-#include "core/local/local_store.h"
 #include "core/storage/log/commit_log.h"
+#include "core/storage/metadata/local_store.h"
 #include "tests/sim/sim_world.h"
 
 namespace ringlet::sim {

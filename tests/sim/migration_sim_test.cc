@@ -4,8 +4,8 @@
 #include <tuple>
 
 #include "core/base/limits.h"
-#include "core/migrate/migration.h"
-#include "core/migrate/migration_mark.h"
+#include "core/legacy/migration.h"
+#include "core/legacy/migration_mark.h"
 #include "tests/sim/cuts.h"
 #include "tests/sim/node_driver.h"
 #include "tests/sim/old_directory.h"

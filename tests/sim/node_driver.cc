@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include "core/data/keys.h"
+#include "core/features/features.h"
 #include "core/query/live_rows.h"
-#include "core/services/services.h"
 
 namespace ringlet::sim {
 namespace {

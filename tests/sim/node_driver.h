@@ -5,22 +5,22 @@
 #include <memory>
 #include <vector>
 
-#include "core/access/logins.h"
-#include "core/backup/auto_snapshots.h"
-#include "core/backup/snapshots.h"
-#include "core/cluster/coordinator.h"
+#include "core/catalog/logins/logins.h"
+#include "core/features/features.h"
 #include "core/membership/membership.h"
 #include "core/node/client_events.h"
-#include "core/node/flash_meter.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
+#include "core/node/startup/clock_mark.h"
+#include "core/node/startup/known_damage.h"
+#include "core/node/startup/rebuild.h"
+#include "core/node/upkeep/flash_meter.h"
 #include "core/query/processor.h"
 #include "core/query/trouble_log.h"
-#include "core/recovery/clock_mark.h"
-#include "core/recovery/known_damage.h"
-#include "core/recovery/rebuild.h"
-#include "core/services/services.h"
+#include "core/replication/coordinator.h"
+#include "core/snapshot/auto_snapshots.h"
+#include "core/snapshot/snapshots.h"
 #include "core/storage/sstable/stray_files.h"
 #include "tests/sim/data_model.h"
 #include "tests/sim/sim_world.h"
@@ -38,7 +38,7 @@ class NodeDriver {
 
   Task<Status> start(size_t shards);
   Task<Status> stop(Instant deadline = kNever);
-  // From the next start on, the node also runs the services of core/services, as in `ringlet serve`. Returns their options.
+  // From the next start on, the node also runs the services of core/features, as in `ringlet serve`. Returns their options.
   ServiceOptions& enable_services();
   // start() calls this itself, except on a node that has yet to be admitted to a ring.
   Task<Status> start_services();

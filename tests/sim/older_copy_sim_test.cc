@@ -1,7 +1,7 @@
 // Members whose directories go back to an older copy, catalogs that diverge because of that, and recoveries beside a running majority.
 #include <doctest/doctest.h>
 
-#include "core/health/health_monitor.h"
+#include "core/features/health/health_monitor.h"
 #include "core/membership/peers.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/site_scene.h"

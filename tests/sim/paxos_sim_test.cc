@@ -3,8 +3,8 @@
 // centre.
 #include <doctest/doctest.h>
 
-#include "core/cluster/paxos/paxos_acceptor.h"
 #include "core/membership/version_gate.h"
+#include "core/replication/paxos/paxos_acceptor.h"
 #include "tests/sim/cluster_trouble.h"
 #include "tests/sim/conditional_history.h"
 #include "tests/sim/cql_client.h"

@@ -1,10 +1,10 @@
 // Backups to a simulated disk and restores from it, while power fails, clocks jump and rings change size.
 #include <doctest/doctest.h>
 
-#include "core/remote_backup/remote_backups.h"
-#include "core/remote_backup/sealed_object.h"
-#include "core/rollup/rollups.h"
-#include "core/store/disk_store.h"
+#include "core/features/backup/remote_backups.h"
+#include "core/features/backup/sealed_object.h"
+#include "core/features/rollup/rollups.h"
+#include "core/features/stores/disk_store.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/retention_scene.h"
 #include "tests/sim/ring_scene.h"

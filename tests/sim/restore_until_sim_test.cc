@@ -1,9 +1,9 @@
 // Undoing mistakes: a restore up to a time, and a restore into a table that was created again after a DROP.
 #include <doctest/doctest.h>
 
-#include "core/backup/ring_snapshots.h"
-#include "core/backup/snapshot_folder.h"
 #include "core/data/retention_limits.h"
+#include "core/snapshot/ring_snapshots.h"
+#include "core/snapshot/snapshot_folder.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

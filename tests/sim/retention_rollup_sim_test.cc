@@ -1,7 +1,7 @@
 // Roll-ups of a table with retention: max_age waits for them, and what retention removes never changes a stored window.
-#include "core/meta/catalog_retry.h"
-#include "core/retention/retention.h"
-#include "core/rollup/rollups.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/features/retention/retention.h"
+#include "core/features/rollup/rollups.h"
 #include "tests/sim/retention_scene.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/site.h"

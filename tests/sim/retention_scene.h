@@ -6,8 +6,8 @@
 #include <functional>
 #include <map>
 
-#include "core/retention/retention.h"
-#include "core/retention/retention_hold.h"
+#include "core/features/retention/retention.h"
+#include "core/features/retention/retention_hold.h"
 #include "tests/sim/cql_client.h"
 
 namespace ringlet::sim::retention {

@@ -1,6 +1,6 @@
 // Retention on one node: the limits, whole rows, wrong timestamps and clocks, power cuts and restores.
-#include "core/health/health_monitor.h"
-#include "core/retention/retention.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/retention/retention.h"
 #include "tests/sim/retention_scene.h"
 
 namespace ringlet::sim::retention {

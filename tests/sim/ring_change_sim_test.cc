@@ -3,8 +3,8 @@
 #include <doctest/doctest.h>
 
 #include "core/base/murmur3.h"
-#include "core/cluster/paxos/paxos_turns.h"
 #include "core/membership/ring_keeper.h"
+#include "core/replication/paxos/paxos_turns.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

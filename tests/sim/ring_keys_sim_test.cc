@@ -1,13 +1,13 @@
 // Revocation and changes of the CA in simulated rings. certificates_sim_test.cc cuts the power under the real files.
 #include <doctest/doctest.h>
 
-#include "core/cluster/rpc/messages.h"
 #include "core/membership/key_message.h"
 #include "core/membership/membership.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
 #include "core/membership/version_messages.h"
+#include "core/replication/rpc/messages.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"

@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/membership/ring_keeper.h"
-#include "core/node/recover_role.h"
+#include "core/node/offline/recover_role.h"
 #include "tests/sim/site_scene.h"
 #include "tests/sim/statement_scene.h"
 

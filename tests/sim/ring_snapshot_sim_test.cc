@@ -1,7 +1,7 @@
 // Snapshots and restores of a whole ring, while machines lose power.
 #include <doctest/doctest.h>
 
-#include "core/backup/ring_snapshots.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

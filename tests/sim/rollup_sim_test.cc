@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "core/rollup/rollups.h"
+#include "core/features/rollup/rollups.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/site.h"
 

@@ -3,10 +3,10 @@
 
 #include "core/base/limits.h"
 #include "core/env/task_group.h"
+#include "core/features/features.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/query/processor.h"
-#include "core/services/services.h"
 #include "tests/sim/sim_world.h"
 
 using namespace ringlet;

@@ -1,8 +1,8 @@
-// Services on simulated nodes: their hooks, their shutdown, and the standard list of core/services.
+// Services on simulated nodes: their hooks, their shutdown, and the standard list of core/features.
 #include <doctest/doctest.h>
 
 #include "core/base/ring_limits.h"
-#include "core/health/telemetry.h"
+#include "core/features/health/telemetry.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 

@@ -19,7 +19,7 @@ struct ClusterOptions {
   uint32_t factor = 3;
   size_t centers =
       1;  // data centres "dc0", "dc1", ..., which the machines are in by turns; each has `factor` copies then
-  bool services = false;  // every node runs the services of core/services
+  bool services = false;  // every node runs the services of core/features
   uint64_t steps_max = 200'000'000;
 };
 

@@ -1,7 +1,7 @@
 // What happens to the machines of a small site, for the tests of witnesses, recovery and fencing.
 #pragma once
 
-#include "core/node/recover_ring.h"
+#include "core/node/offline/recover_ring.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace ringlet::sim {

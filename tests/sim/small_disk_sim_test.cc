@@ -4,9 +4,9 @@
 
 #include <set>
 
-#include "core/backup/auto_snapshots.h"
-#include "core/backup/snapshot_folder.h"
 #include "core/base/murmur3.h"
+#include "core/snapshot/auto_snapshots.h"
+#include "core/snapshot/snapshot_folder.h"
 #include "core/storage/log/log_segments.h"
 #include "tests/sim/node_driver.h"
 

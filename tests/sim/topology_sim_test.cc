@@ -6,7 +6,7 @@
 #include "core/membership/rebalance.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
-#include "core/ring/token_allocator.h"
+#include "core/replication/rules/token_allocator.h"
 #include "tests/sim/statement_scene.h"
 
 namespace ringlet::sim {

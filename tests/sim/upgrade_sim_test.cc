@@ -4,9 +4,9 @@
 
 #include <map>
 
+#include "core/catalog/data_format.h"
 #include "core/membership/invitations.h"
 #include "core/membership/version_gate.h"
-#include "core/recovery/data_format.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"

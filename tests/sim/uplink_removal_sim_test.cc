@@ -1,5 +1,5 @@
 // An uplink whose table loses a column or all its rows, is restored, or is left out while the target is away.
-#include "core/backup/ring_snapshots.h"
+#include "core/snapshot/ring_snapshots.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim::uplink {

@@ -1,10 +1,10 @@
 // One uplink for a ring: every row arrives, about once while the ring is healthy, whatever fails on either side.
 #include <doctest/doctest.h>
 
-#include "core/backup/ring_snapshots.h"
 #include "core/base/murmur3.h"
-#include "core/shard/shard.h"
-#include "core/uplink/uplinks.h"
+#include "core/features/uplink/uplinks.h"
+#include "core/snapshot/ring_snapshots.h"
+#include "core/storage/shard/shard.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/uplink_target.h"
 

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/uplink/uplinks.h"
+#include "core/features/uplink/uplinks.h"
 #include "tests/sim/live_cells.h"
 #include "tests/sim/uplink_target.h"
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "core/health/health_monitor.h"
-#include "core/uplink/uplinks.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/uplink/uplinks.h"
 #include "tests/sim/uplink_scene.h"
 
 namespace ringlet::sim::uplink {

@@ -10,10 +10,10 @@
 #include <set>
 #include <string>
 
-#include "core/uplink/records.h"
-#include "core/uplink/target.h"
-#include "core/uplink/target_schema.h"
-#include "core/uplink/uplinks.h"
+#include "core/features/uplink/records.h"
+#include "core/features/uplink/target.h"
+#include "core/features/uplink/target_schema.h"
+#include "core/features/uplink/uplinks.h"
 #include "tests/sim/site.h"
 
 namespace ringlet::sim {

@@ -5,7 +5,7 @@
 #include <array>
 #include <string>
 
-#include "core/recovery/foreign_files.h"
+#include "core/node/startup/foreign_files.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/file_work_scene.h"
 

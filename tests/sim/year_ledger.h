@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/checksum.h"
-#include "core/uplink/target.h"
+#include "core/features/uplink/target.h"
 #include "tests/sim/sim_world.h"
 #include "tests/sim/year_calendar.h"
 

@@ -10,8 +10,8 @@
 #include <map>
 #include <set>
 
-#include "core/health/health_monitor.h"
-#include "core/uplink/uplinks.h"
+#include "core/features/health/health_monitor.h"
+#include "core/features/uplink/uplinks.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/figures.h"
 #include "tests/sim/ring_scene.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/rollup/rollups.h"
+#include "core/features/rollup/rollups.h"
 #include "core/storage/sstable/sstable.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/year_calendar.h"

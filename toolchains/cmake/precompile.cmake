@@ -42,18 +42,19 @@ set(data core/data/schema.h core/data/mutation.h core/env/env.h)
 set(storage core/storage/engine.h core/storage/sstable/sstable.h core/storage/log/commit_log.h)
 ringlet_header_set(base)
 ringlet_header_set(data    HEADERS ${data}
-                           FOR core/timestamp core/local core/raft core/meta core/ring core/access core/cassandra core/parquet core/lake net/client
-                               net/peer)
+                           FOR core/time core/storage/metadata core/catalog/raft core/catalog core/catalog/logins core/peer
+                               core/replication/rules core/formats/cassandra core/formats/parquet core/features/lake net/client net/peer)
 ringlet_header_set(cql     HEADERS core/cql/syntax/ast_data.h core/cql/syntax/render.h core/cql/expr/row_input.h core/cql/expr/terms.h
                                    core/cql/expr/functions.h core/cql/plan/restrictions.h
                            FOR core/cql)
-ringlet_header_set(storage HEADERS ${storage} FOR core/storage core/shard core/retention core/migrate)
-ringlet_header_set(cluster HEADERS core/cluster/replica.h core/cluster/replicated_write.h core/meta/catalog.h
-                           FOR core/cluster core/recovery core/backup core/membership ringlet_planted)
+ringlet_header_set(storage HEADERS ${storage} FOR core/storage core/storage/shard core/features/retention core/legacy)
+ringlet_header_set(cluster HEADERS core/replication/replica.h core/replication/replicated_write.h core/catalog/catalog.h
+                           FOR core/replication core/node/startup core/snapshot core/membership ringlet_planted)
 ringlet_header_set(query   HEADERS core/query/prepared.h core/query/processor.h core/query/system/system_tables.h
-                           FOR core/query core/uplink core/ingest net/cql net/mqtt)
+                           FOR core/query core/features/uplink core/features/ingest net/cql net/mqtt)
 ringlet_header_set(node    HEADERS core/base/json.h core/node/node.h core/query/processor.h
-                           FOR core/node core/dataset core/rollup core/health core/remote_backup core/services net/admin)
+                           FOR core/node core/features/dataset core/features/rollup core/features/health core/features/backup
+                               core/features net/admin)
 ringlet_header_set(cli     HEADERS ${data} core/base/json.h cli/client/admin_client.h cli/client/cql_client.h cli/words/command_line.h
                            FOR ringlet ringlet_cli_parts)
 ringlet_header_set(tests   EXCEPTIONS HEADERS ${data} ${storage} filesystem random doctest/doctest.h)

@@ -1,9 +1,9 @@
 # Optimisation by folder. Everything that a request, a row or a block passes through is built for speed. The folders below run once per
 # command, schema change, start or background job. They are built for size, which compiles sooner and leaves less to flash and to page in.
 set(RINGLET_COLD_FOLDERS
-    cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/backup core/cassandra core/dataset core/health
-    core/lake core/local core/membership core/migrate core/query/ddl core/query/system core/raft core/recovery core/remote_backup
-    core/retention core/services core/store)
+    cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
+    core/features/dataset core/features/health core/features/lake core/features/retention core/features/stores core/formats/cassandra
+    core/legacy core/membership core/node/offline core/node/startup core/query/ddl core/query/system core/snapshot core/storage/metadata)
 # Requests do enter through two of them: writes and queries over HTTP, and the messages of peers.
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers")
 

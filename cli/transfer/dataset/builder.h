@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "cli/transfer/import_source.h"
-#include "core/dataset/data_set_manifest.h"
+#include "core/catalog/format_version.h"
 #include "core/env/disk.h"
-#include "core/meta/format_version.h"
+#include "core/features/dataset/data_set_manifest.h"
 
 namespace ringlet::cli {
 

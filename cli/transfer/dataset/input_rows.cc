@@ -6,8 +6,8 @@
 #include "cli/client/cell_text.h"
 #include "cli/transfer/dataset/json_records.h"
 #include "core/data/json_value.h"
+#include "core/formats/parquet/parquet_reader.h"
 #include "core/os/os_disk.h"
-#include "core/parquet/parquet_reader.h"
 
 namespace ringlet::cli {
 namespace {

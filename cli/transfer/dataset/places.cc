@@ -3,7 +3,7 @@
 
 #include "cli/client/progress.h"
 #include "cli/transfer/dataset/builder.h"
-#include "core/access/sha256.h"
+#include "core/catalog/logins/sha256.h"
 #include "net/client/stores.h"
 #include "net/client/whole_file.h"
 

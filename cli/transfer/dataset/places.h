@@ -1,7 +1,7 @@
 // Publishing a data set to a directory, an S3 bucket or a web server.
 #pragma once
 
-#include "core/store/store_address.h"
+#include "core/features/stores/store_address.h"
 
 namespace ringlet::cli {
 

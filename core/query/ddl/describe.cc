@@ -9,7 +9,7 @@
 #include "core/data/identifier.h"
 #include "core/data/value.h"
 #include "core/query/system/system_tables.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {

@@ -4,7 +4,7 @@
 #include "core/cql/syntax/ast.h"
 #include "core/data/schema.h"
 #include "core/query/result.h"
-#include "core/ring/node_info.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet {
 

@@ -7,7 +7,7 @@
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/statement_properties.h"
 #include "core/query/system/system_tables.h"
-#include "core/ring/placement.h"
+#include "core/replication/rules/placement.h"
 
 namespace ringlet {
 namespace {

@@ -5,8 +5,8 @@
 //   - who may not see a role is not told whether there is one
 #pragma once
 
+#include "core/catalog/catalog_command.h"
 #include "core/cql/syntax/ast.h"
-#include "core/meta/catalog_command.h"
 #include "core/query/result.h"
 
 namespace ringlet {

@@ -2,7 +2,7 @@
 // catalog is faster.
 #include "core/query/ddl/role_statements.h"
 
-#include "core/access/password_hash.h"
+#include "core/catalog/logins/password_hash.h"
 #include "core/query/ddl/role_plans.h"
 
 namespace ringlet {

@@ -5,12 +5,12 @@
 #include <map>
 #include <string>
 
+#include "core/catalog/catalog.h"
 #include "core/cql/syntax/ast.h"
 #include "core/env/rng.h"
-#include "core/meta/catalog.h"
 #include "core/query/result.h"
-#include "core/ring/guardrails.h"
-#include "core/shard/shard.h"
+#include "core/replication/rules/guardrails.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet {
 

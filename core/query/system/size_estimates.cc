@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/catalog/ring.h"
 #include "core/data/change_log.h"
 #include "core/data/keys.h"
-#include "core/meta/ring.h"
 #include "core/query/live_rows.h"
 #include "core/query/system/system_views.h"
-#include "core/ring/consistency.h"
+#include "core/replication/rules/consistency.h"
 
 namespace ringlet {
 namespace {

@@ -1,7 +1,7 @@
 // Rows of system_auth: the catalog's roles as tools expect to read them. Passwords are not among them. Private to core/query.
 #pragma once
 
-#include "core/meta/access.h"
+#include "core/catalog/access.h"
 #include "core/query/system/system_rows.h"
 
 namespace ringlet {

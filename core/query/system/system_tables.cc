@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/catalog/ring.h"
 #include "core/data/value_index.h"
-#include "core/meta/ring.h"
 #include "core/query/system/size_estimates.h"
 #include "core/query/system/system_auth_rows.h"
 #include "core/query/system/system_rows.h"

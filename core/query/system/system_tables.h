@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "core/meta/catalog.h"
+#include "core/catalog/catalog.h"
 #include "core/query/read_source.h"
-#include "core/ring/node_info.h"
-#include "core/shard/shard.h"
+#include "core/replication/rules/node_info.h"
+#include "core/storage/shard/shard.h"
 
 namespace ringlet {
 

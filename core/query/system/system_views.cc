@@ -5,12 +5,12 @@
 #include <cmath>
 
 #include "core/base/limits.h"
+#include "core/catalog/ring.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/retention_limits.h"
-#include "core/meta/ring.h"
 #include "core/query/prepared.h"
-#include "core/ring/consistency.h"
-#include "core/shard/statement_run.h"
+#include "core/replication/rules/consistency.h"
+#include "core/storage/shard/statement_run.h"
 
 namespace ringlet {
 namespace {

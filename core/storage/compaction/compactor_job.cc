@@ -3,9 +3,9 @@
 
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
-#include "core/local/disk_plan.h"
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/engine.h"
+#include "core/storage/metadata/disk_plan.h"
 #include "core/storage/sstable/sstable_salvage.h"
 #include "core/storage/sstable/stray_files.h"
 #include "core/storage/table_removals.h"

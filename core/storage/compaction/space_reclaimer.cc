@@ -5,8 +5,8 @@
 
 #include "core/data/data_set.h"
 #include "core/env/run_on.h"
-#include "core/local/disk_plan.h"
 #include "core/storage/compaction/plan_inputs.h"
+#include "core/storage/metadata/disk_plan.h"
 #include "core/storage/retention/slice_inputs.h"
 
 namespace ringlet {

@@ -50,7 +50,7 @@ struct LogOptions {
   uint64_t segment_bytes = 8u << 20;
   uint64_t bytes_max = 64u << 20;  // past it, the oldest segments' tables are asked to flush
   uint64_t reserve_segments =
-      4;  // the space of so many is kept back for when the disk is full (core/local/disk_reserve.h)
+      4;  // the space of so many is kept back for when the disk is full (core/storage/metadata/disk_reserve.h)
 };
 
 // How much of a segment a memtable still needs: bytes of the records themselves. A flush gives the whole list back.

@@ -12,8 +12,8 @@
 #include <set>
 #include <utility>
 
-#include "core/local/local_store.h"
 #include "core/storage/log/commit_log.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

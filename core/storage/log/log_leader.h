@@ -5,11 +5,11 @@
 #include <atomic>
 #include <functional>
 
-#include "core/local/disk_reserve.h"
 #include "core/storage/log/log_files.h"
 #include "core/storage/log/log_group.h"
 #include "core/storage/log/log_queue.h"
 #include "core/storage/log/log_tail.h"
+#include "core/storage/metadata/disk_reserve.h"
 
 namespace ringlet {
 

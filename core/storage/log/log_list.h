@@ -12,7 +12,7 @@
 #include <map>
 #include <optional>
 
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/local/disk_plan.h"
 #include "core/storage/compaction/compactor.h"
 #include "core/storage/flusher.h"
+#include "core/storage/metadata/disk_plan.h"
 #include "core/storage/retention/cut_run.h"
 #include "core/storage/retention/duplicates.h"
 #include "core/storage/retention/slice_inputs.h"

@@ -1,4 +1,4 @@
-// Cutter: carries out retention in one shard. The node (core/retention) decides the horizons; the Cutter hides what is below them at once,
+// Cutter: carries out retention in one shard. The node (core/features/retention) decides the horizons; the Cutter hides what is below them at once,
 // and then removes it from the files.
 //
 // Always holds

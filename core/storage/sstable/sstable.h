@@ -48,7 +48,7 @@ struct PartitionWatch {
 };
 
 inline constexpr uint32_t kNewestSstablesFormat =
-    2;  // the format version (core/meta/format_version.h) of sstable version 5
+    2;  // the format version (core/catalog/format_version.h) of sstable version 5
 
 struct SstableOptions {
   FileId id;

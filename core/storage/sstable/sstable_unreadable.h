@@ -7,7 +7,7 @@
 
 #include <memory>
 
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 #include "core/storage/sstable/sstable.h"
 
 namespace ringlet {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/env/disk.h"
-#include "core/local/local_store.h"
+#include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 

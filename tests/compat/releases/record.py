@@ -313,7 +313,7 @@ SCENES = [stopped, killed, killed_after_flush, services, ring, sensors, ring_upl
 
 
 def scenes_of(release):
-    """A release plays the scenes whose features it has. Only 49c4b78 needs `tiny`, because core/migrate reads no other release."""
+    """A release plays the scenes whose features it has. Only 49c4b78 needs `tiny`, because core/legacy reads no other release."""
     return {"49c4b78": [*SCENES[:3], tiny], "c8fff28": SCENES[:5]}.get(release, SCENES)
 
 

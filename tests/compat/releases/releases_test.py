@@ -213,7 +213,7 @@ def services(folder, answers):
 
 
 def make_hints_recent(path):
-    """Hints are dropped after three hours, so each record gets the present time (core/local/record_log.h). Its mutation stays as it is."""
+    """Hints are dropped after three hours, so each record gets the present time (core/storage/metadata/record_log.h). Its mutation stays as it is."""
     content, at = bytearray(path.read_bytes()), 16
     while at + 24 <= len(content):
         struct.pack_into("<Q", content, at + 16, int(time.time() * 1e6))

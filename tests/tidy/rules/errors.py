@@ -11,10 +11,10 @@ ALLOWED = {
     "cli/transfer/table_comparison.cc": "it rewords advice for the other cluster's flags, and decides nothing else",
     "core/base/error_payload.cc": "it removes the advice that the payload quotes",
     "core/cql/syntax/cursor.cc": "it completes a message that it is building",
-    "core/lake/lake_snapshot.cc": "it rewords a path, and decides nothing else",
-    "core/local/sqlite_database.cc": "it avoids naming a path twice, and decides nothing else",
+    "core/features/lake/lake_snapshot.cc": "it rewords a path, and decides nothing else",
+    "core/storage/metadata/sqlite_database.cc": "it avoids naming a path twice, and decides nothing else",
     "core/query/select.cc": "it inserts a clause into a message, and decides nothing else",
-    "core/remote_backup/remote_backups_work.cc": "it rewords a snapshot's name, and decides nothing else",
+    "core/features/backup/remote_backups_work.cc": "it rewords a snapshot's name, and decides nothing else",
 }
 
 

@@ -31,7 +31,17 @@ def folder_table(tree):
 
 
 def folder_of(path, table):
-    return next((f for f in table if path.startswith(f + "/")), None)
+    return max((f for f in table if path.startswith(f + "/")), key=len, default=None)
+
+
+def below(folder, table):
+    """The folders that it links, directly or through others."""
+    found, todo = set(), [folder]
+    while todo:
+        links = (table.get(todo.pop(), set()) & table.keys()) - found
+        found |= links
+        todo += links
+    return found
 
 
 def includes(tree, path):
@@ -48,11 +58,12 @@ def check_directions(tree):
         if own is None:
             found.append(f"{path}:1: lies in no folder that CMakeLists.txt names")
             continue
+        allowed = below(own, table)
         for line, ours, name in includes(tree, path):
             target = folder_of(name, table)
             if ours and target is None:
                 found.append(f"{path}:{line}: includes {name}, which is in no library of core/ or net/")
-            elif ours and target != own and target not in table[own]:
+            elif ours and target != own and target not in allowed:
                 found.append(f"{path}:{line}: {own} may not include {target} (CMakeLists.txt does not link it)")
     return found
 
@@ -71,6 +82,22 @@ def check_acyclic(tree):
     for folder in table:
         visit(folder, [])
     return found
+
+
+def check_features_on_top(tree):
+    """Whatever CMakeLists.txt links."""
+    return [f"{path}:{line}: includes {name}, but features sit above the rest of core/: use a hook of core/node/early_feature.h"
+            for path in tree.cpp(under="core/") if not path.startswith("core/features/")
+            for line, _, name in includes(tree, path) if name.startswith("core/features/")]
+
+
+def check_top_folders_acyclic(tree):
+    """A listing of core/ shows the layers only if no two of its folders link each other through their subfolders."""
+    table, top = folder_table(tree), {}
+    for folder, links in table.items():
+        name = "/".join(folder.split("/")[:2])
+        top.setdefault(name, set()).update({"/".join(link.split("/")[:2]) for link in links} - {name})
+    return [f"CMakeLists.txt:1: {name} links itself through another top folder" for name in sorted(top) if name in below(name, top)]
 
 
 def check_libraries(tree):
@@ -121,13 +148,18 @@ RULES = [
          {"core/storage/planted.cc": '#include "core/base/bytes.h"\n#include <vector>\n'}),
     Rule("folders link in one direction", check_acyclic,
          [{"CMakeLists.txt": "ringlet_folder(core/base LINKS core/env)\nringlet_folder(core/env LINKS core/base)\n"}]),
+    Rule("nothing below the features includes them", check_features_on_top,
+         [{"core/node/planted.cc": '#include "core/features/uplink/uplinks.h"\n'}],
+         {"core/features/rollup/planted.cc": '#include "core/features/retention/retention.h"\n'}),
+    Rule("the top folders of core are layers", check_top_folders_acyclic,
+         [{"CMakeLists.txt": "ringlet_folder(core/a/x LINKS core/b)\nringlet_folder(core/b LINKS core/a/y)\n"}]),
     Rule("a library is included only where it belongs", check_libraries,
          [{"core/cql/planted.cc": "#include <sqlite3.h>\n"}, {"net/http/planted.cc": "#include <nlohmann/json.hpp>\n"},
           {"core/storage/planted.cc": '#include "core/base/json.h"\n'}, {"core/env/planted.cc": "#include <toml++/toml.h>\n"},
           {"net/cql/planted.cc": "#include <doctest/doctest.h>\n"}],
          {"net/cql/planted.cc": "#include <lz4.h>\n"}),
     Rule("heavy headers stay in .cc files", check_heavy_headers,
-         [{"net/cql/planted.h": "// x\n#include <lz4.h>\n"}, {"core/local/planted.h": "// x\n#include <sqlite3.h>\n"},
+         [{"net/cql/planted.h": "// x\n#include <lz4.h>\n"}, {"core/storage/metadata/planted.h": "// x\n#include <sqlite3.h>\n"},
           {"net/http/planted.h": '// x\n#include "core/base/json.h"\n'}]),
     Rule("nothing includes tests", check_tests_not_included,
          [{"cli/planted.cc": '#include "tests/sim/sim_disk.h"\n'}]),

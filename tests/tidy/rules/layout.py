@@ -21,13 +21,13 @@ def check_top_level(tree):
 
 
 def check_second_level(tree):
-    allowed = set(folder_table(tree)) | {f"tests/{name}" for name in TESTS}
+    allowed = {"/".join(folder.split("/")[:2]) for folder in folder_table(tree)} | {f"tests/{name}" for name in TESTS}
     return [f"{folder}:1: not a folder of the agreed layout" for folder in sorted(folders_of(tree, 2))
             if folder.startswith(("core/", "net/", "tests/")) and folder not in allowed]
 
 
 def check_readmes(tree):
-    deep = {f for f in folders_of(tree, 2) if f.startswith(("core/", "net/", "tests/"))}
+    deep = {f for f in folders_of(tree, 2) if f.startswith(("core/", "net/", "tests/"))} | (set(folder_table(tree)) & folders_of(tree, 3))
     return [f"{folder}:1: has no README.md" for folder in sorted((folders_of(tree, 1) | deep) - WITHOUT_README)
             if f"{folder}/README.md" not in tree.texts]
 
@@ -73,9 +73,9 @@ def check_data_format(tree):
     medium = (tree.texts.get("core/FORMATS.md") or "").partition("## On the wire")[0]
     versions = [line.split("|")[3].strip() for line in medium.splitlines() if line.count("|") > 3]
     checksum = f"{zlib.crc32(';'.join(filter(None, versions)).encode()):08x}"
-    if f"stored formats: {checksum}" in (tree.texts.get("core/meta/format_version.cc") or ""):
+    if f"stored formats: {checksum}" in (tree.texts.get("core/catalog/format_version.cc") or ""):
         return []
-    return [f"core/meta/format_version.cc:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
+    return [f"core/catalog/format_version.cc:1: the versions of stored formats have changed: follow core/FORMATS.md, then note {checksum} here"]
 
 
 GROUP = re.compile(r"[\w-]+ +(ci|idle|long) +\d+ +(-|\w+:[\w,]+(\+\w+:[\w,]+)*) +\S")

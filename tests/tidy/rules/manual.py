@@ -61,9 +61,9 @@ def check_readme_length(tree: Tree) -> list[str]:
 
 
 def check_findings(tree: Tree) -> list[str]:
-    codes = {code for path in tree.cpp(under="core/health/") for code in re.findall(r'\{"(\w+)", \1\b', tree.texts[path])}
+    codes = {code for path in tree.cpp(under="core/features/health/") for code in re.findall(r'\{"(\w+)", \1\b', tree.texts[path])}
     if not codes:
-        return ["core/health/findings.cc:1: this rule cannot find the table of findings"]
+        return ["core/features/health/findings.cc:1: this rule cannot find the table of findings"]
     return [f"{TROUBLESHOOTING}:1: no heading for the finding {code}" for code in sorted(codes - anchors_of(tree.texts.get(TROUBLESHOOTING) or ""))]
 
 
@@ -77,6 +77,6 @@ RULES = [
          {"web/docs/a.md": "\n", CONTENTS: "- [A](a.md): a page.\n"}),
     Rule(f"README.md has at most {README_WORDS_MAX} words", check_readme_length, [{"README.md": "word " * (README_WORDS_MAX + 1)}],
          {"README.md": "word " * README_WORDS_MAX}),
-    Rule("every health finding has a section in the manual", check_findings, [{"core/health/findings.cc": '{"a_b", a_b}\n'}, {}],
-         {"core/health/findings.cc": '{"a_b", a_b, true}\n', TROUBLESHOOTING: "## a_b\n"}),
+    Rule("every health finding has a section in the manual", check_findings, [{"core/features/health/findings.cc": '{"a_b", a_b}\n'}, {}],
+         {"core/features/health/findings.cc": '{"a_b", a_b, true}\n', TROUBLESHOOTING: "## a_b\n"}),
 ]

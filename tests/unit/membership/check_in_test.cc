@@ -4,9 +4,9 @@
 #include <doctest/doctest.h>
 
 #include "core/membership/ring_split.h"
-#include "core/ring/current_copies.h"
-#include "core/ring/majority_time.h"
-#include "core/ring/restart_plan.h"
+#include "core/replication/rules/current_copies.h"
+#include "core/replication/rules/restart_plan.h"
+#include "core/time/majority_time.h"
 
 namespace ringlet {
 namespace {

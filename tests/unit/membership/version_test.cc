@@ -1,10 +1,10 @@
 // The bytes that releases exchange about their versions, and the decision to finalize.
 #include <doctest/doctest.h>
 
-#include "core/cluster/rpc/messages.h"
+#include "core/catalog/catalog_command.h"
 #include "core/membership/version_plan.h"
-#include "core/meta/admission.h"
-#include "core/meta/catalog_command.h"
+#include "core/peer/admission.h"
+#include "core/replication/rpc/messages.h"
 
 namespace ringlet {
 namespace {

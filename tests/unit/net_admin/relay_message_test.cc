@@ -3,9 +3,9 @@
 
 #include <doctest/doctest.h>
 
-#include "core/backup/ring_work.h"
-#include "core/cluster/rpc/messages.h"
-#include "core/env/peer_envelope.h"
+#include "core/peer/peer_envelope.h"
+#include "core/replication/rpc/messages.h"
+#include "core/snapshot/ring_work.h"
 
 using namespace ringlet;
 using namespace ringlet::http;

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/ingest/limits.h"
+#include "core/features/ingest/limits.h"
 
 namespace ringlet::mqtt {
 namespace {

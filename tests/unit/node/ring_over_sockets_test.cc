@@ -5,12 +5,12 @@
 
 #include "cli/serve/machine.h"
 #include "core/base/murmur3.h"
-#include "core/cluster/replicas.h"
+#include "core/features/features.h"
 #include "core/membership/membership.h"
 #include "core/node/node.h"
 #include "core/node/node_options.h"
 #include "core/os/run_and_wait.h"
-#include "core/services/services.h"
+#include "core/replication/replicas.h"
 #include "tests/sim/data_model.h"
 #include "tests/unit/transport/tls_pair.h"
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/meta/catalog_command.h"
+#include "core/catalog/catalog_command.h"
 #include "tests/sim/data_model.h"
 
 using namespace ringlet;

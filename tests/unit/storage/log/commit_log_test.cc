@@ -7,9 +7,9 @@
 #include <random>
 
 #include "core/env/task_group.h"
-#include "core/local/local_store.h"
 #include "core/storage/log/commit_log_format.h"
 #include "core/storage/log/log_segments.h"
+#include "core/storage/metadata/local_store.h"
 #include "tests/unit/os_world.h"
 
 namespace ringlet {

@@ -1,0 +1,97 @@
+// Every applied entry has a position, so a lookup needs the exact index.
+#include "core/catalog/catalog_history.h"
+
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/catalog/applied_commands.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint8_t kCatalogHistoryVersion = 1;
+
+raft::LogIndex index_of(const CatalogPosition& position) { return position.applied.index; }
+
+}  // namespace
+
+void encode_catalog_position(const CatalogPosition& position, ByteWriter& out) {
+  for (const uint64_t field : {position.applied.index.raw, position.applied.term.raw, position.version.raw})
+    out.unsigned_vint(field);
+  out.big(position.command);
+}
+
+CatalogPosition decode_catalog_position(ByteReader& in) {
+  CatalogPosition position;
+  for (uint64_t* field : {&position.applied.index.raw, &position.applied.term.raw, &position.version.raw})
+    *field = in.unsigned_vint();
+  position.command = in.big<uint32_t>();
+  return position;
+}
+
+void CatalogHistory::append(const CatalogPosition& position) {
+  MUST(positions_.empty() || index_of(positions_.back()) < index_of(position));
+  positions_.push_back(position);
+  if (positions_.size() > kPositionsMax) positions_.pop_front();
+}
+
+void CatalogHistory::move_to(raft::Position applied, SchemaVersion version) {
+  while (!positions_.empty() && index_of(positions_.back()) >= applied.index) {
+    if (positions_.back().applied == applied && positions_.back().version == version) return;
+    positions_.pop_back();
+  }
+  append({.applied = applied, .version = version});
+}
+
+void CatalogHistory::follow(const raft::Output& output, const AppliedCommands& applied) {
+  auto outcome = applied.outcomes.begin();
+  for (const raft::Entry& entry : output.apply) {
+    CatalogPosition position = newest();
+    position.applied = {entry.index, entry.term};
+    if (std::holds_alternative<Bytes>(entry.content)) {
+      MUST(outcome != applied.outcomes.end());
+      if (const auto& [proposal, schema] = *outcome++; schema) {
+        position.version = (*schema)->version;
+        position.command = checksum32(proposal.bytes(), 0);
+      }
+    }
+    append(position);
+  }
+  if (output.install && output.applied) move_to(output.applied->at, applied.state.schema->version);
+}
+
+const CatalogPosition& CatalogHistory::newest() const {
+  MUST(!positions_.empty());
+  return positions_.back();
+}
+
+// A node that has applied nothing has whatever version it was rebuilt with.
+bool CatalogHistory::contradicts(const CatalogPosition& other) const {
+  const auto own = std::ranges::find(positions_, index_of(other), index_of);
+  if (own == positions_.end() || index_of(other).raw == 0) return false;
+  return own->applied.term != other.applied.term || own->version != other.version ||
+         (own->command != 0 && other.command != 0 && own->command != other.command);
+}
+
+Bytes CatalogHistory::encode() const {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kCatalogHistoryVersion);
+  for (const CatalogPosition& position : positions_) encode_catalog_position(position, out);
+  return bytes;
+}
+
+Result<CatalogHistory> CatalogHistory::decode(BytesView bytes) {
+  const auto corrupt = [] { return fail(Errc::corrupt, "metadata.db: the catalog's history is corrupt"); };
+  ByteReader in(bytes);
+  if (in.u8() != kCatalogHistoryVersion) return corrupt();
+  CatalogHistory history;
+  while (!in.done()) {
+    const CatalogPosition position = decode_catalog_position(in);
+    if (in.bad() || (!history.positions_.empty() && index_of(position) <= index_of(history.newest()))) return corrupt();
+    history.append(position);
+  }
+  return history;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,112 @@
+// A secret is "rl_" and its random bytes in hexadecimal.
+#include "core/catalog/logins/api_tokens.h"
+
+#include <algorithm>
+
+#include "core/base/must.h"
+#include "core/base/utf8.h"
+#include "core/catalog/logins/sha256.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint8_t kTokenVersion = 1;
+constexpr std::string_view kSecretPrefix = "rl_";
+
+Bytes hash_of_secret(std::string_view secret) {
+  Sha256 hash;
+  hash.add(secret);
+  Sha256Digest digest;
+  hash.finish(digest);
+  return {digest.begin(), digest.end()};
+}
+
+bool is_token_name(std::string_view name) {
+  const auto is_allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-' ||
+           c == '.';
+  };
+  return !name.empty() && name.size() <= kTokenNameBytesMax && std::ranges::all_of(name, is_allowed);
+}
+
+}  // namespace
+
+Bytes encode_token(const ApiToken& token) {
+  MUST(token.hash.size() == sizeof(Sha256Digest));
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kTokenVersion);
+  out.unsigned_vint(token.role.raw);
+  out.signed_vint(token.created.raw);
+  out.bytes(token.hash);
+  return bytes;
+}
+
+Result<ApiToken> decode_token(std::string_view name, BytesView bytes) {
+  ByteReader in(bytes);
+  if (const uint8_t version = in.u8(); version != kTokenVersion)
+    return fail(Errc::corrupt,
+                "an API token has version " + std::to_string(version) + ", and this release reads version 1");
+  ApiToken token{std::string(name), decode_role_id(in), Timestamp{in.signed_vint()},
+                 Bytes(in.bytes(sizeof(Sha256Digest)))};
+  if (in.bad() || !in.done()) return fail(Errc::corrupt, "an API token is malformed");
+  return token;
+}
+
+std::vector<ApiToken> tokens_in(const CatalogEntries& entries) {
+  std::vector<ApiToken> tokens;
+  for (const auto& [name, bytes] : entries_under(entries, kTokenEntryPrefix))
+    if (auto token = decode_token(name, bytes)) tokens.push_back(*std::move(token));
+  return tokens;
+}
+
+std::string token_secret(BytesView random) {
+  MUST(random.size() == kTokenRandomBytes);
+  return std::string(kSecretPrefix) + to_hex(random);
+}
+
+bool looks_like_token(std::string_view text) {
+  return text.starts_with(kSecretPrefix) && text.size() == kSecretPrefix.size() + 2 * kTokenRandomBytes;
+}
+
+Result<SetEntry> plan_new_token(const Schema& schema, const CatalogEntries& entries, const NewToken& wanted) {
+  if (!is_token_name(wanted.name))
+    return fail(Errc::invalid, "a token's name must be 1 to 64 letters, digits, underscores, hyphens or dots");
+  if (!schema.access)
+    return fail(Errc::invalid,
+                "passwords are off, so there are no roles and writes need no token: turn them on with `ringlet role "
+                "claim` first");
+  if (wanted.role.empty()) return fail(Errc::invalid, "a token belongs to a role: specify one");
+  const Role* role = schema.access->find(wanted.role);
+  if (role == nullptr) return fail(Errc::not_found, "there is no role " + printable(wanted.role) + ": create it first");
+  if (!role->login)
+    return fail(Errc::invalid, "the role " + printable(role->name) + " cannot log in: alter it WITH LOGIN = true");
+  const std::string entry = std::string(kTokenEntryPrefix) + wanted.name;
+  if (entries.contains(entry))
+    return fail(Errc::exists, "a token named " + wanted.name + " exists: revoke it, or choose another name");
+  if (entries_under(entries, kTokenEntryPrefix).size() >= kApiTokensMax)
+    return fail(Errc::invalid,
+                "the ring has " + std::to_string(kApiTokensMax) + " tokens, which is the limit: revoke one");
+  return SetEntry{entry, encode_token({wanted.name, role->id, wanted.now, hash_of_secret(wanted.secret)})};
+}
+
+Result<SetEntry> plan_revocation(const CatalogEntries& entries, const std::string& name) {
+  const std::string entry = std::string(kTokenEntryPrefix) + name;
+  if (!entries.contains(entry)) return fail(Errc::not_found, "there is no token named " + printable(name));
+  return SetEntry{entry, std::nullopt};
+}
+
+// Comparing hashes may take a varying time: that reveals nothing about a secret.
+Result<Identity> log_in_by_token(const Schema& schema, const CatalogEntries& entries, std::string_view secret) {
+  const Bytes hash = hash_of_secret(secret);
+  for (auto it = entries.lower_bound(kTokenEntryPrefix);
+       it != entries.end() && it->first.starts_with(kTokenEntryPrefix); ++it) {
+    if (!it->second.ends_with(hash)) continue;
+    const auto token = decode_token({}, it->second);
+    const Role* role = token && schema.access ? schema.access->find(token->role) : nullptr;
+    if (role != nullptr && role->login) return Identity{role->id, role->name, schema.version, {}, true};
+  }
+  return fail(Errc::bad_credentials, "the token is unknown or revoked, or its role cannot log in");
+}
+
+}  // namespace ringlet

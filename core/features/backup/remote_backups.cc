@@ -1,0 +1,499 @@
+// What people ask for, and the supervision that starts scheduled backups and keeps a job from waiting for a dead node.
+#include "core/features/backup/remote_backups.h"
+
+#include <algorithm>
+
+#include "core/base/numbers.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/env/run_on.h"
+#include "core/features/backup/restore_mapping.h"
+#include "core/node/node.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/replicas.h"
+#include "core/replication/rules/node_info.h"
+#include "core/snapshot/expired_rows.h"
+#include "core/snapshot/restore_until.h"
+#include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshots.h"
+#include "core/storage/metadata/local_store.h"
+
+namespace ringlet {
+namespace {
+
+constexpr const char* kAgesSetting = "backup-schedule-ages";
+constexpr const char* kFeature = "a backup to another disk or store";
+constexpr Duration kSuperviseEvery = seconds(1), kOutcomeCheckEvery = millis(50);
+constexpr Duration kAbsentNodePatience = seconds(300);  // long enough for a gateway to reboot
+constexpr Duration kStoreAgesEvery = seconds(600);      // the running time that a power cut can lose
+constexpr int kRequestSilentSecondsMax = 10, kJobRetrySeconds = 60;
+constexpr FormatVersion kBucketHostFormat{3};
+constexpr size_t kErrorBytesMax = 2000, kNotesMax = 32, kTablesReportedMax = 1000;
+
+SetEntry entry_of(const BackupSchedule& schedule) {
+  return {std::string(kBackupSchedulePrefix) + schedule.id, encode_backup_schedule(schedule)};
+}
+
+Status check_idle(const CatalogEntries& entries) {
+  const auto running = job_in(entries);
+  if (!running) return {};
+  return fail(Errc::busy, "a job for the backup " + running->request.snapshot +
+                              " is in progress: see `ringlet backup status`, and wait or run `ringlet backup cancel`");
+}
+
+// Every node must be able to use a target that the catalog stores.
+Status check_format(const BackupTarget& target, FormatVersion active) {
+  TRY_STATUS(require_format(active, kCatalogEntriesFormat, kFeature));
+  if (!target.store.endpoint.contains(kBucketPlaceholder)) return {};
+  return require_format(active, kBucketHostFormat, "{bucket} in --s3-endpoint");
+}
+
+// The outcome becomes a catalog entry, so its size is limited.
+void shorten(BackupOutcome& outcome) {
+  outcome.error = outcome.error.substr(0, kErrorBytesMax);
+  for (auto* lines : {&outcome.notes, &outcome.missing}) {
+    if (const size_t count = lines->size(); count > kNotesMax) {
+      lines->resize(kNotesMax);
+      lines->push_back("and " + grouped(count - kNotesMax) + " more");
+    }
+    for (std::string& line : *lines) line = line.substr(0, kErrorBytesMax);
+  }
+  if (outcome.tables.size() > kTablesReportedMax) outcome.tables.resize(kTablesReportedMax);
+}
+
+// What --incomplete accepts waits in the job's outcome until the commit.
+Task<Status> check_restore(BackupJob& job, const BackupHead& head, const Schema& schema, BackupRepository& repository) {
+  CO_TRY_STATUS(check_taken_before("the backup " + head.name, head.taken_at, job.request));
+  CO_TRY(const auto parts, co_await repository.contents(head));
+  job.outcome.missing = rows_over_limits(head, parts, job.request, schema, job.workers.size());
+  shorten(job.outcome);
+  if (job.outcome.missing.empty() || job.request.incomplete) co_return Status{};
+  co_return fail(over_limit_error(job.outcome.missing.front()));
+}
+
+Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, BackupListing& listing) {
+  CO_TRY(listing.unfinished, co_await repository.names_begun_by(std::move(nodes)));
+  CO_TRY(listing.backups, co_await repository.list(""));
+  for (const ListedBackup& backup : listing.backups) listing.unfinished.erase(backup.head.name);
+  co_return Status{};
+}
+
+struct Entered {  // a request, which join() waits for
+  explicit Entered(TaskGroup& its_group) : group(its_group) { group.enter(); }
+  Entered(const Entered&) = delete;
+  ~Entered() { group.leave(); }
+  TaskGroup& group;
+};
+
+}  // namespace
+
+BackupOutcome outcome_of(const BackupJob& job) {
+  BackupOutcome outcome{
+      .job = job.id, .kind = job.kind, .name = job.request.snapshot, .destination = job.target.store.url};
+  for (const BackupWorker& worker : job.workers) {
+    outcome.counts.add(worker.counts);
+    if (worker.state != BackupWorker::State::failed) continue;
+    outcome.error += (outcome.error.empty() ? "" : "; ") +
+                     (job.workers.size() > 1 ? "node " + worker.address + ": " : "") + worker.error;
+  }
+  return outcome;
+}
+
+RemoteBackups::RemoteBackups(Node& node, OpenStore open, Executor& transfers)
+    : node_(node),
+      open_(std::move(open)),
+      transfers_(transfers),
+      supervisor_(node.env().clock, kSuperviseEvery, [this] { return supervise(); }),
+      worker_(node.env().clock, PeriodicTask::kOnDemand, [this] { return work(); }) {}
+
+Task<Status> RemoteBackups::start() {
+  const auto stored = co_await node_.local().setting(kAgesSetting);
+  ages_ = decode_schedule_ages(stored.value_or(std::nullopt).value_or("")).value_or(AgesBySchedule{});
+  aged_at_ = ages_stored_at_ = node_.env().clock.now();
+  supervisor_.start(PeriodicTask::FirstRun::after_pause);
+  worker_.start(PeriodicTask::FirstRun::after_pause);
+  co_return Status{};
+}
+
+Task<void> RemoteBackups::stop() {
+  supervisor_.stop();
+  worker_.stop();
+  is_abandoned_ = true;
+  co_return;
+}
+
+Task<Status> RemoteBackups::join() {
+  co_await supervisor_.join();
+  co_await worker_.join();
+  co_await requests_.join();
+  if (!ages_.empty()) (void)co_await node_.local().set_setting(kAgesSetting, encode_schedule_ages(ages_));
+  co_return Status{};
+}
+
+Timestamp RemoteBackups::trusted_now() const {
+  return node_.env().clock.trusted() ? node_.env().clock.wall() : Timestamp{0};
+}
+
+bool RemoteBackups::is_down(const NodeId& node) const {
+  Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();
+  return node != node_.info().host_id &&
+         (replicas == nullptr || !replicas->ring()->find(node) || replicas->health().is_down(node));
+}
+
+bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().leads(); }
+
+// Requests use Env::asked, so that they do not queue behind a job's transfer.
+Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work) {
+  const bool is_job = use == Use::job;
+  StoreUse how{.creates_directory = use == Use::write, .cancelled = is_job ? &is_abandoned_ : &supervisor_.stop_flag()};
+  if (is_job)
+    how.retry_seconds = kJobRetrySeconds;
+  else
+    how.silent_seconds_max = kRequestSilentSecondsMax;
+  const auto open_and_work = [](RemoteBackups& self, const BackupTarget& to, StoreUse with, TransferProgress* progress,
+                                const RepositoryWork& what) -> Task<Status> {
+    CO_TRY(const auto store, self.open_(to.store, with));
+    BackupRepository repository({self.node_.env(), *store, to, *with.cancelled, progress});
+    co_return co_await what(repository);
+  };
+  const auto there = [&] { return open_and_work(*this, target, how, is_job ? &progress_ : nullptr, work); };
+  co_return co_await run_on(is_job ? transfers_ : node_.env().asked, there);
+}
+
+// --- the catalog --------------------------------------------------------------------------------------------------------
+
+Task<Status> RemoteBackups::propose(const Plan& plan) {
+  bool has_changes = false;
+  CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
+    TRY(std::vector<CatalogChange> changes, plan(schema, *node_.catalog().entries()));
+    has_changes = !changes.empty();
+    return CatalogCommand{schema.version, std::move(changes)};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
+  if (has_changes) worker_.wake();
+  co_return Status{};
+}
+
+// Does nothing if the job has ended or reached another stage since `seen`.
+Task<Status> RemoteBackups::edit_job(const BackupJob& seen, const JobEdit& edit) {
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    auto job = job_in(entries);
+    if (!job || job->id != seen.id || job->stage != seen.stage) return std::vector<CatalogChange>{};
+    edit(*job);
+    if (job->stage == BackupJob::Stage::transfer && !job->has_workers_left()) job->stage = BackupJob::Stage::commit;
+    for (BackupWorker& worker : job->workers) worker.error = worker.error.substr(0, kErrorBytesMax / 4);
+    shorten(job->outcome);
+    return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(*job)}};
+  };
+  co_return co_await propose(plan);
+}
+
+Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome) {
+  shorten(outcome);
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    std::vector<CatalogChange> changes;
+    const auto job = job_in(entries);
+    if (!job || job->id != seen.id || job->stage != seen.stage) return changes;
+    changes.emplace_back(SetEntry{std::string(kBackupJobEntry), std::nullopt});
+    changes.emplace_back(SetEntry{std::string(kBackupOutcomeEntry), encode_backup_outcome(outcome)});
+    for (BackupSchedule& schedule : schedules_in(entries)) {
+      if (schedule.id != job->schedule) continue;
+      schedule.problem = outcome.error;
+      if (outcome.error.empty()) schedule.success = schedule.attempt;
+      changes.emplace_back(entry_of(schedule));
+    }
+    return changes;
+  };
+  CO_TRY_STATUS(co_await propose(plan));
+  constexpr const char* kKinds[] = {"the backup ", "the restore of ", "the verification of ", "the deletion of "};
+  const std::string what = kKinds[static_cast<size_t>(seen.kind)] + outcome.name + " at " + outcome.destination;
+  if (outcome.error.empty())
+    node_.env().log.info("backup", what + " has finished");
+  else
+    node_.env().log.warning("backup", what + " failed: " + outcome.error);
+  co_return Status{};
+}
+
+// --- requests -----------------------------------------------------------------------------------------------------------
+
+// Gives the job its ID and its workers.
+Task<Status> RemoteBackups::prepare(BackupJob& job) {
+  job.backup = job.id = uuid_from_bytes(node_.env().rng.secret(16));
+  job.coordinator = node_.info().host_id;
+  if (job.kind == BackupKind::remove) job.stage = BackupJob::Stage::commit;  // it has nothing to transfer
+  const RingRef ring = co_await node_.catalog().ring();
+  if (!ring || job.kind == BackupKind::verify) {
+    job.workers = {{.node = job.coordinator, .address = node_.info().address}};
+    co_return Status{};
+  }
+  for (const RingNode& node : ring->nodes()) {
+    if (node.tokens.empty()) continue;
+    BackupWorker& worker = job.workers.emplace_back(BackupWorker{.node = node.id, .address = node.address});
+    if (!is_down(node.id)) continue;
+    if (job.kind == BackupKind::restore)
+      co_return fail(Errc::unavailable,
+                     "nothing was restored: node " + node.address + " is down. Start it, or remove it from the ring");
+    worker.state = BackupWorker::State::failed;
+    worker.error = "it is down";
+  }
+  if (!job.has_workers_left()) job.stage = BackupJob::Stage::commit;
+  co_return Status{};
+}
+
+// Rejects at once what cannot succeed.
+Task<Status> RemoteBackups::check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository) {
+  const std::string& name = job.request.snapshot;
+  if (job.kind == BackupKind::restore || job.kind == BackupKind::verify) {
+    CO_TRY(const BackupManifest manifest, co_await repository.manifest(name));
+    const BackupHead& head = manifest.head;
+    job.backup = head.id;
+    if (head.is_complete() || job.request.incomplete)
+      co_return job.kind == BackupKind::restore ? co_await check_restore(job, head, *schema, repository) : Status{};
+    co_return fail(Errc::invalid, "the backup " + name + " is incomplete: it lacks the files of " +
+                                      counted(head.missing_nodes, "node") + " and has " +
+                                      counted(head.corrupt_files, "corrupt file") +
+                                      ". `ringlet restore --incomplete` restores what it has");
+  }
+  if (job.kind == BackupKind::backup) CO_TRY_STATUS(co_await repository.probe(job.coordinator));
+  const auto found = co_await repository.find(name);
+  if (job.kind == BackupKind::remove && !found && found.error().code == Errc::corrupt) co_return Status{};
+  if (!found) co_return fail(found.error());
+  const std::optional<BackupHead>& head = *found;
+  if (job.kind == BackupKind::remove && !head) {
+    CO_TRY(const auto begun, co_await repository.names_begun_by(job.nodes()));
+    if (!begun.contains(name))
+      co_return fail(Errc::not_found, "there is no backup " + name + " at " + job.target.store.url);
+  }
+  if (job.kind == BackupKind::backup && head && head->is_complete())
+    co_return fail(Errc::exists, "the backup " + name + " already exists at " + job.target.store.url +
+                                     ": delete it, or choose another name");
+  co_return Status{};
+}
+
+Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
+  const Entered entered(requests_);
+  const bool is_backup = wish.kind == BackupKind::backup;
+  const std::string name = wish.request.snapshot;
+  CO_TRY_STATUS(check_format(wish.target, node_.catalog().format()));
+  CO_TRY_STATUS(check_snapshot_name(name));
+  CO_TRY_STATUS(check_until(wish.request));
+  if (wish.request.until)
+    CO_TRY_STATUS(require_format(node_.catalog().format(), kUntilFormat, "restore --from --until"));
+  if (is_backup && (name.starts_with("auto-") || name.ends_with(".unfinished")))
+    co_return fail(
+        Errc::invalid,
+        "names that begin with auto- or end with .unfinished are reserved: choose a name other than " + name);
+  if (is_backup) CO_TRY_STATUS(node_.snapshots().tables_in({wish.request.keyspace, wish.request.table}));
+  CO_TRY_STATUS(check_idle(*node_.catalog().entries()));
+  CO_TRY_STATUS(co_await prepare(wish));
+  const SchemaRef schema = node_.catalog().schema();
+  const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, repository); };
+  CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check));
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    TRY_STATUS(check_idle(entries));
+    return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(wish)}};
+  };
+  CO_TRY_STATUS(co_await propose(plan));
+  while (co_await supervisor_.sleep_until(node_.env().clock.now() + kOutcomeCheckEvery)) {
+    const CatalogEntriesRef entries = node_.catalog().entries();
+    if (const auto last = outcome_in(*entries); last && last->job == wish.id) co_return *last;
+    if (const auto job = job_in(*entries); !job || job->id != wish.id)
+      co_return fail(Errc::unavailable,
+                     "the job has ended, and a later one has replaced its outcome: see the nodes' logs");
+  }
+  co_return fail(Errc::cancelled,
+                 "the node is shutting down; the job continues when it is back: see `ringlet backup status`");
+}
+
+Task<Status> RemoteBackups::cancel() {
+  const Entered entered(requests_);
+  const auto job = job_in(*node_.catalog().entries());
+  if (!job) co_return fail(Errc::not_found, "no backup, restore or verification is in progress");
+  if (job->stage == BackupJob::Stage::commit)
+    co_return fail(Errc::busy,
+                   "the job for the backup " + job->request.snapshot + " is committing and cannot be cancelled");
+  BackupOutcome outcome = job->stage == BackupJob::Stage::clean ? job->outcome : outcome_of(*job);
+  if (job->stage == BackupJob::Stage::transfer) outcome.error = "it was cancelled";
+  co_return co_await finish(*job, std::move(outcome));
+}
+
+Task<Result<BackupListing>> RemoteBackups::list(BackupTarget target) {
+  const Entered entered(requests_);
+  BackupJob of_all_nodes;
+  CO_TRY_STATUS(co_await prepare(of_all_nodes));
+  const auto running = job_in(*node_.catalog().entries());
+  BackupListing listing;
+  const RepositoryWork work = [&](BackupRepository& repository) {
+    return list_in(repository, of_all_nodes.nodes(), listing);
+  };
+  CO_TRY_STATUS(co_await with_repository(target, Use::read, work));
+  if (running && running->target.store.url == target.store.url) listing.unfinished.erase(running->request.snapshot);
+  co_return listing;
+}
+
+Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep) {
+  const Entered entered(requests_);
+  CO_TRY_STATUS(check_format(target, node_.catalog().format()));
+  if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
+    co_return fail(Errc::invalid, "the time between backups must be between one second and 366 days");
+  if (keep == 0 || keep > kBackupsKeptMax)
+    co_return fail(Errc::invalid, "the number of backups to keep must be between 1 and " + grouped(kBackupsKeptMax));
+  const RepositoryWork probe = [self = node_.info().host_id](BackupRepository& repository) {
+    return repository.probe(self);
+  };
+  CO_TRY_STATUS(co_await with_repository(target, Use::write, probe));
+  const std::string new_id = to_hex(node_.env().rng.secret(6));
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    const std::vector<BackupSchedule> all = schedules_in(entries);
+    const auto known =
+        std::ranges::find(all, target.store.url, [](const BackupSchedule& one) { return one.target.store.url; });
+    if (known == all.end() && all.size() >= kBackupSchedulesMax)
+      return fail(Errc::invalid,
+                  "a ring can have at most " + counted(kBackupSchedulesMax, "backup schedule") + ": remove one first");
+    if (known != all.end() && !known->target.key.empty() && target.key.empty())
+      return fail(Errc::invalid,
+                  "the schedule for " + target.store.url +
+                      " is encrypted: specify --key-file again, or remove the schedule first to switch encryption off");
+    BackupSchedule schedule = known != all.end() ? *known : BackupSchedule{.id = new_id};
+    schedule.is_requested |= schedule.target.key != target.key;  // no backup has the new key yet
+    schedule.target = target;
+    schedule.every_seconds = every_seconds;
+    schedule.keep = keep;
+    schedule.is_requested |= known == all.end() || !schedule.problem.empty();  // the change may be the fix
+    return std::vector<CatalogChange>{entry_of(schedule)};
+  };
+  CO_TRY_STATUS(co_await propose(plan));
+  supervisor_.wake();
+  co_return Status{};
+}
+
+Task<Status> RemoteBackups::unschedule(std::string url) {
+  const Entered entered(requests_);
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    for (const BackupSchedule& schedule : schedules_in(entries))
+      if (schedule.target.store.url == url)
+        return std::vector<CatalogChange>{SetEntry{entry_of(schedule).name, std::nullopt}};
+    return fail(Errc::not_found, "there is no backup schedule for " + url + ": see `ringlet backup status`");
+  };
+  co_return co_await propose(plan);
+}
+
+RemoteBackupStatus RemoteBackups::status() const {
+  const CatalogEntriesRef entries = node_.catalog().entries();
+  RemoteBackupStatus status{.running = job_in(*entries), .last = outcome_in(*entries)};
+  if (status.running) status.running->target = {.store = {.url = status.running->target.store.url}};
+  if (status.running && status.running->id == working_on_) {
+    status.bytes = progress_.bytes;
+    status.bytes_done = progress_.bytes_done;
+  }
+  for (const BackupSchedule& schedule : schedules_in(*entries)) {
+    const ScheduleAges ages = ages_.contains(schedule.id) ? ages_.at(schedule.id) : ScheduleAges{};
+    status.schedules.push_back(
+        {.destination = schedule.target.store.url,
+         .last_backup = schedule.success.sequence == 0 ? "" : schedule.name_of(schedule.success.sequence),
+         .problem = schedule.problem,
+         .every_seconds = schedule.every_seconds,
+         .keep = schedule.keep,
+         .seconds_until_due = seconds_until_due(schedule, ages, trusted_now()),
+         .seconds_since_success = seconds_since(schedule.success, ages.success, trusted_now()),
+         .is_encrypted = !schedule.target.key.empty(),
+         .is_overdue = is_overdue(schedule, ages, trusted_now())});
+  }
+  return status;
+}
+
+std::vector<std::string> RemoteBackups::problems() const {
+  std::vector<std::string> problems;
+  for (const ScheduleStatus& schedule : status().schedules) {
+    if (!schedule.problem.empty())
+      problems.push_back("The last backup to " + schedule.destination + " failed: " + schedule.problem);
+    else if (schedule.is_overdue)
+      problems.push_back("No backup to " + schedule.destination + " has finished for " +
+                         rough_span(static_cast<double>(schedule.seconds_since_success)));
+  }
+  return problems;
+}
+
+// --- supervision --------------------------------------------------------------------------------------------------------
+
+Task<void> RemoteBackups::supervise() {
+  co_await age_schedules();
+  const auto job = job_in(*node_.catalog().entries());
+  const NodeId self = node_.info().host_id;
+  if (!job || job->id != working_on_ || (!job->is_waiting_for(self) && job->coordinator != self)) is_abandoned_ = true;
+  if (job || snapshots_checked_for_ != "") worker_.wake();
+  if (!job || !leads()) down_since_.clear();
+  if (!leads()) co_return;
+  if (job)
+    co_await give_up_on_absent_nodes(*job);
+  else
+    co_await start_due_backup();
+}
+
+Task<void> RemoteBackups::age_schedules() {
+  const Instant now = node_.env().clock.now();
+  const int64_t passed = (now - aged_at_).nanos / millis(1).nanos;
+  aged_at_ = aged_at_ + millis(passed);
+  AgesBySchedule ages;
+  for (const BackupSchedule& schedule : schedules_in(*node_.catalog().entries())) {
+    ScheduleAges& age = ages[schedule.id] = ages_[schedule.id];
+    age.attempt.advance(schedule.attempt, static_cast<uint64_t>(passed));
+    age.success.advance(schedule.success, static_cast<uint64_t>(passed));
+  }
+  ages_ = std::move(ages);
+  if (ages_.empty() || now - ages_stored_at_ < kStoreAgesEvery) co_return;
+  ages_stored_at_ = now;
+  (void)co_await node_.local().set_setting(kAgesSetting, encode_schedule_ages(ages_));
+}
+
+Task<void> RemoteBackups::give_up_on_absent_nodes(const BackupJob& job) {
+  const Instant now = node_.env().clock.now();
+  const auto is_absent = [&](const NodeId& node) {
+    if (is_down(node)) return now - down_since_.try_emplace(node, now).first->second >= kAbsentNodePatience;
+    down_since_.erase(node);
+    return false;
+  };
+  std::set<NodeId> absent;
+  if (is_absent(job.coordinator)) absent.insert(job.coordinator);
+  for (const BackupWorker& worker : job.workers)
+    if (job.is_waiting_for(worker.node) && is_absent(worker.node)) absent.insert(worker.node);
+  if (absent.empty()) co_return;
+  const JobEdit edit = [&](BackupJob& current) {
+    if (absent.contains(current.coordinator)) current.coordinator = node_.info().host_id;
+    for (BackupWorker& worker : current.workers) {
+      if (!absent.contains(worker.node) || !current.is_waiting_for(worker.node)) continue;
+      worker.state = BackupWorker::State::failed;
+      worker.error = "it is down";
+    }
+  };
+  (void)co_await edit_job(job, edit);  // repeated in a second
+}
+
+Task<void> RemoteBackups::start_due_backup() {
+  // The one that has waited longest goes first, so that a frequent schedule cannot starve the others.
+  std::optional<BackupSchedule> due;
+  for (BackupSchedule& schedule : schedules_in(*node_.catalog().entries()))
+    if (seconds_until_due(schedule, ages_[schedule.id], trusted_now()) == 0 &&
+        (!due || ages_[schedule.id].attempt.millis > ages_[due->id].attempt.millis))
+      due = std::move(schedule);
+  if (!due) co_return;
+  BackupJob job{.schedule = due->id, .sequence = due->attempt.sequence + 1};
+  job.request.snapshot = due->name_of(job.sequence);
+  if (!co_await prepare(job)) co_return;
+  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    TRY_STATUS(check_idle(entries));
+    for (BackupSchedule& schedule : schedules_in(entries)) {
+      if (schedule.id != job.schedule || schedule.attempt.sequence + 1 != job.sequence) continue;
+      job.target = schedule.target;
+      schedule.attempt = {job.sequence, trusted_now()};
+      schedule.is_requested = false;
+      for (const BackupWorker& worker : job.workers)
+        if (std::ranges::count(schedule.writers, worker.node) == 0) schedule.writers.push_back(worker.node);
+      return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(job)},
+                                        entry_of(schedule)};
+    }
+    return std::vector<CatalogChange>{};
+  };
+  (void)co_await propose(plan);  // repeated in a second; the schedule becomes overdue if it never succeeds
+}
+
+}  // namespace ringlet

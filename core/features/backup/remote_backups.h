@@ -1,0 +1,108 @@
+// RemoteBackups: backups of the whole ring to a directory or an S3 bucket, restores from there, and schedules.
+//
+// The nodes exchange no messages for this. A job is a catalog entry (backup_job.h); each node watches it, does its share and proposes
+// the result. So a job needs a majority, and it continues by itself when a node restarts.
+//
+// Always holds
+//   - a backup has every write that was acknowledged before it was started, or is marked incomplete
+//   - an incomplete backup never displaces a complete one
+//   - a restore changes nothing before every node has downloaded its share
+//   - no status, error or log line contains a credential or a key
+// On shard 0's executor.
+#pragma once
+
+#include "core/catalog/catalog_command.h"
+#include "core/env/periodic_task.h"
+#include "core/features/backup/backup_repository.h"
+
+namespace ringlet {
+
+class Node;
+
+struct ScheduleStatus {
+  std::string destination, last_backup, problem;
+  uint64_t every_seconds = 0, keep = 0, seconds_until_due = 0, seconds_since_success = 0;
+  bool is_encrypted = false, is_overdue = false;
+};
+
+struct RemoteBackupStatus {
+  std::optional<BackupJob> running;    // its target has nothing but the URL
+  uint64_t bytes = 0, bytes_done = 0;  // of this node's share
+  std::optional<BackupOutcome> last;
+  std::vector<ScheduleStatus> schedules;
+};
+
+class RemoteBackups final : public Service {
+ public:
+  // `transfers` may block for minutes. It and the node outlive this.
+  RemoteBackups(Node& node, OpenStore open, Executor& transfers);
+  Task<Status> start() override;
+  Task<void> stop() override;
+  Task<Status> join() override;
+
+  // Checks the destination, starts a job and waits for its end. `wish` has its kind, target, request and flags. An error means that
+  // the job did not start, or that this node is stopping; Errc::busy: another one is running.
+  Task<Result<BackupOutcome>> run(BackupJob wish);
+  Task<Status> cancel();
+  Task<Result<BackupListing>> list(BackupTarget target);
+
+  // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
+  Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep);
+  Task<Status> unschedule(std::string url);  // its backups stay
+
+  RemoteBackupStatus status() const;
+  std::vector<std::string> problems() const;  // of schedules that fail or are overdue
+
+ private:
+  enum class Use : uint8_t { read, write, job };
+  using RepositoryWork = std::function<Task<Status>(BackupRepository&)>;
+  using Plan = std::function<Result<std::vector<CatalogChange>>(const Schema&, const CatalogEntries&)>;
+  using JobEdit = std::function<void(BackupJob&)>;
+
+  Task<Status> with_repository(const BackupTarget& target, Use use, const RepositoryWork& work);
+  Task<Status> propose(const Plan& plan);
+  Task<Status> edit_job(const BackupJob& seen, const JobEdit& edit);
+  Task<Status> finish(const BackupJob& seen, BackupOutcome outcome);
+  Task<Status> prepare(BackupJob& job);
+  static Task<Status> check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository);
+  Timestamp trusted_now() const;
+  bool is_down(const NodeId& node) const;
+  bool leads() const;
+
+  // Short steps, every second.
+  Task<void> supervise();
+  Task<void> age_schedules();
+  Task<void> give_up_on_absent_nodes(const BackupJob& job);
+  Task<void> start_due_backup();
+
+  // This node's share of the job (remote_backups_work.cc).
+  Task<void> work();
+  Task<void> remove_old_snapshots(std::string current);
+  Task<Result<BackupCounts>> transfer(const BackupJob& job);
+  Task<Status> take_snapshot(const BackupJob& job);
+  Task<Status> conclude(const BackupJob& job);
+  Task<Result<bool>> commit_backup(const BackupJob& job, BackupOutcome& outcome);  // true: it deleted a manifest
+  Task<Result<bool>> prune(const BackupJob& job, BackupOutcome& outcome);
+  Task<Status> commit_restore(const BackupJob& job, BackupOutcome& outcome);
+  Task<Result<bool>> commit_removal(const BackupJob& job, BackupOutcome& outcome);
+
+  Node& node_;
+  const OpenStore open_;
+  Executor& transfers_;
+  PeriodicTask supervisor_, worker_;
+  TaskGroup requests_;
+
+  Uuid working_on_;
+  std::atomic<bool> is_abandoned_{false};  // the node is stopping, or the job no longer needs what the worker does
+  TransferProgress progress_;
+  std::optional<std::string> snapshots_checked_for_;
+
+  AgesBySchedule ages_;
+  Instant aged_at_, ages_stored_at_;
+  std::map<NodeId, Instant> down_since_;
+};
+
+// What the workers have reported so far, with their failures as the error.
+BackupOutcome outcome_of(const BackupJob& job);
+
+}  // namespace ringlet

@@ -1,0 +1,302 @@
+// This node's share of the running job. Each step can be repeated: after a restart it simply runs again.
+#include <algorithm>
+
+#include "core/base/numbers.h"
+#include "core/catalog/catalog.h"
+#include "core/env/run_on.h"
+#include "core/features/backup/remote_backups.h"
+#include "core/features/backup/restore_mapping.h"
+#include "core/features/uplink/records.h"
+#include "core/node/node.h"
+#include "core/snapshot/ring_snapshots.h"
+#include "core/snapshot/snapshot_folder.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kBusyPause = seconds(1);
+constexpr int kBusyTriesMax = 600;  // while another snapshot or restore runs
+
+// Adapters that keep a repository's result, since with_repository() returns only a status.
+template <class T>
+Task<Status> store_in(T& into, Task<Result<T>> work) {
+  CO_TRY(into, co_await std::move(work));
+  co_return Status{};
+}
+
+Task<Status> commit_unless_taken(BackupRepository& repository, const BackupManifest& manifest) {
+  CO_TRY(const std::optional<BackupHead> there, co_await repository.find(manifest.head.name));
+  if (there && there->id != manifest.head.id && (there->is_complete() || !manifest.head.is_complete()))
+    co_return fail(Errc::exists, "the destination already has a backup named " + there->name + ", which is kept");
+  co_return co_await repository.commit(manifest);
+}
+
+// Of `departed`, those that have nothing left at the destination remain.
+Task<Status> prune_in(BackupRepository& repository, const BackupSchedule& schedule, std::vector<NodeId>& departed,
+                      size_t& pruned) {
+  CO_TRY(const auto listed, co_await repository.list("auto-" + schedule.id));
+  std::vector<BackupHead> heads;
+  heads.reserve(listed.size());
+  for (const ListedBackup& backup : listed) heads.push_back(backup.head);
+  for (const std::string& name : backups_to_prune(std::move(heads), schedule)) {
+    CO_TRY_STATUS(co_await repository.remove(name));
+    ++pruned;
+  }
+  for (const NodeId& node : std::vector(departed)) {
+    CO_TRY(const size_t parts, co_await repository.clean(node));
+    if (parts > 0) std::erase(departed, node);
+  }
+  co_return Status{};
+}
+
+Task<Status> remove_in(BackupRepository& repository, std::string name, std::optional<BackupHead>& head) {
+  head = (co_await repository.find(name)).value_or(std::nullopt);
+  co_return co_await repository.remove(std::move(name));
+}
+
+size_t foreign_nodes(const BackupHead& head, const BackupJob& job) {
+  return static_cast<size_t>(std::ranges::count_if(head.nodes, [&job](const NodeId& node) {
+    return std::ranges::count(job.workers, node, &BackupWorker::node) == 0;
+  }));
+}
+
+}  // namespace
+
+Task<void> RemoteBackups::work() {
+  const auto job = job_in(*node_.catalog().entries());
+  const NodeId self = node_.info().host_id;
+  co_await remove_old_snapshots(job ? job->snapshot_name() : "");
+  if (!job || worker_.is_stopping()) co_return;
+  working_on_ = job->id;
+  is_abandoned_ = false;
+  if (!job->is_waiting_for(self)) {
+    if (job->coordinator == self && !job->has_workers_left()) (void)co_await conclude(*job);  // repeated if it fails
+    co_return;
+  }
+  progress_.bytes = progress_.bytes_done = 0;
+  const auto done = co_await transfer(*job);
+  if (is_abandoned_) co_return;
+  const JobEdit report = [&](BackupJob& current) {
+    for (BackupWorker& worker : current.workers) {
+      if (worker.node != self || !current.is_waiting_for(self)) continue;
+      worker.state = done ? BackupWorker::State::done : BackupWorker::State::failed;
+      worker.error = done ? "" : done.error().detail;
+      worker.counts = done.value_or(BackupCounts{});
+    }
+  };
+  // Without a majority the report waits, so that the transfer is not repeated.
+  while (!co_await edit_job(*job, report) && co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause))
+    continue;
+}
+
+Task<void> RemoteBackups::remove_old_snapshots(std::string current) {
+  if (snapshots_checked_for_ == current) co_return;
+  const auto list = [this] { return snapshot_names(node_.env().disk); };
+  const auto names = co_await run_on(node_.env().background, list);
+  if (!names) co_return;
+  for (const std::string& name : *names) {
+    if (name == current || !is_transfer_snapshot(name)) continue;
+    if (!co_await node_.snapshots().remove(name)) co_return;
+  }
+  snapshots_checked_for_ = std::move(current);
+}
+
+// After a restart the snapshot exists already, and the upload continues with the same files.
+Task<Status> RemoteBackups::take_snapshot(const BackupJob& job) {
+  const TableScope scope{job.request.keyspace, job.request.table};
+  for (int tries = 1;; ++tries) {
+    const auto taken = co_await node_.snapshots().take_as(job.snapshot_name(), scope);
+    if (taken || taken.error().code == Errc::exists) co_return Status{};
+    if (taken.error().code != Errc::busy || tries == kBusyTriesMax || is_abandoned_) co_return fail(taken.error());
+    (void)co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause);
+  }
+}
+
+Task<Result<BackupCounts>> RemoteBackups::transfer(const BackupJob& job) {
+  const NodeId self = node_.info().host_id;
+  const bool cleans = job.stage == BackupJob::Stage::clean;
+  if (!cleans && job.kind == BackupKind::backup) CO_TRY_STATUS(co_await take_snapshot(job));
+  BackupCounts counts;
+  size_t parts = 0;
+  const RepositoryWork work = [&](BackupRepository& repository) {
+    if (cleans) return store_in(parts, repository.clean(self));
+    if (job.kind == BackupKind::backup) return store_in(counts, repository.upload(job, self));
+    return store_in(counts, job.kind == BackupKind::restore ? repository.download(job, self) : repository.verify(job));
+  };
+  CO_TRY_STATUS(co_await with_repository(job.target, Use::job, work));
+  co_return counts;
+}
+
+// --- the coordinator ----------------------------------------------------------------------------------------------------
+
+Task<Status> RemoteBackups::conclude(const BackupJob& job) {
+  BackupOutcome outcome = outcome_of(job);
+  if (job.stage == BackupJob::Stage::clean) {
+    const std::string failures = outcome.error;
+    outcome = job.outcome;
+    if (!failures.empty())
+      outcome.notes.push_back("the next backup frees the space that is still in use (" + failures + ")");
+    co_return co_await finish(job, std::move(outcome));
+  }
+  Result<bool> has_deleted = false;
+  if (job.kind == BackupKind::backup) has_deleted = co_await commit_backup(job, outcome);
+  if (job.kind == BackupKind::remove) has_deleted = co_await commit_removal(job, outcome);
+  if (job.kind == BackupKind::restore && !outcome.error.empty()) {
+    outcome.error = "nothing was restored: " + outcome.error;
+  } else if (job.kind == BackupKind::restore) {
+    if (const Status restored = co_await commit_restore(job, outcome); !restored) has_deleted = fail(restored.error());
+  }
+  if (is_abandoned_) co_return Status{};
+  if (!has_deleted) outcome.error += (outcome.error.empty() ? "" : "; ") + has_deleted.error().detail;
+  const JobEdit begin_cleaning = [&](BackupJob& current) {
+    current.stage = BackupJob::Stage::clean;
+    current.outcome = outcome;
+    // A worker that failed keeps what it has uploaded for the next attempt.
+    for (BackupWorker& worker : current.workers)
+      if (worker.state == BackupWorker::State::done) worker.state = BackupWorker::State::working;
+  };
+  while (true) {  // without a majority the outcome waits, so that a restore is not repeated
+    const Status stored =
+        has_deleted.value_or(false) ? co_await edit_job(job, begin_cleaning) : co_await finish(job, outcome);
+    if (stored || !co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause)) co_return stored;
+  }
+}
+
+Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutcome& outcome) {
+  BackupManifest manifest{.head = {.id = job.backup,
+                                   .name = job.request.snapshot,
+                                   .taken_at = node_.env().clock.wall(),
+                                   .schedule = job.schedule,
+                                   .sequence = job.sequence,
+                                   .whole = job.request.keyspace.empty(),
+                                   .corrupt_files = outcome.counts.corrupt_files,
+                                   .files = outcome.counts.files,
+                                   .bytes = outcome.counts.bytes}};
+  BackupHead& head = manifest.head;
+  for (const BackupWorker& worker : job.workers)
+    if (worker.state == BackupWorker::State::done) head.nodes.push_back(worker.node);
+  if (head.nodes.empty()) co_return false;
+  head.missing_nodes = job.workers.size() - head.nodes.size();
+  if (head.whole) {
+    manifest.access = node_.catalog().schema()->access;
+    for (const auto& [name, value] : *node_.catalog().entries())
+      if (is_backed_up_entry(name)) manifest.entries.emplace(name, value);
+  }
+  const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
+  CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
+  if (head.corrupt_files > 0)
+    outcome.error += (outcome.error.empty() ? "" : "; ") + std::string("the nodes have ") +
+                     counted(head.corrupt_files, "corrupt file") + ", which `ringlet scrub` repairs";
+  if (!head.is_complete())
+    outcome.error = "the backup " + head.name + " was written, but it is incomplete: " + outcome.error;
+  if (job.target.key.empty() && (manifest.access || !entries_under(manifest.entries, kUplinkEntryPrefix).empty()))
+    outcome.notes.emplace_back(
+        "the backup is not encrypted and contains password hashes or uplink credentials; --key-file encrypts it");
+  co_return co_await prune(job, outcome);
+}
+
+Task<Result<bool>> RemoteBackups::prune(const BackupJob& job, BackupOutcome& outcome) {
+  const RingRef ring = co_await node_.catalog().ring();
+  const std::vector<BackupSchedule> schedules = schedules_in(*node_.catalog().entries());
+  const auto schedule = std::ranges::find(schedules, job.schedule, &BackupSchedule::id);
+  if (schedule == schedules.end() || schedule->attempt.sequence != job.sequence) co_return false;
+  std::vector<NodeId> departed;
+  for (const NodeId& node : schedule->writers)
+    if (node != node_.info().host_id && (!ring || !ring->find(node))) departed.push_back(node);
+  size_t pruned = 0;
+  const RepositoryWork work = [&](BackupRepository& repository) {
+    return prune_in(repository, *schedule, departed, pruned);
+  };
+  if (const Status done = co_await with_repository(job.target, Use::job, work); !done)
+    co_return fail(done.error().code,
+                   "the backup was written, but older ones could not be deleted: " + done.error().detail);
+  if (pruned > 0) outcome.notes.push_back("deleted " + counted(pruned, "older backup"));
+  const Plan forget_departed = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    std::vector<CatalogChange> changes;
+    for (BackupSchedule& current : schedules_in(entries))
+      if (current.id == job.schedule && std::erase_if(current.writers, [&](const NodeId& node) {
+                                          return std::ranges::count(departed, node) > 0;
+                                        }) > 0)
+        changes.emplace_back(
+            SetEntry{std::string(kBackupSchedulePrefix) + current.id, encode_backup_schedule(current)});
+    return changes;
+  };
+  (void)co_await propose(forget_departed);  // otherwise the next backup does it
+  co_return pruned > 0;
+}
+
+Task<Result<bool>> RemoteBackups::commit_removal(const BackupJob& job, BackupOutcome& outcome) {
+  outcome.error.clear();  // a node that is down frees its space with its next backup
+  std::optional<BackupHead> head;
+  const RepositoryWork remove = [&](BackupRepository& repository) {
+    return remove_in(repository, job.request.snapshot, head);
+  };
+  CO_TRY_STATUS(co_await with_repository(job.target, Use::job, remove));
+  if (const size_t foreign = head ? foreign_nodes(*head, job) : 0; foreign > 0)
+    outcome.notes.push_back("the files that " + counted(foreign, "node") + " outside this ring wrote stay under " +
+                            job.target.store.url + "/nodes");
+  co_return true;
+}
+
+Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& outcome) {
+  BackupManifest manifest;
+  const RepositoryWork read = [&](BackupRepository& repository) {
+    return store_in(manifest, repository.manifest(job.request.snapshot));
+  };
+  CO_TRY_STATUS(co_await with_repository(job.target, Use::job, read));
+  const BackupHead& head = manifest.head;
+  if (head.id != job.backup)
+    co_return fail(Errc::invalid, "nothing was restored: the backup " + head.name + " was replaced meanwhile");
+
+  const SchemaRef before = node_.catalog().schema();
+  RestoreRequest request = job.request;
+  request.snapshot = job.snapshot_name();
+  request.to_all_replicas = head.nodes.size() != job.workers.size() || foreign_nodes(head, job) > 0;
+  auto restored = co_await node_.ring_snapshots().restore(request);
+  // After a restart the ring may still be finishing this same restore, or the other nodes may not have been seen yet.
+  for (int tries = 1; !restored && (is_conflict(restored.error().code) || restored.error().code == Errc::unavailable) &&
+                      tries < kBusyTriesMax;
+       ++tries) {
+    if (!co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause)) break;
+    restored = co_await node_.ring_snapshots().restore(request);
+  }
+  if (!restored) {
+    std::string& detail = restored.error().detail;  // the user knows the backup's name, not the local snapshot's
+    if (const size_t at = detail.find("snapshot " + request.snapshot); at != std::string::npos)
+      detail.replace(at, std::string_view("snapshot ").size() + request.snapshot.size(), "backup " + head.name);
+    co_return fail(restored.error());
+  }
+  // A node that went down during the commit needs its snapshot when it is back, so the job lasts until then.
+  while (!node_.ring_snapshots().progress().empty() &&
+         co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause))
+    continue;
+
+  outcome.kept = restored->report.kept;
+  outcome.missing = restored->report.missing;
+  outcome.missing.insert(outcome.missing.end(), job.outcome.missing.begin(), job.outcome.missing.end());
+  outcome.notes = restored->report.notes;
+  for (const std::string& reason : restored->report.left_out) outcome.notes.push_back(reason);
+  if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
+    outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");
+  for (const SnapshotTable& table : restored->report.tables)
+    outcome.tables.push_back({table.keyspace, table.table, table.files, table.bytes, table.hidden_rows});
+  if (const size_t nodes = head.nodes.size() + head.missing_nodes;
+      nodes != job.workers.size() && node_.catalog().schema()->keyspaces.size() > before->keyspaces.size())
+    outcome.notes.push_back("the backup is of " + counted(nodes, "node") + " and this ring has " +
+                            grouped(job.workers.size()) +
+                            (nodes > job.workers.size() ? ": new keyspaces have at most that replication factor"
+                                                        : ": ALTER KEYSPACE raises a replication factor"));
+
+  std::vector<std::string> notes;
+  const Plan settings = [&](const Schema& schema, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    notes.clear();
+    return plan_settings_restore(manifest, job, schema, entries, node_.catalog().format(), notes).changes;
+  };
+  if (const Status done = co_await propose(settings); !done)
+    co_return fail(done.error().code,
+                   "the tables were restored, but roles and uplinks were not: " + done.error().detail);
+  outcome.notes.insert(outcome.notes.end(), notes.begin(), notes.end());
+  co_return Status{};
+}
+
+}  // namespace ringlet

@@ -1,0 +1,228 @@
+// Role IDs belong to one ring, so roles are matched by name and get new IDs.
+#include "core/features/backup/restore_mapping.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "core/base/must.h"
+#include "core/base/numbers.h"
+#include "core/catalog/logins/api_tokens.h"
+#include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/uplink/uplinks.h"
+#include "core/replication/rules/placement.h"
+#include "core/snapshot/expired_rows.h"
+
+namespace ringlet {
+namespace {
+
+// A grant on something that does not exist would apply to whatever gets that name later.
+bool resource_exists(std::string_view resource, const Schema& schema, const Access& backup) {
+  const size_t slash = resource.find('/');
+  if (slash == std::string_view::npos) return true;
+  const std::string_view root = resource.substr(0, slash), rest = resource.substr(slash + 1);
+  if (root == kAllRoles) return backup.find(rest) != nullptr;
+  const std::string_view keyspace = rest.substr(0, rest.find('/'));
+  if (root != kAllKeyspaces || is_system_keyspace(keyspace)) return true;
+  if (keyspace == rest || resource == all_tables_resource(keyspace)) return schema.keyspace(keyspace) != nullptr;
+  return schema.table(keyspace, rest.substr(keyspace.size() + 1)) != nullptr;
+}
+
+// Returns the new ID of each role that it creates, by its ID in the backup.
+std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, std::vector<CatalogChange>& changes,
+                                    std::vector<std::string>& notes) {
+  const Access none;
+  const Access& now = schema.access ? *schema.access : none;
+  std::map<RoleId, RoleId> ids;  // from the backup's to this ring's
+  std::set<RoleId> created;
+  RoleId next = now.next_role;
+  for (const auto& [name, role] : backup.roles) {
+    const Role* existing = now.find(name);
+    ids[role.id] = existing != nullptr ? existing->id : RoleId{next.raw++};
+    if (existing == nullptr) created.insert(role.id);
+  }
+  for (const auto& [name, role] : backup.roles) {
+    if (!created.contains(role.id)) continue;
+    Role copy = role;
+    copy.id = ids[role.id];
+    copy.login_since = SchemaVersion{schema.version.raw + 1};
+    copy.member_of.clear();
+    for (const RoleId parent : role.member_of)
+      if (ids.contains(parent)) copy.member_of.insert(ids[parent]);
+    changes.emplace_back(PutRole{std::move(copy)});
+  }
+  for (const auto& [resource, granted] : backup.grants)
+    for (const auto& [role, permissions] : granted)
+      if (created.contains(role) && resource_exists(resource, schema, backup))
+        changes.emplace_back(SetPermissions{resource, ids[role], permissions});
+  for (const auto& [identity, role] : backup.identities)
+    if (created.contains(role) && !now.identities.contains(identity))
+      changes.emplace_back(SetIdentity{identity, ids[role]});
+  if (!created.empty())
+    notes.push_back("restored " + counted(created.size(), "role") + " with passwords and grants" +
+                    (schema.access ? "" : "; a login is required from now on"));
+  if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
+    notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
+  std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
+  return ids;
+}
+
+// Only those of new roles: an existing role's missing tokens may have been revoked since the backup.
+void plan_tokens(const CatalogEntries& backup, const CatalogEntries& now, const std::map<RoleId, RoleId>& new_roles,
+                 std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
+  size_t restored = 0;
+  for (ApiToken& token : tokens_in(backup)) {
+    const std::string entry = std::string(kTokenEntryPrefix) + token.name;
+    if (!new_roles.contains(token.role) || now.contains(entry)) continue;
+    token.role = new_roles.at(token.role);
+    changes.emplace_back(SetEntry{entry, encode_token(token)});
+    ++restored;
+  }
+  if (restored > 0)
+    notes.push_back("restored " + counted(restored, "API token") +
+                    "; revoke again those that you revoked after the backup");
+}
+
+void plan_mqtt_rules(const CatalogEntries& backup, CatalogEntries now, std::vector<CatalogChange>& changes,
+                     std::vector<std::string>& notes) {
+  for (const ingest::MqttRule& rule : ingest::rules_in(backup)) {
+    auto entry = ingest::plan_new_rule(now, rule);
+    notes.push_back(entry ? "restored the MQTT rule " + rule.filter
+                          : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
+    if (!entry) continue;
+    now.emplace(entry->name, *entry->value);
+    changes.emplace_back(*std::move(entry));
+  }
+}
+
+void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, FormatVersion active,
+                  std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
+  const CatalogEntries existing = entries_under(now, kUplinkEntryPrefix);
+  size_t count = existing.size();
+  for (const auto& [name, bytes] : entries_under(backup, kUplinkEntryPrefix)) {
+    auto uplink = decode_uplink_entry(bytes);
+    if (existing.contains(name)) {
+      notes.push_back("left the existing uplink " + name + " unchanged");
+    } else if (!uplink || uplink->name != name) {
+      notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
+    } else if (count >= kUplinksMax) {
+      notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
+                      counted(count, "uplink"));
+    } else {
+      ++count;
+      uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
+      if (active < kUplinkPeriodsFormat && (uplink->adds_columns || uplink->is_append_only)) {
+        uplink->adds_columns = uplink->is_append_only = false;
+        notes.push_back("the uplink " + name + " lost --create-table and --append-only, which need format version " +
+                        to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " +
+                        name + "` with them");
+      }
+      changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
+      notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
+                      ". It forwards only new writes; if its target may lack restored rows, run `ringlet uplink copy " +
+                      name + "`");
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring) {
+  MUST(!ring.empty());
+  std::map<NodeId, size_t> load;
+  for (const NodeId& node : ring) load[node] = static_cast<size_t>(std::ranges::count(parts, node));
+  std::vector<NodeId> assigned;
+  for (const NodeId& part : parts) {
+    auto chosen = load.find(part);
+    if (chosen == load.end()) {
+      chosen = std::ranges::min_element(load, {}, [](const auto& node) { return node.second; });
+      ++chosen->second;
+    }
+    assigned.push_back(chosen->first);
+  }
+  return assigned;
+}
+
+void merge_schema(Schema& merged, const Schema& part) {
+  for (const auto& [name, keyspace] : part.keyspaces) {
+    KeyspaceRef& slot = merged.keyspaces[name];
+    auto both = std::make_shared<Keyspace>(slot ? *slot : *keyspace);
+    for (const auto& [table_name, table] : keyspace->tables) {
+      TableRef& known = both->tables[table_name];
+      if (known && known->version >= table->version) continue;
+      known = table;
+      for (const auto& [type_name, type] : keyspace->types) both->types[type_name] = type;
+    }
+    slot = std::move(both);
+  }
+}
+
+std::vector<std::string> limit_replication(Schema& schema, size_t nodes) {
+  std::vector<std::string> changed;
+  for (auto& [name, keyspace] : schema.keyspaces) {
+    auto limited = std::make_shared<Keyspace>(*keyspace);
+    for (auto& [option, value] : limited->replication) {
+      size_t factor = 0;
+      if (std::from_chars(value.data(), value.data() + value.size(), factor).ec == std::errc{} && factor > nodes)
+        value = std::to_string(nodes);
+    }
+    if (limited->replication != keyspace->replication) changed.push_back(name);
+    keyspace = std::move(limited);
+  }
+  return changed;
+}
+
+std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                                          const RestoreRequest& request, const Schema& schema, size_t nodes) {
+  Schema saved;
+  std::map<TableId, uint64_t> bytes;
+  for (const SnapshotManifest& part : parts) {
+    merge_schema(saved, *part.schema);
+    for (const SnapshotFile& file : part.files) bytes[file.table] += file.bytes;
+  }
+  const auto copies = [](const Keyspace& keyspace, uint64_t ring) {
+    return std::clamp<uint64_t>(ReplicationFactors::of(keyspace.replication).total, 1, ring);
+  };
+  const uint64_t nodes_before = head.nodes.size() + std::min<uint64_t>(head.missing_nodes, kRingNodesMax);
+  std::vector<std::string> lost;
+  for (const auto& [id, total] : bytes) {
+    const TableRef table = saved.table(id);
+    if (!table || !is_requested(*table, request)) continue;
+    const KeyspaceRef before = saved.keyspace(table->keyspace);
+    if (!before) continue;
+    const KeyspaceRef there = schema.keyspace(request.as_keyspace.empty() ? table->keyspace : request.as_keyspace);
+    const TableRef to = table_in_place_of(*table, request, schema);
+    const uint64_t per_node = total / parts.size();
+    const uint64_t per_node_after =
+        per_node * nodes_before * copies(there ? *there : *before, nodes) / (copies(*before, nodes_before) * nodes);
+    if (auto rows = rows_over_limit(*table, to ? *to : *table, per_node, per_node_after))
+      lost.push_back(*std::move(rows));
+  }
+  return lost;
+}
+
+bool is_backed_up_entry(std::string_view name) {
+  return name.starts_with(kUplinkEntryPrefix) || name.starts_with(kTokenEntryPrefix) ||
+         name.starts_with(ingest::kMqttEntryPrefix);
+}
+
+CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
+                                     const CatalogEntries& entries, FormatVersion active,
+                                     std::vector<std::string>& notes) {
+  CatalogCommand command{schema.version, {}};
+  const bool is_full = backup.head.whole && job.request.keyspace.empty();
+  if (is_full && job.with_roles && backup.access) {
+    const auto new_roles = plan_roles(*backup.access, schema, command.changes, notes);
+    plan_tokens(backup.entries, entries, new_roles, command.changes, notes);
+  } else {
+    const char* why = !is_full          ? "only a full restore of a full backup has them"
+                      : !job.with_roles ? "--without-roles was given"
+                                        : "the backup has none";
+    notes.push_back(std::string("no roles or grants were restored, because ") + why +
+                    (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
+  }
+  if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, active, command.changes, notes);
+  if (is_full) plan_mqtt_rules(backup.entries, entries, command.changes, notes);
+  return command;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,31 @@
+// How a backup maps onto the ring that restores it, which may have other nodes, or fewer or more of them. Pure.
+#pragma once
+
+#include "core/catalog/catalog_command.h"
+#include "core/catalog/format_version.h"
+#include "core/features/backup/backup_job.h"
+
+namespace ringlet {
+
+// The node that downloads each part: the one that wrote it if it is in the ring, else the one with the fewest parts.
+std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring);
+
+// Nodes take their snapshots at slightly different moments. Of two definitions of a table the newer one counts.
+void merge_schema(Schema& merged, const Schema& part);
+// Lowers each replication factor to `nodes`, and returns the keyspaces that changed.
+std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
+
+// Says for each table what its max_bytes would remove on a ring of `nodes` with this schema. `parts`: one for each node of the backup.
+std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
+                                          const RestoreRequest& request, const Schema& schema, size_t nodes);
+
+bool is_backed_up_entry(std::string_view name);  // of the catalog
+
+// Creates the backup's roles, with their grants and API tokens, and its uplinks and MQTT rules, as far as the ring lacks them. What the
+// ring has stays unchanged.
+// Sentences that say what was and was not restored are appended to `notes`.
+CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
+                                     const CatalogEntries& entries, FormatVersion active,
+                                     std::vector<std::string>& notes);
+
+}  // namespace ringlet

@@ -1,0 +1,104 @@
+// Services start in the order of this list, and stop in reverse.
+#include "core/features/features.h"
+
+#include "core/catalog/catalog.h"
+#include "core/features/backup/remote_backups.h"
+#include "core/features/dataset/data_sets.h"
+#include "core/features/health/telemetry.h"
+#include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/features/retention/retention_feature.h"
+#include "core/features/rollup/rollups.h"
+#include "core/features/stored_secrets.h"
+#include "core/features/uplink/uplink_feature.h"
+#include "core/node/offline/recover_role.h"
+
+namespace ringlet {
+namespace {
+
+// Adds a part that is not a Service, but has `void start()` and `Task<void> stop()`.
+template <class Part>
+void add_part(Node& node, std::shared_ptr<Part> part) {
+  const auto start = [part]() -> Task<Status> {
+    part->start();
+    co_return Status{};
+  };
+  node.services().add_steps(*part, {.start = start, .stop = [part] { return part->stop(); }});
+}
+
+std::vector<std::string> stopped_rollups(const Rollups& rollups) {
+  std::vector<std::string> stopped;
+  for (const RollupStatus& rollup : rollups.status())
+    if (!rollup.trouble.empty()) stopped.push_back(rollup.keyspace + "." + rollup.target + ": " + rollup.trouble);
+  return stopped;
+}
+
+std::vector<std::pair<std::string, std::string>> rollup_gaps(const Rollups& rollups) {
+  std::vector<std::pair<std::string, std::string>> gaps;
+  for (const RollupStatus& rollup : rollups.status())
+    if (!rollup.gap.empty())
+      gaps.emplace_back(rollup.keyspace + "." + rollup.target + ": " + rollup.gap, rollup.gap_advice);
+  return gaps;
+}
+
+Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
+  if (dialer) co_await node.service<Uplinks>().begin(std::move(dialer));
+  co_return Status{};
+}
+
+// The admin API finds the part and reports it as idle.
+template <class Part, class... Arguments>
+Part& add_idle(Node& node, Arguments&&... arguments) {
+  const auto part = std::make_shared<Part>(node, std::forward<Arguments>(arguments)...);
+  node.services().add_steps(*part, {.stop = [part]() -> Task<void> { co_return; }});  // the step owns it
+  return *part;
+}
+
+// For a witness, and for a node that only exports its rows.
+void add_passive_services(Node& node, ServiceOptions options) {
+  node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  add_idle<Rollups>(node);
+  add_idle<DataSets>(node, options.open_store);
+  add_idle<ingest::MqttIngest>(node, add_idle<ingest::Ingest>(node));
+}
+
+// Uplinks start first, so that their holds are complete before retention raises a horizon.
+void make_early_features(Node& node, EarlyFeatures& features) {
+  const auto holds = std::make_shared<RetentionHolds>();
+  features.add(std::make_unique<UplinkFeature>(node, holds));
+  features.add(std::make_unique<RetentionFeature>(node, holds));
+}
+
+}  // namespace
+
+Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options) {
+  return Node::start(env, std::move(options), make_early_features);
+}
+
+void add_services(Node& node, ServiceOptions options) {
+  if (node.info().is_witness || node.info().is_export_only) return add_passive_services(node, std::move(options));
+  node.add_service(make_role_recovery(node.env(), node.local(), node.catalog()));
+  if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
+
+  auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
+  health.watch_secrets([&node] { return stored_secrets(*node.catalog().entries()); });
+  health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
+  health.watch_rollup_gaps([&node] { return rollup_gaps(node.service<Rollups>()); });
+
+  auto rollups = std::make_shared<Rollups>(node);
+  rollups->postpone_new_while([&node] { return is_committing_restore(*node.catalog().entries()); });
+  add_part(node, std::move(rollups));
+
+  add_part(node, std::make_shared<DataSets>(node, options.open_store));
+
+  Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
+  auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, options.open_store, transfers));
+  health.watch_backups([&backups] { return backups.problems(); });
+
+  auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
+  node.add_service(std::make_unique<ingest::MqttIngest>(node, points));
+
+  node.services().add_steps(
+      {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});
+}
+
+}  // namespace ringlet

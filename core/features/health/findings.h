@@ -1,0 +1,19 @@
+// Each kind of finding: its code, and the function that finds it in the facts. Private to core/features/health.
+#pragma once
+
+#include <array>
+
+#include "core/features/health/verdict.h"
+
+namespace ringlet {
+
+struct FindingKind {
+  const char* code;
+  std::optional<Finding> (*find)(const HealthFacts& facts);  // its code is filled in by who asks
+  bool to_log = false;                                       // nobody else tells the node's log of it
+  const char* over = nullptr;                                // what the log says at its end; null: nothing
+};
+inline constexpr size_t kFindingKinds = 51;
+extern const std::array<FindingKind, kFindingKinds> kFindings;
+
+}  // namespace ringlet

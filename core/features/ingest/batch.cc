@@ -1,0 +1,540 @@
+// Points are kept as linked rows of converted values, and encoded only when their write timestamp is known. A series is parsed and
+// converted once per batch, and found again by its text.
+#include "core/features/ingest/batch.h"
+
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/base/murmur3.h"
+#include "core/base/must.h"
+#include "core/data/keys.h"
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/schema/conversion.h"
+#include "core/features/ingest/schema/names.h"
+#include "core/query/write_admission.h"
+
+namespace ringlet::ingest {
+namespace {
+
+constexpr size_t kCopies =
+    3;  // of a row: here with a vector's spare capacity, in its mutation, and in the log's buffer
+constexpr size_t kMutationOverheadBytes = 512;  // of a write in flight
+constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256, kContestedBytes = 256;
+constexpr int64_t kMillisPerDay = 86'400'000;
+
+int64_t divide_down(int64_t number, int64_t by) { return number / by - (number % by < 0 ? 1 : 0); }
+
+std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
+
+// A broker may restrict each device to its own topics, so a payload must not override them.
+bool is_set_by_topic(const Destination& to, const Field& field) {
+  return !to.table.empty() && std::ranges::find(to.tags, field.name, &Tag::name) != to.tags.end();
+}
+
+// Such hashes are added up, so that the order of tags and members does not matter.
+uint64_t hash_of(std::string_view name, std::string_view value) { return hash64(value, hash64(name)); }
+
+// A broker may restrict each device to its own topics, but a gateway may also publish for several devices on one.
+bool is_hidden_by_topic(const Destination& to, std::string_view name, std::string_view value) {
+  const auto level = std::ranges::find(to.tags, name, &Tag::name);
+  return level != to.tags.end() && level->value != value;
+}
+
+[[gnu::cold]] std::unexpected<Error> missing_key(const Table& table, const Column& column) {
+  return fail(Errc::invalid,
+              "the point has no value for the key column " + excerpt(column.name) + " of " + full_name(table));
+}
+
+// `is_missing`: the table is only planned.
+[[gnu::cold]] Status check_usable(const Schema& schema, const Identity& who, const Table& table, bool is_missing,
+                                  bool may_create) {
+  if (is_system_keyspace(table.keyspace))
+    return fail(Errc::invalid, table.keyspace + " is a system keyspace, which takes no writes");
+  if (is_missing && !may_create)
+    return fail(Errc::invalid, "the table " + full_name(table) + " does not exist: create it");
+  if (is_missing) return {};
+  TRY_STATUS(check_may_write(schema, who, table));
+  return check_takes_points(table);
+}
+
+}  // namespace
+
+// A point's time in the forms that key columns have.
+struct Batch::RowTime {
+  RowTime(int64_t ns, const Layout& layout)
+      : is_uuid(layout.time != nullptr && layout.time->type->kind == TypeKind::timeuuid) {
+    const int64_t ms = divide_down(ns, kNanosPerMilli);
+    store_big(timestamp, static_cast<uint64_t>(ms));
+    store_big(nanos, static_cast<uint32_t>((ns % kNanosPerMilli + kNanosPerMilli) % kNanosPerMilli));
+    if (layout.has_day) store_big(day, static_cast<uint32_t>(divide_down(ms, kMillisPerDay) + (int64_t{1} << 31)));
+    if (is_uuid)  // a function of the time alone, so that a point that is sent again is the same row
+      uuid = time_uuid(static_cast<uint64_t>(divide_down(ns, 100) + kUuidEpochOffsetTicks),
+                       static_cast<uint64_t>(ns % 100 + 100));
+  }
+  BytesView time() const { return is_uuid ? uuid.bytes() : BytesView(timestamp, sizeof timestamp); }
+
+  const bool is_uuid;
+  char timestamp[8] = {}, nanos[4] = {}, day[4] = {};
+  Uuid uuid;
+};
+
+template <class Elements, class Matches>
+uint32_t& Batch::Index::slot(const Elements& elements, uint64_t hash, Matches matches) {
+  if (2 * elements.size() >= slots_.size()) {
+    slots_.assign(std::max<size_t>(64, 4 * slots_.size()), kNone);
+    for (uint32_t i = 0; i < elements.size(); ++i) {
+      auto at = static_cast<size_t>(elements[i].hash);
+      while (slots_[at & (slots_.size() - 1)] != kNone) ++at;
+      slots_[at & (slots_.size() - 1)] = i;
+    }
+  }
+  for (auto at = static_cast<size_t>(hash);; ++at) {
+    uint32_t& found = slots_[at & (slots_.size() - 1)];
+    if (found == kNone || (elements[found].hash == hash && matches(elements[found]))) return found;
+  }
+}
+
+void Batch::begin(Context context) {
+  context_ = std::move(context);
+  tables_.clear();
+  last_table_ = nullptr;
+  series_index_.clear(series_.size());
+  partition_index_.clear(partitions_.size());
+  series_.clear();
+  partitions_.clear();
+  rows_.clear();
+  contested_.clear();
+  cells_.clear();
+  keys_.clear();
+  bytes_.clear();
+  rejections_.clear();
+  order_.clear();
+  other_bytes_ = next_partition_ = next_row_ = 0;
+  points_ = 0;
+}
+
+size_t Batch::bytes() const {
+  return kCopies * (bytes_.size() + rows_.size() * sizeof(Row) + cells_.size() * sizeof(Cell)) +
+         2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) +
+         partitions_.size() * kMutationOverheadBytes + other_bytes_;
+}
+
+bool Batch::is_full() const {
+  if (bytes() >= context_.bytes_max) return true;
+  return needs_reads() &&
+         (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax);
+}
+
+Batch::Slice Batch::keep(BytesView bytes) {
+  const Slice slice{static_cast<uint32_t>(bytes_.size()), static_cast<uint32_t>(bytes.size())};
+  bytes_.append(bytes);
+  return slice;
+}
+
+Batch::Cells Batch::keep(std::vector<Cell>& cells) {
+  const Cells kept{static_cast<uint32_t>(cells_.size()), static_cast<uint32_t>(cells.size())};
+  for (const Cell& cell : cells) cells_.push_back(cell);
+  cells.clear();
+  return kept;
+}
+
+void Batch::reject(uint32_t source, Error error) {
+  other_bytes_ += kRejectionBytes + error.detail.size();
+  rejections_.push_back({source, std::move(error)});
+}
+
+void Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]]
+    reject(source, std::move(added).error());
+}
+
+Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  regulars_.clear();
+  statics_.clear();
+  missing_.clear();
+  TRY(const uint32_t index, series_of(to, point));
+  const Series& series = series_[index];
+  TableUse& use = *series.table;
+  key_.assign(keys_.begin() + series.first_key, keys_.begin() + series.first_key + std::ssize(use.layout.keys));
+  for (uint32_t i = 0; i < series.regulars.count; ++i) {
+    regulars_.push_back(cells_[series.regulars.first + i]);
+    other_bytes_ += kCopies * regulars_.back().value.size;
+  }
+  fields_name_key_ = false;
+  const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
+  unstored_ = 0;
+  for (size_t i = 0; i < point.fields.size(); ++i) {
+    const Field& field = point.fields[i];
+    if (!is_set_by_topic(to, field))
+      TRY_STATUS(take(use, to, field, i, false));
+    else if (is_hidden_by_topic(to, field.name, field.value.text))
+      unstored_ += hash_of(field.name, field.value.text);
+  }
+  if (!missing_.empty()) [[unlikely]]
+    return record_needs(use);
+  if (regulars_.size() == cells_before && statics_.empty() && bytes_.size() == bytes_before) [[unlikely]]
+    return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
+  if (!point.time_ns && use.layout.merges_milliseconds) {
+    uint64_t key_hash = hash64(use.layout.table->id.bytes());
+    for (const Slice part : key_)
+      if (part.at != kNone) key_hash = hash64(view(part), key_hash);
+    arrival_ns = context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
+  }
+  TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
+  if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
+  return {};
+}
+
+// For the point that was just added. A text column that it leaves empty may hold a tag of another series.
+bool Batch::may_share_key(const Series& series) const {
+  if (series.regulars.count > 0 || series.has_hidden_tag) return true;
+  if (series.is_in_key) return false;
+  const Cells cells = rows_[partitions_[last_partition_].rows.last].cells;
+  const auto filled = std::span(cells_).subspan(cells.first, cells.count);
+  const auto is_empty = [&](ColumnId id) { return std::ranges::find(filled, id, &Cell::column) == filled.end(); };
+  return series.statics.count > 0 || std::ranges::any_of(series.table->layout.texts, is_empty);
+}
+
+Batch::Cells Batch::keep_static_tags(const Point& point, const Series& series) {
+  std::vector<Cell> tags;
+  for (uint32_t i = 0; !series.is_in_key && i < series.statics.count; ++i)
+    tags.push_back(cells_[series.statics.first + i]);
+  for (const Cell& member : std::span(cells_).subspan(static_fields_.first, static_fields_.count))
+    if (point.series.empty() && is_label(*series.table->layout.table->find(member.column))) tags.push_back(member);
+  return keep(tags);
+}
+
+// For the point that was just added, whose key may not hold its whole series. A point that sets `nanos` itself keeps its row.
+void Batch::note_contested(const Destination& to, const Point& point, const Series& series) {
+  const Layout& layout = series.table->layout;
+  const uint32_t row = partitions_[last_partition_].rows.last;
+  if (!layout.ends_with_nanos || key_.back().at != kNone || rows_[row].as_written.size > 0) return;
+  if (!point.time_ns && to.is_only_point) return;
+  const Labels labels = point.series.empty()                     ? Labels::members
+                        : to.table.empty() || layout.is_standard ? Labels::own_tags
+                                                                 : Labels::all_tags;
+  const Cells static_tags = keep_static_tags(point, series);
+  uint64_t origin = series.origin + unstored_;
+  for (const Cell& tag : std::span(cells_).subspan(static_tags.first, static_tags.count))
+    origin += hash64(view(tag.value), tag.column.raw);
+  contested_.push_back({row, last_partition_, series.regulars.count, static_tags, labels, origin});
+  other_bytes_ += kContestedBytes;
+}
+
+Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
+  const uint64_t hash = hash64(point.series) ^ (to.topic.empty() ? 0 : hash64(to.topic, 1));
+  uint32_t& slot = series_index_.slot(
+      series_, hash, [&](const Series& known) { return known.text == point.series && known.topic == to.topic; });
+  if (slot != kNone && series_[slot].is_complete) return slot;
+  Series series{hash, to.topic, point.series};
+  TRY_STATUS(fill_series(to, series));
+  if (slot == kNone) {
+    slot = static_cast<uint32_t>(series_.size());
+    series_.emplace_back();
+  }
+  series_[slot] = series;
+  return slot;
+}
+
+Status Batch::fill_series(const Destination& to, Series& series) {
+  TRY_STATUS(series_parser_.parse(series.text));
+  series.origin = hash64(series_parser_.measurement());
+  for (const Tag& tag : series_parser_.tags()) {
+    const bool is_hidden = is_hidden_by_topic(to, tag.name, tag.value);
+    series.has_hidden_tag |= is_hidden;
+    if (is_hidden || std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
+      series.origin += hash_of(tag.name, tag.value);
+  }
+  TRY_STATUS(series_parser_.finish(to.tags));
+  TableUse& use = table_of(to, series_parser_.measurement());
+  if (!use.usable) return use.usable;
+  const Layout& layout = use.layout;
+  key_.assign(layout.keys.size(), Slice{});
+  const std::span<const Tag> tags = series_parser_.tags();
+  for (size_t i = 0; i < tags.size(); ++i) TRY_STATUS(take(use, to, {tags[i].name, {.text = tags[i].value}}, i, true));
+  for (size_t i = 0; i < key_.size(); ++i) {
+    if (layout.keys[i].source != KeySource::series || key_[i].at != kNone) continue;
+    key_[i].at = static_cast<uint32_t>(bytes_.size());
+    append_series_key(tags, bytes_);
+    series.is_in_key = true;
+    key_[i].size = static_cast<uint32_t>(bytes_.size()) - key_[i].at;
+  }
+  series.table = &use;
+  series.is_complete = missing_.empty();
+  series.first_key = static_cast<uint32_t>(keys_.size());
+  for (const Slice slice : key_) keys_.push_back(slice);
+  series.regulars = keep(regulars_);
+  series.statics = keep(statics_);
+  return {};
+}
+
+Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measurement) {
+  const bool is_measured = to.table.empty();
+  const std::string_view name = is_measured ? measurement : to.table;
+  const auto matches = [&](const TableUse& use) { return use.measurement == name && use.keyspace == to.keyspace; };
+  if (last_table_ != nullptr && matches(*last_table_)) return *last_table_;
+  if (const auto known = std::ranges::find_if(tables_, matches); known != tables_.end())
+    return *(last_table_ = &*known);
+  return *(last_table_ = &open_table(to.keyspace, name, is_measured));
+}
+
+[[gnu::cold]] Batch::TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
+  const std::string in_cql = is_measured ? table_name(name) : std::string(name);
+  const TableRef existing = schema().table(keyspace, in_cql);
+  TableUse& use = tables_.emplace_back(existing ? existing : standard_table(std::string(keyspace), in_cql));
+  use.keyspace = keyspace;
+  use.measurement = name;
+  use.needs = {use.layout.table, !existing};
+  if (is_measured) use.usable = check_name(name, "measurement");
+  if (use.usable) use.usable = check_usable(schema(), *context_.who, *use.layout.table, !existing, is_measured);
+  other_bytes_ += kTableBytes + name.size();
+  return use;
+}
+
+// Converts one tag or field, and adds it to the point's key, static cells or regular cells.
+Status Batch::take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag) {
+  std::vector<TableUse::Name>& names = is_tag ? use.tag_names : use.field_names;
+  if (place >= names.size() || names[place].name != field.name || field.name.empty()) [[unlikely]] {
+    TRY_STATUS(check_name(field.name, is_tag ? "tag" : "field"));
+    if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + field.name.size());
+    names.resize(std::max(names.size(), place + 1));
+    names[place] = {std::string(field.name), use.layout.table->find(use.layout.column_name(field.name, is_tag))};
+  }
+  const Column* const column = names[place].column;
+  if (column == nullptr) [[unlikely]]
+    return take_unknown(use, to, field, is_tag);
+  const Value& value = field.value;
+  const TypeKind type = column->type->kind;
+  Slice kept;
+  if ((value.kind == Value::Kind::real && type == TypeKind::double_) ||
+      (value.kind == Value::Kind::integer && type == TypeKind::bigint)) {
+    char bytes[sizeof value.bits];
+    store_big(bytes, value.bits);
+    kept = keep(BytesView(bytes, sizeof bytes));
+  } else if (type == TypeKind::text && (is_tag || value.kind == Value::Kind::string)) {
+    kept = keep(value.text);
+  } else if (is_missing_value(value, *column->type)) {
+    return {};
+  } else {
+    TRY(const Bytes bytes, convert(value, *column, use.layout.is_standard));
+    kept = keep(bytes);
+  }
+  if (column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering) {
+    key_[use.layout.key_index(*column)] = kept;
+    fields_name_key_ = true;
+    return {};
+  }
+  if (context_.guardrails != nullptr) [[unlikely]] {
+    std::vector<std::string> warnings;  // neither protocol can return them
+    TRY_STATUS(context_.guardrails->check(Guardrail::column_value_size, kept.size, column->name, warnings));
+  }
+  (column->kind == ColumnKind::regular ? regulars_ : statics_).push_back({column->id, kept});
+  return {};
+}
+
+[[gnu::cold]] Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
+  if (to.unknown == UnknownNames::ignore) {
+    const Column unstored{.name = std::string(field.name), .type = native_type(natural_type(field.value))};
+    if (field.value.kind == Value::Kind::json && is_label(unstored)) unstored_ += hash_of(field.name, field.value.text);
+    return {};
+  }
+  const Layout& layout = use.layout;
+  if (to.unknown == UnknownNames::reject)
+    return fail(Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(field.name) +
+                                   ": add it, or add the rule with --unknown-members ignore or add");
+  const bool is_per_series = layout.keys.front().source == KeySource::series && layout.table->has_clustering();
+  missing_.push_back({layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : natural_type(field.value),
+                      is_tag && is_per_series});
+  return {};
+}
+
+[[gnu::cold]] Status Batch::record_needs(TableUse& use) {
+  const std::string name = full_name(*use.layout.table);
+  if (const auto refused = context_.refusals->find(name); refused != context_.refusals->end()) {
+    const std::string what = use.needs.is_missing ? "cannot create the table "
+                                                  : "cannot add the column " + excerpt(missing_.front().name) + " to ";
+    return fail(refused->second.code, what + name + ": " + refused->second.detail);
+  }
+  const size_t before = use.needs.columns.size();
+  TRY_STATUS(use.needs.add(missing_));
+  for (size_t i = before; i < use.needs.columns.size(); ++i)
+    other_bytes_ += kNameBytes + use.needs.columns[i].name.size();
+  other_bytes_ += kCopies * sizeof(Row);
+  return {};
+}
+
+[[gnu::cold]] std::vector<TableNeeds> Batch::needs() const {
+  std::vector<TableNeeds> all;
+  for (const TableUse& use : tables_)
+    if (!use.needs.columns.empty()) all.push_back(use.needs);
+  return all;
+}
+
+// Fills components_ with the values of the key columns from `begin` to `end`.
+Status Batch::gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time) {
+  components_.clear();
+  size_t bytes = 0;
+  for (size_t i = begin; i < end; ++i) {
+    const KeySource source = layout.keys[i].source;
+    if (key_[i].at != kNone)
+      components_.push_back(view(key_[i]));
+    else if (source == KeySource::time)
+      components_.push_back(time.time());
+    else if (source == KeySource::nanos || source == KeySource::day)
+      components_.emplace_back(source == KeySource::nanos ? time.nanos : time.day, sizeof time.nanos);
+    else
+      return missing_key(*layout.table, *layout.keys[i].column);
+    bytes += components_.back().size();
+  }
+  if (bytes > kClusteringBytesMax) return fail(Errc::invalid, "the point's key takes more than 65535 bytes");
+  return {};
+}
+
+Result<uint32_t> Batch::partition_of(TableUse& use, const RowTime& time) {
+  const Table& table = *use.layout.table;
+  TRY_STATUS(gather_key(use.layout, 0, table.partition_key.size(), time));
+  scratch_.clear();
+  TRY_STATUS(append_partition_key(table, components_, scratch_));
+  const auto hash = static_cast<uint64_t>(token_of(scratch_).raw);
+  uint32_t& slot = partition_index_.slot(partitions_, hash, [&](const Partition& known) {
+    return known.table->layout.table == use.layout.table && view(known.key) == scratch_;
+  });
+  if (slot != kNone) return slot;
+  slot = static_cast<uint32_t>(partitions_.size());
+  const bool is_kept = table.partition_key.size() == 1 && key_.front().at != kNone;
+  partitions_.push_back({hash, &use, is_kept ? key_.front() : keep(scratch_)});
+  return slot;
+}
+
+Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
+  Series& series = series_[series_index];
+  const Layout& layout = series.table->layout;
+  const Table& table = *layout.table;
+  const RowTime time(time_ns, layout);
+  TRY_STATUS(gather_key(layout, table.partition_key.size(), layout.keys.size(), time));
+  scratch_.clear();
+  append_position(table, components_, scratch_);
+  Row row{.source = source};
+  if (layout.has_named_clustering) row.as_written = keep(clustering_as_written(table, components_));
+  row.position = keep(scratch_);
+
+  uint32_t index = series.partition;
+  if (index == kNone || fields_name_key_) {
+    TRY(index, partition_of(*series.table, time));
+    if (!fields_name_key_ && !layout.has_day) series.partition = index;
+  }
+  last_partition_ = index;
+  Partition& partition = partitions_[index];
+  if (layout.time != nullptr && layout.time->kind == ColumnKind::regular)  // first, so that a field of its name wins
+    regulars_.insert(regulars_.begin(), {layout.time->id, keep(time.time())});
+  row.cells = keep(regulars_);
+  if (partition.rows.last != kNone && view(rows_[partition.rows.last].position) >= view(row.position))
+    partition.is_sorted = false;
+  link(partition.rows, row);
+  if (std::exchange(partition.tagged_by, series_index) != series_index && series.statics.count > 0)
+    link(partition.statics, {.cells = series.statics});
+  static_fields_ = keep(statics_);
+  if (static_fields_.count > 0) link(partition.statics, {.cells = static_fields_});
+  if (table.options.cdc) other_bytes_ += partition.key.size;  // each row of a change log repeats the key
+  ++series.table->points;
+  ++points_;
+  return {};
+}
+
+void Batch::link(RowList& list, Row row) {
+  const auto index = static_cast<uint32_t>(rows_.size());
+  rows_.push_back(row);
+  (list.last == kNone ? list.first : rows_[list.last].next) = index;
+  list.last = index;
+}
+
+void Batch::list_rows(RowList list) {
+  order_.clear();
+  for (uint32_t row = list.first; row != kNone; row = rows_[row].next) order_.push_back(row);
+}
+
+// `rows` have one position, and are in the order of their arrival. A static row has no liveness of its own.
+void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, bool is_live, Bytes& out) {
+  sorted_cells_.clear();
+  bool is_sorted = true;
+  for (const uint32_t row : rows)
+    for (const Cell& cell : std::span(cells_).subspan(rows_[row].cells.first, rows_[row].cells.count)) {
+      const uint64_t rank = uint64_t{cell.column.raw} << 32 | sorted_cells_.size();
+      is_sorted = is_sorted && (sorted_cells_.empty() || sorted_cells_.back().first < rank);
+      sorted_cells_.emplace_back(rank, cell.value);
+    }
+  if (!is_sorted) std::ranges::sort(sorted_cells_, {}, &std::pair<uint64_t, Slice>::first);
+  out.clear();
+  RowBuilder builder(out);
+  if (is_live) builder.liveness(liveness);
+  if (const Slice as_written = rows_[rows.back()].as_written; as_written.size > 0)
+    builder.clustering_as_written(view(as_written));
+  CellView cell{.kind = liveness.expiring() ? CellKind::expiring : CellKind::live,
+                .at = liveness.at,
+                .ttl = liveness.ttl,
+                .local = liveness.expires};
+  for (size_t i = 0; i < sorted_cells_.size(); ++i) {
+    const uint64_t column = sorted_cells_[i].first >> 32;
+    if (i + 1 < sorted_cells_.size() && sorted_cells_[i + 1].first >> 32 == column) continue;
+    cell.column = ColumnId{static_cast<uint32_t>(column)};
+    cell.value = view(sorted_cells_[i].second);
+    builder.cell(cell);
+  }
+  builder.finish();
+}
+
+bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
+  const bool begins_partition = next_row_ == order_.size();
+  while (begins_partition && next_partition_ < partitions_.size() && partitions_[next_partition_].rows.first == kNone)
+    ++next_partition_;  // all its points were rejected
+  if (begins_partition && next_partition_ == partitions_.size()) return false;
+  part_ = begins_partition ? 0 : part_ + 1;
+  const Partition& partition = partitions_[begins_partition ? next_partition_++ : next_partition_ - 1];
+  const Table& table = *partition.table->layout.table;
+  // A partition's next write must be newer than its last. Proposing that here saves the shard from rewriting the rows.
+  const auto ttl = static_cast<uint32_t>(table.options.default_time_to_live);
+  const Liveness liveness{Timestamp{at.raw + part_}, ttl, ttl == 0 ? kNoExpiry : Seconds{now.raw + ttl}};
+  mutation.table = table.id;
+  mutation.schema = table.version;
+  mutation.token = Token{static_cast<int64_t>(partition.hash)};
+  mutation.partition_key = view(partition.key);
+  mutation.stamp = {.at = liveness.at, .by = StampedBy::node};
+  mutation.marks = {};
+  mutation.static_row.clear();
+  if (begins_partition) {
+    list_rows(partition.statics);
+    if (!order_.empty()) write_row(order_, liveness, false, mutation.static_row);
+    list_rows(partition.rows);
+    next_row_ = 0;
+    if (!partition.is_sorted)
+      std::ranges::sort(order_, [this](uint32_t a, uint32_t b) {
+        const int order = view(rows_[a].position).compare(view(rows_[b].position));
+        return order != 0 ? order < 0 : a < b;
+      });
+  }
+  last_first_row_ = next_row_;
+  size_t count = 0;
+  for (size_t bytes = 0; next_row_ < order_.size() && bytes < kMutationBytesGoal; ++count) {
+    const BytesView position = view(rows_[order_[next_row_]].position);
+    size_t end = next_row_ + 1;
+    while (!partition.is_sorted && end < order_.size() && view(rows_[order_[end]].position) == position) ++end;
+    if (count == mutation.rows.size()) mutation.rows.emplace_back();
+    RowWrite& row = mutation.rows[count];
+    row.position = position;
+    write_row(std::span(order_).subspan(next_row_, end - next_row_), liveness, true, row.row);
+    bytes += position.size() + row.row.size() + (table.options.cdc ? partition.key.size : 0);
+    next_row_ = end;
+  }
+  MUST(count > 0);
+  mutation.rows.resize(count);
+  return true;
+}
+
+[[gnu::cold]] void Batch::reject_last_mutation(const Error& error) {
+  for (size_t i = last_first_row_; i < next_row_; ++i) {
+    reject(rows_[order_[i]].source, error);
+    --points_;
+  }
+}
+
+}  // namespace ringlet::ingest

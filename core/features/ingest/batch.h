@@ -1,0 +1,237 @@
+// Batch: points in, mutations out, without CQL text in between. Pure.
+//
+//   begin -> add until is_full() -> needs() is empty: separate() for each of lookups(), then next() until it returns false
+//                                -> otherwise change the schema, and begin again with the same points
+//
+// Always holds
+//   - a point is accepted whole or not at all, and a rejected point changes nothing for the others
+//   - points of the same series and time are one row, in which the later value of each column wins
+//   - points of different series are different rows, if the table's key holds the series or ends with `nanos`
+//   - each partition's first mutation carries its tags, so they outlive its rows under TTLs, retention and deletions
+//   - a point is accepted only for a table that the writer may modify
+#pragma once
+
+#include <deque>
+#include <vector>
+
+#include "core/data/mutation.h"
+#include "core/features/ingest/arrival_times.h"
+#include "core/features/ingest/line_protocol.h"
+#include "core/features/ingest/schema/layout.h"
+#include "core/features/ingest/schema/schema_needs.h"
+#include "core/features/ingest/shared_time.h"
+#include "core/replication/fragment_page.h"
+#include "core/replication/rules/guardrails.h"
+
+namespace ringlet::ingest {
+
+enum class UnknownNames : uint8_t { reject = 0, ignore = 1, add = 2 };  // frozen values: MQTT rules store them
+
+// Where a point goes. Except for `tags`, the views outlive the batch.
+struct Destination {
+  std::string_view keyspace;
+  std::string_view table = {};     // empty: the measurement names it, and it is created if it is missing
+  std::string_view topic = {};     // points with the same topic have the same destination
+  std::span<const Tag> tags = {};  // besides the point's own
+  UnknownNames unknown = UnknownNames::add;
+  bool is_only_point = false;  // no other point has its time of arrival
+};
+
+struct Rejection {
+  uint32_t source;  // a line's number, or a message's index
+  Error error;
+};
+
+class Batch {
+ public:
+  // What the pointers refer to outlives the batch's use.
+  struct Context {
+    SchemaRef schema;
+    const Identity* who = nullptr;
+    const Guardrails* guardrails = nullptr;  // null: none apply
+    const SchemaRefusals* refusals = nullptr;
+    ArrivalTimes* arrivals = nullptr;
+    size_t bytes_max = 0;
+    bool reads_all_partitions = false;      // the caller will, before it writes them
+    size_t read_partitions_max = SIZE_MAX;  // of a batch that needs reads
+  };
+  // The stored rows that one partition's contested points must be compared with. A point is contested if another series could have its key.
+  struct Lookup {
+    uint32_t partition;
+    TableId table;
+    Token token;
+    ReadRange range = {};
+    std::vector<uint64_t> keys =
+        {};  // hashes of the slices: batches that share one must not read and write concurrently
+  };
+  struct TableUse {
+    explicit TableUse(TableRef table) : layout(std::move(table)) {}
+
+    Layout layout;
+    uint32_t points = 0;
+
+   private:
+    friend class Batch;
+    struct Name {
+      std::string name;
+      const Column* column = nullptr;
+    };
+    std::string keyspace, measurement;  // as the points name it
+    Status usable;
+    TableNeeds needs;
+    std::vector<Name> tag_names,
+        field_names;  // by their place in the last point, because the next one is usually alike
+  };
+
+  void begin(Context context);
+  void add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
+  void reject(uint32_t source, Error error);
+  // Including what its mutations will take while they are written.
+  bool is_full() const;
+  bool needs_reads() const { return !contested_.empty() || context_.reads_all_partitions; }
+  const Schema& schema() const { return *context_.schema; }
+
+  std::vector<TableNeeds> needs() const;
+  const std::deque<TableUse>& tables() const { return tables_; }
+  const std::vector<Rejection>& rejections() const { return rejections_; }
+  uint32_t points() const { return points_; }
+  template <class Visit>
+  void visit_partitions(Visit visit) const {
+    for (const Partition& one : partitions_) visit(one.table->layout.table->id, Token{static_cast<int64_t>(one.hash)});
+  }
+
+  std::vector<Lookup> lookups() const;
+  void separate(const Lookup& lookup, const FragmentPage& stored, RecentOrigins& origins);
+  void reject_lookup(const Lookup& lookup, const Error& error);
+
+  // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
+  bool next(Timestamp at, Seconds now, Mutation& mutation);
+  void reject_last_mutation(const Error& error);
+  const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
+
+ private:
+  static constexpr uint32_t kNone = UINT32_MAX;
+  struct Slice {  // of bytes_
+    uint32_t at = kNone, size = 0;
+  };
+  struct Cell {
+    ColumnId column;
+    Slice value;
+  };
+  struct Cells {  // of cells_
+    uint32_t first = 0, count = 0;
+  };
+  struct Row {
+    Slice position, as_written;
+    Cells cells;
+    uint32_t source = 0, next = kNone;
+  };
+  struct RowList {
+    uint32_t first = kNone, last = kNone;
+  };
+  struct Partition {
+    uint64_t hash;  // its token
+    TableUse* table;
+    Slice key;
+    RowList rows = {}, statics = {};
+    uint32_t tagged_by = kNone;  // the series whose tags it got last
+    bool is_sorted = true;
+  };
+  struct Series {
+    uint64_t hash = 0;
+    std::string_view topic, text;
+    TableUse* table = nullptr;
+    uint32_t first_key = 0;  // of keys_, which has one slice for each key column
+    Cells regulars = {}, statics = {};
+    uint32_t partition = kNone;   // known if it is the same for all points
+    bool is_complete = false;     // all its tags have columns
+    bool has_hidden_tag = false;  // a level of the topic replaces one of its tags
+    bool is_in_key = false;       // a key column holds all its tags
+    uint64_t origin = 0;          // see PointValues
+  };
+  enum class Labels : uint8_t {
+    own_tags,  // the point's tags
+    all_tags,  // the same, and a stored label that the point lacks is another series' tag
+    members,   // the columns that is_label()
+  };
+  struct Contested {
+    uint32_t row, partition;
+    uint32_t tags;      // so many of the row's cells, which come first
+    Cells static_tags;  // its tags and labels in static columns, which no row stores
+    Labels labels;
+    uint64_t origin;
+  };
+  // An open-addressing table of indexes into a vector whose elements have a `hash`.
+  class Index {
+   public:
+    // Keeps its size for a batch like the last one, which had `elements`.
+    void clear(size_t elements) { slots_.assign(16 * elements < slots_.size() ? 0 : slots_.size(), kNone); }
+    // The slot of the matching element, or an empty one for the element that the caller appends next.
+    template <class Elements, class Matches>
+    uint32_t& slot(const Elements& elements, uint64_t hash, Matches matches);
+
+   private:
+    std::vector<uint32_t> slots_;
+  };
+  struct RowTime;
+
+  size_t bytes() const;
+  BytesView view(Slice slice) const { return {bytes_.data() + slice.at, slice.size}; }
+  Slice keep(BytesView bytes);
+  Cells keep(std::vector<Cell>& cells);
+  Status try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
+  Result<uint32_t> series_of(const Destination& to, const Point& point);
+  Status fill_series(const Destination& to, Series& series);
+  TableUse& table_of(const Destination& to, std::string_view measurement);
+  TableUse& open_table(std::string_view keyspace, std::string_view name, bool is_measured);
+  Status take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag);
+  Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
+  Status record_needs(TableUse& use);
+  Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
+  Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
+  Result<uint32_t> partition_of(TableUse& use, const RowTime& time);
+  bool may_share_key(const Series& series) const;
+  Cells keep_static_tags(const Point& point, const Series& series);
+  void note_contested(const Destination& to, const Point& point, const Series& series);
+  static uint64_t key_of(const Partition& partition, BytesView millisecond);
+  PointValues values_of(const Contested& point, BytesView stored_statics) const;
+  void reject_row(Partition& partition, uint32_t row, Error error);
+  void link(RowList& list, Row row);
+  void list_rows(RowList list);
+  void write_row(std::span<const uint32_t> rows, const Liveness& liveness, bool is_live, Bytes& out);
+
+  Context context_;
+  std::deque<TableUse> tables_;
+  TableUse* last_table_ = nullptr;
+  std::vector<Series> series_;
+  std::vector<Partition> partitions_;
+  Index series_index_, partition_index_;
+  std::vector<Row> rows_;
+  std::vector<Contested> contested_;
+  std::vector<Cell> cells_;
+  std::vector<Slice> keys_;
+  Bytes bytes_;
+  size_t other_bytes_ = 0;
+  uint32_t points_ = 0;
+  std::vector<Rejection> rejections_;
+
+  // Of the point that is being added.
+  SeriesParser series_parser_;
+  std::vector<Cell> regulars_, statics_;
+  std::vector<Slice> key_;
+  bool fields_name_key_ = false;
+  uint64_t unstored_ = 0;        // a hash of the labels among its fields that no column stores
+  uint32_t last_partition_ = 0;  // once it is added
+  Cells static_fields_;          // likewise
+  std::vector<NeededColumn> missing_;
+  std::vector<BytesView> components_;
+  Bytes scratch_;
+
+  // Of the mutations that are being made.
+  size_t next_partition_ = 0, next_row_ = 0, last_first_row_ = 0;
+  int64_t part_ = 0;  // of the partition
+  std::vector<uint32_t> order_;
+  std::vector<std::pair<uint64_t, Slice>> sorted_cells_;
+};
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,54 @@
+// MessageSource: the points in MQTT messages, by the first rule that matches each topic. Pure.
+//
+// A payload is a bare value, a JSON object or line protocol. Of line protocol, the valid lines are stored even if the message is rejected.
+#pragma once
+
+#include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/ingest/point_source.h"
+
+namespace ringlet::ingest {
+
+struct Message {
+  std::string topic, payload;
+  size_t payload_bytes = 0;  // as sent: more than `payload` has if the packet was too large
+  int64_t arrival_ns = 0;
+  bool is_skipped = false;  // it is acknowledged, but neither stored nor counted
+
+  // The outcome. Errc::not_found: no rule matches.
+  std::optional<Error> rejection;
+  size_t rule = SIZE_MAX;  // index of the matching one
+};
+
+class MessageSource final : public PointSource {
+ public:
+  // Both outlive it. It sets each message's `rule` at once, and its `rejection` at the latest when it is committed.
+  MessageSource(std::span<Message> messages, std::span<const MqttRule> rules);
+
+  size_t bytes_left() const override;
+  void fill(Batch& batch) override;
+  void commit(const Batch& batch) override;
+
+  size_t committed() const { return committed_.message; }  // so many messages are done
+  Consistency level() const { return level_; }             // the highest of their rules
+
+ private:
+  struct Position {
+    size_t message = 0;
+    std::optional<LinePosition> lines;  // set if a batch ended within the message
+  };
+  bool add_message(const Message& message, Batch& batch);  // false: the batch is full before its end
+  Status add_json(const Message& message, const Destination& to, Batch& batch);
+  void open_table(const MqttRule& rule, const Schema& schema);
+
+  const std::span<Message> messages_;
+  const std::span<const MqttRule> rules_;
+  Consistency level_ = Consistency::one;
+  Position committed_, filled_;
+  const MqttRule* opened_ = nullptr;
+  std::optional<Layout> layout_;  // of that rule's table, if it exists
+  std::vector<Tag> tags_;
+  std::vector<Field> fields_;
+  LineParser parser_;
+};
+
+}  // namespace ringlet::ingest

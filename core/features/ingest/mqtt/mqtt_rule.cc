@@ -1,0 +1,208 @@
+// Filters are matched as text, level by level.
+#include "core/features/ingest/mqtt/mqtt_rule.h"
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/utf8.h"
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/schema/names.h"
+
+namespace ringlet::ingest {
+namespace {
+
+constexpr uint8_t kRuleVersion = 1;
+constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
+
+class Levels {
+ public:
+  explicit Levels(std::string_view text) : rest_(text) {}
+  bool done() const { return done_; }
+  std::string_view next() {
+    const std::string_view level = rest_.substr(0, rest_.find('/'));
+    done_ = level.size() == rest_.size();
+    rest_.remove_prefix(done_ ? level.size() : level.size() + 1);
+    return level;
+  }
+
+ private:
+  std::string_view rest_;
+  bool done_ = false;
+};
+
+bool is_named(std::string_view level) { return level.size() > 2 && level.front() == '{' && level.back() == '}'; }
+std::string_view name_in(std::string_view level) { return level.substr(1, level.size() - 2); }
+
+// Equal for filters that match the same topics, and smaller for the one that is tried first.
+std::string precedence_of(std::string_view filter) {
+  std::string key;
+  for (Levels levels(filter); !levels.done();) {
+    const std::string_view level = levels.next();
+    key += level == "#" ? "3" : level == "+" || is_named(level) ? "2" : "1" + std::string(level);
+    key += '/';
+  }
+  return key;
+}
+
+}  // namespace
+
+Bytes encode_rule(const MqttRule& rule) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kRuleVersion);
+  for (const std::string* text : {&rule.keyspace, &rule.table, &rule.column, &rule.time_member}) out.sized_bytes(*text);
+  out.u8(static_cast<uint8_t>(rule.format));
+  out.u8(static_cast<uint8_t>(rule.unknown));
+  out.unsigned_vint(static_cast<uint64_t>(rule.time_unit_ns));
+  out.u8(static_cast<uint8_t>(rule.level));
+  return bytes;
+}
+
+Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes) {
+  ByteReader in(bytes);
+  if (const uint8_t version = in.u8(); version != kRuleVersion)
+    return fail(Errc::corrupt,
+                "an MQTT rule has version " + std::to_string(version) + ", and this release reads version 1");
+  MqttRule rule;
+  rule.filter = filter;
+  for (std::string* text : {&rule.keyspace, &rule.table, &rule.column, &rule.time_member}) *text = in.sized_bytes();
+  rule.format = static_cast<PayloadFormat>(in.u8());
+  rule.unknown = static_cast<UnknownNames>(in.u8());
+  rule.time_unit_ns = static_cast<int64_t>(in.unsigned_vint());
+  rule.level = static_cast<Consistency>(in.u8());
+  const bool has_level =
+      rule.level == Consistency::one || rule.level == Consistency::quorum || rule.level == Consistency::all;
+  if (in.bad() || !in.done() || rule.format > PayloadFormat::line || rule.unknown > UnknownNames::add ||
+      rule.time_unit_ns < 0 || !has_level || !check_filter(filter))
+    return fail(Errc::corrupt, "an MQTT rule is malformed");
+  return rule;
+}
+
+std::vector<MqttRule> rules_in(const CatalogEntries& entries) {
+  const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
+  std::map<std::string, std::string> filters;
+  for (const auto& entry : stored) filters.emplace(precedence_of(entry.first), entry.first);
+  std::vector<MqttRule> rules;
+  for (const auto& [precedence, filter] : filters)
+    if (auto rule = decode_rule(filter, stored.at(filter))) rules.push_back(*std::move(rule));
+  return rules;
+}
+
+Status check_filter(std::string_view filter) {
+  if (filter.empty() || filter.size() > kFilterBytesMax || printable(filter) != filter)
+    return fail(Errc::invalid, "a filter must be 1 to " + std::to_string(kFilterBytesMax) +
+                                   " bytes of printable UTF-8, such as plant/{site}/{sensor}");
+  std::vector<std::string_view> names;
+  for (Levels levels(filter); !levels.done();) {
+    const std::string_view level = levels.next();
+    if (level == "+" || (level == "#" && levels.done())) continue;
+    if ((is_named(level) ? name_in(level) : level).find_first_of("+#{}") != std::string_view::npos)
+      return fail(Errc::invalid, "the level " + excerpt(level) +
+                                     " of the filter is invalid: {column} and + must fill a level, and # the last one");
+    if (!is_named(level)) continue;
+    TRY_STATUS(check_name(name_in(level), "level"));
+    if (std::ranges::count(names, level) > 0)
+      return fail(Errc::invalid, "the filter has the level " + excerpt(level) + " twice");
+    names.push_back(level);
+  }
+  return {};
+}
+
+std::vector<std::string_view> named_levels(std::string_view filter) {
+  std::vector<std::string_view> names;
+  for (Levels levels(filter); !levels.done();)
+    if (const std::string_view level = levels.next(); is_named(level)) names.push_back(name_in(level));
+  return names;
+}
+
+bool has_unnamed_wildcard(std::string_view filter) { return filter.find_first_of("+#") != std::string_view::npos; }
+
+bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags) {
+  tags.clear();
+  if (topic.starts_with('$') && !filter.starts_with('$')) return false;
+  Levels wanted(filter), given(topic);
+  while (!wanted.done()) {
+    const std::string_view level = wanted.next();
+    if (level == "#") return true;
+    if (given.done()) return false;
+    const std::string_view value = given.next();
+    if (is_named(level))
+      tags.push_back({name_in(level), value});
+    else if (level != "+" && level != value)
+      return false;
+  }
+  return given.done();
+}
+
+Result<TableNeeds> table_for(const MqttRule& rule) {
+  std::vector<std::string_view> keys = named_levels(rule.filter);
+  if (keys.empty() || has_unnamed_wildcard(rule.filter)) keys.emplace_back("topic");
+  auto table = std::make_shared<Table>(*standard_table(rule.keyspace, rule.table));
+  table->partition_key.clear();
+  for (const std::string_view name : keys) {
+    if (table->find(name) != nullptr || name == rule.column)
+      return fail(Errc::invalid,
+                  "the new table needs the column " + excerpt(name) + " for another purpose: rename that level");
+    const auto position = static_cast<uint16_t>(table->partition_key.size());
+    table->partition_key.push_back(
+        {{}, std::string(name), native_type(TypeKind::text), ColumnKind::partition_key, position});
+  }
+  TableNeeds needs{std::move(table), true};
+  if (rule.format == PayloadFormat::automatic || rule.format == PayloadFormat::value)
+    needs.columns.push_back({rule.column, TypeKind::double_});
+  return needs;
+}
+
+Status check_rule(const MqttRule& rule, const TableRef& table) {
+  TRY_STATUS(check_name(rule.keyspace, "keyspace"));
+  TRY_STATUS(check_name(rule.column, "column"));
+  TRY_STATUS(check_name(rule.time_member, "time member"));
+  if (keyspace_name(rule.keyspace) != rule.keyspace || table_name(rule.table) != rule.table)
+    return fail(Errc::invalid,
+                "a keyspace's name has up to 48 letters, digits and underscores, and a table's up to 222");
+  if (is_system_keyspace(rule.keyspace))
+    return fail(Errc::invalid, rule.keyspace + " is a system keyspace, which takes no writes");
+  if (rule.table.empty() && (rule.format == PayloadFormat::value || rule.format == PayloadFormat::json))
+    return fail(Errc::invalid, "only line protocol names its own tables: specify a table for this format");
+  if (!table) return {};
+  TRY_STATUS(check_takes_points(*table));
+  const Layout layout(table);
+  if (layout.is_standard) return {};
+  const std::string name = table->keyspace + "." + table->name;
+  const std::vector<std::string_view> levels = named_levels(rule.filter);
+  for (const std::string_view level : levels)
+    if (table->find(level) == nullptr)
+      return fail(Errc::invalid,
+                  name + " has no column " + excerpt(level) + ": name the level after a column, or write +");
+  if (rule.format != PayloadFormat::value) return {};
+  if (rule.unknown != UnknownNames::add && table->find(rule.column) == nullptr)
+    return fail(Errc::invalid, name + " has no column " + excerpt(rule.column) + ": choose one with --column");
+  for (const Layout::Key& key : layout.keys)
+    if (key.source == KeySource::name && key.column->name != "topic" &&
+        std::ranges::count(levels, key.column->name) == 0)
+      return fail(Errc::invalid,
+                  "no level of the filter fills the key column " + excerpt(key.column->name) + " of " + name);
+  return {};
+}
+
+Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule) {
+  TRY_STATUS(check_filter(rule.filter));
+  const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
+  for (const auto& entry : stored)
+    if (precedence_of(entry.first) == precedence_of(rule.filter))
+      return fail(Errc::exists, "the rule " + entry.first + " already matches these topics: remove it first");
+  if (stored.size() >= kRulesMax)
+    return fail(Errc::invalid,
+                "the ring has " + std::to_string(kRulesMax) + " MQTT rules, which is the limit: remove one");
+  return SetEntry{std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)};
+}
+
+Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter) {
+  const std::string entry = std::string(kMqttEntryPrefix) + filter;
+  if (!entries.contains(entry))
+    return fail(Errc::not_found,
+                "there is no rule with the filter " + excerpt(filter) + ": `ringlet mqtt list` shows them");
+  return SetEntry{entry, std::nullopt};
+}
+
+}  // namespace ringlet::ingest

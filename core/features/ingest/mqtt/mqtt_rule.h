@@ -1,0 +1,53 @@
+// MqttRule: which table the messages of some topics go to, and how their payloads are read. Pure.
+//
+// The catalog entry "mqtt/FILTER", version 1: u8 version; keyspace, table, column and time member, each sized; u8 format; u8 policy for
+// unknown members; vint nanoseconds per unit of time, or 0; u8 consistency level.
+#pragma once
+
+#include <vector>
+
+#include "core/catalog/catalog_entries.h"
+#include "core/features/ingest/batch.h"
+#include "core/replication/rules/consistency.h"
+
+namespace ringlet::ingest {
+
+inline constexpr std::string_view kMqttEntryPrefix = "mqtt/";
+
+enum class PayloadFormat : uint8_t { automatic = 0, value = 1, json = 2, line = 3 };  // frozen values
+
+struct MqttRule {
+  std::string filter;  // levels are literal, {column}, + or a final #
+  std::string keyspace;
+  std::string table;   // empty: payloads are line protocol, and each measurement is a table
+  std::string column;  // for a bare value
+  std::string time_member = "time";
+  PayloadFormat format = PayloadFormat::automatic;
+  UnknownNames unknown = UnknownNames::reject;
+  int64_t time_unit_ns = 0;  // 0: a time's magnitude decides
+  Consistency level = Consistency::one;
+
+  friend bool operator==(const MqttRule&, const MqttRule&) = default;
+};
+
+Bytes encode_rule(const MqttRule& rule);
+Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes);  // Errc::corrupt
+// In the order in which they are tried: at the first level that differs, a literal comes before a wildcard, and # comes last.
+std::vector<MqttRule> rules_in(const CatalogEntries& entries);
+
+Status check_filter(std::string_view filter);  // Errc::invalid
+// REQUIRES for these: check_filter().
+std::vector<std::string_view> named_levels(std::string_view filter);
+bool has_unnamed_wildcard(std::string_view filter);
+// `tags` becomes the named levels. As in a subscription, a topic that starts with $ matches no leading wildcard.
+bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags);
+
+// The table that a rule creates: its named levels are the partition key, followed by `topic` unless they identify the topic.
+Result<TableNeeds> table_for(const MqttRule& rule);
+// Errc::invalid if the rule could store no message. `table` is null if it does not exist yet.
+Status check_rule(const MqttRule& rule, const TableRef& table);
+
+Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule);  // Errc::exists, Errc::invalid
+Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,59 @@
+// Splits, parses and adds lines.
+#include "core/features/ingest/point_source.h"
+
+#include "core/base/numbers.h"
+#include "core/features/ingest/limits.h"
+
+namespace ringlet::ingest {
+
+int64_t unit_by_magnitude(int64_t time) {
+  int64_t unit_ns = 1'000'000'000;
+  for (int64_t limit = 100'000'000'000; unit_ns > 1 && (time >= limit || time <= -limit); unit_ns /= 1000)
+    if (unit_ns > 1000) limit *= 1000;
+  return unit_ns;
+}
+
+bool add_lines(LinePosition& position, const Destination& to, const LineFormat& format, std::optional<uint32_t> message,
+               LineParser& parser, Batch& batch) {
+  Point point;
+  std::string_view line;
+  do {
+    const LineSplitter::Next next = position.splitter.next(position.rest, format.is_last, line);
+    if (next == LineSplitter::Next::end_of_text) return true;
+    const uint32_t source = message.value_or(position.splitter.line_number());
+    Status parsed = next == LineSplitter::Next::line
+                        ? parser.parse(line, std::max<int64_t>(format.unit_ns, 1), point)
+                        : fail(Errc::invalid, "the line is longer than " + byte_size(kLineBytesMax));
+    if (parsed && format.unit_ns == 0 && point.time_ns && unit_by_magnitude(*point.time_ns) != 1)
+      parsed = parser.parse(line, unit_by_magnitude(*point.time_ns), point);
+    if (parsed)
+      batch.add(to, point, format.arrival_ns, source);
+    else
+      batch.reject(source, std::move(parsed).error());
+  } while (!batch.is_full());
+  return position.rest.empty();
+}
+
+void LineSource::feed(std::string_view text, bool is_last) {
+  committed_.rest = text;
+  format_.is_last = is_last;
+  has_lines_ = true;
+}
+
+void LineSource::fill(Batch& batch) {
+  filled_ = committed_;
+  filled_all_ = add_lines(filled_, {keyspace_}, format_, std::nullopt, parser_, batch);
+}
+
+void LineSource::commit(const Batch& batch) {
+  committed_ = filled_;
+  has_lines_ = !filled_all_;
+  stored_ += batch.points();
+  rejected_ += batch.rejections().size();
+  for (const Rejection& rejection : batch.rejections())
+    if (!first_rejection_ ||
+        (rejection.error.code == Errc::unauthorized && first_rejection_->error.code != Errc::unauthorized))
+      first_rejection_ = rejection;
+}
+
+}  // namespace ringlet::ingest

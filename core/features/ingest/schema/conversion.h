@@ -1,0 +1,27 @@
+// From a point's value to the bytes of a column's type. Pure.
+//
+// Always holds, also for the elements of a collection
+//   - only text and blobs are ever empty, and no number is NaN or infinite
+//   - a number is never rounded to an integer or to zero, and never wraps around
+//   - an integer in a double reads back as it was sent. Numbers with a point or an exponent, and all numbers in a float, round to the
+//     type's precision. So does a line's field without a suffix, which batch.cc stores without a conversion
+#pragma once
+
+#include "core/base/result.h"
+#include "core/data/schema.h"
+#include "core/features/ingest/point.h"
+
+namespace ringlet::ingest {
+
+TypeKind natural_type(const Value& value);  // of a column that is created for this value
+
+// True for the JSON member "" in a column that is not text. Devices send it when they have no reading, so it counts as null.
+bool is_missing_value(const Value& value, const Type& type);
+
+// "1.5e3" becomes "1500". Any other text, and a number whose exponent is beyond that of a double, is returned as it is.
+std::string without_exponent(std::string_view text);
+
+// `is_strict`: double, bigint and varint columns each take only their own kind of number, as in InfluxDB. Errc::invalid.
+Result<Bytes> convert(const Value& value, const Column& column, bool is_strict);
+
+}  // namespace ringlet::ingest

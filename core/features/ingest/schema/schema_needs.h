@@ -1,0 +1,47 @@
+// The keyspaces, tables and columns that points need, and the CQL statements that create them. Pure.
+//
+// Always holds
+//   - every name in a statement is a quoted identifier, so no name can change what the statement does
+//   - no statement takes the schema beyond the limits of limits.h
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/catalog/access.h"
+#include "core/data/schema.h"
+
+namespace ringlet::ingest {
+
+struct NeededColumn {
+  std::string name;
+  TypeKind type = TypeKind::text;
+  bool is_static = false;
+};
+
+struct TableNeeds {
+  // Adds all of these columns or, beyond the limit, none: Errc::invalid. The first request for a name decides its type.
+  Status add(const std::vector<NeededColumn>& more);
+
+  TableRef table;  // as it is, or only its key if it is missing
+  bool is_missing = false;
+  std::vector<NeededColumn> columns = {};
+};
+
+// Why a table could not be created or changed, by "keyspace.table".
+using SchemaRefusals = std::map<std::string, Error>;
+
+struct SchemaPlanner {
+  const Schema& schema;
+  const Identity& who;
+  size_t memory_bytes;  // of the node
+  size_t data_nodes;    // of the ring
+
+  // Errc::unauthorized, or Errc::invalid at a limit.
+  Result<std::string> create_keyspace(const std::string& name) const;
+  Result<std::string> create_or_alter(const TableNeeds& needs) const;
+};
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,367 @@
+// A batch is many single writes that share the commit log's syncs. The schema is changed by ordinary statements of the writer's role, so
+// that permissions, guardrails, the audit log and drivers' schema events apply.
+#include "core/features/ingest/service/ingest.h"
+
+#include <algorithm>
+
+#include "core/data/keys.h"
+#include "core/features/ingest/limits.h"
+#include "core/membership/missed_node.h"
+#include "core/node/memory_plan.h"
+#include "core/node/node.h"
+#include "core/query/processor.h"
+#include "core/query/write_admission.h"
+#include "core/replication/coordinator.h"
+#include "core/replication/replicas.h"
+
+namespace ringlet::ingest {
+namespace {
+
+constexpr ShardId kHome{0};
+constexpr size_t kBatchBytesPerInputByte = 16;    // enough for lines of one short field each
+constexpr int kSchemaRoundsMax = 16;              // of one batch. A name that is both a tag and a field takes two
+constexpr Duration kForAllReplicas = seconds(2);  // of one batch's time
+constexpr int64_t kBurstMicrosMax = kClockStepMicros / 2;  // by which a write timestamp follows a burst's times
+
+// Buffers and batches each get a quarter of what CQL requests have. Together that is the slack of the memory plan.
+size_t budget_bytes(const Node& node) {
+  return std::clamp<size_t>(node.memory_plan().request_bytes * node.info().shards / 4, 1u << 20, 16u << 20);
+}
+
+class PendingWrites final : public WriteWaiter {
+ public:
+  void written(const Status& status) override {
+    if (!status && outcome) outcome = status;
+    running.leave();
+  }
+
+  TaskGroup running;
+  Status outcome;  // the first error
+};
+
+// Devices take no warnings, and the node has put the timestamp above the horizon.
+Status admit(WriteAdmission& admission, const WriteAdmission::Author& author, const Table& table,
+             const Mutation& mutation) {
+  TRY_STATUS(admission.admit(author, {.table = table,
+                                      .at = mutation.stamp.at,
+                                      .partitions = std::span(&mutation.token, 1),
+                                      .is_stamped_by_node = true}));
+  return {};
+}
+
+ReadCommand rows_of(const Mutation& mutation) {
+  ReadCommand command{.table = mutation.table, .token = mutation.token, .range = {}, .bytes_max = kReadBytesMax};
+  append_partition_prefix(mutation.token, mutation.partition_key, command.range.first_prefix);
+  command.range.one_partition = true;
+  command.range.static_row = !mutation.static_row.empty();
+  command.range.slices.clear();
+  for (const RowWrite& row : mutation.rows) command.range.slices.push_back({row.position, row.position + kPositionEnd});
+  return command;
+}
+
+}  // namespace
+
+size_t adapted_read_limit(size_t limit, Duration last_batch) {
+  if (last_batch > seconds(kWriteSecondsMax / 2)) return std::max(limit / 4, kReadPartitionsMin);
+  return last_batch < seconds(1) ? std::min(limit + 1, kReadPartitionsMax) : limit;
+}
+
+bool is_permanent(const Error& error) {
+  return error.code == Errc::invalid || error.code == Errc::syntax || error.code == Errc::config ||
+         error.code == Errc::unauthorized;
+}
+
+Ingest::Ingest(Node& node)
+    : node_(node),
+      buffers_(budget_bytes(node)),
+      batches_(node.shards()[kHome].executor, budget_bytes(node)),
+      future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
+      newest_writes_(node.shards().count()) {}
+
+Task<void> Ingest::stop() {
+  stopping_ = true;
+  buffers_.freed().notify_all();
+  co_return;
+}
+
+Task<Status> Ingest::join() {
+  co_await storing_.join();
+  co_return Status{};
+}
+
+int64_t Ingest::arrival_ns() {
+  const Timestamp now = node_.shards()[kHome].stamps.next();
+  return arrivals_.next(now, ArrivalTimes::is_frozen(now, node_.env().clock.wall()));
+}
+
+Task<bool> Ingest::reserve(MemoryShare& of_buffers, size_t bytes) {
+  const Instant deadline = node_.env().clock.now() + seconds(kWriteSecondsMax);
+  while (!of_buffers.grow_to(bytes))
+    if (stopping_ || !co_await buffers_.freed().wait_until(deadline)) co_return false;
+  co_return true;
+}
+
+Task<Status> Ingest::store(PointSource& source, const Writer& writer) {
+  storing_.enter();
+  SchemaRefusals refusals;
+  Status stored;
+  while (stored && source.bytes_left() > 0) {
+    stored = co_await store_batch(source, writer, refusals);
+    co_await Executor::current()->yield_if_due();
+  }
+  if (!stored) ++counts_[static_cast<size_t>(writer.protocol)].failures;
+  storing_.leave();
+  co_return stored;
+}
+
+Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals) {
+  const Clock& clock = node_.env().clock;
+  const RequestContext context{
+      .clock = clock, .deadline = clock.now() + seconds(kWriteSecondsMax), .cancelled = &stopping_};
+  const size_t bytes =
+      std::min({kBatchBytesMin + source.bytes_left() * kBatchBytesPerInputByte, kBatchBytesMax, batches_.capacity()});
+  const ByteSemaphore::Permit permit = co_await batches_.acquire({bytes}, context.deadline);
+  if (!permit) co_return fail(Errc::overloaded, "earlier writes are still using the memory for points");
+  const bool reads_all = co_await may_hold_future_data();
+  std::unique_ptr<Batch> batch = spare_batch_ ? std::move(spare_batch_) : std::make_unique<Batch>();
+  for (int round = 1;; ++round) {
+    if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+    if (node_.missed_node().is_closed())
+      co_return fail(Errc::unavailable,
+                     "this node takes no writes, because a ring expects another node at its address");
+    const SchemaRef& schema = node_.shards()[kHome].schema;
+    const Guardrails* const guardrails = node_.admission(kHome).author(*schema, writer.identity).guardrails;
+    batch->begin({schema, &writer.identity, guardrails, &refusals, &arrivals_, bytes, reads_all, read_partitions_max_});
+    source.fill(*batch);
+    const std::vector<TableNeeds> all_needs = batch->needs();
+    if (all_needs.empty()) break;
+    for (const TableNeeds& needs : all_needs) {
+      if (round == kSchemaRoundsMax || !context.check())
+        co_return fail(Errc::overloaded, "tables and columns are still being created for these points");
+      Status changed = co_await create_or_alter(needs, writer);
+      if (changed) continue;
+      if (!is_permanent(changed.error())) co_return changed;
+      refusals.emplace(needs.table->keyspace + "." + needs.table->name, std::move(changed).error());
+    }
+  }
+  const Instant begun = clock.now();
+  Status written = co_await separate_and_write(*batch, writer, context);
+  if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
+  CO_TRY_STATUS(std::move(written));
+  source.commit(*batch);
+  IngestCounts& counts = counts_[static_cast<size_t>(writer.protocol)];
+  counts.stored += batch->points();
+  counts.rejected += batch->rejections().size();
+  spare_batch_ = std::move(batch);
+  co_return Status{};
+}
+
+// A batch claims all its keys at once, so two batches never wait for each other.
+Task<Status> Ingest::separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context) {
+  std::vector<Batch::Lookup> lookups = batch.lookups();
+  std::vector<uint64_t> keys;
+  for (const Batch::Lookup& lookup : lookups) keys.insert(keys.end(), lookup.keys.begin(), lookup.keys.end());
+  while (std::ranges::any_of(keys, [this](uint64_t key) { return claimed_.contains(key); }))
+    if (!co_await released_.wait_until(context.deadline))
+      co_return fail(Errc::overloaded, "earlier points with the same key and time are still being written");
+  claimed_.insert(keys.begin(), keys.end());
+  Status done;
+  for (size_t i = 0; done && i < lookups.size(); ++i) done = co_await separate(batch, lookups[i], writer, context);
+  if (done) done = co_await write(batch, writer, context);
+  for (const uint64_t key : keys) claimed_.erase(key);
+  if (!keys.empty()) released_.notify_all();
+  co_return done;
+}
+
+Task<Status> Ingest::separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer,
+                              const RequestContext& context) {
+  const ReadCommand command{
+      .table = lookup.table, .token = lookup.token, .range = std::move(lookup.range), .bytes_max = kReadBytesMax};
+  const Result<FragmentPage> stored = co_await read(command, writer.level, context);
+  if (stored)
+    batch.separate(lookup, *stored, origins_);
+  else if (stored.error().code == Errc::invalid)
+    batch.reject_lookup(lookup, stored.error());
+  else
+    co_return fail(stored.error());
+  co_return Status{};
+}
+
+// New readings are stored even if the old ones are corrupt, or if only a hint can take them.
+Task<Result<FragmentPage>> Ingest::read(const ReadCommand& command, Consistency level, const RequestContext& context) {
+  Coordinator& coordinator = node_.coordinator(kHome);
+  PartitionLock lock;
+  Result<ReadAnswer> answer = co_await coordinator.lock_and_read(command, level, lock, context);
+  co_await coordinator.unlock(lock);
+  if (answer) co_return std::move(answer->page);
+  const Errc code = answer.error().code;
+  if (code == Errc::corrupt || (code == Errc::unavailable && level == Consistency::any)) co_return FragmentPage();
+  co_return fail(std::move(answer).error());
+}
+
+Task<bool> Ingest::may_hold_future_data() {
+  const Clock& clock = node_.env().clock;
+  const Instant now = clock.now();
+  if (const Timestamp wall = clock.wall(); future_.wants_count(now, wall)) {
+    uint64_t files = 0;
+    auto count = [&files](Shard& shard) -> Task<void> {
+      files += shard.engine.counts().future_sstables;
+      co_return;
+    };
+    co_await node_.shards().visit_all(count);
+    future_.counted(now, wall, files, files > 0 && node_.coordinator(kHome).replicas() != nullptr && clock.trusted());
+  }
+  co_return future_.is_on(now);
+}
+
+// Asks only the shards that own a partition of the batch.
+Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
+  Shards& shards = node_.shards();
+  std::map<ShardId, std::set<TableId>> tables;
+  batch.visit_partitions([&](const TableId& table, Token token) { tables[shards.owner_of(token)].insert(table); });
+  std::vector<HeldWrites> all;
+  auto ask = [&](Shard& shard) -> Task<Status> {
+    for (const TableId& table : tables.at(shard.id)) {
+      const Timestamp newest = co_await newest_writes_[shard.id.raw].of(shard.engine, table);
+      all.push_back({table, newest, shard.stamps.newest_ahead()});
+    }
+    co_return Status{};
+  };
+  for (const auto& owned : tables) CO_TRY_STATUS(co_await shards.run_on(owned.first, ask));
+  co_return all;
+}
+
+// Until `all_until` it tries to read all replicas. The write does not depend on those beyond its level.
+Task<Result<std::optional<Outranked>>> Ingest::find_outranked(Mutation& mutation, Consistency level, Instant all_until,
+                                                              const RequestContext& context) {
+  const ReadCommand command = rows_of(mutation);
+  const RequestContext briefly{.clock = context.clock, .deadline = all_until, .cancelled = &stopping_};
+  const bool asks_all = context.clock.now() < all_until;
+  Result<FragmentPage> stored;
+  if (asks_all) stored = co_await read(command, Consistency::all, briefly);
+  if (!asks_all || !stored) stored = co_await read(command, level, context);
+  if (!stored) co_return fail(std::move(stored).error());
+  std::optional<Outranked> outranked = take_outranked(mutation, *stored);
+  if (!outranked) co_return outranked;
+  auto propose = [token = mutation.token](Shard& shard) -> Task<Result<Timestamp>> {
+    co_return shard.timestamps.next_for(token, std::nullopt);
+  };
+  Shards& shards = node_.shards();
+  CO_TRY(const Timestamp proposed, co_await shards.run_on(shards.owner_of(mutation.token), propose));
+  CO_TRY_STATUS(outranked->restamp(proposed));
+  co_return outranked;
+}
+
+Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& context) {
+  std::vector<Mutation> one;
+  one.push_back(std::move(mutation));
+  Status fits = co_await node_.coordinator(kHome).check_growth(one, context);
+  mutation = std::move(one.front());
+  co_return fits;
+}
+
+Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestContext& context) {
+  Shard& shard = node_.shards()[kHome];
+  Coordinator& coordinator = node_.coordinator(kHome);
+  for (const Batch::TableUse& use : batch.tables()) {
+    if (use.points == 0) continue;
+    const Table& table = *use.layout.table;
+    CO_TRY_STATUS(
+        coordinator.can_write(replication_factor(batch.schema().keyspace(table.keyspace)->replication), writer.level));
+    shard.requests.of(table.id).counts[static_cast<size_t>(RequestKind::write)] += use.points;
+  }
+  WriteAdmission& admission = node_.admission(kHome);
+  const WriteAdmission::Author author = admission.author(batch.schema(), writer.identity);
+  if (admission.must_measure_disk(author)) co_await admission.measure_disk();
+
+  const bool reads_all = co_await may_hold_future_data();
+  CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));
+  const Instant begun = context.clock.now();
+  const Instant all_until = future_.asks_all_replicas(begun) ? begun + kForAllReplicas : begun;
+  const Timestamp at = timestamp_for(batch);
+  std::erase_if(rivals, [at](const HeldWrites& held) { return !held.may_hide(at); });
+  // While the clock is behind the data, a TTL starts at the data's time. Otherwise setting the clock would expire the row.
+  const Seconds now =
+      to_seconds(shard.stamps.behind() ? std::max(shard.stamps.newest(), context.clock.wall()) : context.clock.wall());
+  PendingWrites pending;
+  const auto start = [&](Mutation& mutation) {
+    pending.running.enter();
+    coordinator.start_write(mutation, writer.level, {.context = &context}, pending);
+  };
+  for (Mutation mutation; pending.outcome && batch.next(at, now, mutation);) {
+    Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation);
+    const bool has_space = admitted.has_value();
+    if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
+      admitted = co_await check_growth(mutation, context);
+    const bool reads_first = reads_all || std::ranges::find(rivals, mutation.table, &HeldWrites::table) != rivals.end();
+    if (admitted && reads_first) [[unlikely]] {
+      auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
+      if (!outranked)
+        admitted = fail(std::move(outranked).error());
+      else if (*outranked)
+        start((*outranked)->mutation);
+    }
+    if (admitted) {
+      if (!mutation.empty()) start(mutation);
+    } else if (has_space && admitted.error().code == Errc::invalid) {
+      batch.reject_last_mutation(admitted.error());
+    } else if (pending.outcome) {
+      pending.outcome = std::move(admitted);
+    }
+  }
+  co_await pending.running.join();
+  co_return std::move(pending.outcome);
+}
+
+// A whole millisecond where order allows, because the microseconds would take as much space on disk as the readings.
+Timestamp Ingest::timestamp_for(const Batch& batch) {
+  Shard& shard = node_.shards()[kHome];
+  WriteStamp stamp{.at = shard.stamps.next(), .by = StampedBy::node};
+  Timestamp horizon = kNoTimestamp, to_pass = last_timestamp_;
+  bool has_coarse_table = false;
+  for (const Batch::TableUse& use : batch.tables()) {
+    has_coarse_table |= use.layout.merges_milliseconds;
+    horizon = std::max(horizon, shard.horizons.current->of(use.layout.table->id));
+    for (const DroppedColumn& dropped : use.layout.table->dropped) to_pass = std::max(to_pass, dropped.dropped_at);
+  }
+  // After a restart with a clock that is behind, the times of arrival continue from the newest timestamp.
+  if (ArrivalTimes::is_frozen(stamp.at, node_.env().clock.wall())) {
+    stamp.at = std::max(stamp.at, arrivals_.newest());
+  } else {
+    const int64_t burst_end = has_coarse_table ? std::min(arrivals_.newest().raw, stamp.at.raw + kBurstMicrosMax) : 0;
+    const int64_t latest = std::max(stamp.at.raw, burst_end);
+    if (const Timestamp whole{latest - latest % 1000}; whole > to_pass || whole > stamp.at) stamp.at = whole;
+  }
+  shard.timestamps.lift_above(horizon, stamp);
+  return last_timestamp_ = stamp.at;
+}
+
+SchemaPlanner Ingest::planner(const Writer& writer) const {
+  const Replicas* const replicas = node_.coordinator(kHome).replicas();
+  const auto holds_data = [](const RingNode& node) { return !node.tokens.empty(); };
+  const auto nodes = replicas == nullptr ? 1 : std::ranges::count_if(replicas->ring()->nodes(), holds_data);
+  return {*node_.shards()[kHome].schema, writer.identity, node_.info().memory_bytes, static_cast<size_t>(nodes)};
+}
+
+Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer) {
+  if (node_.shards()[kHome].schema->keyspace(name)) co_return Status{};
+  co_return co_await run_statement(planner(writer).create_keyspace(name), writer);
+}
+
+Task<Status> Ingest::create_or_alter(const TableNeeds& needs, const Writer& writer) {
+  CO_TRY_STATUS(co_await create_keyspace(needs.table->keyspace, writer));
+  co_return co_await run_statement(planner(writer).create_or_alter(needs), writer);
+}
+
+Task<Status> Ingest::run_statement(Result<std::string> statement, const Writer& writer) {
+  if (!statement) co_return fail(std::move(statement).error());
+  if (stopping_) co_return fail(Errc::cancelled, "the node is shutting down");
+  const Clock& clock = node_.env().clock;
+  ClientState client{.identity = writer.identity, .address = writer.address};
+  const QueryOptions options;
+  const RequestContext context{.clock = clock, .deadline = clock.now() + seconds(kWriteSecondsMax)};
+  CO_TRY_STATUS(co_await node_.processor(kHome).query(*statement, options, client, context));
+  co_return Status{};
+}
+
+}  // namespace ringlet::ingest

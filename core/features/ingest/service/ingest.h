@@ -1,0 +1,101 @@
+// Ingest: stores points for the HTTP and MQTT listeners, creating keyspaces, tables and columns as needed. On shard 0's executor.
+//
+// Always holds
+//   - when store() succeeds, every point is either rejected for good or as durable as a CQL write at that level
+//   - when it fails, the cause is temporary and some points may be stored. Sending them again is harmless if they have times
+//   - an acknowledged overwrite wins, also over data from the future that this node holds (future_data.h)
+//   - batches wait for a share of one memory budget, and the listeners' buffers are charged to another
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <set>
+
+#include "core/env/byte_semaphore.h"
+#include "core/env/request_context.h"
+#include "core/env/service.h"
+#include "core/features/ingest/future_data.h"
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/point_source.h"
+#include "core/replication/rules/consistency.h"
+#include "core/storage/newest_writes.h"
+
+namespace ringlet {
+class Node;
+struct ReadCommand;
+}  // namespace ringlet
+
+namespace ringlet::ingest {
+
+enum class Protocol : uint8_t { http, mqtt };
+
+struct Writer {
+  Identity identity;
+  std::string address;  // without the port
+  Protocol protocol = Protocol::http;
+  Consistency level = Consistency::one;
+};
+
+struct IngestCounts {
+  uint64_t stored = 0, rejected = 0;  // points
+  uint64_t failures = 0;              // calls of store()
+};
+
+class Ingest final : public Service {
+ public:
+  explicit Ingest(Node& node);  // which owns it
+
+  Task<Status> store(PointSource& source, const Writer& writer);
+  Task<Status> create_keyspace(std::string name, const Writer& writer);  // does nothing if it exists
+  Task<Status> create_or_alter(const TableNeeds& needs, const Writer& writer);
+
+  int64_t arrival_ns();
+  MemoryBudget& buffers() { return buffers_; }
+  Task<bool> reserve(MemoryShare& of_buffers, size_t bytes);  // waits for at most kWriteSecondsMax
+  Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
+  const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
+
+  Task<void> stop() override;
+  Task<Status> join() override;
+
+ private:
+  Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals);
+  Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
+  Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
+  Task<Status> check_growth(Mutation& mutation, const RequestContext& context);
+  Task<bool> may_hold_future_data();
+  Task<Result<std::vector<HeldWrites>>> held_writes(const Batch& batch);
+  Task<Result<std::optional<Outranked>>> find_outranked(Mutation& mutation, Consistency level, Instant all_until,
+                                                        const RequestContext& context);
+  Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
+  Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
+  SchemaPlanner planner(const Writer& writer) const;
+  Timestamp timestamp_for(const Batch& batch);
+
+  Node& node_;
+  MemoryBudget buffers_;
+  ByteSemaphore batches_;
+  std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
+  Bytes spare_text_;
+  ArrivalTimes arrivals_;
+  RecentOrigins origins_;
+  std::set<uint64_t>
+      claimed_;  // the keys of the lookups of all batches that are between their read and the end of their write
+  Event released_;
+  FutureWatch future_;
+  std::vector<NewestWrites> newest_writes_;  // one for each shard
+  size_t read_partitions_max_ = kReadPartitionsMax;
+  Timestamp last_timestamp_{0};
+  std::array<IngestCounts, 2> counts_;
+  std::atomic<bool> stopping_{false};
+  TaskGroup storing_;
+};
+
+// Large batches save fsyncs, but a slow disk or network must still finish their reads in time. Returns the next limit on partitions.
+size_t adapted_read_limit(size_t limit, Duration last_batch);
+
+// True if the same write or statement would fail again however long its sender waited.
+bool is_permanent(const Error& error);
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,260 @@
+// One periodic look at the clock and at the tables' sizes. A change of a table's files brings the next look forward.
+#include "core/features/retention/retention.h"
+
+#include "core/base/numbers.h"
+#include "core/base/planted.h"
+#include "core/data/retention_limits.h"
+#include "core/storage/retention/cutter.h"
+#include "core/storage/retention/slice_plan.h"
+#include "core/time/purge_clock.h"
+
+namespace ringlet {
+namespace {
+
+constexpr std::string_view kRetentionSetting = "retention";
+constexpr Duration kRetentionLookEvery = seconds(10), kEvictionWarningEvery = seconds(3600);
+constexpr Duration kUntrustedLookEvery = seconds(1);  // such a clock may be set shortly before the power goes
+constexpr int64_t kSecondMicros = 1'000'000;
+// Flushes wait above this share of max_bytes. One more slice of flushes and one that a cut rewrites still fit into 120 percent.
+constexpr uint64_t kRoomPercent = 103;
+
+}  // namespace
+
+Retention::Retention(Parts parts)
+    : parts_(std::move(parts)), looks_(parts_.env.clock, kRetentionLookEvery, [this] { return look(); }) {}
+
+Task<Status> Retention::start() {
+  CO_TRY(const auto stored, co_await parts_.local.setting(std::string(kRetentionSetting)));
+  if (stored) {
+    CO_TRY(RetentionRecord record, decode_retention_record(*stored));
+    horizons_ = std::move(record.horizons);
+    agreed_time_ = AgreedTime(record.agreed_time);
+    clock_history_.unset_from = record.unset_from;
+    clock_history_.steps = std::move(record.steps);
+  }
+  is_started_ = true;
+  for (const auto& [table, horizon] : horizons_) parts_.holds.raise(table, horizon);
+  co_await publish(true);
+  for (uint16_t s = 0; s < parts_.shards.count(); ++s) watchers_.spawn(watch(parts_.shards[ShardId{s}]));
+  read_clocks();
+  looks_.start(PeriodicTask::FirstRun::after_pause);
+  if (!is_stored_ || !limited_tables().empty()) looks_.run_by(parts_.env.clock.now() + seconds(1));
+  co_return Status{};
+}
+
+Task<void> Retention::stop() {
+  looks_.stop();
+  if (!is_started_) co_return;
+  read_clocks();  // after a restart, a step cannot be told from time without power
+  auto end_waits = [](Shard& shard) -> Task<void> {
+    shard.engine.cutter().end_waits();
+    co_return;
+  };
+  co_await parts_.shards.visit_all(end_waits);
+}
+
+Task<Status> Retention::join() {
+  co_await looks_.join();
+  co_await watchers_.join();
+  co_await raising_.acquire();  // an adoption may be under way
+  if (is_started_ && !is_stored_) std::ignore = co_await store(horizons_);
+  is_started_ = false;
+  raising_.release();
+  co_return Status{};
+}
+
+// A new max_age is in force before its statement returns.
+Task<void> Retention::on_catalog_change(const CatalogState& /*before*/, const CatalogState& /*after*/) {
+  if (looks_.is_stopping() || (horizons_.empty() && limited_tables().empty())) co_return;
+  read_clocks();
+  co_await raise(horizons_by_age(), Source::own_limits);
+  looks_.wake();
+}
+
+Task<void> Retention::adopt(HorizonMap horizons) {
+  Executor& home = *Executor::current();
+  co_await parts_.shards[ShardId{0}].executor.hop();
+  co_await raise(std::move(horizons), Source::peer);
+  co_await home.hop();
+}
+
+Task<void> Retention::watch(Shard& shard) {
+  Executor& home = *Executor::current();
+  for (bool has_changed = true; has_changed;) {
+    co_await shard.executor.hop();
+    has_changed = co_await shard.engine.cutter().wait_for_change();
+    co_await home.hop();
+    looks_.wake();
+  }
+}
+
+// --- deciding -----------------------------------------------------------------------------------------------------------
+
+Task<void> Retention::look() {
+  read_clocks();
+  co_await raise(horizons_by_age(), Source::own_limits);
+  for (const TableRef& table : limited_tables())
+    if (retention_limits(table->options).max_bytes != 0 && !looks_.is_stopping()) co_await keep_size(table);
+}
+
+void Retention::read_clocks() {
+  const Clock& clock = parts_.env.clock;
+  const Timestamp wall = clock.wall(), newest = parts_.newest_stamp();
+  const int64_t monotonic = clock.now().nanos / 1000;
+  const bool is_trusted = clock.trusted(), is_behind = !is_trusted && wall.raw < newest.raw - kClockStepMicros;
+  // The purge clock counts whole seconds.
+  age_time_ = std::min(wall, Timestamp{(parts_.purge_clock.now(clock).raw + 1) * kSecondMicros});
+  const PeerClocks peers = parts_.peer_clocks();
+  lacks_schema_ = peers.has_newer_schema;
+  const auto alone_ran_until = peers.is_in_ring ? std::nullopt : std::optional(age_time_);
+  if (clock_history_.observe({wall, monotonic, newest, is_behind, is_trusted, alone_ran_until})) is_stored_ = false;
+  const Timestamp agreed = agreed_time_.advance(age_time_, peers.is_in_ring ? peers.latest : age_time_, monotonic);
+  if (!PLANTED(lone_clock_raises_horizon)) age_time_ = agreed;
+  // While the clock is behind the data, timestamps go on from the data's time.
+  size_time_ = is_behind && !peers.is_in_ring ? newest : age_time_;
+}
+
+std::vector<TableRef> Retention::limited_tables() const {
+  std::vector<TableRef> tables;
+  for (const auto& [name, keyspace] : schema().keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (retention_limits(table->options).any()) tables.push_back(table);
+  return tables;
+}
+
+// A horizon moves a slice at a time, because each move costs a write to metadata.db and a cut.
+HorizonMap Retention::horizons_by_age() {
+  HorizonMap wanted;
+  for (const TableRef& table : limited_tables()) {
+    const RetentionLimits limits = retention_limits(table->options);
+    if (limits.max_age_seconds == 0) continue;
+    const int64_t step = slice_bounds(limits, 1).micros;
+    if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
+    if (!parts_.env.clock.trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
+    if (lacks_schema_) continue;
+    const Timestamp aged =
+        clock_history_.aged_below(age_time_, static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
+    const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));
+    if (target.raw > 0 && parts_.holds.horizon(table->id).raw <= target.raw - step) wanted[table->id] = target;
+  }
+  return wanted;
+}
+
+Task<void> Retention::keep_size(TableRef table) {
+  const TableId id = table->id;
+  const uint64_t max_bytes = retention_limits(table->options).max_bytes;
+  const bool held_other_rows = parts_.holds_rows_of_others();
+  std::vector<uint64_t> shard_bytes;
+  RetainedUsage total;
+  auto measure = [&](Shard& shard) -> Task<void> {
+    const RetainedUsage usage = shard.engine.cutter().usage(id);
+    shard_bytes.push_back(usage.bytes - usage.duplicate_bytes);
+    total.bytes += usage.bytes;
+    total.bytes_on_disk += usage.bytes_on_disk;
+    total.duplicate_bytes += usage.duplicate_bytes;
+    total.is_cutting |= usage.is_cutting;
+    total.is_stuck |= usage.is_stuck;
+    co_return;
+  };
+  co_await parts_.shards.visit_all(measure);
+  const int64_t room = static_cast<int64_t>(max_bytes / 100 * kRoomPercent) - static_cast<int64_t>(total.bytes_on_disk);
+  auto grant = [&](Shard& shard) -> Task<void> {
+    if (!looks_.is_stopping()) shard.engine.cutter().grant_room(id, room / parts_.shards.count());
+    if (total.bytes > max_bytes && total.duplicate_bytes > 0) shard.engine.cutter().remove_duplicates(id);
+    co_return;
+  };
+  co_await parts_.shards.visit_all(grant);
+  MUST(total.duplicate_bytes <= total.bytes);
+  total.bytes -= total.duplicate_bytes;
+  if (total.bytes <= max_bytes || total.is_cutting || held_other_rows || parts_.holds_rows_of_others()) co_return;
+
+  read_clocks();
+  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), size_time_, total.is_stuck};
+  AgeSamples samples;
+  auto sample = [&](Shard& shard) -> Task<void> {
+    const AgeSamples ages = co_await shard.engine.cutter().ages(id, facts.now);
+    samples.insert(samples.end(), ages.begin(), ages.end());
+  };
+  co_await parts_.shards.visit_all(sample);
+  // The plan is void if the limit was altered or a peer raised the horizon meanwhile.
+  const TableRef current = schema().table(id);
+  if (!current || retention_limits(current->options).max_bytes != max_bytes) co_return;
+  if (parts_.holds.horizon(id) != facts.horizon || looks_.is_stopping()) co_return;
+  const SizePlan plan = plan_for_size(std::move(samples), facts);
+  if (plan.horizon > facts.horizon) co_await raise(HorizonMap{{id, plan.horizon}}, Source::own_limits);
+  if (!plan.eviction) co_return;
+
+  const Eviction of_node = *plan.eviction;
+  if (Instant& next = warned_of_eviction_[id]; next <= parts_.env.clock.now()) {
+    next = parts_.env.clock.now() + kEvictionWarningEvery;
+    parts_.env.log.warning("retention",
+                           table->keyspace + "." + table->name + " exceeds its max_bytes of " + byte_size(max_bytes) +
+                               ", and most of its rows " +
+                               (of_node.keep_from == kNoTimestamp ? "have write timestamps in the future"
+                                                                  : "have the same write timestamp") +
+                               ". The rows that arrived first are evicted; check the writers' clocks and timestamps");
+  }
+  auto evict = [&](Shard& shard) -> Task<void> {
+    Eviction share = of_node;
+    share.bytes =
+        static_cast<uint64_t>(static_cast<double>(of_node.bytes) * static_cast<double>(shard_bytes[shard.id.raw]) /
+                              static_cast<double>(total.bytes));
+    shard.engine.cutter().evict(id, share);
+    co_return;
+  };
+  co_await parts_.shards.visit_all(evict);
+}
+
+// --- storing and publishing ---------------------------------------------------------------------------------------------
+
+// Also forgets the tables that are gone, and stores what an earlier call could not.
+Task<void> Retention::raise(HorizonMap wanted, Source source) {
+  co_await raising_.acquire();
+  HorizonMap next = horizons_;
+  for (const auto& [table, horizon] : wanted) {
+    Timestamp& known = next.try_emplace(table, horizon).first->second;
+    known = std::max(known, horizon);
+  }
+  std::erase_if(next, [this](const auto& one) { return !schema().table(one.first); });
+  if (is_started_ && (next != horizons_ || !is_stored_)) {
+    is_stored_ = true;  // read_clocks() may clear it during the write
+    const bool has_stored = PLANTED(cut_before_horizon_synced) || co_await store(next);
+    if (has_stored || source == Source::peer) {
+      const HorizonMap before = std::exchange(horizons_, std::move(next));
+      for (const auto& [table, horizon] : before)
+        if (!horizons_.contains(table)) parts_.holds.forget(table);
+      for (const auto& [table, horizon] : horizons_)
+        if (horizon > parts_.holds.horizon(table)) parts_.holds.raise(table, horizon, source == Source::own_limits);
+      std::erase_if(warned_of_eviction_, [this](const auto& one) { return !schema().table(one.first); });
+      co_await publish(has_stored);
+    }
+    if (!has_stored) is_stored_ = false;
+  }
+  raising_.release();
+}
+
+Task<Status> Retention::store(const HorizonMap& horizons) {
+  const RetentionRecord record{horizons, agreed_time_.last(), clock_history_.unset_from, clock_history_.steps};
+  co_return co_await parts_.local.set_setting(std::string(kRetentionSetting), encode_retention_record(record));
+}
+
+// All engines come first: a request that sees a horizon on its own shard may read any other shard next.
+Task<void> Retention::publish(bool is_synced) {
+  const auto horizons = std::make_shared<const Horizons>(horizons_);
+  auto to_engine = [&](Shard& shard) -> Task<void> {
+    for (const auto& [table, horizon] : horizons->by_table())
+      shard.engine.cutter().set_horizon(table, horizon, is_synced);
+    co_return;
+  };
+  co_await parts_.shards.visit_all(to_engine);
+  auto to_requests = [&](Shard& shard) -> Task<void> {
+    shard.horizons.current = horizons;
+    shard.horizons.keeper = this;
+    std::erase_if(shard.horizons.writes_below,
+                  [&](const auto& one) { return horizons->of(one.first) == kNoTimestamp; });
+    co_return;
+  };
+  co_await parts_.shards.visit_all(to_requests);
+}
+
+}  // namespace ringlet

@@ -1,0 +1,80 @@
+// Retention: decides, stores and publishes the horizons of this node's tables. Each shard's Cutter (core/storage/retention) removes the rows.
+//
+// Always holds
+//   - a horizon only rises, and lasts as long as its table ID
+//   - only the table's own limits raise it, here or on a peer; the disk's free space is never an input
+//   - max_age waits while a peer has a newer schema
+//   - it never passes the time that the node can rely on, so a wrong clock does not hide the writes that follow its correction
+//   - a horizon that this node raises is in metadata.db before it takes effect. A peer's takes effect even if it cannot be stored, but no
+//     file is cut until it is
+// On shard 0's executor, except adopt().
+#pragma once
+
+#include <functional>
+
+#include "core/env/periodic_task.h"
+#include "core/features/retention/retention_hold.h"
+#include "core/features/retention/retention_record.h"
+#include "core/peer/node_service.h"
+#include "core/storage/metadata/local_store.h"
+#include "core/storage/shard/shard.h"
+
+namespace ringlet {
+
+class PurgeClock;
+
+struct PeerClocks {
+  bool is_in_ring = false;
+  std::optional<Timestamp> latest{};  // among the peers that respond
+  bool has_newer_schema = false;      // one of them, which may have raised max_age or added a roll-up
+};
+
+class Retention final : public NodeService, public HorizonKeeper {
+ public:
+  struct Parts {
+    Env& env;
+    LocalStore& local;
+    Shards& shards;
+    RetentionHolds& holds;
+    const PurgeClock& purge_clock;
+    std::function<Timestamp()> newest_stamp;  // that tells what time it was
+    std::function<PeerClocks()> peer_clocks;
+    std::function<bool()> holds_rows_of_others;  // a restore is sending them to their replicas, so sizes say nothing
+  };
+  explicit Retention(Parts parts);
+  RetentionHolds& holds() { return parts_.holds; }
+
+  Task<Status> start() override;
+  Task<void> stop() override;
+  Task<Status> join() override;
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
+
+  Task<void> adopt(HorizonMap horizons) override;
+
+ private:
+  Task<void> look();
+  Task<void> watch(Shard& shard);
+  void read_clocks();
+  std::vector<TableRef> limited_tables() const;
+  HorizonMap horizons_by_age();
+  Task<void> keep_size(TableRef table);
+  enum class Source : uint8_t { own_limits, peer };
+  Task<void> raise(HorizonMap wanted, Source source);
+  Task<Status> store(const HorizonMap& horizons);
+  Task<void> publish(bool is_synced);
+  const Schema& schema() const { return *parts_.shards[ShardId{0}].schema; }
+
+  const Parts parts_;
+  HorizonMap horizons_;
+  bool is_stored_ = true;  // horizons_ and clock_history_ are in metadata.db
+  ClockHistory clock_history_;
+  AgreedTime agreed_time_;
+  Timestamp age_time_{0}, size_time_{0};  // the present, as far as the node can rely on it
+  std::map<TableId, Instant> warned_of_eviction_;
+  Semaphore raising_{1};
+  PeriodicTask looks_;
+  TaskGroup watchers_;
+  bool is_started_ = false, lacks_schema_ = false;
+};
+
+}  // namespace ringlet

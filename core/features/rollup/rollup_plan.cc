@@ -1,0 +1,420 @@
+// Key columns of source and target are matched by their places, the others by their names.
+#include "core/features/rollup/rollup_plan.h"
+
+#include <algorithm>
+
+#include "core/base/checksum.h"
+#include "core/data/change_log.h"
+#include "core/data/identifier.h"
+
+namespace ringlet {
+namespace {
+
+constexpr uint8_t kCursorsVersion = 1;
+constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
+
+std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
+std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
+std::string cql_name(const std::string& keyspace, const std::string& table) {
+  return quote_if_needed(keyspace) + "." + quote_if_needed(table);
+}
+void append(std::string& list, const std::string& text) { list += (list.empty() ? "" : ", ") + text; }
+
+int64_t floor_divide(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
+
+bool is_calendar_time(const Column& column) {
+  return column.type->kind == TypeKind::timestamp || column.type->kind == TypeKind::timeuuid;
+}
+bool is_bigint(const Column& column) { return column.type->kind == TypeKind::bigint; }
+
+// The source's series, and last its time. `target` may be null.
+Result<std::vector<Column>> window_key(const Table& source, const Table* target, const std::string& wished) {
+  const std::vector<Column>& columns = source.clustering;
+  const auto named = [&columns](const std::string& name) {
+    return std::ranges::find_if(
+        columns, [&](const Column& one) { return one.name == name && (is_calendar_time(one) || is_bigint(one)); });
+  };
+  auto time = named(wished);
+  if (!wished.empty() && time == columns.end())
+    return invalid(full_name(source) + " has no clustering column " + wished +
+                   " of type timestamp, timeuuid or bigint");
+  if (time == columns.end() && target != nullptr && !target->clustering.empty()) {
+    time = named(target->clustering.back().name);
+    const size_t key_size = source.partition_key.size() + static_cast<size_t>(time - columns.begin()) + 1;
+    if (key_size != target->partition_key.size() + target->clustering.size()) time = columns.end();
+  }
+  if (time == columns.end()) time = std::ranges::find_if(columns, is_calendar_time);
+  if (time == columns.end() && std::ranges::count_if(columns, is_bigint) > 1)
+    return invalid(full_name(source) + " has several bigint clustering columns: name the one with the time by --time");
+  if (time == columns.end()) time = std::ranges::find_if(columns, is_bigint);
+  if (time == columns.end())
+    return invalid(full_name(source) +
+                   " has no clustering column of type timestamp, timeuuid or bigint to define the windows");
+  std::vector<Column> key = source.partition_key;
+  key.insert(key.end(), columns.begin(), time + 1);
+  return key;
+}
+
+Result<int64_t> wished_ticks(const RollupWish& wish, const Column& time, int64_t before) {
+  if (wish.time_unit.empty()) return before;
+  if (!is_bigint(time)) return invalid("a time unit applies only to a bigint column, and " + time.name + " is none");
+  for (const auto& [name, ticks] : kRollupTimeUnits)
+    if (name == wish.time_unit) return ticks;
+  return invalid("the time unit must be s, ms, us or ns, not " + wish.time_unit);
+}
+
+Status check_target(const Table& target, const std::vector<Column>& key) {
+  const std::vector<const Column*> columns = target.star();
+  bool fits = target.partition_key.size() + target.clustering.size() == key.size() &&
+              has_regular_column(target, kRollupSamples, TypeKind::bigint);
+  for (size_t i = 0; fits && i < key.size(); ++i)
+    fits =
+        i + 1 < key.size() ? same_type(*columns[i]->type, *key[i].type) : columns[i]->type->kind == TypeKind::timestamp;
+  if (fits) return {};
+  return invalid(
+      full_name(target) +
+      " cannot be the target: it needs the source's key columns up to the time column, and a column samples bigint");
+}
+
+std::string create_target(const Table& source, const std::vector<Column>& key, const RollupWish& wish, bool exact) {
+  std::string columns, partition, clustering, order;
+  for (const Column& column : key) {
+    const std::string name = quote_if_needed(column.name);
+    append(columns, name + " " + (&column == &key.back() ? "timestamp" : to_cql(*column.type)));
+    append(column.kind == ColumnKind::partition_key ? partition : clustering, name);
+    if (column.kind == ColumnKind::clustering) append(order, name + (column.descending ? " DESC" : " ASC"));
+  }
+  if (exact) append(columns, std::string(kRollupTally) + " blob");
+  return "CREATE TABLE IF NOT EXISTS " + cql_name(wish.keyspace, wish.target()) + " (" + columns + ", " +
+         kRollupSamples + " bigint, PRIMARY KEY ((" + partition + "), " + clustering + ")) WITH CLUSTERING ORDER BY (" +
+         order + ") AND comment = '" + kRollupComment + source.name + "'";
+}
+
+Result<AggregateSet> wished_aggregates(const RollupWish& wish) {
+  AggregateSet keep;
+  for (const std::string& word : wish.keep) {
+    const auto aggregate = static_cast<size_t>(std::ranges::find(kAggregateNames, word) - kAggregateNames.begin());
+    if (aggregate == kAggregateNames.size())
+      return invalid("a roll-up supports avg, sum, min, max and last, not " + word);
+    keep.set(aggregate);
+  }
+  return keep;
+}
+
+// A roll-up that takes all columns goes on doing so unless the wish names every column that it has: naming fewer only adds aggregates.
+Result<RollupDefinition> wished_definition(const Table& source, const Table* target, const Column& time,
+                                           const RollupWish& wish, bool exact) {
+  const RollupDefinition before = target != nullptr ? rollup_definition(*target) : RollupDefinition{};
+  RollupDefinition definition{.every_seconds = static_cast<uint32_t>(wish.every_seconds)};
+  TRY(definition.keep, wished_aggregates(wish));
+  TRY(definition.ticks_per_second, wished_ticks(wish, time, before.ticks_per_second));
+  definition.scope = wish.columns.empty() ? ColumnScope::all : ColumnScope::chosen;
+  if (before.scope != ColumnScope::all) return definition;
+  const auto is_named = [&wish](const std::string& name) { return std::ranges::count(wish.columns, name) > 0; };
+  if (wish.columns.empty()) {
+    definition.keep |= before.keep;
+  } else if (!std::ranges::all_of(column_coverage(source, *target, exact).aggregated(), is_named)) {
+    definition.scope = ColumnScope::all;
+    definition.keep = before.keep;
+  }
+  return definition;
+}
+
+// The order decides the columns' ids, which a restore into a table that was created again compares.
+Result<std::string> wished_columns(const Table& source, const std::vector<KeptColumn>& all, const RollupWish& wish) {
+  for (const std::string& name : wish.columns)
+    if (const Column* column = source.find(name); column == nullptr || column->kind < ColumnKind::static_)
+      return invalid(full_name(source) + " has no column " + name + " that is a regular or static column");
+  std::string columns;
+  const auto add = [&](std::string_view aggregate) {
+    for (const KeptColumn& kept : all)
+      if ((kept.aggregate ? kAggregateNames[static_cast<size_t>(*kept.aggregate)] : "") == aggregate &&
+          (wish.columns.empty() || std::ranges::count(wish.columns, kept.source->name) > 0))
+        append(columns, kept.definition());
+  };
+  for (const std::string& word : wish.keep) add(word);
+  if (columns.empty()) return invalid(full_name(source) + " has no column that these aggregates apply to");
+  add("");  // the tags
+  return columns;
+}
+
+std::string type_caveat(const KeptColumn& kept) {
+  const bool is_kept = kept.state == KeptColumn::State::present;
+  return kept.caveat +
+         (is_kept ? ", so the values go to "
+                  : ", so it is not filled. Run `ringlet rollup add` again to keep the values in ") +
+         quote_if_needed(kept.name);
+}
+
+// The source's columns that the target has aggregates of, with the cells of those. Returns the names of the target's columns.
+std::string find_inputs(Rollup& rollup, const std::vector<KeptColumn>& all) {
+  const bool is_chained = is_rollup_table(*rollup.source);
+  std::string names = kRollupSamples;
+  size_t cell = 1;
+  for (const KeptColumn& kept : all) {
+    if (!kept.caveat.empty() && kept.state != KeptColumn::State::dropped) rollup.caveat = type_caveat(kept);
+    if (!kept.aggregate || kept.state != KeptColumn::State::present) continue;
+    const Column& column = *kept.source;
+    if (rollup.inputs.empty() || rollup.inputs.back().name != column.name)
+      rollup.inputs.push_back(
+          {column.name, column.type, 0, is_chained ? averaged_column(column) : std::nullopt, {}, column.id});
+    append(names, quote_if_needed(kept.name));
+    rollup.inputs.back().outputs.push_back({*kept.aggregate, kept.type, cell++});
+  }
+  if (rollup.has_tally) append(names, kRollupTally);
+  return names;
+}
+
+std::string markers(size_t count) {
+  std::string list;
+  for (size_t i = 0; i < count; ++i) append(list, "?");
+  return list;
+}
+
+struct TagLists {  // each name follows a comma
+  std::string in_source, in_target;
+};
+
+TagLists plan_tags(Rollup& rollup, const Table& target, const std::vector<KeptColumn>& all) {
+  TagLists tags;
+  std::string stored;
+  for (const KeptColumn& kept : all) {
+    if (kept.aggregate || kept.state != KeptColumn::State::present) continue;
+    ++rollup.tags;
+    tags.in_source += ", " + quote_if_needed(kept.source->name);
+    tags.in_target += ", " + quote_if_needed(kept.name);
+    stored += quote_if_needed(kept.name) + ", writetime(" + quote_if_needed(kept.name) + "), ";
+  }
+  if (rollup.tags == 0) return tags;
+  const auto first_row = [](const Table& table) {
+    std::string where;
+    for (const Column& column : table.partition_key)
+      where += (where.empty() ? " WHERE " : " AND ") + quote_if_needed(column.name) + " = ?";
+    return " FROM " + cql_name(table.keyspace, table.name) + where + " LIMIT 1";
+  };
+  std::string partition;
+  for (const Column& column : target.partition_key) append(partition, quote_if_needed(column.name));
+  rollup.select_tags = "SELECT" + tags.in_source.substr(1) + first_row(*rollup.source);
+  rollup.select_stored_tags = "SELECT " + stored + kRollupSamples + first_row(target);
+  rollup.insert_tags = "INSERT INTO " + cql_name(target.keyspace, target.name) + " (" + partition + tags.in_target +
+                       ") VALUES (" + markers(target.partition_key.size() + rollup.tags) + ") USING TIMESTAMP ?";
+  return tags;
+}
+
+// `rollup add` sizes the log for the disk, but only a roll-up of all columns is sure to be repeated by a command that we can name.
+std::string no_change_log(const Table& source, const Table& target) {
+  const RollupDefinition definition = rollup_definition(target);
+  const std::string command = definition.scope == ColumnScope::all
+                                  ? "`" + rollup_add_command(target, definition.keep) + "`"
+                                  : "the roll-up's `ringlet rollup add` command again";
+  return full_name(source) + " has no change log: run " + command + ", or `ALTER TABLE " +
+         cql_name(source.keyspace, source.name) + " WITH cdc = true`";
+}
+
+// The selection of select_rows after its first cell, and the places of those cells.
+std::string place_source_cells(Rollup& rollup) {
+  const Table& source = *rollup.source;
+  std::string selection;
+  size_t cells = 1;
+  const auto add = [&](const std::string& selector) {
+    selection += ", " + selector;
+    return cells++;
+  };
+  for (size_t i = rollup.series_columns - source.partition_key.size(); i < source.clustering.size(); ++i)
+    rollup.key_cells = add(quote_if_needed(source.clustering[i].name));
+  if (is_rollup_table(source)) {
+    rollup.source_samples = add(kRollupSamples);
+    if (has_regular_column(source, kRollupTally, TypeKind::blob)) rollup.source_tally = add(kRollupTally);
+  }
+  for (Rollup::Input& input : rollup.inputs) {
+    const std::string name = quote_if_needed(input.name);
+    input.cell = add(name);
+    add("writetime(" + name + ")");
+    add("ttl(" + name + ")");
+  }
+  return selection;
+}
+
+// The selection of select_changes after the TTL.
+std::string changed_cells(const Rollup& rollup) {
+  std::string selection;
+  for (const Column& column : std::span(rollup.source->clustering).last(rollup.key_cells))
+    selection += ", " + quote_if_needed(column.name);
+  for (const Rollup::Input& input : rollup.inputs) selection += ", writetime(" + quote_if_needed(input.name) + ")";
+  if (!rollup.takes_all_columns) return selection;
+  for (const auto& column : rollup.coverage.missing) selection += ", writetime(" + quote_if_needed(column.name) + ")";
+  return selection;
+}
+
+// The default limit would let a day of writes fill a small disk. If the log drops unread changes, the roll-up scans its source instead.
+std::string change_log_option(uint64_t disk_bytes) {
+  constexpr uint64_t kShareOfDisk = 32, kBytesLeast = 1u << 20;
+  const uint64_t max_bytes = std::max(disk_bytes / kShareOfDisk, kBytesLeast);
+  if (max_bytes >= ChangeLogBounds{}.max_bytes) return "true";
+  return "{'enabled': true, 'max_bytes': " + std::to_string(max_bytes) + "}";
+}
+
+}  // namespace
+
+Bytes number_bytes(int64_t number) {
+  Bytes bytes;
+  ByteWriter(bytes).big(number);
+  return bytes;
+}
+int64_t number_in(const std::optional<Bytes>& bigint) { return bigint ? ByteReader(*bigint).big<int64_t>() : 0; }
+
+uint64_t row_hash(std::span<const std::optional<Bytes>> key_cells) {
+  uint64_t hash = 0;
+  for (const std::optional<Bytes>& cell : key_cells) hash = hash64(cell.value_or(Bytes()), hash);
+  return hash;
+}
+
+std::string RollupWish::target() const { return table + "_" + std::to_string(every_seconds) + "s"; }
+
+std::string add_columns_statement(const Table& target, const std::string& definitions) {
+  return "ALTER TABLE " + cql_name(target.keyspace, target.name) + " ADD IF NOT EXISTS (" + definitions + ")";
+}
+
+Result<RollupSetup> rollup_setup(const Schema& schema, const RollupWish& wish, bool exact, uint64_t disk_bytes) {
+  const TableRef source = schema.table(wish.keyspace, wish.table), target = schema.table(wish.keyspace, wish.target());
+  if (!source) return invalid("there is no table " + wish.keyspace + "." + wish.table);
+  if (wish.every_seconds < 1 || wish.every_seconds > kRollupSecondsMax)
+    return invalid("a roll-up's window must be between one second and one day long");
+  if (const int64_t ttl_s = source->options.default_time_to_live;
+      ttl_s != 0 && ttl_s <= static_cast<int64_t>(wish.every_seconds))
+    return invalid("rows of " + full_name(*source) + " expire after " + std::to_string(ttl_s) +
+                   " s, before their window ends: use shorter windows, or a longer default_time_to_live");
+  TRY(const std::vector<Column> key, window_key(*source, target.get(), wish.time));
+  RollupSetup setup;
+  const auto first_time = std::ranges::find_if(source->clustering, is_calendar_time);
+  if (first_time == source->clustering.end() || first_time->name != key.back().name)
+    setup.new_feature = "a roll-up by the column " + key.back().name;
+  TRY_STATUS(check_change_log(*source, schema));
+  if (target) TRY_STATUS(check_target(*target, key));
+  TRY(setup.definition, wished_definition(*source, target.get(), key.back(), wish, exact));
+  const Table created{.keyspace = wish.keyspace, .name = wish.target(), .clustering = key};  // only its names matter
+  const Table& into = target ? *target : created;
+  RollupDefinition naming = setup.definition;
+  naming.keep |= *wished_aggregates(wish);
+  TRY(const std::string columns, wished_columns(*source, kept_columns(*source, into, naming, exact), wish));
+  setup.statements = {create_target(*source, key, wish, exact), add_columns_statement(into, columns)};
+  if (!schema.table(wish.keyspace, change_log_name(wish.table)))
+    setup.statements.push_back("ALTER TABLE " + cql_name(wish.keyspace, wish.table) +
+                               " WITH cdc = " + change_log_option(disk_bytes));
+  return setup;
+}
+
+Result<Rollup> Rollup::of(const Schema& schema, const TableRef& target, bool exact) {
+  const TableRef source = schema.table(target->keyspace, rollup_source(*target));
+  if (!source) return invalid("there is no table " + target->keyspace + "." + rollup_source(*target));
+  Rollup rollup;
+  rollup.source = source;
+  rollup.log = schema.table(source->keyspace, change_log_name(source->name));
+  if (!rollup.log || !is_change_log(rollup.log->id)) return invalid(no_change_log(*source, *target));
+  TRY(const std::vector<Column> key, window_key(*source, target.get(), ""));
+  TRY_STATUS(check_target(*target, key));
+  const RollupDefinition definition = rollup_definition(*target);
+  const uint32_t every = definition.every_seconds, source_every = rollup_seconds(*source);
+  rollup.every_ms = every * kMillisPerSecond;
+  rollup.has_time_unit = is_bigint(key.back());
+  if (rollup.has_time_unit) rollup.ticks_per_second = definition.ticks_per_second;
+  rollup.series_columns = key.size() - 1;
+  rollup.newest_first = key.back().descending;
+  rollup.has_tally = exact && has_regular_column(*target, kRollupTally, TypeKind::blob);
+  if (source_every != 0 && every % source_every != 0)
+    rollup.caveat = "its windows are no multiple of the source's " + std::to_string(source_every) +
+                    " s, so samples are counted in the wrong window. Use a multiple, or roll up the raw table";
+
+  std::string series, of_series, window, of_window;
+  for (size_t i = 0; i < key.size(); ++i) {
+    const std::string there = quote_if_needed(target->star()[i]->name);
+    window += there + ", ";
+    of_window += (i == 0 ? "" : " AND ") + there + " = ?";
+    if (i == rollup.series_columns) break;
+    series += quote_if_needed(key[i].name) + ", ";
+    of_series += quote_if_needed(key[i].name) + " = ? AND ";
+  }
+  const std::vector<KeptColumn> kept = kept_columns(*source, *target, definition, exact);
+  const std::string results = find_inputs(rollup, kept), read = place_source_cells(rollup);
+  const TagLists tags = plan_tags(rollup, *target, kept);
+  rollup.coverage = column_coverage(*source, *target, exact);
+  size_t written = key.size() + (rollup.has_tally ? 2 : 1) + rollup.tags;
+  for (const Input& input : rollup.inputs) written += input.outputs.size();
+  rollup.takes_all_columns = definition.scope == ColumnScope::all;
+  const std::string time = quote_if_needed(key.back().name);
+  const std::string ticks = is_bigint(key.back()) ? time : "toUnixTimestamp(" + time + ")";
+  const std::string log = " FROM " + cql_name(rollup.log->keyspace, rollup.log->name);
+  const std::string of_stream = log + R"( WHERE "cdc$stream_id" = ?)";
+  const std::string from = " FROM " + cql_name(source->keyspace, source->name);
+  const std::string into = cql_name(target->keyspace, target->name);
+  rollup.key_selection = series + ticks;
+  const std::string bound = key.back().type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) ?)" : "?";
+  rollup.select_streams = R"(SELECT "cdc$stream_id", "cdc$position")" + log + " PER PARTITION LIMIT 1";
+  rollup.select_end = R"(SELECT "cdc$position")" + of_stream + R"( ORDER BY "cdc$position" DESC LIMIT 1)";
+  rollup.select_changes = "SELECT " + rollup.key_selection + R"(, "cdc$operation", "cdc$timestamp", "cdc$ttl")" +
+                          changed_cells(rollup) + of_stream + R"( AND "cdc$position" > ? AND "cdc$position" <= ?)";
+  rollup.select_rows = "SELECT " + ticks + read + tags.in_source + from + " WHERE " + of_series + time +
+                       " >= " + bound + " AND " + time + " < " + bound;
+  rollup.select_window = "SELECT " + results + ", writetime(samples) FROM " + into + " WHERE " + of_window;
+  rollup.insert_window = "INSERT INTO " + into + " (" + window + results + tags.in_target + ") VALUES (" +
+                         markers(written) + ") USING TIMESTAMP ?";
+  return rollup;
+}
+
+std::optional<int64_t> Rollup::window_of(int64_t ticks) const {
+  const int64_t second = floor_divide(ticks, ticks_per_second), every = every_ms / kMillisPerSecond;
+  // The whole window must be within the range of both the ticks and the milliseconds.
+  const int64_t second_max = std::min(kTimeMsMax / kMillisPerSecond, INT64_MAX / ticks_per_second - every);
+  if (second > second_max || second < -second_max) return std::nullopt;
+  return floor_divide(second, every) * every_ms;
+}
+
+std::pair<int64_t, int64_t> Rollup::ticks_of(int64_t beginning_ms) const {
+  return {beginning_ms / kMillisPerSecond * ticks_per_second,
+          (beginning_ms + every_ms) / kMillisPerSecond * ticks_per_second};
+}
+
+std::string Rollup::select_keys(const ColumnMarks& of_columns) const {
+  std::string selection = key_selection;
+  for (const auto& [column, mark] : coverage.covered)
+    if (column->kind == ColumnKind::regular && of_columns.contains(mark))
+      append(selection, "writetime(" + quote_if_needed(column->name) + ")");
+  return "SELECT " + selection + " FROM " + cql_name(source->keyspace, source->name);
+}
+
+Bytes encode_rollup_cursors(const std::map<TableId, RollupCursors>& by_target) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  out.u8(kCursorsVersion);
+  out.unsigned_vint(by_target.size());
+  for (const auto& [target, cursors] : by_target) {
+    out.bytes(target.bytes());
+    out.bytes(cursors.log.bytes());
+    out.unsigned_vint(cursors.positions.size());
+    for (const auto& [stream, position] : cursors.positions) {
+      out.signed_vint(stream);
+      out.signed_vint(position);
+    }
+  }
+  return bytes;
+}
+
+Result<std::map<TableId, RollupCursors>> decode_rollup_cursors(BytesView bytes) {
+  ByteReader in(bytes);
+  std::map<TableId, RollupCursors> by_target;
+  const bool is_known = in.u8() == kCursorsVersion;
+  for (uint64_t left = in.unsigned_vint(); is_known && left > 0; --left) {
+    const BytesView ids = in.bytes(2 * sizeof(TableId));
+    if (in.bad()) break;
+    RollupCursors& cursors = by_target[uuid_from_bytes(ids.substr(0, sizeof(TableId)))];
+    cursors.log = uuid_from_bytes(ids.substr(sizeof(TableId)));
+    for (uint64_t streams = in.unsigned_vint(); streams > 0 && !in.bad(); --streams) {
+      const int64_t stream = in.signed_vint();
+      cursors.positions[stream] = in.signed_vint();
+    }
+  }
+  if (!is_known || in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up state is corrupt");
+  return by_target;
+}
+
+}  // namespace ringlet

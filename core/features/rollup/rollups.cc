@@ -1,0 +1,573 @@
+// One loop for all roll-ups. A pass of one: the log's new changes, a part of the scan where one runs, then the windows that are due.
+#include "core/features/rollup/rollups.h"
+
+#include <algorithm>
+
+#include "core/base/must.h"
+#include "core/catalog/catalog_retry.h"
+#include "core/data/change_log.h"
+#include "core/data/retention_limits.h"
+#include "core/data/text_value.h"
+#include "core/env/run_on.h"
+#include "core/features/retention/retention.h"
+#include "core/features/retention/scoped_hold.h"
+#include "core/features/rollup/rollup_window.h"
+#include "core/node/node.h"
+#include "core/query/processor.h"
+
+namespace ringlet {
+namespace {
+
+constexpr std::string_view kComponent = "roll-up";
+constexpr const char* kCursorsSetting = "rollups";  // of metadata.db
+constexpr const char* kRecordsSetting = "rollup_records";
+constexpr Duration kPassEveryMost = seconds(60);    // so long a late row waits at most
+constexpr Duration kStoreEvery = seconds(900);      // what came in so long is done again after a power cut
+constexpr Duration kStoreCountEvery = seconds(60);  // at most, while windows are incomplete
+constexpr Duration kRestoreCheckEvery = seconds(1);
+constexpr int kScanPagesAtOnce = 100;
+constexpr FormatVersion kExactFormat{2};  // of exact sums, tallies and chosen time columns
+constexpr FormatVersion kTallyLimitsFormat{3};
+// Windows that wait, of all roll-ups, take this part of the node's memory; beyond that they are written before they are over, and again.
+constexpr size_t kMemoryParts = 64, kWindowBytes = 192;
+constexpr Duration kWarnFor = seconds(86400), kLogEvery = seconds(3600);  // of incomplete windows
+// A roll-up that stays behind for longer releases its source, whose disk would otherwise fill.
+constexpr Duration kHoldForMost = seconds(21600), kHoldOnFullDiskMost = seconds(300);
+constexpr int64_t kMicrosPerSecond = 1'000'000;
+constexpr int64_t kLikelyFromMs = 31'536'000'000, kLikelyUntilMs = 253'402'300'800'000;  // the years 1971 to 9999
+// Cells of select_changes after the series.
+enum ChangeCell : uint8_t { kTicks, kOperation, kTimestamp, kTtl, kFirstKey };
+
+int64_t floor_to(int64_t time, int64_t step) { return time - (time % step + step) % step; }
+int64_t beginning_of(BytesView window) { return ByteReader(window.substr(window.size() - 8)).big<int64_t>(); }
+Timestamp timestamp_of(int64_t ms) { return Timestamp{std::clamp(ms, INT64_MIN / 1000, INT64_MAX / 1000) * 1000}; }
+
+// Of two rows that begin with the source's key.
+bool same_partition(const Rollup& rollup, const Cells& a, const Cells& b) {
+  return std::ranges::equal(std::span(a).first(rollup.source->partition_key.size()),
+                            std::span(b).first(rollup.source->partition_key.size()));
+}
+
+}  // namespace
+
+Rollups::Rollups(Node& node) : node_(node), task_(node.env().clock, kPassEveryMost, [this] { return run(); }) {}
+
+// --- what people ask for ------------------------------------------------------------------------------------------------
+
+Task<Status> Rollups::add(RollupWish wish) {
+  const auto measure = [this] { return node_.env().disk.space(); };
+  CO_TRY(const DiskSpace disk, co_await run_on(node_.env().local, measure));
+  const FormatVersion format = node_.catalog().format();
+  CO_TRY(const RollupSetup setup,
+         rollup_setup(*node_.catalog().schema(), wish, format >= kExactFormat, disk.total_bytes));
+  if (!setup.new_feature.empty()) CO_TRY_STATUS(require_format(format, kExactFormat, setup.new_feature));
+  const TableRef there = node_.catalog().schema()->table(wish.keyspace, wish.target());
+  if (targets().size() >= kRollupsMax && !(there && rollup_seconds(*there) != 0))
+    co_return fail(Errc::invalid,
+                   "there can be at most " + std::to_string(kRollupsMax) + " roll-ups: remove one first");
+  for (const std::string& statement : setup.statements) CO_TRY_STATUS(co_await query(statement));
+  CO_TRY_STATUS(co_await define(wish.keyspace, wish.target(), setup.definition));
+  if (const auto work = there ? work_.find(there->id) : work_.end(); work != work_.end()) {
+    work->second.scans_again = true;
+    work->second.trouble.clear();  // this may have been the fix
+    work->second.next_pass = work->second.next_alter = {};
+    task().wake();
+  }
+  co_return Status{};
+}
+
+Task<Status> Rollups::remove(std::string keyspace, std::string target) {
+  const TableRef table = node_.catalog().schema()->table(keyspace, target);
+  if (!table || rollup_seconds(*table) == 0)
+    co_return fail(Errc::not_found, "no roll-up writes to the table " + keyspace + "." + target);
+  co_return co_await define(std::move(keyspace), std::move(target), RollupDefinition{});
+}
+
+Task<Status> Rollups::define(std::string keyspace, std::string target, RollupDefinition definition) {
+  CommandPlan command = [&](const Schema& schema) -> Result<CatalogCommand> {
+    const TableRef table = schema.table(keyspace, target);
+    if (!table) return fail(Errc::not_found, keyspace + "." + target + " was dropped in the meantime");
+    return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*table, definition)}}};
+  };
+  CO_TRY_STATUS(co_await propose_with_retry(node_.catalog(), std::move(command)));
+  task().wake();
+  co_return Status{};
+}
+
+std::vector<TableRef> Rollups::targets() const {
+  std::vector<TableRef> found;
+  for (const SchemaRef schema = node_.catalog().schema(); const auto& [name, keyspace] : schema->keyspaces)
+    for (const auto& [table_name, table] : keyspace->tables)
+      if (rollup_seconds(*table) != 0) found.push_back(table);
+  return found;
+}
+
+TableRef Rollups::source_of(const Table& target) const {
+  return node_.catalog().schema()->table(target.keyspace, rollup_source(target));
+}
+
+bool Rollups::is_exact() const { return node_.catalog().format() >= kExactFormat; }
+
+std::vector<RollupStatus> Rollups::status() const {
+  std::vector<RollupStatus> all;
+  for (const TableRef& target : targets()) {
+    RollupStatus& one =
+        all.emplace_back(target->keyspace, rollup_source(*target), target->name, rollup_seconds(*target), "filling");
+    const auto found = work_.find(target->id);
+    report_columns(*target, found == work_.end() ? nullptr : &found->second, one);
+    if (const auto stored = stored_records_.find(target->id); stored != stored_records_.end())
+      one.incomplete_windows = stored->second.incomplete_windows;
+    if (found == work_.end()) continue;
+    const Work& work = found->second;
+    if (work.has_passed && !work.scans && !work.scans_again) one.state = "up to date";
+    if (!work.trouble.empty()) one.state = "waiting";
+    one.written_windows = work.written;
+    one.open_windows = work.windows.size();
+    one.trouble = work.trouble;
+    one.incomplete_windows = work.record.incomplete_windows;
+    one.incomplete_since_start = work.incomplete;
+    const bool is_recent = !work.omission.empty() && node_.env().clock.now() - work.omitted_at < kWarnFor;
+    one.warning = is_recent ? work.omission : work.caveat;
+    if (one.warning.empty() && work.has_odd_times && !work.has_likely_times)
+      one.warning = "all its windows are before 1971 or after 9999. If the time column has another unit, drop " +
+                    work.name + " and add the roll-up again with --time-unit";
+  }
+  return all;
+}
+
+Timestamp Rollups::needed_from(const TableId& table) const {
+  Timestamp oldest = kNothingNeeded;
+  for (const TableRef& target : targets()) {
+    const TableRef source = source_of(*target);
+    if (!source || source->id != table) continue;
+    const auto found = work_.find(target->id);
+    if (found == work_.end()) return kNoTimestamp;
+    const Work& work = found->second;
+    if (holds_for_columns(*source, *target, work)) return kNoTimestamp;
+    if (node_.env().clock.now() - work.caught_up_at > (work.lacks_space ? kHoldOnFullDiskMost : kHoldForMost)) continue;
+    if (work.scans || work.scans_again) return kNoTimestamp;
+    if (work.unread_from == kNoTimestamp) return kNoTimestamp;
+    // This node's horizon also removes the rows of series that only other nodes hold, whose open windows it does not know.
+    const int64_t open_ms =
+        (rollup_seconds(*target) * kMillisPerSecond) + kGraceMs + (2 * kPassEveryMost.nanos / 1'000'000);
+    oldest = std::min(oldest, Timestamp{work.unread_from.raw - (node_.is_alone() ? 0 : open_ms * 1000)});
+    if (!node_.is_alone()) oldest = std::min(oldest, needed_by_peers(*target, work));
+    for (const auto& [window, pending] : work.windows) oldest = std::min(oldest, pending.needed_from);
+  }
+  return oldest;
+}
+
+// --- the loop -----------------------------------------------------------------------------------------------------------
+
+void Rollups::start() {
+  node_.service<Retention>().holds().add(*this);
+  task_.start(PeriodicTask::FirstRun::now);
+}
+
+Task<void> Rollups::stop() {
+  node_.service<Retention>().holds().remove(*this);
+  task_.stop();
+  co_await task_.join();
+  if (has_loaded_) (void)co_await store();  // without it, some work is repeated
+}
+
+// Without cursors all is read again, and nothing is lost.
+Task<void> Rollups::load() {
+  if (const auto kept = co_await node_.local().setting(kCursorsSetting); kept && *kept)
+    if (auto cursors = decode_rollup_cursors(**kept)) stored_ = *std::move(cursors);
+  if (const auto kept = co_await node_.local().setting(kRecordsSetting); kept && *kept)
+    if (auto records = decode_rollup_records(**kept)) stored_records_ = *std::move(records);
+  stored_at_ = node_.env().clock.now();
+}
+
+Rollups::Work& Rollups::work_for(const Table& target) {
+  const auto [at, is_new] = work_.try_emplace(target.id);
+  Work& work = at->second;
+  work.name = target.keyspace + "." + target.name;
+  if (!is_new) return work;
+  work.caught_up_at = work.wait_counted_at = node_.env().clock.now();
+  work.new_since = listed_at_;
+  if (stored_.contains(target.id)) work.done = work.read = stored_[target.id];
+  if (const auto stored = stored_records_.find(target.id); stored != stored_records_.end()) {
+    work.record = stored->second;
+    work.columns = work.record.columns;
+    work.accounted = work.record.accounted;
+    work.waited = seconds(static_cast<int64_t>(std::min<uint64_t>(work.record.waited_seconds, UINT32_MAX)));
+  } else if (const TableRef source = source_of(target);
+             source && rollup_definition(target).scope == ColumnScope::unrecorded) {
+    work.columns = coverage_of(*source, target).marks();  // the cursors of an earlier release stand for all columns
+  }
+  account_for(work, work.read.positions);
+  return work;
+}
+
+Task<void> Rollups::run() {
+  const Clock& clock = node_.env().clock;
+  const bool is_first_run = !std::exchange(has_loaded_, true);
+  if (is_first_run) co_await load();
+  watch_majority();
+  const std::vector<TableRef> all = targets();
+  const Timestamp listed_at{clock.wall().raw - kGraceMs * 1000};
+  std::erase_if(work_, [&all](const auto& one) { return std::ranges::count(all, one.first, &Table::id) == 0; });
+  bool wants_store = clock.now() - stored_at_ >= kStoreEvery;
+  for (const TableRef& target : all) {
+    if (!work_.contains(target->id) && !stored_.contains(target->id) && is_restoring_ && is_restoring_()) {
+      task().run_by(clock.now() + kRestoreCheckEvery);
+      continue;
+    }
+    Work& work = work_for(*target);
+    work.is_resumed |= is_first_run;
+    if (work.next_pass <= clock.now()) {
+      const bool was_done = work.done.has_value();
+      co_await add_missing_columns(target, work);
+      const TableRef source = source_of(*target);
+      const bool ages_out = source && retention_limits(source->options).max_age_seconds != 0;
+      const uint64_t written_before = work.written;
+      // The periodic commit log may still lose a window that was just written, so its rows stay until the log is synced.
+      std::optional<ScopedHold> hold;
+      if (ages_out) hold.emplace(node_.service<Retention>().holds(), source->id, needed_from(source->id));
+      const Status passed = co_await pass(target, work);
+      if (ages_out && work.written != written_before) std::ignore = co_await node_.log().sync();
+      hold.reset();
+      count_wait(*target, work);
+      const std::string trouble = passed || task().is_stopping() ? "" : passed.error().detail;
+      if (work.trouble.empty() && !trouble.empty())
+        node_.env().log.warning(kComponent, work.name + " is not being updated: " + trouble);
+      work.trouble = trouble;
+      work.lacks_space = !passed && node_.local().reserve().full();
+      wants_store |= work.done.has_value() != was_done;
+      const int64_t every_ms = int64_t{rollup_seconds(*target)} * 1000, wall_ms = clock.wall().raw / 1000 - kGraceMs;
+      const Duration pause = std::min(kPassEveryMost, millis(floor_to(wall_ms, every_ms) + every_ms - wall_ms));
+      work.next_pass =
+          clock.now() + (passed && (work.scans || work.scans_again || work.has_stale_plan) ? Duration{} : pause);
+    }
+    task().run_by(work.next_pass);
+  }
+  if (work_.size() == all.size()) listed_at_ = listed_at;
+  if (has_unstored_count_ && next_count_store_ <= clock.now()) {
+    next_count_store_ = clock.now() + kStoreCountEvery;
+    wants_store = true;
+  }
+  if (wants_store) (void)co_await store();
+}
+
+Task<Status> Rollups::pass(const TableRef& target, Work& work) {
+  const Clock& clock = node_.env().clock;
+  work.has_stale_plan = false;
+  const SchemaRef schema = node_.catalog().schema();
+  const TableRef current = schema->table(target->id);  // which may have gained columns
+  if (!current || rollup_seconds(*current) == 0) co_return Status{};
+  CO_TRY(const Rollup rollup, Rollup::of(*schema, current, is_exact()));
+  work.caveat = rollup.caveat;
+  CO_TRY_STATUS(co_await follow_log(rollup, work));
+  if (work.has_stale_plan) co_return Status{};
+  const Status scanned = work.scans ? co_await scan_some(rollup, work) : Status{};
+  const Instant written_through = clock.now();
+  CO_TRY_STATUS(co_await write_windows(rollup, work, false));
+  work.has_passed = true;
+  if (work.scans) co_return scanned;
+  note_caught_up(work);
+  advance_cursors(rollup, work, written_through);
+  co_return Status{};
+}
+
+// A stream only ever loses its beginning: while it begins at or before a cursor, nothing behind the cursor is lost.
+Task<Status> Rollups::follow_log(const Rollup& rollup, Work& work) {
+  const Timestamp began{node_.env().clock.wall().raw - kGraceMs * 1000};
+  RollupCursors ends{.log = rollup.log->id};
+  const std::optional<Bytes> first_page;
+  CO_TRY(const Page streams, co_await query(rollup.select_streams, {}, first_page, true));
+  for (const Cells& stream : streams.rows) {
+    const Cells key = {stream[0]};
+    CO_TRY(const Page end, co_await query(rollup.select_end, key, first_page, true));
+    if (end.rows.empty()) continue;
+    ends.positions[number_in(stream[0])] = number_in(end.rows[0][0]);
+    const auto cursor = work.read.positions.find(number_in(stream[0]));
+    // A new stream causes a scan, too, but only its changes show what expires before it is counted.
+    const bool is_known = work.read.log == ends.log && cursor != work.read.positions.end();
+    Cells range = {stream[0], number_bytes(is_known ? cursor->second : INT64_MIN), end.rows[0][0]};
+    CO_TRY_STATUS(co_await read_stream(rollup, work, std::move(range)));
+  }
+  work.has_stale_plan = has_gained_columns(rollup);
+  if (work.has_stale_plan) co_return Status{};
+  CO_TRY(const Page beginnings, co_await query(rollup.select_streams, {}, first_page, true));
+  const auto is_followed = [&work](const Cells& stream) {
+    const auto cursor = work.read.positions.find(number_in(stream[0]));
+    return cursor != work.read.positions.end() && number_in(stream[1]) <= cursor->second;
+  };
+  const auto followed = static_cast<size_t>(std::ranges::count_if(beginnings.rows, is_followed));
+  CO_TRY(const bool has_emptied, co_await has_emptied_stream(rollup, work, beginnings.rows.size()));
+  work.has_log_gap |= has_emptied || ends.log != work.read.log || followed != work.read.positions.size() ||
+                      followed != ends.positions.size();
+  if (work.has_log_gap || work.unread_from == kNoTimestamp) {
+    CO_TRY(const bool has_dropped, co_await note_dropped_expiry(rollup, work));
+    work.scans_again |= has_dropped;
+  }
+  account_for(work, ends.positions);
+  const bool is_whole = !std::exchange(work.has_log_gap, false);
+  const Timestamp unread_from = std::exchange(work.unread_from, began);
+  if (!is_whole && unread_from != kNoTimestamp &&
+      unread_from < node_.service<Retention>().holds().horizon(rollup.source->id))
+    count_omission(work, number_bytes(unread_from.raw), kRemovedUnread);
+  ColumnMarks new_columns = rollup.coverage.marks();
+  const ColumnMarks known = std::exchange(work.columns, new_columns);
+  std::erase_if(new_columns, [&known](ColumnMark mark) { return known.contains(mark); });
+  const bool scans_all = std::exchange(work.scans_again, false) || !is_whole;
+  if (scans_all || !new_columns.empty()) begin_scan(work, unread_from, scans_all, new_columns);
+  work.read = std::move(ends);
+  co_return Status{};
+}
+
+Task<Status> Rollups::read_stream(const Rollup& rollup, Work& work, Cells range) {
+  // A new roll-up takes what was written before it from the source as it is.
+  const int64_t from = work.read.log == TableId{} && !work.is_resumed ? work.new_since.raw : INT64_MIN;
+  Page changes;
+  do {
+    CO_TRY(changes, co_await query(rollup.select_changes, range, changes.next, true));
+    std::erase_if(changes.rows, [&rollup, from](const Cells& row) {
+      const Bytes operation = row[rollup.series_columns + kOperation].value_or(Bytes());
+      return static_cast<ChangeOperation>(ByteReader(operation).u8()) > ChangeOperation::insert ||
+             number_in(row[rollup.series_columns + kTimestamp]) < from;
+    });
+    CO_TRY_STATUS(co_await note_windows(rollup, work, changes.rows));
+    // A change without a time sets static columns. If a row of its partition follows, that row's window brings the tags.
+    for (auto row = changes.rows.begin(); row != changes.rows.end(); ++row)
+      if (!(*row)[rollup.series_columns + kTicks] &&
+          (row + 1 == changes.rows.end() || !same_partition(rollup, *row, row[1])))
+        CO_TRY_STATUS(co_await copy_tags(rollup, *row));
+  } while (changes.next);
+  co_return Status{};
+}
+
+// A scan that is under way starts over, and still looks for what it looked for.
+void Rollups::begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns) {
+  if (of_all || !work.scans) work.scans_for.clear();
+  if (!of_all && (!work.scans || !work.scans_for.empty()))
+    work.scans_for.insert(new_columns.begin(), new_columns.end());
+  if (!work.scans) work.scan_needs_from = unread_from == kNoTimestamp ? kNothingNeeded : unread_from;
+  // max_age has waited for these columns, perhaps for longer than it waits for a roll-up that is behind.
+  if (!new_columns.empty()) work.caught_up_at = node_.env().clock.now();
+  work.scans = true;
+  work.scanned.reset();
+  work.settling.reset();
+  work.done.reset();
+}
+
+Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
+  const std::string statement = rollup.select_keys(work.scans_for);
+  if (std::exchange(work.scan_statement, statement) != statement) work.scanned.reset();
+  const size_t key_cells = rollup.series_columns + 1;
+  const auto lacks_new_columns = [key_cells](const Cells& row) {
+    return std::ranges::none_of(std::span(row).subspan(key_cells), [](const auto& cell) { return cell.has_value(); });
+  };
+  Cells previous;
+  for (int pages = 0; work.scans && pages < kScanPagesAtOnce; ++pages) {
+    CO_TRY(Page keys, co_await query(statement, {}, work.scanned));
+    for (const Cells& row : keys.rows) {
+      if (rollup.tags == 0 || (!previous.empty() && same_partition(rollup, previous, row))) continue;
+      previous = row;
+      CO_TRY_STATUS(co_await copy_tags(rollup, row));
+    }
+    if (!work.scans_for.empty()) std::erase_if(keys.rows, lacks_new_columns);
+    for (Cells& row : keys.rows) row.resize(key_cells);
+    CO_TRY_STATUS(co_await note_windows(rollup, work, keys.rows));
+    work.scans = keys.next.has_value();
+    work.scanned = std::move(keys.next);
+  }
+  co_return Status{};
+}
+
+// --- windows ------------------------------------------------------------------------------------------------------------
+
+void Rollups::note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells,
+                          Pending& pending) {
+  const int64_t written = number_in(cells[kTimestamp]), ttl = number_in(cells[kTtl]);
+  pending.oldest = std::min(pending.oldest, written);
+  pending.newest = std::max(pending.newest, written);
+  // A write that was older than max_age when it came holds nothing back, or one writer with a wrong clock would stop retention.
+  const auto max_age = static_cast<int64_t>(retention_limits(rollup.source->options).max_age_seconds);
+  if (max_age == 0 || work.unread_from == kNoTimestamp || written >= work.unread_from.raw - max_age * kMicrosPerSecond)
+    pending.needed_from = std::min(pending.needed_from, Timestamp{written});
+  if (ttl == 0 && pending.expiring.empty()) return;
+  const int64_t now_us = node_.env().clock.wall().raw;
+  const std::span are_set = cells.subspan(kFirstKey + rollup.key_cells);
+  const auto is_set = [](const auto& cell) { return cell.has_value(); };
+  if (ttl != 0 && std::ranges::any_of(are_set.subspan(rollup.inputs.size()), is_set))
+    note_unwatched(work, expiry_of(written, ttl, now_us));
+  ExpiringValues::Write write{row_hash(cells.subspan(kFirstKey, rollup.key_cells)), 0, written, ttl};
+  for (size_t i = 0; i < rollup.inputs.size(); ++i) write.columns |= are_set[i] ? column_bit(rollup.inputs[i]) : 0;
+  if (write.columns == 0 && cells[kOperation] != Bytes(1, static_cast<char>(ChangeOperation::insert))) return;
+  work.windows_bytes -= pending.expiring.heap_bytes();
+  pending.expiring.note(write, now_us);
+  work.windows_bytes += pending.expiring.heap_bytes();
+}
+
+Task<Status> Rollups::note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows) {
+  const size_t bytes_max = node_.info().memory_bytes / kMemoryParts / work_.size();
+  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, false));
+  if (work.windows_bytes > bytes_max) CO_TRY_STATUS(co_await write_windows(rollup, work, true));
+  const Instant latest = node_.env().clock.now() + millis(rollup.every_ms + kGraceMs);
+  for (const Cells& row : rows) {
+    const std::span cells = std::span(row).subspan(rollup.series_columns);
+    const std::optional<Bytes>& time = cells[kTicks];  // a static row has none
+    const std::optional<int64_t> beginning = time && !time->empty() ? rollup.window_of(number_in(time)) : std::nullopt;
+    if (!beginning) continue;
+    if (rollup.has_time_unit)
+      (*beginning < kLikelyFromMs || *beginning >= kLikelyUntilMs ? work.has_odd_times : work.has_likely_times) = true;
+    Bytes window;
+    ByteWriter out(window);
+    for (size_t i = 0; i < rollup.series_columns; ++i) out.sized_bytes(row[i].value_or(Bytes()));
+    out.big(*beginning);
+    const auto [at, is_new] = work.windows.try_emplace(window, latest);
+    if (is_new) work.windows_bytes += window.size() + kWindowBytes;
+    Pending& pending = at->second;
+    if (cells.size() > kTimestamp) {
+      note_change(rollup, work, cells, pending);
+    } else {
+      if (work.scans_for.empty())
+        pending.unlogged_from = std::min(pending.unlogged_from,
+                                         work.scan_needs_from == kNothingNeeded ? kNoTimestamp : work.scan_needs_from);
+      // A sensor's clock may be ahead, so its rows can be older than their window.
+      pending.needed_from =
+          std::min({pending.needed_from, timestamp_of(*beginning - rollup.every_ms), work.scan_needs_from});
+    }
+  }
+  co_return Status{};
+}
+
+Task<Status> Rollups::write_windows(const Rollup& rollup, Work& work, bool open_ones_too) {
+  const Clock& clock = node_.env().clock;
+  // Rows that come from now on are in the log, and are noted by a later pass.
+  const int64_t over_before_ms = clock.wall().raw / 1000 - kGraceMs - rollup.every_ms;
+  const Instant now = clock.now();
+  // A written window leaves no trace of what it lacks, so the count is stored first: once for all windows of the first round.
+  for (bool has_deferred = true; std::exchange(has_deferred, false);) {
+    for (auto at = work.windows.begin(); at != work.windows.end();) {
+      auto& [window, pending] = *at;
+      const bool is_due = open_ones_too || beginning_of(window) <= over_before_ms || pending.latest <= now;
+      Result<bool> written = false;
+      if (is_due) written = co_await write_window(rollup, work, window, pending);
+      if (!written && written.error().code != Errc::tombstones) co_return fail(written.error());
+      if (!written)
+        count_incomplete(work, window, "it was skipped: " + written.error().detail);  // no later try would read it
+      const bool stays = written && !*written;
+      has_deferred |= stays && is_due;
+      if (!stays) work.windows_bytes -= window.size() + kWindowBytes + pending.expiring.heap_bytes();
+      at = stays ? std::next(at) : work.windows.erase(at);
+    }
+    if (has_deferred) (void)co_await store();  // a full disk must not stop the windows
+  }
+  co_return Status{};
+}
+
+Task<Result<bool>> Rollups::write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending) {
+  Cells key;
+  ByteReader in(window);
+  for (size_t i = 0; i < rollup.series_columns; ++i) key.emplace_back(in.sized_bytes());
+  Cells span = key;
+  key.emplace_back(in.rest());
+  const auto [from, to] = rollup.ticks_of(beginning_of(window));
+  span.insert(span.end(), {number_bytes(from), number_bytes(to)});
+  // Taken before the reads, so that the row is older than every write that it lacks.
+  const int64_t stamp = node_.shards()[ShardId{0}].stamps.next().raw;
+  CO_TRY(Page before, co_await query(rollup.select_window, key));
+  Cells stored = before.rows.empty() ? Cells() : std::move(before.rows.front());
+  const int64_t stored_at = stored.empty() ? INT64_MIN : number_in(stored.back());
+  ExpiryCheck expiry(rollup, pending.expiring, stored);
+  const bool records_limits = node_.catalog().format() >= kTallyLimitsFormat;
+  RollupWindow sum(rollup, std::move(stored),
+                   records_limits ? std::optional(to_seconds(node_.env().clock.wall())) : std::nullopt);
+  Cells tags;
+  Page page;
+  do {
+    CO_TRY(page, co_await query(rollup.select_rows, span, page.next));
+    for (const Cells& row : page.rows) {
+      sum.add(row);
+      if (tags.empty()) tags.assign(row.end() - static_cast<ptrdiff_t>(rollup.tags), row.end());
+      expiry.add(row);
+    }
+  } while (page.next);
+
+  // Taken after the reads, because it may have risen during them.
+  const Timestamp horizon = node_.service<Retention>().holds().horizon(rollup.source->id);
+  const bool begins_below = timestamp_of(beginning_of(window)) < horizon;
+  const bool is_stored = stored_at != INT64_MIN;
+  RollupWindow::Outcome outcome = sum.finish(begins_below || stored_at < horizon.raw, horizon);
+  // After a restart, changes are noted again that the stored row already has.
+  const bool is_news = stored_at < pending.newest;
+  const int64_t longest_wait_ms = rollup.every_ms + kGraceMs + (kPassEveryMost.nanos / 1'000'000);
+  if (const int64_t ttl = expiry.lost_ttl(node_.env().clock.wall().raw, longest_wait_ms / 1000); ttl != 0)
+    outcome.omission = "values with a TTL of " + std::to_string(ttl) +
+                       " s expired before they were counted. Use a longer TTL or shorter windows";
+  const bool spans_horizon = begins_below && horizon < timestamp_of(beginning_of(window) + rollup.every_ms);
+  if ((is_news && pending.oldest < horizon.raw) || (pending.unlogged_from < horizon && !is_stored && spans_horizon))
+    outcome.omission =
+        "retention removed rows of its time, possibly before they were counted. Raise the source's limits or use "
+        "shorter windows";
+  if (!outcome.omission.empty() && !std::exchange(pending.is_counted, true)) {
+    count_incomplete(work, window, outcome.omission);
+    if (outcome.row && has_unstored_count_) co_return false;
+  }
+  if (outcome.row) {
+    for (size_t& cell : outcome.erased) cell += key.size();
+    key.insert(key.end(), outcome.row->begin(), outcome.row->end());
+    key.insert(key.end(), tags.begin(), tags.end());  // with every window, so that they last as long as it does
+    key.emplace_back(
+        number_bytes(std::max(stamp, std::min(stored_at, INT64_MAX - 1) + 1)));  // by whatever clock that was
+    CO_TRY_STATUS(co_await write(rollup.insert_window, key, outcome.erased));
+    ++work.written;
+  } else if (pending.newest != INT64_MIN) {
+    CO_TRY_STATUS(co_await copy_tags(rollup, key));
+  }
+  co_return true;
+}
+
+void Rollups::count_incomplete(Work& work, BytesView window, const std::string& why) {
+  count_omission(
+      work, window,
+      "the window at " + show_text(TypeKind::timestamp, number_bytes(beginning_of(window))) + " is incomplete: " + why);
+}
+
+void Rollups::count_omission(Work& work, BytesView key, std::string omission) {
+  const Instant now = node_.env().clock.now();
+  work.omission = std::move(omission);
+  work.omitted_at = now;
+  if (!work.record.count_incomplete(key)) return;
+  has_unstored_count_ = true;
+  if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
+  work.logged_at = now;
+  node_.env().log.warning(kComponent, work.name + ": " + work.omission);
+}
+
+// --- the node -----------------------------------------------------------------------------------------------------------
+
+// No cursor and no column's mark is on the medium before the windows that it stands for. Either may be older than the other: the work
+// since then is repeated. The count goes first, because nothing behind a stored cursor is counted again.
+Task<Status> Rollups::store() {
+  stored_at_ = node_.env().clock.now();
+  std::map<TableId, RollupCursors> done;
+  RollupRecords records;
+  for (const TableRef& target : targets())
+    if (stored_records_.contains(target->id)) records[target->id] = stored_records_[target->id];
+  for (const auto& [target, work] : work_) {
+    if (work.done) done[target] = *work.done;
+    RollupRecord& record = records[target] = work.record;
+    record.columns = work.done ? work.columns : ColumnMarks{};
+    record.waited_seconds = static_cast<uint64_t>(work.waited.nanos / seconds(1).nanos);
+  }
+  if ((done == stored_ && records == stored_records_) || (task().is_stopping() && work_.empty())) co_return Status{};
+  for (const TableRef& target : targets()) {
+    auto flush = [&target](Shard& shard) { return shard.engine.flush(target->id); };
+    if (!target->durable_writes) CO_TRY_STATUS(co_await node_.shards().run_on_all(flush));
+  }
+  CO_TRY_STATUS(co_await node_.log().sync());
+  if (records != stored_records_)
+    CO_TRY_STATUS(co_await node_.local().set_setting(kRecordsSetting, encode_rollup_records(records)));
+  stored_records_ = std::move(records);
+  has_unstored_count_ = false;
+  if (done != stored_) CO_TRY_STATUS(co_await node_.local().set_setting(kCursorsSetting, encode_rollup_cursors(done)));
+  stored_ = std::move(done);
+  co_return Status{};
+}
+
+}  // namespace ringlet

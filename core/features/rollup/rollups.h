@@ -1,0 +1,189 @@
+// Rollups: fills the tables of roll-ups (rollup_plan.h), as a client would: it reads in the source's change log which windows were written
+// to, and makes each of them anew from the source's rows once it is over.
+//
+// Always holds
+//   - a window is made of the rows that are there, however often: what is done twice after a power cut changes nothing
+//   - a source may expire or be deleted, and its roll-up stays (rollup_window.h)
+//   - a window that lacks samples which were written to the source is counted, logged and reported by status()
+//   - rows have their windows by their own times. The node's clock only says when a window is over, and none waits for longer than it is long
+//   - where the log may have lost changes that were not read, and at first, all of the source is read
+//   - the source's max_age waits for the windows that are not written yet, unless the roll-up has been behind for hours
+//   - a column that joins the roll-up gets the values that the source holds. max_age waits for that, and for missing columns, within limits
+//   - what fails is tried again, and status() says why it failed
+// On shard 0's executor. In a ring each node follows its own log, and reads and writes at LOCAL_QUORUM.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/env/periodic_task.h"
+#include "core/features/retention/retention_hold.h"
+#include "core/features/rollup/rollup_expiry.h"
+#include "core/features/rollup/rollup_plan.h"
+#include "core/features/rollup/rollup_record.h"
+#include "core/storage/change_expiry.h"
+
+namespace ringlet {
+
+class Node;
+struct QueryOptions;
+
+struct RollupStatus {
+  std::string keyspace, source, target;
+  uint32_t every_seconds = 0;
+  const char* state = "";        // filling, up to date, waiting
+  uint64_t written_windows = 0;  // since the start
+  uint64_t open_windows = 0;     // that have changes, and are not written yet
+  std::string trouble;
+  uint64_t incomplete_windows = 0;  // that this node has found, also before a restart
+  uint64_t incomplete_since_start = 0;
+  std::string warning;  // why windows are incomplete; stays for a day after the last one
+  ColumnScope scope = ColumnScope::unrecorded;
+  std::vector<std::string> missing_columns;  // of the source, which the roll-up cannot or may not add by itself
+  std::string gap, gap_advice;               // what follows from those, and the commands that end it
+};
+
+class Rollups final : public RetentionHold {
+ public:
+  explicit Rollups(Node& node);  // which outlives it
+  // A roll-up that has not begun does not begin while this is true. Tables that a restore fills become complete one by one, and a window
+  // that is computed in between would replace the restored one.
+  void postpone_new_while(std::function<bool()> is_restoring) { is_restoring_ = std::move(is_restoring); }
+  void start();
+  Task<void> stop();  // before the node stops
+
+  // Of a roll-up that is there: adds columns, and reads all of the source again. Errc::invalid says what is wrong.
+  Task<Status> add(RollupWish wish);
+  Task<Status> remove(std::string keyspace,
+                      std::string target);  // its table stays, and so does the source's change log
+  std::vector<RollupStatus> status() const;
+
+  Timestamp needed_from(const TableId& table) const override;
+  bool reads_change_logs() const override { return true; }
+
+ private:
+  static constexpr int64_t kGraceMs = 2000;  // for rows of a window's last moment
+  static constexpr const char* kRemovedUnread =
+      "windows may be missing: retention removed rows of the source before they were read";
+
+  struct Pending {                                   // a window that waits
+    Instant latest;                                  // when it is written at the latest
+    int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
+    ExpiringValues expiring = {};                    // among those changes
+    bool is_counted = false;                         // as incomplete
+    Timestamp needed_from = kNothingNeeded;
+    Timestamp unlogged_from =
+        kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
+  };
+  struct Work {  // of one roll-up
+    RollupCursors read;
+    std::optional<RollupCursors> done, settling;  // `settling` is done once no window waits that was noted before it
+    Instant settled_at{}, next_pass{};
+    bool scans = false, scans_again = false, has_passed = false, lacks_space = false;
+    Timestamp scan_needs_from = kNothingNeeded;  // the changes that the log has dropped were written since
+    ColumnMarks columns;                         // that are in the target, or that the scan brings there
+    ColumnMarks scans_for;                       // not empty: the scan only looks for rows with these new columns
+    std::string scan_statement;
+    std::optional<Bytes> scanned;      // the scan's paging state
+    std::map<Bytes, Pending> windows;  // by series and beginning
+    size_t windows_bytes = 0;
+    uint64_t written = 0, incomplete = 0;  // since the start
+    RollupRecord record;                   // store() fills in its columns and its wait
+    std::string alter_error;               // why the missing columns were not added
+    Instant next_alter{}, wait_counted_at{};
+    Duration waited{};                                     // by max_age, for missing columns
+    bool has_odd_times = false, has_likely_times = false;  // among the windows of a bigint time
+    std::string name, trouble, caveat, omission;           // omission: of the last incomplete window
+    Instant omitted_at{}, logged_at{};
+    Timestamp unread_from = kNoTimestamp;  // when the log was last read; none: not since the start
+    Instant caught_up_at{};                // the last pass that left nothing to do, or the start
+    // Earlier values of unread_from, oldest first, and when the next is due.
+    std::array<Timestamp, 3> earlier_reads = {kNoTimestamp, kNoTimestamp, kNoTimestamp};
+    Instant next_earlier_read{};
+    bool is_resumed = false;             // the roll-up is older than the start
+    Timestamp new_since = kNoTimestamp;  // a roll-up that is not resumed did not exist yet at this time
+    bool has_log_gap = false;            // until a scan begins for it
+    bool has_stale_plan = false;         // the source got a column while the log was read, so the pass is repeated
+    StreamPositions accounted, accounted_settling;  // become record.accounted as `read` and `settling` become `done`
+    Timestamp settling_read_at{0};                  // becomes record.accounted_at with them
+    // Of the values that only a scan can find, because the log dropped their changes or the target lacked their columns.
+    std::optional<int64_t> unwatched_expiry_us;
+    Timestamp dropped_from = kNothingNeeded;  // the oldest write whose change was dropped before the first pass
+    std::map<ShardId, uint64_t> empty_at;     // the log's flushes on each shard, when its stream was last seen empty
+  };
+  struct Page {
+    std::vector<Cells> rows;
+    std::optional<Bytes> next;
+  };
+
+  std::vector<TableRef> targets() const;
+  TableRef source_of(const Table& target) const;  // null: there is none
+  bool is_exact() const;                          // format version 2 is active
+  Task<Status> define(std::string keyspace, std::string target, RollupDefinition definition);
+  Task<void> load();
+  Work& work_for(const Table& target);
+  Task<void> run();
+  PeriodicTask& task() { return task_; }
+  Task<Status> pass(const TableRef& target, Work& work);
+  Task<Status> follow_log(const Rollup& rollup, Work& work);
+  Task<Status> read_stream(const Rollup& rollup, Work& work, Cells range);  // the markers of select_changes
+  void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
+  Task<Status> scan_some(const Rollup& rollup, Work& work);
+  void note_change(const Rollup& rollup, Work& work, std::span<const std::optional<Bytes>> cells, Pending& pending);
+  Task<Status> note_windows(const Rollup& rollup, Work& work, const std::vector<Cells>& rows);
+  Task<Status> write_windows(const Rollup& rollup, Work& work, bool open_ones_too);
+  // Returns false, and writes nothing, if it has just counted the window as incomplete.
+  Task<Result<bool>> write_window(const Rollup& rollup, Work& work, BytesView window, Pending& pending);
+  void count_incomplete(Work& work, BytesView window, const std::string& why);
+  void count_omission(Work& work, BytesView key, std::string omission);
+  Task<Status> store();
+
+  // rollups_statements.cc
+  // `values` end with the tags and the write timestamp. A null leaves the stored cell as it is and writes no tombstone, except at the
+  // indexes in `erased`.
+  Task<Status> write(const std::string& text, const Cells& values, const std::vector<size_t>& erased = {});
+  Task<Result<Page>> query(const std::string& text, const Cells& values = {}, const std::optional<Bytes>& page = {},
+                           bool of_log = false);
+  Task<Result<Page>> execute(const std::string& text, QueryOptions options, bool of_log);
+
+  // rollups_gaps.cc
+  void note_caught_up(Work& work);
+  static Timestamp needed_by_peers(const Table& target, const Work& work);
+  Task<Result<bool>> has_emptied_stream(const Rollup& rollup, Work& work, size_t streams);
+  Task<Result<bool>> note_dropped_expiry(const Rollup& rollup, Work& work);  // true: a span was dropped
+  Timestamp answerable_horizon(const Table& source) const;
+  static void begin_settling(Work& work, Instant settled_at);
+  static void note_unwatched(Work& work, int64_t expires_us);
+  static void account_for(Work& work, const StreamPositions& positions);
+  void advance_cursors(const Rollup& rollup, Work& work, Instant written_through);
+
+  // rollups_follow.cc
+  ColumnCoverage coverage_of(const Table& source, const Table& target) const;
+  Task<void> add_missing_columns(const TableRef& target, Work& work);
+  Task<Status> copy_tags(const Rollup& rollup, Cells partition);  // cells after the partition key are ignored
+  bool has_gained_columns(const Rollup& rollup) const;
+  void watch_majority();
+  bool awaits_columns(const Table& source, const Table& target, const Work& work) const;
+  bool holds_for_columns(const Table& source, const Table& target, const Work& work) const;
+  void count_wait(const Table& target, Work& work);
+  void report_columns(const Table& target, const Work* work, RollupStatus& status) const;
+
+  Node& node_;
+  PeriodicTask task_;
+  std::function<bool()> is_restoring_;
+  std::map<TableId, Work> work_;  // by target; run() alone adds and removes
+  std::map<TableId, RollupCursors> stored_;
+  RollupRecords stored_records_;
+  Instant stored_at_{}, next_count_store_{};
+  Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
+  bool has_loaded_ = false;             // stored_ and stored_records_
+  bool has_unstored_count_ = false;
+  std::optional<Instant> schema_known_from_;  // in a ring; none: this node was last seen without a leader
+};
+
+}  // namespace ringlet

@@ -1,0 +1,28 @@
+// Reads a table's current state for some periods, a page at a time. Nothing is pinned between pages, so a pass needs no disk space, however
+// long it takes.
+//
+// Always holds
+//   - tombstones are yielded, and what they shadow is not, even if the tombstone itself is outside the periods
+//   - a range tombstone that spans pages is yielded as adjacent ranges
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "core/features/uplink/records.h"
+#include "core/features/uplink/shown_rows.h"
+#include "core/storage/shard/shard.h"
+
+namespace ringlet {
+
+struct TablePage {
+  const RouteTeller& teller;
+  std::span<const UplinkPeriod> periods;
+  const TableCursor& from;
+  const TakeChange& take;
+};
+
+// On the shard's executor. Returns where the next page begins, or nullopt after the shard's last row.
+Task<Result<std::optional<TableCursor>>> read_table_page(Shard& shard, const Clock& clock, TablePage page);
+
+}  // namespace ringlet

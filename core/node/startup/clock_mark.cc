@@ -1,0 +1,170 @@
+// Settings of the clock: read at the start, completed by the log, written with flushes.
+#include "core/node/startup/clock_mark.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/base/planted.h"
+#include "core/data/time_text.h"
+#include "core/data/timestamps.h"
+
+namespace ringlet {
+namespace {
+
+constexpr std::string_view kNewest = "clock-mark", kPurge = "purge-clock";
+constexpr std::string_view kComponent = "clock";
+constexpr Duration kLookEvery = seconds(30), kStoreEvery = seconds(600);
+
+std::string time_text_of(Timestamp at) { return timestamp_text(at.raw / 1000); }
+
+uint64_t pack(LogPosition position) { return position.segment.raw << 32 | position.offset; }
+
+// Numbers one after the other, big-endian.
+template <size_t n>
+Bytes encode_numbers(const std::array<int64_t, n>& numbers) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const int64_t number : numbers) out.big(number);
+  return bytes;
+}
+template <size_t n>
+Result<std::array<int64_t, n>> decode_numbers(BytesView bytes, std::string_view name) {
+  ByteReader in(bytes);
+  std::array<int64_t, n> numbers;
+  for (int64_t& number : numbers) number = in.big<int64_t>();
+  if (in.bad() || !in.done())
+    return fail(Errc::corrupt, "metadata.db: the setting " + std::string(name) + " is corrupt");
+  return numbers;
+}
+
+}  // namespace
+
+ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::after_pause),
+      env_(env),
+      local_(local),
+      built_(built) {}
+
+Task<Status> ClockMark::load(bool has_files) {
+  CO_TRY(const auto newest, co_await local_.setting(std::string(kNewest)));
+  if (newest) {
+    CO_TRY(const auto numbers, (decode_numbers<3>(*newest, kNewest)));
+    found_ = numbers[0];
+    log_counts_from_ = static_cast<uint64_t>(numbers[1]);
+    found_ahead_ = numbers[2];
+  }
+  // Without a stored time there may be files of any age: purging starts from 0, and follows the clock once it has held.
+  PurgeTime purge{has_files ? 0 : env_.clock.wall().raw, 0, 0};
+  CO_TRY(const auto stored, co_await local_.setting(std::string(kPurge)));
+  if (stored) {
+    CO_TRY(const auto numbers, (decode_numbers<3>(*stored, kPurge)));
+    purge = {numbers[0], numbers[1], numbers[2]};
+  }
+  purge_clock_.begin(purge, env_.clock);
+  // Otherwise a power cut before the first periodic store would leave files and no stored time.
+  if (!stored && !has_files) (void)co_await store_purge_time();
+  co_return Status{};
+}
+
+void ClockMark::replayed(const Mutation& mutation, LogPosition end) {
+  if (!mutation.marks.orders_later_writes() || pack(end) <= log_counts_from_) return;
+  std::atomic<int64_t>& found = mutation.marks.by_clock ? found_ : found_ahead_;
+  found = std::max(found.load(), newest_timestamp(mutation).raw);
+}
+
+Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {
+  shards_ = &shards;
+  log_ = &log;
+  // The data shows how long the node ran after it last stored the purge time.
+  PurgeTime purge = purge_clock_.tick(env_.clock);
+  purge.now = std::clamp(found_.load(), purge.now, purge.now + (kStoreEvery.nanos + kLookEvery.nanos) / 1000);
+  purge_clock_.begin(purge, env_.clock);
+  // A clock that stands before the release is as wrong as one that stands before the data.
+  if (env_.clock.wall() < built_) found_ = std::max(found_.load(), built_.raw);
+  auto begin = [newest = Timestamp{PLANTED(time_begins_anew) ? 0 : found_.load()},
+                ahead = Timestamp{found_ahead_}](Shard& shard) -> Task<Status> {
+    shard.timestamps.begin(newest, ahead);
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await shards.run_on_all(begin));
+  found_ = found_ahead_ = 0;
+  store_at_ = env_.clock.now() + kStoreEvery;
+  (void)co_await settle();  // the disk may be full: tried again at the next look
+  warn_if_behind();
+  co_return Status{};
+}
+
+Timestamp ClockMark::newest() const {
+  Timestamp newest{found_.load()};
+  if (shards_ == nullptr) return newest;
+  for (uint16_t s = 0; s < shards_->count(); ++s) newest = std::max(newest, (*shards_)[ShardId{s}].stamps.newest());
+  return newest;
+}
+
+std::pair<std::string, Bytes> ClockMark::with_flush() const {
+  int64_t ahead = found_ahead_;
+  if (shards_ != nullptr)
+    for (uint16_t s = 0; s < shards_->count(); ++s)
+      ahead = std::max(ahead, (*shards_)[ShardId{s}].stamps.newest_ahead().raw);
+  const std::array<int64_t, 3> numbers = {newest().raw, static_cast<int64_t>(log_counts_from_.load()), ahead};
+  return {std::string(kNewest), encode_numbers(numbers)};
+}
+
+Task<Status> ClockMark::store_purge_time() {
+  const PurgeTime time = purge_clock_.tick(env_.clock);
+  const std::array<int64_t, 3> numbers = {time.now, time.ahead, time.held};
+  co_return co_await local_.set_setting(std::string(kPurge), encode_numbers(numbers));
+}
+
+Task<Status> ClockMark::settle() {
+  const Timestamp now = env_.clock.wall();
+  if (newest().raw <= now.raw + kClockStepMicros || !env_.clock.trusted()) co_return Status{};
+  // In a ring such data is of a peer whose clock is fast, and more of it comes: later writes go on above.
+  CO_TRY(const auto in_ring, co_await local_.setting("in-ring"));
+  if (in_ring && newest().raw <= now.raw + kClocksApartMicros) co_return Status{};
+  env_.log.warning(kComponent, "the clock is now trusted, but there is data with a timestamp of " +
+                                   time_text_of(newest()) +
+                                   ", which new writes cannot overwrite. Run `ringlet clock repair` to lower such "
+                                   "timestamps to the current time");
+  auto forget = [now](Shard& shard) -> Task<Status> {
+    shard.timestamps.forget_future(now);
+    co_return Status{};
+  };
+  CO_TRY_STATUS(co_await shards_->run_on_all(forget));
+  log_counts_from_ = pack(log_->end());
+  auto [name, value] = with_flush();
+  co_return co_await local_.set_setting(std::move(name), std::move(value));
+}
+
+bool ClockMark::behind() const {
+  return env_.clock.wall().raw < newest().raw - kClockStepMicros && !env_.clock.trusted();
+}
+
+void ClockMark::warn_if_behind() {
+  const bool behind = this->behind();
+  if (behind && !warned_)
+    env_.log.warning(kComponent, "the clock reads " + time_text_of(env_.clock.wall()) +
+                                     ", but there is data with a timestamp of " + time_text_of(newest()) +
+                                     ": one of them is wrong. Write timestamps continue from the data's time until the "
+                                     "clock is set or becomes trusted, through NTP or `ringlet clock trust`");
+  if (!behind && warned_) env_.log.info(kComponent, "the clock has caught up with the data, or is now trusted");
+  warned_ = behind;
+}
+
+Task<void> ClockMark::run() {
+  (void)purge_clock_.tick(env_.clock);
+  (void)co_await settle();  // a failure is tried again at the next look
+  warn_if_behind();
+  if (env_.clock.now() < store_at_) co_return;
+  store_at_ = env_.clock.now() + kStoreEvery;
+  (void)co_await store_purge_time();
+}
+
+Task<Status> ClockMark::store() {
+  if (shards_ == nullptr) co_return Status{};  // never begun: what is stored stays
+  auto [name, value] = with_flush();
+  CO_TRY_STATUS(co_await local_.set_setting(std::move(name), std::move(value)));
+  co_return co_await store_purge_time();
+}
+
+}  // namespace ringlet

@@ -1,0 +1,95 @@
+// Records are replayed on the thread of Env::local, which may touch every shard because none of them runs yet.
+#include "core/node/startup/commit_log_recovery.h"
+
+#include <map>
+
+#include "core/data/logged_mutation.h"
+#include "core/storage/log/batch_record.h"
+#include "core/storage/log/flushed_positions.h"
+
+namespace ringlet {
+namespace {
+
+// Pairs the beginnings of logged batches with their ends.
+class BatchReplay {
+ public:
+  explicit BatchReplay(Shards& shards) : shards_(shards) {}
+
+  // Returns the shard that holds the record's space in the log, if any does.
+  Result<std::optional<ShardId>> replay(const LogRecord& record) {
+    TRY(auto batch, decode_batch(record.payload));
+    const Uuid id = std::visit([](const auto& either) { return either.id; }, batch);
+    // The batch has ended, or a peer has stored it here a second time.
+    if (const auto at = open_.find(id); at != open_.end()) {
+      const auto& [holder, begun] = at->second;
+      ended_bytes_[{holder, begun.begun.segment}] += begun.record.size();
+      ends_.insert({record.end.segment, begun.begun.segment});
+      open_.erase(at);
+    }
+    if (std::holds_alternative<BatchDone>(batch)) return std::nullopt;
+    const ShardId holder{static_cast<uint16_t>(record.shard.raw % shards_.count())};
+    open_[id] = {holder, {id, record.end, Bytes(record.payload)}};
+    return holder;
+  }
+
+  // Releases the space of the batches that have ended so far.
+  void release_ended(CommitLog& log) {
+    for (const auto& [end, begun] : ends_) log.release(kBatchTable, {}, {{end, 0}}, begun);
+    for (const auto& [where, bytes] : ended_bytes_) log.release(kBatchTable, where.first, {{where.second, bytes}});
+    ends_.clear();
+    ended_bytes_.clear();
+  }
+
+  // Gives the batches without an end to their engines.
+  void finish(CommitLog& log) {
+    release_ended(log);
+    for (auto& [id, batch] : open_) shards_[batch.first].engine.leave_batch(std::move(batch.second));
+  }
+
+ private:
+  Shards& shards_;
+  std::map<Uuid, std::pair<ShardId, LoggedBatch>> open_;
+  std::map<std::pair<ShardId, SegmentId>, uint64_t> ended_bytes_;
+  std::set<std::pair<SegmentId, SegmentId>> ends_;  // the segment of an end, and that of its beginning
+};
+
+Task<Status> flush_replayed(Shards& shards, CommitLog& log, Uuid manifest) {
+  for (uint16_t s = 0; s < shards.count(); ++s)
+    CO_TRY_STATUS(co_await shards[ShardId{s}].engine.flush_replayed(log, manifest));
+  co_return Status{};
+}
+
+}  // namespace
+
+Task<Result<std::unique_ptr<CommitLog>>> recover_commit_log(LogRecovery recovery, LogOptions options) {
+  Shards& shards = recovery.shards;
+  const FlushedPositions flushed(recovery.manifest);
+  BatchReplay batches(shards);
+  CommitLog::Replay replay = [&](const LogRecord& record) -> Result<std::optional<ShardId>> {
+    if (flushed.covers(record)) return std::nullopt;
+    if (record.table == kBatchTable) return batches.replay(record);
+    if (!recovery.tables.contains(record.table)) return std::nullopt;
+    TRY(Mutation mutation, decode_mutation_body(record.table, record.payload));
+    if (flushed.covers(record.table, mutation.token, record.end)) return std::nullopt;
+    recovery.clock_mark.replayed(mutation, record.end);
+    const ShardId owner = shards.owner_of(mutation.token);
+    ++recovery.replayed_writes;
+    TRY_STATUS(shards[owner].engine.replay(std::move(mutation), record.end, record.payload.size()));
+    return owner;
+  };
+  LogReplayRoom room;
+  room.wanted = [&shards] {
+    for (uint16_t s = 0; s < shards.count(); ++s)
+      if (shards[ShardId{s}].engine.replay_full()) return true;
+    return false;
+  };
+  room.make = [&](CommitLog& opening) {
+    batches.release_ended(opening);
+    return flush_replayed(shards, opening, recovery.manifest.id);
+  };
+  CO_TRY(auto log, co_await CommitLog::open(recovery.env, recovery.local, options, replay, recovery.report, room));
+  batches.finish(*log);
+  co_return log;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,151 @@
+// Looks at what the shards know of damaged files, and stores it where it has changed.
+#include "core/node/startup/known_damage.h"
+
+#include <algorithm>
+
+#include "core/base/numbers.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kLookEvery = seconds(10);
+constexpr size_t kFilesTold = 3;  // of those that one scrub found damaged
+constexpr const char *kFiles = "damaged-files", *kLosses = "start-losses";
+
+}  // namespace
+
+Bytes encode_damaged_files(const DamagedFiles& files) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const auto& [table, file] : files) {
+    out.bytes(table.bytes());
+    out.unsigned_vint(file.raw);
+  }
+  return bytes;
+}
+
+DamagedFiles decode_damaged_files(BytesView bytes) {
+  DamagedFiles files;
+  for (ByteReader in(bytes); !in.done();) {
+    const BytesView table = in.bytes(16);
+    const FileId file{in.unsigned_vint()};
+    if (in.bad()) break;
+    files.insert({uuid_from_bytes(table), file});
+  }
+  return files;
+}
+
+Bytes encode_losses(const std::vector<DataLoss>& losses) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const DataLoss& loss : losses) {
+    out.unsigned_vint(static_cast<uint64_t>(loss.kind));
+    out.signed_vint(loss.at.raw);
+    if (loss.kind == DataLoss::Kind::scrub) out.bytes(loss.table.bytes());
+    out.sized_bytes(loss.what);
+  }
+  return bytes;
+}
+
+std::vector<DataLoss> decode_losses(BytesView bytes) {
+  std::vector<DataLoss> losses;
+  for (ByteReader in(bytes); !in.done();) {
+    const uint64_t kind = in.unsigned_vint();
+    const Timestamp at{in.signed_vint()};
+    const bool of_table = kind == static_cast<uint64_t>(DataLoss::Kind::scrub);
+    const BytesView table = of_table ? in.bytes(16) : BytesView();
+    const BytesView what = in.sized_bytes();
+    if (in.bad() || kind > static_cast<uint64_t>(DataLoss::Kind::scrub)) break;
+    losses.push_back({static_cast<DataLoss::Kind>(kind), at, std::string(what),
+                      of_table ? TableId(uuid_from_bytes(table)) : TableId{}});
+  }
+  return losses;
+}
+
+KnownDamage::KnownDamage(Env& env, LocalStore& local)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local) {}
+
+Task<Status> KnownDamage::load(Shards& shards) {
+  shards_ = &shards;
+  CO_TRY(const auto files, co_await local_.setting(kFiles));
+  CO_TRY(const auto losses, co_await local_.setting(kLosses));
+  if (losses) losses_ = decode_losses(*losses);
+  if (!files) co_return Status{};
+  for (const auto& [table, file] : decode_damaged_files(*files)) {
+    bool remembered = false;
+    for (uint16_t s = 0; s < shards.count(); ++s)
+      remembered = shards[ShardId{s}].engine.remember_damage(table, file) || remembered;
+    if (remembered) files_.insert({table, file});
+  }
+  co_return Status{};
+}
+
+Task<void> KnownDamage::add_losses(const LogReplayReport& log, const RebuildReport& rebuild) {
+  const Timestamp now = env_.clock.wall();
+  std::vector<DataLoss> found;
+  if (!rebuild.why.empty()) found.push_back({DataLoss::Kind::rebuild, now, rebuild.why});
+  for (const std::string& hole : log.holes) found.push_back({DataLoss::Kind::log_hole, now, hole});
+  co_await add(std::move(found));
+}
+
+Task<void> KnownDamage::add_scrub(TableId table, const std::vector<std::string>& damage) {
+  if (damage.empty()) co_return;
+  std::string what;
+  for (size_t i = 0; i < std::min(damage.size(), kFilesTold); ++i)
+    what +=
+        (i == 0 ? "" : ", ") + damage[i].substr(0, damage[i].find(';'));  // how much is lost; then, where the file is
+  if (damage.size() > kFilesTold) what += ", and more in " + counted(damage.size() - kFilesTold, "other file");
+  co_await add({{DataLoss::Kind::scrub, env_.clock.wall(), std::move(what), table}});
+}
+
+Task<void> KnownDamage::add(std::vector<DataLoss> found) {
+  const size_t before = losses_.size();
+  for (DataLoss& loss : found)
+    if (losses_.size() < kDataLossesKept) losses_.push_back(std::move(loss));
+  // After a failure it is told in this life alone.
+  if (losses_.size() > before) (void)co_await local_.set_setting(kLosses, encode_losses(losses_));
+}
+
+Task<void> KnownDamage::accept_losses() {
+  if (losses_.empty()) co_return;
+  if (co_await local_.set_setting(kLosses, {})) losses_.clear();
+}
+
+Task<void> KnownDamage::restored(TableId table) {
+  const auto of_table = [&table](const DataLoss& loss) {
+    return loss.kind == DataLoss::Kind::scrub && loss.table == table;
+  };
+  if (std::erase_if(losses_, of_table) > 0) (void)co_await local_.set_setting(kLosses, encode_losses(losses_));
+}
+
+void KnownDamage::tell(const Schema& schema) const {
+  std::map<TableId, uint64_t> counts;
+  for (const auto& [table, file] : files_) ++counts[table];
+  for (const auto& [id, count] : counts)
+    if (const TableRef table = schema.table(id)) {
+      const std::string name = table->keyspace + "." + table->name;
+      env_.log.error("storage",
+                     name + " has " + counted(count, "file") +
+                         " that an earlier run found corrupt: reads of the corrupt parts fail; `ringlet scrub " + name +
+                         "` recovers the readable rows");
+    }
+}
+
+Task<void> KnownDamage::run() {
+  DamagedFiles now;
+  auto ask = [&now](Shard& shard) -> Task<Status> {
+    for (const auto& [table, files] : shard.engine.damaged_files())
+      for (const FileId file : files) now.insert({table, file});
+    co_return Status{};
+  };
+  if (!co_await shards_->run_on_all(ask) || now == files_) co_return;
+  if (co_await local_.set_setting(kFiles, encode_damaged_files(now))) files_ = std::move(now);
+}
+
+Task<Status> KnownDamage::join() {
+  co_await task().join();
+  co_await run();
+  co_return Status{};
+}
+
+}  // namespace ringlet

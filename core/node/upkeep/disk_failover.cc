@@ -1,0 +1,68 @@
+// The probe queues behind the log's writes, so it returns late when they do.
+#include "core/node/upkeep/disk_failover.h"
+
+#include "core/replication/replicas.h"
+#include "core/replication/rules/current_copies.h"
+
+namespace ringlet {
+namespace {
+
+constexpr Duration kWithoutWitnessEvery = seconds(5), kProbeEvery = millis(500);
+constexpr int kRunsUntilHung = 7;  // longer than a busy log waits for flushes, and than most memory cards stall
+
+bool partner_can_take_over(const Replicas& replicas) {
+  const RingNode* partner = partner_of(*replicas.ring(), replicas.member().info.host_id);
+  return partner != nullptr && partner->copy == RingNode::Copy::current && !replicas.health().is_down(partner->id) &&
+         replicas.health().serves_clients(partner->id) != false;
+}
+
+}  // namespace
+
+DiskFailover::DiskFailover(Env& env, CommitLog& log, Coordinator& coordinator, RingKeeper& keeper)
+    : PeriodicService(env.clock, kWithoutWitnessEvery, PeriodicTask::FirstRun::now),
+      env_(env),
+      log_(log),
+      coordinator_(coordinator),
+      keeper_(keeper) {}
+
+Task<Status> DiskFailover::join() {
+  const Status joined = co_await PeriodicService::join();
+  co_await probing_.join();
+  co_return joined;
+}
+
+Task<void> DiskFailover::probe() {
+  if (log_.trouble().empty())
+    (void)co_await log_.look_after_files();
+  else
+    (void)co_await log_.sync();  // tries a new segment
+  probe_age_ = 0;
+}
+
+std::string DiskFailover::fault() const {
+  return probe_age_ == kRunsUntilHung ? "the disk does not respond" : log_.trouble();
+}
+
+Task<void> DiskFailover::run() {
+  const Replicas* const replicas = coordinator_.replicas();
+  if (replicas == nullptr || !replicas->ring()->witness() || replicas->member().info.is_witness)
+    co_return keeper_.step_aside(false);
+  task().run_by(env_.clock.now() + kProbeEvery);
+  if (probing_.running() == 0)
+    probing_.spawn(probe());
+  else
+    probe_age_ = std::min(probe_age_ + 1, kRunsUntilHung);
+
+  const std::string reason = fault();
+  const bool steps_aside = !reason.empty() && partner_can_take_over(*replicas);
+  if (steps_aside == keeper_.has_stepped_aside()) co_return;
+  keeper_.step_aside(steps_aside);
+  if (steps_aside)
+    env_.log.error("ring",
+                   "this node cannot write its commit log (" + reason +
+                       "), so it leaves all requests to the other data node. Check the disk, or replace this node");
+  else
+    env_.log.info("ring", "this node serves requests again");
+}
+
+}  // namespace ringlet

@@ -1,0 +1,84 @@
+// Generations belong to shard 0, so only its heartbeats carry them and only it acts on the reply.
+#include "core/replication/rpc/heartbeat.h"
+
+#include <algorithm>
+
+#include "core/catalog/catalog.h"
+#include "core/replication/stamp_gossip.h"
+
+namespace ringlet {
+namespace {
+
+// Among the tables with more than one replica. INT64_MAX if there is none.
+int64_t shortest_gc_grace_seconds(const Schema& schema) {
+  int64_t shortest = INT64_MAX;
+  for (const auto& [name, keyspace] : schema.keyspaces)
+    if (ReplicationFactors::of(keyspace->replication).total > 1)
+      for (const auto& [table_name, table] : keyspace->tables)
+        shortest = std::min<int64_t>(shortest, table->options.gc_grace_seconds);
+  return shortest;
+}
+
+constexpr FormatVersion kProgressFormat{3};  // every member sends its generation in its check-ins
+
+}  // namespace
+
+void declare_older_copy(const ShardContext& context, Timestamp lacking, bool is_age_known) {
+  RingMember& member = context.member;
+  MUST(context.home.raw == 0);
+  if (member.is_too_old) return;
+  if (!is_age_known || member.info.is_witness ||
+      !may_hold_deleted_rows(member.generations.own(), lacking, context.env.clock.wall(),
+                             shortest_gc_grace_seconds(*context.shard().schema)))
+    return member.generations.hear_of_lack(lacking);
+  member.is_too_old = member.was_let_go = true;
+  context.env.log.error("ring", too_old_copy(member.info.address));
+}
+
+Greeting make_greeting(const ShardContext& context, const Ring& ring) {
+  const NodeInfo& self = context.member.info;
+  const auto index = ring.find(self.host_id);
+  Greeting greeting;
+  if (index && !ring.node(*index).is_at(self.address, self.peer_port))
+    greeting.address = peer_address(self.address, self.peer_port);
+  if (context.home.raw == 0 && context.member.catalog.format() < kProgressFormat)
+    greeting.generations = context.member.generations.own();
+  return greeting;
+}
+
+Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId sender, Greeting greeting,
+                            RingVersion sender_ring) {
+  RingMember& member = context.member;
+  if (!greeting.address.empty() || sender_ring == view.known().ring)
+    co_await member.places.heard(sender, std::move(greeting.address));
+  auto compare = [&](Shard&) -> Task<Result<Timestamp>> {
+    co_return member.generations.hear(sender, greeting.generations);
+  };
+  Result<Timestamp> lacking = Timestamp{0};  // if shard 0's mailbox is full, the next heartbeat compares them
+  if (!greeting.generations.empty()) lacking = co_await context.shards.run_on(ShardId{0}, compare);
+  co_return encode_welcome(view.known(), {.wall = context.env.clock.wall(),
+                                          .newest = newest_local_stamp(context),
+                                          .lacking = lacking.value_or(Timestamp{0}),
+                                          .thousandths = member.thousandths,
+                                          .serves_clients = member.serves_clients,
+                                          .is_full = member.space.full(),
+                                          .disk = member.own_disk,
+                                          .holds_old_writes = member.holds_old_writes(view.known().ring)});
+}
+
+PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
+  const PeerReport report{
+      .clock_ahead_s = to_seconds(welcome.wall).raw - context.wall_seconds().raw,
+      .thousandths = welcome.thousandths,
+      .disk = welcome.disk,
+      .is_full = welcome.is_full,
+      .serves_clients = welcome.serves_clients,
+      .holds_old_writes = welcome.holds_old_writes,
+      .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
+  record_peer_stamp(context, welcome.newest);
+  if (context.home.raw == 0 && lacks(context.member.generations.own(), welcome.lacking))
+    declare_older_copy(context, welcome.lacking, true);
+  return report;
+}
+
+}  // namespace ringlet

@@ -1,0 +1,185 @@
+// Decides which of the node's own snapshots have outlived their time (pure), and takes and removes them.
+#include "core/snapshot/auto_snapshots.h"
+
+#include <algorithm>
+
+#include "core/base/limits.h"
+#include "core/base/numbers.h"
+#include "core/data/data_set.h"
+#include "core/data/time_text.h"
+#include "core/env/run_on.h"
+#include "core/snapshot/snapshot_folder.h"
+#include "core/snapshot/snapshot_turn.h"
+
+namespace ringlet {
+namespace {
+
+constexpr int64_t kHourMs = 3600000;
+constexpr Duration kLookEvery = seconds(300), kCheckDiskEvery = seconds(5);
+constexpr const char* kAges = "auto-snapshot-ages";
+constexpr std::string_view kCopySuffix =
+    "_restored";  // a restore into the table itself would not show a dropped column
+
+std::string_view time_in(std::string_view name) { return name.substr(name.find('-') + 1); }
+
+}  // namespace
+
+Bytes encode_ages(const SnapshotAges& ages) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  for (const auto& [name, age_ms] : ages) {
+    out.sized_bytes(name);
+    out.signed_vint(age_ms);
+  }
+  return bytes;
+}
+
+SnapshotAges decode_ages(BytesView bytes) {
+  SnapshotAges ages;
+  for (ByteReader in(bytes); !in.done();) {
+    const std::string name(in.sized_bytes());
+    const int64_t age_ms = in.signed_vint();
+    if (in.bad()) break;
+    if (age_ms > 0) ages[name] = age_ms;
+  }
+  return ages;
+}
+
+std::vector<AutoSnapshot> auto_snapshots(const std::vector<std::string>& names, const SnapshotAges& ages) {
+  std::vector<AutoSnapshot> found;
+  for (const std::string& name : names) {
+    if (!is_auto_snapshot(name)) continue;
+    const std::string_view time = time_in(name);
+    if (time.empty() || time[0] < '0' || time[0] > '9') continue;
+    const auto age = ages.find(name);
+    found.push_back({name, age == ages.end() ? 0 : age->second});
+  }
+  std::ranges::sort(found, [](const AutoSnapshot& a, const AutoSnapshot& b) {  // the clock may have been set back
+    return a.age_ms != b.age_ms ? a.age_ms > b.age_ms : time_in(a.name) < time_in(b.name);
+  });
+  return found;
+}
+
+size_t outlived(const std::vector<AutoSnapshot>& oldest_first, uint32_t hours) {
+  const auto old = std::ranges::count_if(
+      oldest_first, [&](const AutoSnapshot& one) { return one.age_ms >= int64_t{hours} * kHourMs; });
+  const size_t too_many = oldest_first.size() - std::min(oldest_first.size(), kAutoSnapshotsMax);
+  return std::max(static_cast<size_t>(old), too_many);
+}
+
+bool is_short_of_space(const DiskSpace& space) { return space.free_bytes < space.total_bytes / 8; }
+
+Task<Result<DiskSpace>> AutoSnapshots::space() {
+  const auto measure = [&] { return env_.disk.space(); };
+  Result<DiskSpace> space = co_await run_on(env_.background, measure);
+  if (space && local_.reserve().full()) space->free_bytes = 0;  // what looks free is the released reserve
+  co_return space;
+}
+
+// A full disk rejects writes, so it does not wait for the next regular look.
+Task<void> AutoSnapshots::run() {
+  if (env_.clock.now() >= next_look_ || local_.reserve().full()) co_await remove_outlived();
+  task().run_by(ages_.empty() ? next_look_ : std::min(next_look_, env_.clock.now() + kCheckDiskEvery));
+}
+
+Task<Result<std::string>> AutoSnapshots::before(const char* what, TableScope scope) {
+  if (hours_ == 0) co_return std::string();
+  auto tables = snapshots_.tables_in(scope);
+  if (!tables) co_return std::string();
+  std::erase_if(*tables, [](const TableRef& table) { return is_data_set(table->id); });  // its source has it
+  if (!co_await snapshots_.hold_anything(*tables)) co_return std::string();
+  const std::string whose = scope.table.empty() ? "the keyspace " + scope.keyspace : scope.keyspace + "." + scope.table;
+  if (const auto now = co_await space(); now && is_short_of_space(*now)) {
+    const std::string why = "No snapshot was taken of " + whose + ": " + kShortOfSpace;
+    env_.log.warning("backup", why);
+    co_return why;
+  }
+  const bool of_column = what == nullptr;
+  MUST(!of_column || tables->size() == 1);
+  const auto taken = co_await (of_column ? SnapshotTurn::take_columns(snapshots_, tables->front(), nullptr)
+                                         : snapshots_.take_before(what, scope));
+  if (!taken)
+    co_return fail(taken.error().code,
+                   "the automatic snapshot before deleting data (auto-snapshot-hours) failed: " + taken.error().detail);
+  if (keeper_) co_await keeper_(taken->name, scope);
+  co_await remove_outlived();
+  const int64_t until_ms = env_.clock.wall().raw / 1000 + int64_t{hours_} * kHourMs;
+  const uint64_t damaged = taken->damaged_files();
+  const std::string copy = scope.table.substr(0, kTableNameCharsMax - kCopySuffix.size()).append(kCopySuffix);
+  co_return "A snapshot of " + whose + " is kept until " + timestamp_text(until_ms).substr(0, 16) +
+      " UTC: `ringlet restore " + taken->name +
+      (of_column ? " " + whose + " --as " + scope.keyspace + "." + copy : "") +
+      (damaged == 0 ? "` restores it"
+                    : " --incomplete` restores what is readable: " + counted(damaged, "file") +
+                          (damaged == 1 ? " is" : " are") + " corrupt");
+}
+
+Task<void> AutoSnapshots::after_loss(const char* what, TableRef table, SchemaRef before) {
+  const std::vector<TableRef> tables{table};
+  if (hours_ == 0 || is_data_set(table->id) || !co_await snapshots_.hold_anything(tables)) co_return;
+  const auto now = co_await space();
+  Result<SnapshotSummary> kept = fail(Errc::no_space, kShortOfSpace);
+  if (!now || !is_short_of_space(*now))
+    kept = co_await (what == nullptr ? SnapshotTurn::take_columns(snapshots_, table, std::move(before))
+                                     : snapshots_.take_lost(what, table, std::move(before)));
+  if (!kept)
+    env_.log.warning("backup",
+                     "No snapshot was taken of " + table->keyspace + "." + table->name + ": " + kept.error().detail);
+  co_await remove_outlived();
+}
+
+AutoSnapshots::AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours)
+    : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now),
+      env_(env),
+      local_(local),
+      shards_(shards),
+      snapshots_(snapshots),
+      hours_(hours),
+      looked_(env.clock.now()) {}
+
+Task<Status> AutoSnapshots::start() {
+  CO_TRY(const auto stored, co_await local_.setting(kAges));
+  if (stored) ages_ = decode_ages(*stored);
+  co_return co_await PeriodicService::start();
+}
+
+std::vector<AutoSnapshot> AutoSnapshots::aged(const std::vector<std::string>& names) {
+  const Instant now = env_.clock.now();
+  const int64_t passed_ms = (now - looked_).nanos / 1000000;
+  looked_ = looked_ + millis(passed_ms);
+  SnapshotAges ages;
+  for (const std::string& name : names) {
+    if (!is_auto_snapshot(name)) continue;
+    const auto known = ages_.find(name);
+    ages[name] = known == ages_.end() ? 0 : known->second + passed_ms;
+  }
+  ages_ = std::move(ages);
+  return auto_snapshots(names, ages_);
+}
+
+Task<void> AutoSnapshots::remove_outlived() {
+  next_look_ = env_.clock.now() + kLookEvery;
+  const auto list = [&] { return snapshot_names(env_.disk); };
+  const auto names = co_await run_on(env_.background, list);
+  if (!names) co_return;
+  const std::vector<AutoSnapshot> all = aged(*names);
+  if (!ages_.empty())
+    co_await local_.remember(kAges, encode_ages(ages_));  // a crash loses the last minutes: snapshots then stay longer
+  if (!ages_.empty()) task().run_by(env_.clock.now() + kCheckDiskEvery);
+  const size_t old = outlived(all, hours_);
+  for (size_t i = 0; i < all.size() && !task().is_stopping(); ++i) {
+    if (i >= old) {
+      const auto now = co_await space();
+      if (!now || !is_short_of_space(*now)) co_return;
+    }
+    if (!co_await snapshots_.remove(all[i].name)) co_return;  // busy: at the next look
+  }
+}
+
+void AutoSnapshots::set_hours(uint32_t hours) {
+  hours_ = hours;
+  next_look_ = {};
+  task().wake();
+}
+
+}  // namespace ringlet

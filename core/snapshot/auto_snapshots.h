@@ -1,0 +1,73 @@
+// Snapshots that the node takes by itself, before data goes: `dropped-<time>-<name>`, `truncated-<time>-<name>`, and `replaced-<time>-<name>`
+// before a restore that replaces; `dropped-<time>-column-of-<table>` before a column is dropped. The time is one that people read, in older
+// names milliseconds. A snapshot is links: it costs nothing but the space that would have been freed.
+//
+// On a gateway that space matters. So they are kept for hours, not for ever: long enough for a mistake to be seen. The hours are
+// those that the node has run, counted in metadata.db: a wall clock that jumps forward takes nothing away before its time. The oldest go
+// sooner where less than an eighth of the disk is free, and none is taken then: who drops a table on a full disk wants the space.
+// At most kAutoSnapshotsMax are kept. Where one cannot be taken for another reason the statement fails, and nothing is lost.
+#pragma once
+
+#include <map>
+
+#include "core/env/periodic_task.h"
+#include "core/snapshot/snapshots.h"
+
+namespace ringlet {
+
+struct AutoSnapshot {
+  std::string name;
+  int64_t age_ms = 0;  // time that the node has run since it was taken
+};
+using SnapshotAges = std::map<std::string, int64_t>;  // in milliseconds
+// The node's own snapshots among `names`, the oldest first.
+std::vector<AutoSnapshot> auto_snapshots(const std::vector<std::string>& names, const SnapshotAges& ages);
+// How many of the first ones are to be removed. Pure.
+size_t outlived(const std::vector<AutoSnapshot>& oldest_first, uint32_t hours);
+Bytes encode_ages(const SnapshotAges& ages);
+SnapshotAges decode_ages(BytesView bytes);  // malformed entries are dropped: age 0
+bool is_short_of_space(const DiskSpace& space);
+inline constexpr const char* kShortOfSpace = "less than an eighth of the disk is free";
+
+class AutoSnapshots final : public PeriodicService {
+ public:
+  // `hours` 0: none is taken.
+  AutoSnapshots(Env& env, LocalStore& local, Shards& shards, Snapshots& snapshots, uint32_t hours);
+  Task<Status> start() override;
+  // What is told of each snapshot that a statement here has led to; set before the node serves.
+  using Keeper = std::function<Task<void>(std::string name, TableScope scope)>;
+  void on_kept(Keeper keeper) { keeper_ = std::move(keeper); }
+
+  // All of this class is on shard 0's executor. Each returns what its statement's client is told: which snapshot keeps the
+  // data and until when, or why none does; nothing where there was no data, or none is wanted.
+  Task<Result<std::string>> before_drop(TableScope scope) { return before("dropped", std::move(scope)); }
+  Task<Result<std::string>> before_truncate(TableScope scope) { return before("truncated", std::move(scope)); }
+  Task<Result<std::string>> before_column_drop(TableScope scope) { return before(nullptr, std::move(scope)); }
+  // Another node's statement drops a column that `table` of `before` has. A failure is logged.
+  Task<void> after_column_drop(TableRef table, SchemaRef before) {
+    return after_loss(nullptr, std::move(table), std::move(before));
+  }
+  // Another node's statement has taken the table out of the schema: `before` had it. What fails is in the log.
+  Task<void> after_loss(const char* what, TableRef table, SchemaRef before);
+  uint32_t hours() const { return hours_; }
+  void set_hours(uint32_t hours);  // also for the snapshots that there are
+
+ private:
+  Task<Result<std::string>> before(const char* what, TableScope scope);  // null `what`: only a column goes
+  Task<void> run() override;
+  Task<void> remove_outlived();
+  std::vector<AutoSnapshot> aged(const std::vector<std::string>& names);
+  Task<Result<DiskSpace>> space();
+
+  Instant next_look_{};
+  Env& env_;
+  LocalStore& local_;
+  Shards& shards_;
+  Snapshots& snapshots_;
+  uint32_t hours_;
+  Keeper keeper_;
+  SnapshotAges ages_;  // as of `looked_`
+  Instant looked_;
+};
+
+}  // namespace ringlet

@@ -1,0 +1,147 @@
+// Roles and permissions as the catalog keeps them: who may do what, what a drop takes along, and their bytes.
+#include "core/catalog/access.h"
+
+#include <doctest/doctest.h>
+
+#include "core/catalog/catalog_command.h"
+#include "tests/unit/data/random_rows.h"
+
+namespace ringlet {
+namespace {
+
+constexpr RoleId kAdmin{1}, kTeam{2}, kAnn{3};
+
+Role role(RoleId id, std::string name, std::set<RoleId> member_of = {}) {
+  return {.id = id, .name = std::move(name), .login = true, .password = "hash", .member_of = std::move(member_of)};
+}
+
+SchemaRef applied(const Schema& schema, std::vector<CatalogChange> changes) {
+  auto next = apply(schema, {schema.version, std::move(changes)});
+  REQUIRE_MESSAGE(next.has_value(), next.error().detail);
+  return *next;
+}
+
+SchemaRef three_roles() {
+  Role admin = role(kAdmin, "admin");
+  admin.superuser = true;
+  return applied(Schema{}, {PutKeyspace{"ks", {}, true}, PutRole{admin}, PutRole{role(kTeam, "team")},
+                            PutRole{role(kAnn, "ann", {kTeam})}});
+}
+
+Bytes encoded(const Schema& schema) {
+  Bytes bytes;
+  ByteWriter out(bytes);
+  encode_catalog_snapshot({std::make_shared<Schema>(schema)}, out);
+  return bytes;
+}
+
+}  // namespace
+
+TEST_SUITE("access") {
+  TEST_CASE("a permission holds for all below what it was granted on, and for who holds the role") {
+    const SchemaRef schema =
+        applied(*three_roles(), {SetPermissions{"data/ks", kTeam, Permissions(Permission::select)}});
+    const Access& access = *schema->access;
+    CHECK(access.may(kAnn, Permission::select, table_resource("ks", "t")));
+    CHECK(access.may(kTeam, Permission::select, all_tables_resource("ks")));
+    CHECK_FALSE(access.may(kAnn, Permission::modify, table_resource("ks", "t")));
+    CHECK_FALSE(access.may(kAnn, Permission::select, table_resource("other", "t")));
+    CHECK_FALSE(access.may(kAnn, Permission::select, std::string(kAllKeyspaces)));
+    CHECK(access.may(kAdmin, Permission::drop, std::string(kAllKeyspaces)));
+    CHECK_FALSE(access.may(kNobody, Permission::select, table_resource("ks", "t")));
+    CHECK(may(*schema, kNodeItself, Permission::modify, table_resource("ks", "t")));
+  }
+
+  TEST_CASE("system keyspaces are outside of ALL KEYSPACES") {
+    const Permissions all(Permission::select, Permission::modify);
+    const SchemaRef schema = applied(*three_roles(), {SetPermissions{std::string(kAllKeyspaces), kAnn, all}});
+    CHECK(schema->access->may(kAnn, Permission::modify, table_resource("ks", "t")));
+    for (const char* keyspace : {"system", "system_auth", "system_schema", "system_traces", "system_views"}) {
+      CHECK_FALSE(schema->access->may(kAnn, Permission::modify, table_resource(keyspace, "roles")));
+      CHECK_FALSE(schema->access->may(kAnn, Permission::select, table_resource(keyspace, "roles")));
+    }
+  }
+
+  TEST_CASE("SUPERUSER is inherited at any depth") {
+    Role team = role(kTeam, "team", {kAdmin});
+    const SchemaRef schema = applied(*three_roles(), {PutRole{team}});
+    CHECK(schema->access->is_superuser(kAnn));
+    CHECK_FALSE(three_roles()->access->is_superuser(kAnn));
+  }
+
+  TEST_CASE("a keyspace that is dropped takes all grants below it along, and nobody else's") {
+    const Permissions select(Permission::select);
+    SchemaRef schema = applied(*three_roles(), {PutKeyspace{"ks2", {}, true}});
+    schema = applied(*schema, {SetPermissions{"data/ks", kAnn, select}, SetPermissions{"data/ks/t", kAnn, select},
+                               SetPermissions{"functions/ks", kAnn, select}, SetPermissions{"data/ks2", kAnn, select}});
+    schema = applied(*schema, {DropKeyspace{"ks"}});
+    CHECK_EQ(schema->access->grants.size(), 1);
+    CHECK(schema->access->grants.contains("data/ks2"));
+  }
+
+  TEST_CASE("a role that is dropped and made again has another id, and nothing of what the first one had") {
+    SchemaRef schema = applied(*three_roles(), {SetPermissions{"data/ks", kTeam, Permissions(Permission::select)},
+                                                SetPermissions{"roles/team", kAnn, Permissions(Permission::alter)},
+                                                SetIdentity{"spiffe://ring/team", kTeam}});
+    const Identity logged_in{kTeam, "team", schema->version};
+    CHECK(is_current(logged_in, *schema));
+    const Identity by_certificate{kTeam, "team", schema->version, "spiffe://ring/team"};
+    CHECK(is_current(by_certificate, *schema));
+    CHECK_FALSE(is_current(by_certificate, *applied(*schema, {SetIdentity{"spiffe://ring/team", kNobody}})));
+    schema = applied(*schema, {DropRole{kTeam}});
+    CHECK(schema->access->grants.empty());
+    CHECK(schema->access->identities.empty());
+    CHECK(schema->access->find("ann")->member_of.empty());
+    CHECK_FALSE(apply(*schema, {schema->version, {PutRole{role(kTeam, "team")}}}).has_value());
+    schema = applied(*schema, {PutRole{role(RoleId{4}, "team")}});
+    CHECK_FALSE(is_current(logged_in, *schema));
+  }
+
+  TEST_CASE("roles are no part of the schema's version that drivers compare") {
+    const SchemaRef before = three_roles();
+    const SchemaRef after = applied(*before, {PutRole{role(RoleId{4}, "new")}});
+    CHECK((after->version_uuid == before->version_uuid));
+    CHECK_GT(after->version.raw, before->version.raw);
+  }
+
+  TEST_CASE("the bytes of roles are frozen") {
+    const SchemaRef schema =
+        applied(*three_roles(), {SetPermissions{"data", kAnn, Permissions(Permission::create, Permission::modify)},
+                                 SetIdentity{"spiffe://a", kTeam}});
+    Bytes bytes;
+    ByteWriter out(bytes);
+    encode_access(*schema->access, out);
+    CHECK_EQ(to_hex(bytes),
+             "010403"
+             "010561646d696e0304686173680000"
+             "0303616e6e01046861736800"
+             "0102"
+             "02047465616d0104686173680000"
+             "010464617461010311"
+             "010a7370696666653a2f2f6102");
+    const auto again = decode_access(bytes);
+    REQUIRE(again);
+    Bytes second;
+    ByteWriter second_out(second);
+    encode_access(**again, second_out);
+    CHECK((second == bytes));
+  }
+
+  TEST_CASE("a catalog snapshot has the roles, cut short it is corrupt, and damaged it is never read past") {
+    const Bytes whole = encoded(*three_roles());
+    const auto again = decode_catalog_snapshot(whole);
+    REQUIRE(again);
+    CHECK(again->schema->access->is_superuser(kAdmin));
+    CHECK((encoded(*again->schema) == whole));
+    for (size_t bytes = 0; bytes < whole.size(); ++bytes)
+      CHECK_FALSE(decode_catalog_snapshot(BytesView(whole).substr(0, bytes)).has_value());
+    for (uint64_t seed = 1; seed <= 3000; ++seed) {
+      testing::Dice dice(seed);
+      Bytes damaged = whole;
+      damaged[testing::roll(dice, damaged.size())] = static_cast<char>(dice());
+      (void)decode_catalog_snapshot(damaged);
+    }
+  }
+}
+
+}  // namespace ringlet

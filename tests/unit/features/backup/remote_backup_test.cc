@@ -1,0 +1,192 @@
+// The formats and the pure decisions of remote backups.
+#include <doctest/doctest.h>
+
+#include "core/features/backup/restore_mapping.h"
+#include "core/features/backup/sealed_object.h"
+#include "core/features/dataset/data_set_entries.h"
+#include "core/features/uplink/uplinks.h"
+
+namespace ringlet {
+namespace {
+
+Bytes test_key() { return Bytes(kBackupKeyBytes, 'k'); }
+Bytes test_random() { return Bytes(kSealedRandomBytes, 'r'); }
+
+BackupHead scheduled_head(const BackupSchedule& schedule, uint64_t sequence, bool is_complete) {
+  return {.name = schedule.name_of(sequence),
+          .schedule = schedule.id,
+          .sequence = sequence,
+          .missing_nodes = is_complete ? 0U : 1U};
+}
+
+Bytes uplink_entry(const std::string& name, uint64_t copies) {
+  return encode_uplink_entry({.name = name,
+                              .to = {{"db"}},
+                              .user = "gateway",
+                              .password = "secret",
+                              .tables = {{"k", "t", {.keyspace = "k", .table = "t"}}},
+                              .id = 5,
+                              .copies = copies});
+}
+
+BackupManifest manifest_with_roles() {
+  auto access = std::make_shared<Access>();
+  access->roles["admin"] = {.id = RoleId{1}, .name = "admin", .login = true, .superuser = true, .password = "old"};
+  access->roles["app"] = {.id = RoleId{7}, .name = "app", .login = true, .password = "hash", .member_of = {RoleId{8}}};
+  access->roles["readers"] = {.id = RoleId{8}, .name = "readers"};
+  access->grants["data"][RoleId{8}] = kAllPermissions;
+  access->grants["data/gone/t"][RoleId{7}] = kAllPermissions;
+  access->next_role = RoleId{9};
+  return {.head = {.id = Uuid{{1}}, .name = "monday", .whole = true, .nodes = {Uuid{{2}}}},
+          .access = access,
+          .entries = {{"uplink/cloud", uplink_entry("cloud", 3)}, {"backup/job", "forged"}}};
+}
+
+}  // namespace
+
+TEST_SUITE("remote_backup") {
+  TEST_CASE("a sealed object opens only whole, unchanged, under its own name and with its key") {
+    for (const Bytes& key : {Bytes(), test_key()})
+      for (const size_t bytes : {size_t{0}, size_t{5}, kSealedFrameBytes, 2 * kSealedFrameBytes + 1}) {
+        const Bytes content(bytes, 'c'), sealed = seal_whole(key, "a", content, test_random());
+        CHECK_EQ(sealed.size(), sealed_bytes(key, bytes));
+        CHECK((open_whole(key, "a", sealed).value_or("?") == content));
+        CHECK_EQ(sealed.contains("ccccc"), key.empty() && bytes > 0);
+        CHECK_FALSE(open_whole(key, "b", sealed));
+        CHECK_FALSE(open_whole(Bytes(kBackupKeyBytes, 'x'), "a", sealed));
+        CHECK_FALSE(open_whole(key, "a", sealed + "x"));
+        for (size_t at = 0; at < sealed.size(); at += at < 50 ? 1 : 30011) {
+          Bytes flipped = sealed;
+          flipped[at] ^= 1;
+          CHECK_FALSE(open_whole(key, "a", flipped));
+          CHECK_FALSE(open_whole(key, "a", sealed.substr(0, at)));
+        }
+      }
+  }
+
+  TEST_CASE("the formats have their golden bytes") {
+    BackupPart part{.backup = Uuid{{1}}, .node = Uuid{{2}}, .snapshot = {.schema = std::make_shared<Schema>()}};
+    const BackupManifest manifest{.head = manifest_with_roles().head, .entries = {{"uplink/a", "b"}}};
+    const BackupJob job{
+        .id = Uuid{{3}}, .target = {{.url = "/u"}, {}}, .request = {.snapshot = "n"}, .workers = {{.address = "a"}}};
+    const BackupSchedule schedule{.id = "s", .every_seconds = 60, .keep = 7, .attempt = {2, Timestamp{5}}};
+    const DataSetFollow follow{"k", "t", {.url = "/u", .token = "x"}, 60};
+    CHECK_EQ(to_hex(seal_whole(test_key(), "a", "abc", test_random())),
+             "01010300000000000000727272727272727272727272727272722bd50d2d38eb45e24f47a3879b12c35e666460");
+    CHECK_EQ(to_hex(encode_backup_manifest(manifest, {}, test_random())),
+             "52494e474241434b010000003101000000000000000000000000000000066d6f6e646179000000000100000000010200"
+             "00000000000000000000000000002e482853d065075601000d0000000000000000000000000000000000000000000000"
+             "00010875706c696e6b2f610162d4312763ebd2c56c");
+    CHECK_EQ(to_hex(encode_backup_part(part, {}, test_random())),
+             "52494e475041525401000000220100000000000000000000000000000002000000000000000000000000000000010002"
+             "bd310ea34de1df01003d000000000000000000000000000000000000000000000052494e47534e415002000000000100"
+             "000000000000000000000000000000000013010000000000000000000000000000000000000099b392d3a34a2fe80f98"
+             "0b20e904ce45");
+    CHECK_EQ(to_hex(encode_backup_job(job)),
+             "0103000000000000000000000000000000000000000000000000000000000000000000022f750000000000000000016e"
+             "000000000000010100000000000000000000000000000000000001000000000000000000000000000000000161000000"
+             "00000000000000000000000000000000000000000000000000000000000000");
+    BackupJob with_time = job;
+    with_time.request.until = Timestamp{5};
+    CHECK_EQ(to_hex(encode_backup_job(with_time)), to_hex(encode_backup_job(job)) + "0a");
+    CHECK_EQ(decode_backup_job(encode_backup_job(with_time)).value().request.until, Timestamp{5});
+    CHECK_FALSE(decode_backup_job(encode_backup_job(job)).value().request.until.has_value());
+    CHECK_EQ(to_hex(encode_backup_schedule(schedule)), "0101730000000000000000003c0700020a00000000");
+    CHECK_EQ(to_hex(encode_follow(follow)), "01016b0174022f7500000000000178003c00000000000000000000000000000000000000");
+    CHECK(decode_backup_part(encode_backup_part(part, test_key(), test_random()), test_key()));
+    CHECK((decode_follow(encode_follow(follow)) == follow));
+    part.objects.emplace_back();  // that no file has
+    CHECK_FALSE(decode_backup_part(encode_backup_part(part, {}, test_random()), {}));
+  }
+
+  TEST_CASE("a manifest hides its secrets, names the wrong key, and cannot name a path") {
+    BackupManifest manifest = manifest_with_roles();
+    const Bytes bytes = encode_backup_manifest(manifest, test_key(), test_random());
+    CHECK_FALSE(bytes.contains("secret"));
+    CHECK(decode_backup_manifest(bytes, test_key()));
+    CHECK(decode_backup_manifest(bytes, {}).error().detail.contains("specify its key"));
+    CHECK(decode_backup_manifest(bytes, Bytes(kBackupKeyBytes, 'x')).error().detail.contains("another key"));
+    CHECK_FALSE(decode_backup_manifest(encode_backup_manifest(manifest, {}, test_random()), test_key()));
+    manifest.head.name = "../../metadata.db";
+    CHECK_FALSE(decode_backup_head(encode_backup_manifest(manifest, {}, test_random())));
+  }
+
+  TEST_CASE("pruning counts only the schedule's own complete backups") {
+    const BackupSchedule s{.id = "s", .keep = 2, .attempt = {7}}, other{.id = "o"};
+    const std::vector<BackupHead> heads = {scheduled_head(s, 1, true),  scheduled_head(s, 2, true),
+                                           scheduled_head(s, 3, false), scheduled_head(s, 4, true),
+                                           scheduled_head(s, 5, false), scheduled_head(s, 6, false),
+                                           scheduled_head(s, 7, false), scheduled_head(other, 1, true),
+                                           scheduled_head(s, 99, true), {.name = "monday"}};
+    CHECK_EQ(backups_to_prune(heads, s), std::vector{s.name_of(5), s.name_of(3), s.name_of(1)});
+  }
+
+  TEST_CASE("a schedule goes by running time, and by the wall clock only if that was trusted both times") {
+    constexpr int64_t kHour = int64_t{3600} * 1'000'000;
+    BackupSchedule s{
+        .every_seconds = 7200, .keep = 1, .attempt = {1, Timestamp{10 * kHour}}, .success = {1, Timestamp{10 * kHour}}};
+    const ScheduleAges ages{{1, 200'000}, {1, 200'000}};
+    CHECK_EQ(seconds_until_due(s, ages, Timestamp{0}), 7000);
+    CHECK_EQ(seconds_until_due(s, ages, Timestamp{kHour}), 7000);
+    CHECK_EQ(seconds_until_due(s, ages, Timestamp{11 * kHour}), 3600);
+    CHECK_FALSE(is_overdue(s, ages, Timestamp{14 * kHour}));
+    CHECK(is_overdue(s, ages, Timestamp{15 * kHour}));
+    CHECK(is_overdue(s, {{1, 0}, {1, 16'000'000}}, Timestamp{0}));
+    s.attempt.trusted_at = Timestamp{0};
+    CHECK_EQ(seconds_until_due(s, ages, Timestamp{1000 * kHour}), 7000);
+    s.success.sequence = 0;  // it failed
+    CHECK_EQ(seconds_until_due(s, ages, Timestamp{0}), 700);
+  }
+
+  TEST_CASE("a restore adds missing roles and uplinks, and changes neither existing roles nor other entries") {
+    CatalogState state;
+    state.format = kCatalogEntriesFormat;
+    const Role admin{.id = RoleId{1}, .name = "admin", .login = true, .superuser = true, .password = "new"};
+    state = apply(state, {state.schema->version, {PutRole{admin}}}).value();
+    std::vector<std::string> notes;
+    state = apply(state,
+                  plan_settings_restore(manifest_with_roles(), {}, *state.schema, *state.entries, kNewestFormat, notes))
+                .value();
+    const Access& access = *state.schema->access;
+    CHECK_EQ(access.find("admin")->password, "new");
+    CHECK(access.may(access.find("app")->id, Permission::select, "data/k/t"));
+    CHECK_FALSE(access.grants.contains("data/gone/t"));
+    CHECK((*state.entries == CatalogEntries{{"uplink/cloud", uplink_entry("cloud", 0)}}));
+    CHECK_EQ(notes.size(), 3);
+
+    notes.clear();
+    CHECK(plan_settings_restore(manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {}, kNewestFormat, notes)
+              .changes.empty());
+    CHECK(notes.front().contains("asks for no password"));
+  }
+
+  TEST_CASE("a restored uplink keeps its newer flags only in a ring whose nodes can all read them") {
+    UplinkSettings uplink = decode_uplink_entry(uplink_entry("cloud", 0)).value();
+    uplink.is_append_only = true;
+    const BackupManifest backup{.head = {.whole = true}, .entries = {{"uplink/cloud", encode_uplink_entry(uplink)}}};
+    for (const FormatVersion active : {kRingUplinksFormat, kUplinkPeriodsFormat}) {
+      std::vector<std::string> notes;
+      const CatalogCommand command = plan_settings_restore(backup, {}, {}, {}, active, notes);
+      REQUIRE_EQ(command.changes.size(), 1);
+      const bool can_read = active == kUplinkPeriodsFormat;
+      CHECK_EQ(decode_uplink_entry(*std::get<SetEntry>(command.changes[0]).value).value().is_append_only, can_read);
+      CHECK_EQ(notes[1].contains("lost --create-table and --append-only"), !can_read);
+    }
+  }
+
+  TEST_CASE("a restore names each uplink that it leaves out") {
+    CatalogEntries full;
+    for (size_t i = 0; i < kUplinksMax; ++i) full["uplink/" + std::to_string(i)] = "";
+    const BackupManifest backup{
+        .head = {.whole = true},
+        .entries = {{"uplink/0", uplink_entry("0", 0)}, {"uplink/a", "?"}, {"uplink/b", uplink_entry("b", 0)}}};
+    std::vector<std::string> notes;
+    CHECK(plan_settings_restore(backup, {}, {}, full, kNewestFormat, notes).changes.empty());
+    REQUIRE_EQ(notes.size(), 4);
+    CHECK(notes[1].contains("existing uplink 0"));
+    CHECK(notes[2].contains("uplink a was not restored"));
+    CHECK(notes[3].contains("already has 8 uplinks"));
+  }
+}
+
+}  // namespace ringlet

@@ -1,0 +1,147 @@
+#include "core/features/ingest/batch.h"
+
+#include <doctest/doctest.h>
+
+#include "core/data/keys.h"
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/message_source.h"
+#include "tests/unit/features/ingest/ingest_kit.h"
+
+namespace ringlet::ingest {
+namespace {
+
+// Runs a source as Ingest does, and keeps the last value of each double cell by "series/time/column".
+struct BatchRun {
+  void store(PointSource& source, size_t batch_bytes) {
+    while (source.bytes_left() > 0) {
+      batch.begin({schema, &anybody, nullptr, &refusals, &arrivals, batch_bytes});
+      source.fill(batch);
+      const std::vector<TableNeeds> all_needs = batch.needs();
+      for (const TableNeeds& needs : all_needs) {
+        statements.push_back(SchemaPlanner{*schema, anybody, 64u << 20, 1}.create_or_alter(needs).value());
+        schema = with_statement(*schema, statements.back());
+      }
+      if (!all_needs.empty()) continue;
+      for (Mutation mutation; batch.next(Timestamp{1}, Seconds{0}, mutation);) apply_mutation(mutation);
+      source.commit(batch);
+      ++batches;
+    }
+  }
+  void store(std::string_view lines, size_t batch_bytes = kBatchBytesMax) {
+    LineSource source("k", kNanosPerMilli, 0);
+    source.feed(lines, true);
+    store(source, batch_bytes);
+    rejected += source.rejected();
+  }
+  void apply_mutation(const Mutation& mutation) {
+    Bytes encoded;
+    ByteWriter out(encoded);
+    encode_mutation(mutation, out);
+    REQUIRE(decode_mutation(encoded));  // checks the order of rows and cells
+    sizes.push_back(mutation.bytes());
+    const TableRef table = schema->table(mutation.table);
+    for (const RowWrite& write : mutation.rows) {
+      const auto time = load_big<int64_t>(split_position(*table, write.position, {})->front().data());
+      RowReader row(write.row);
+      for (CellView cell; row.next(cell);)
+        cells[mutation.partition_key + "/" + std::to_string(time) + "/" + table->find(cell.column)->name] =
+            std::bit_cast<double>(ByteReader(cell.value).big<uint64_t>());
+    }
+  }
+
+  SchemaRef schema = schema_of({});
+  const Identity anybody;
+  SchemaRefusals refusals;
+  ArrivalTimes arrivals;
+  Batch batch;
+  std::map<std::string, double> cells;
+  std::vector<std::string> statements;
+  std::vector<size_t> sizes;
+  uint64_t batches = 0, rejected = 0;
+};
+
+TEST_SUITE("ingest batches") {
+  TEST_CASE("random lines give the cells of a model in which the later value wins, however small the batches are") {
+    for (const size_t batch_bytes : {size_t{1}, size_t{6000}, kBatchBytesMax}) {
+      SeededRng rng(batch_bytes);
+      std::map<std::string, double> model;
+      std::string lines;
+      for (int number = 0; number < 400; ++number) {
+        const std::string a = "a=" + std::to_string(rng.below(3)), b = "b=" + std::to_string(rng.below(2));
+        const std::string time = std::to_string(static_cast<int>(rng.below(20)) - 10);
+        lines += rng.below(2) == 0 ? "m," + a + "," + b : "m," + b + "," + a;
+        for (uint64_t i = 0, fields = 1 + rng.below(4); i < fields; ++i) {
+          const std::string name = "f" + std::to_string(rng.below(6));
+          const uint64_t value = rng.below(1000);
+          lines += (i == 0 ? " " : ",") + name + "=" + std::to_string(value);
+          model[a + "," + b + "/" + time + "/" + name] = static_cast<double>(value);
+        }
+        lines += " " + time + "\n";
+      }
+      BatchRun run;
+      run.store(lines, batch_bytes);
+      CHECK(run.cells == model);
+      CHECK_EQ(run.batches == 1, batch_bytes == kBatchBytesMax);
+    }
+  }
+  TEST_CASE("a series is one mutation, unless that would be large") {
+    BatchRun run;
+    run.store("m,s=a v=1 2\nm,s=b v=1 1\nm,s=a v=1 1");
+    CHECK_EQ(run.sizes.size(), 2);
+    std::string lines;
+    for (int time = 0; time < 5000; ++time) lines += "m,s=c v=1 " + std::to_string(time) + "\n";
+    run.store(lines);
+    CHECK_EQ(run.cells.size(), 5003);
+    CHECK_LT(std::ranges::max(run.sizes), kLargeRequestBytes);
+  }
+  TEST_CASE("one statement creates a table, one adds all new columns, and a rejected line adds none") {
+    BatchRun run;
+    run.store("m,t=1 v=1 1\nm v=2,w=2 2");
+    run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=1i 5");
+    const std::vector<std::string> expected = {
+        R"(CREATE TABLE IF NOT EXISTS k.m (series text, time timestamp, nanos int, t text STATIC, )"
+        R"(v double, w double, PRIMARY KEY ((series), time, nanos)) )"
+        R"(WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'min_threshold': 8})",
+        R"(ALTER TABLE k.m ADD IF NOT EXISTS ("x""" double, u text STATIC))"};
+    CHECK_EQ(run.statements, expected);
+    CHECK_EQ(run.rejected, 1);
+  }
+  TEST_CASE("a refused change of the schema rejects only the lines that need it") {
+    BatchRun run;
+    run.store("m v=1 1");
+    run.refusals.emplace("k.m", Error(Errc::unauthorized, "no"));
+    run.store("m v=2,w=2 2\nm v=3 3\nm,t=1 v=4 4\nm,t=1 v=5 5");
+    CHECK(run.cells == std::map<std::string, double>{{"-/1/v", 1}, {"-/3/v", 3}});
+    CHECK_EQ(run.rejected, 3);
+  }
+  TEST_CASE("writes create columns only as far as the node's memory allows") {
+    const SchemaRef schema = schema_of({});
+    const Identity anybody;
+    const TableNeeds needs{standard_table("k", "m"), true, {{"a"}, {"b"}, {"c"}}};
+    CHECK(SchemaPlanner{*schema, anybody, 3 * kMemoryBytesPerColumn, 1}.create_or_alter(needs));
+    CHECK_FALSE(SchemaPlanner{*schema, anybody, 2 * kMemoryBytesPerColumn, 1}.create_or_alter(needs));
+  }
+  TEST_CASE("a message of many lines continues in the next batch, and keeps its first rejection") {
+    std::vector<Message> messages(2, {"t", "m v=1 1\nm v=x 2\nm v=3 3\nm v=y 4"});
+    messages[1].payload = "m v=5 5";
+    const MqttRule rules[] = {{.filter = "t", .keyspace = "k", .time_unit_ns = kNanosPerMilli}};
+    MessageSource source(messages, rules);
+    BatchRun run;
+    run.store(source, 1);
+    CHECK(run.cells == std::map<std::string, double>{{"-/1/v", 1}, {"-/3/v", 3}, {"-/5/v", 5}});
+    CHECK(messages[0].rejection.value().detail.contains("'x'"));
+    CHECK_FALSE(messages[1].rejection);
+  }
+  TEST_CASE("arrivals get different times, which follow a clock that is set back") {
+    ArrivalTimes times;
+    CHECK_EQ(times.next(Timestamp{5'000'100}), 5'000'000'000);
+    CHECK_EQ(times.next(Timestamp{5'000'200}), 5'000'200'000);
+    CHECK_EQ(times.in_free_millisecond(1, 5'000'000'000), 5'000'000'000);
+    CHECK_EQ(times.in_free_millisecond(1, 5'000'200'000), 5'001'000'000);
+    CHECK_EQ(times.in_free_millisecond(2, 5'000'200'000), 5'000'000'000);
+    CHECK_EQ(times.in_free_millisecond(1, times.next(Timestamp{1'000'000})), 1'000'000'000);
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::ingest

@@ -1,0 +1,42 @@
+#include "core/features/ingest/mqtt/mqtt_rule.h"
+
+#include <doctest/doctest.h>
+
+namespace ringlet::ingest {
+namespace {
+
+TEST_SUITE("mqtt rules") {
+  TEST_CASE("a rule's bytes are frozen, and no part of them decodes") {
+    const MqttRule rule{
+        "a/{b}", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
+    const Bytes bytes = encode_rule(rule);
+    CHECK_EQ(to_hex(bytes), "01016b01740176027473020183e804");
+    CHECK(decode_rule("a/{b}", bytes) == rule);
+    for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a/{b}", bytes.substr(0, size)));
+  }
+  TEST_CASE("filters match as subscriptions do, and named levels become tags") {
+    std::vector<Tag> tags;
+    REQUIRE(match_topic("plant/{site}/+/{sensor}/#", "plant/a/b/c", tags));
+    REQUIRE_EQ(tags.size(), 2);
+    CHECK((tags[1].name == "sensor" && tags[1].value == "c"));
+    CHECK(match_topic("a/+", "a/", tags));
+    CHECK_FALSE(match_topic("a/+", "a", tags));
+    CHECK_FALSE(match_topic("a/+", "a/b/c", tags));
+    CHECK_FALSE(match_topic("#", "$SYS/a", tags));
+    CHECK(match_topic("$SYS/#", "$SYS/a", tags));
+    for (const char* filter : {"", "a/#/b", "a+", "{}", "{a}b", "{a}/{a}", "{a+}", "a\n"})
+      CHECK_FALSE(check_filter(filter));
+  }
+  TEST_CASE("the more specific rule is tried first") {
+    CatalogEntriesRef entries = std::make_shared<CatalogEntries>();
+    for (const char* filter : {"#", "{x}/b", "a/#", "a/{y}", "a/z"})
+      entries = with_entry(*entries, plan_new_rule(*entries, {filter, "k"}).value()).value();
+    std::string order;
+    for (const MqttRule& rule : rules_in(*entries)) order += rule.filter + " ";
+    CHECK_EQ(order, "a/z a/{y} a/# {x}/b # ");
+    CHECK(plan_new_rule(*entries, {"a/+", "k"}).error().code == Errc::exists);
+  }
+}
+
+}  // namespace
+}  // namespace ringlet::ingest
