@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
 #include "core/base/must.h"
 #include "core/base/planted.h"
 
@@ -21,55 +22,31 @@ bool is_departing(const RingNode& node) {
 
 bool holds_signing_key(const RingNode& node) { return !node.is_witness(); }
 
+static void node_key_fields(Fields& f, NodeKey& key) {
+  f.version(kKeyEntryVersion);
+  f(key.key, key.address, key.is_signer, key.step);
+}
+
+static void authority_fields(Fields& f, ListedAuthority& authority) {
+  f.version(kKeyEntryVersion);
+  f(authority.step, authority.current, authority.next, authority.excluded);
+}
+
 SetEntry key_entry(const NodeId& node, const std::optional<NodeKey>& key) {
-  SetEntry entry{std::string(kNodeKeyPrefix) + to_string(node), std::nullopt};
-  if (!key) return entry;
-  ByteWriter out(entry.value.emplace());
-  out.u8(kKeyEntryVersion);
-  out.sized_bytes(key->key);
-  out.sized_bytes(key->address);
-  out.u8(key->is_signer ? 1 : 0);
-  out.unsigned_vint(key->step);
-  return entry;
+  return {std::string(kNodeKeyPrefix) + to_string(node),
+          key ? std::optional(encode_record(*key, node_key_fields)) : std::nullopt};
 }
 
 Result<NodeKey> decode_node_key(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  NodeKey key;
-  key.key = in.sized_bytes();
-  key.address = in.sized_bytes();
-  key.is_signer = in.u8() != 0;
-  key.step = in.unsigned_vint();
-  if (version != kKeyEntryVersion || in.bad() || !in.done())
-    return fail(Errc::corrupt, "a node's key in the catalog is malformed");
-  return key;
+  return decode_record<NodeKey>(bytes, node_key_fields, "a node's key in the catalog");
 }
 
 SetEntry authority_entry(const ListedAuthority& authority) {
-  SetEntry entry{std::string(kAuthorityEntry), std::nullopt};
-  ByteWriter out(entry.value.emplace());
-  out.u8(kKeyEntryVersion);
-  out.unsigned_vint(authority.step);
-  out.sized_bytes(authority.current);
-  out.sized_bytes(authority.next);
-  out.unsigned_vint(authority.excluded.size());
-  for (const NodeId& node : authority.excluded) out.bytes(node.bytes());
-  return entry;
+  return {std::string(kAuthorityEntry), encode_record(authority, authority_fields)};
 }
 
 Result<ListedAuthority> decode_listed_authority(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  ListedAuthority authority;
-  authority.step = in.unsigned_vint();
-  authority.current = in.sized_bytes();
-  authority.next = in.sized_bytes();
-  for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n)
-    if (const BytesView id = in.bytes(16); !in.bad()) authority.excluded.insert(uuid_from_bytes(id));
-  if (version != kKeyEntryVersion || in.bad() || !in.done())
-    return fail(Errc::corrupt, "the CA in the catalog is malformed");
-  return authority;
+  return decode_record<ListedAuthority>(bytes, authority_fields, "the CA in the catalog");
 }
 
 CatalogEntries key_entries_in(const CatalogEntries& entries) {

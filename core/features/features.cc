@@ -2,13 +2,14 @@
 #include "core/features/features.h"
 
 #include "core/catalog/catalog.h"
+#include "core/catalog/logins/api_tokens.h"
 #include "core/features/backup/remote_backups.h"
+#include "core/features/dataset/data_set_entries.h"
 #include "core/features/dataset/data_sets.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/retention/retention_feature.h"
 #include "core/features/rollup/rollups.h"
-#include "core/features/stored_secrets.h"
 #include "core/features/uplink/uplink_feature.h"
 #include "core/node/offline/recover_role.h"
 
@@ -70,6 +71,13 @@ void make_early_features(Node& node, EarlyFeatures& features) {
 
 }  // namespace
 
+EntryKinds entry_kinds() {
+  static const std::array kinds{token_entries(),          uplink_entries(),          ingest::rule_entries(),
+                                backup_job_entries(),     backup_schedule_entries(), data_set_source_entries(),
+                                data_set_follow_entries()};
+  return kinds;
+}
+
 Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options) {
   return Node::start(env, std::move(options), make_early_features);
 }
@@ -80,7 +88,7 @@ void add_services(Node& node, ServiceOptions options) {
   if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
 
   auto& health = node.add_service(std::make_unique<HealthMonitor>(node, options.probe, std::move(options.certificate)));
-  health.watch_secrets([&node] { return stored_secrets(*node.catalog().entries()); });
+  health.watch_secrets([&node] { return stored_secrets(entry_kinds(), *node.catalog().entries()); });
   health.watch_rollups([&node] { return stopped_rollups(node.service<Rollups>()); });
   health.watch_rollup_gaps([&node] { return rollup_gaps(node.service<Rollups>()); });
 
@@ -91,7 +99,7 @@ void add_services(Node& node, ServiceOptions options) {
   add_part(node, std::make_shared<DataSets>(node, options.open_store));
 
   Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
-  auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, options.open_store, transfers));
+  auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, entry_kinds(), options.open_store, transfers));
   health.watch_backups([&backups] { return backups.problems(); });
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));

@@ -1,6 +1,7 @@
 // The list of features, for `ringlet serve` and the simulator.
 #pragma once
 
+#include "core/catalog/entry_kind.h"
 #include "core/env/host_probe.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/stores/object_store.h"
@@ -9,6 +10,9 @@
 #include "core/node/node_options.h"
 
 namespace ringlet {
+
+// The kinds of catalog entry that backups take or that hold secrets, in the order in which they are restored.
+EntryKinds entry_kinds();
 
 // Node::start() with the features that take part in the start (core/node/early_feature.h).
 Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options);

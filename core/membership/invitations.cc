@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
 #include "core/catalog/logins/password_hash.h"
 #include "core/data/time_text.h"
 #include "core/env/run_on.h"
@@ -61,39 +62,30 @@ Task<void> Invitations::revoke_replacements_of(NodeId node) {
   turn_.release();
 }
 
+// An invitation that replaces a node has one use, and stores 0 for it.
+void Invitations::list_fields(Fields& f, std::vector<Invitation>& all) {
+  f.list(all, [&f](Invitation& invitation) {
+    uint64_t uses = invitation.replaced ? 0 : invitation.uses;
+    f(invitation.secret);
+    f.as_unsigned(invitation.until.raw);
+    f(uses);
+    f.optional(invitation.replaced, uses == 0);
+    f(invitation.used_by);
+    if (f.is_reading()) invitation.uses = std::max<uint64_t>(uses, 1);
+  });
+}
+
 Task<Result<std::vector<Invitations::Invitation>>> Invitations::load() {
   CO_TRY(const auto stored, co_await local_.setting(kSetting));
-  std::vector<Invitation> all;
-  if (!stored) co_return all;
-  ByteReader in(*stored);
-  for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
-    Invitation invitation{
-        Bytes(in.sized_bytes()), Seconds{static_cast<int64_t>(in.unsigned_vint())}, in.unsigned_vint(), {}, {}};
-    if (invitation.uses == 0) {
-      invitation.uses = 1;
-      if (const BytesView id = in.bytes(16); !in.bad()) invitation.replaced = uuid_from_bytes(id);
-    }
-    for (uint64_t m = in.unsigned_vint(); m > 0 && !in.bad(); --m)
-      if (const BytesView id = in.bytes(16); !in.bad()) invitation.used_by.insert(uuid_from_bytes(id));
-    if (invitation.until > to_seconds(env_.clock.wall())) all.push_back(std::move(invitation));
-  }
-  if (in.bad() || !in.done()) co_return fail(Errc::corrupt, "metadata.db: the list of open invitations is corrupt");
+  if (!stored) co_return std::vector<Invitation>{};
+  CO_TRY(auto all,
+         decode_record<std::vector<Invitation>>(*stored, list_fields, "metadata.db: the list of open invitations"));
+  std::erase_if(all, [this](const Invitation& one) { return one.until <= to_seconds(env_.clock.wall()); });
   co_return all;
 }
 
 Task<Status> Invitations::store(const std::vector<Invitation>& invitations) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.unsigned_vint(invitations.size());
-  for (const Invitation& invitation : invitations) {
-    out.sized_bytes(invitation.secret);
-    out.unsigned_vint(static_cast<uint64_t>(invitation.until.raw));
-    out.unsigned_vint(invitation.replaced ? 0 : invitation.uses);
-    if (invitation.replaced) out.bytes(invitation.replaced->bytes());
-    out.unsigned_vint(invitation.used_by.size());
-    for (const NodeId& node : invitation.used_by) out.bytes(node.bytes());
-  }
-  co_return co_await local_.set_setting(kSetting, std::move(bytes));
+  co_return co_await local_.set_setting(kSetting, encode_record(invitations, list_fields));
 }
 
 Task<Result<std::string>> Invitations::invite(uint32_t uses, uint32_t hours, std::string replaced) {

@@ -23,6 +23,7 @@
 
 namespace ringlet {
 
+class Fields;
 class MissedNode;
 class RingKeeper;
 class RingKeys;
@@ -53,6 +54,7 @@ class Invitations final : public PeerService {
     std::set<NodeId> used_by;
     std::optional<NodeId> replaced{};  // then it has one use
   };
+  static void list_fields(Fields& f, std::vector<Invitation>& all);
   Task<Result<std::vector<Invitation>>> load();  // those that still count
   Task<void> revoke_replacements_of(NodeId node);
   Task<Status> store(const std::vector<Invitation>& invitations);

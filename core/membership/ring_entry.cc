@@ -1,26 +1,23 @@
 // The setting: through, token, cluster name and ring, each vint length and bytes.
 #include "core/membership/ring_entry.h"
 
+#include "core/base/fields.h"
 #include "core/storage/metadata/local_store.h"
 
 namespace ringlet {
 
 constexpr const char* kSetting = "ring-entry";
 
+static void ring_entry_fields(Fields& f, RingEntry& entry) {
+  f(entry.through, entry.token, entry.cluster_name, entry.ring);
+}
+
 static Result<RingEntry> decode(BytesView bytes) {
-  ByteReader in(bytes);
-  RingEntry entry;
-  for (auto* part : {&entry.through, &entry.token, &entry.cluster_name, &entry.ring}) *part = in.sized_bytes();
-  if (in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the record of how this node joined its ring is corrupt");
-  return entry;
+  return decode_record<RingEntry>(bytes, ring_entry_fields, "metadata.db: the record of how this node joined its ring");
 }
 
 Task<Status> store_ring_entry(LocalStore& local, const RingEntry& entry) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  for (const auto* part : {&entry.through, &entry.token, &entry.cluster_name, &entry.ring}) out.sized_bytes(*part);
-  co_return co_await local.set_setting(kSetting, std::move(bytes));
+  co_return co_await local.set_setting(kSetting, encode_record(entry, ring_entry_fields));
 }
 
 Task<Result<RingEntry>> load_ring_entry(LocalStore& local, RingEntry asked) {

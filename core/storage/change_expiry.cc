@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "core/base/fields.h"
 #include "core/base/must.h"
 #include "core/data/mutation.h"
 
@@ -73,31 +74,18 @@ bool was_dropped_unread(const ExpirySpan& span, const StreamPositions& read, con
   return read_through < span.last && read_through < kept_from && span.first < kept_from;
 }
 
-Bytes encode_expiry_spans(const ExpirySpans& spans) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kExpirySpansVersion);
-  out.unsigned_vint(spans.size());
-  for (const ExpirySpan& span : spans)
-    for (const int64_t field : {span.stream, span.first, span.last, span.earliest.raw, span.oldest.raw})
-      out.signed_vint(field);
-  return bytes;
+static void span_fields(Fields& f, ExpirySpans& spans) {
+  const uint8_t version = f.version(kExpirySpansVersion, 1, kExpirySpansVersion);
+  f.list(spans, [&f, version](ExpirySpan& span) {
+    f(span.stream, span.first, span.last, span.earliest);
+    if (version >= 2) f(span.oldest);
+  });
 }
 
+Bytes encode_expiry_spans(const ExpirySpans& spans) { return encode_record(spans, span_fields); }
+
 Result<ExpirySpans> decode_expiry_spans(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  if (version < 1 || version > kExpirySpansVersion)
-    return fail(Errc::corrupt,
-                "metadata.db: a change log's expiry spans have version " + std::to_string(version) + ", not 1 or 2");
-  ExpirySpans spans;
-  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
-    ExpirySpan& span = spans.emplace_back();
-    for (int64_t* field : {&span.stream, &span.first, &span.last, &span.earliest.raw}) *field = in.signed_vint();
-    if (version >= 2) span.oldest.raw = in.signed_vint();
-  }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: a change log's expiry spans are corrupt");
-  return spans;
+  return decode_record<ExpirySpans>(bytes, span_fields, "metadata.db: the record of a change log's expiry spans");
 }
 
 }  // namespace ringlet

@@ -7,6 +7,7 @@
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/dataset/data_set_entries.h"
+#include "core/features/features.h"
 
 using namespace ringlet;
 
@@ -33,7 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto manifest = decode_backup_manifest(record_of("RINGBACK", bytes), {})) {
     MUST(!manifest->head.name.contains('/'));
     std::vector<std::string> notes;
-    std::ignore = plan_settings_restore(*manifest, {}, {}, {}, kNewestFormat, notes);
+    std::ignore = plan_settings_restore(entry_kinds(), *manifest, {}, {}, {}, kNewestFormat, notes);
   }
   if (const auto job = decode_backup_job(bytes)) MUST(decode_backup_job(encode_backup_job(*job)));
   if (const auto schedule = decode_backup_schedule(bytes)) std::ignore = seconds_until_due(*schedule, {}, Timestamp{1});

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/base/numbers.h"
 #include "core/base/utf8.h"
 #include "core/catalog/logins/sha256.h"
 
@@ -29,27 +30,36 @@ bool is_token_name(std::string_view name) {
   return !name.empty() && name.size() <= kTokenNameBytesMax && std::ranges::all_of(name, is_allowed);
 }
 
-}  // namespace
-
-Bytes encode_token(const ApiToken& token) {
-  MUST(token.hash.size() == sizeof(Sha256Digest));
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kTokenVersion);
-  out.unsigned_vint(token.role.raw);
-  out.signed_vint(token.created.raw);
-  out.bytes(token.hash);
-  return bytes;
+void token_fields(Fields& f, ApiToken& token) {
+  f.version(kTokenVersion);
+  f(token.role, token.created);
+  f.exactly(token.hash, sizeof(Sha256Digest));
 }
 
+// Only those of new roles: an existing role's missing tokens may have been revoked since the backup.
+void restore_tokens(const EntryRestore& restore) {
+  size_t restored = 0;
+  for (ApiToken& token : tokens_in(restore.backup)) {
+    const std::string entry = std::string(kTokenEntryPrefix) + token.name;
+    if (!restore.new_roles.contains(token.role) || restore.existing.contains(entry)) continue;
+    token.role = restore.new_roles.at(token.role);
+    restore.changes.emplace_back(SetEntry{entry, encode_token(token)});
+    ++restored;
+  }
+  if (restored > 0)
+    restore.notes.push_back("restored " + counted(restored, "API token") +
+                            "; revoke again those that you revoked after the backup");
+}
+
+}  // namespace
+
+EntryKind token_entries() { return {.prefix = kTokenEntryPrefix, .restore = restore_tokens}; }
+
+Bytes encode_token(const ApiToken& token) { return encode_record(token, token_fields); }
+
 Result<ApiToken> decode_token(std::string_view name, BytesView bytes) {
-  ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kTokenVersion)
-    return fail(Errc::corrupt,
-                "an API token has version " + std::to_string(version) + ", and this release reads version 1");
-  ApiToken token{std::string(name), decode_role_id(in), Timestamp{in.signed_vint()},
-                 Bytes(in.bytes(sizeof(Sha256Digest)))};
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "an API token is malformed");
+  TRY(ApiToken token, decode_record<ApiToken>(bytes, token_fields, "an API token"));
+  token.name = name;
   return token;
 }
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/catalog/access.h"
-#include "core/catalog/catalog_entries.h"
+#include "core/catalog/entry_kind.h"
 
 namespace ringlet {
 
@@ -24,9 +24,10 @@ struct ApiToken {
   Bytes hash;
 };
 
+EntryKind token_entries();
 Bytes encode_token(const ApiToken& token);
-Result<ApiToken> decode_token(std::string_view name, BytesView bytes);  // Errc::corrupt
-std::vector<ApiToken> tokens_in(const CatalogEntries& entries);         // by name; without those that cannot be decoded
+Result<ApiToken> decode_token(std::string_view name, BytesView bytes);
+std::vector<ApiToken> tokens_in(const CatalogEntries& entries);  // by name; without those that cannot be decoded
 
 std::string token_secret(BytesView random);  // REQUIRES: kTokenRandomBytes
 bool looks_like_token(std::string_view text);

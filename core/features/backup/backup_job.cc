@@ -1,4 +1,4 @@
-// Each record lists its fields once, in a function that a Writer and a Reader both run.
+// An entry that cannot be decoded counts as absent.
 #include "core/features/backup/backup_job.h"
 
 #include <algorithm>
@@ -8,116 +8,83 @@
 #include "core/snapshot/snapshot_folder.h"
 
 namespace ringlet {
+
+// Fields finds these by their arguments, so they cannot be in an unnamed namespace.
+static void fields_of(Fields& f, BackupTarget& t) {
+  address_fields(f, t.store, "backups to");
+  f(t.key);
+  f.secret(!t.key.empty(), "the encryption key of backups to ", t.store.url);
+  f.require(t.key.empty() || t.key.size() == kBackupKeyBytes);
+}
+static void fields_of(Fields& f, BackupCounts& c) { f(c.files, c.bytes, c.moved_bytes, c.corrupt_files); }
+static void fields_of(Fields& f, BackupWorker& w) {
+  f(w.node, w.address);
+  f.choice(w.state, BackupWorker::State::failed);
+  f(w.error, w.counts);
+}
+static void fields_of(Fields& f, RestoredTable& t) { f(t.keyspace, t.table, t.files, t.bytes, t.hidden_rows); }
+static void fields_of(Fields& f, BackupOutcome& o) {
+  f(o.job);
+  f.choice(o.kind, BackupKind::remove);
+  f(o.name, o.destination, o.error, o.counts, o.notes, o.missing, o.tables, o.kept);
+}
+static void fields_of(Fields& f, ScheduleMark& m) { f(m.sequence, m.trusted_at); }
+static void fields_of(Fields& f, ScheduleAges& a) {
+  f(a.attempt.sequence, a.attempt.millis, a.success.sequence, a.success.millis);
+}
+
 namespace {
 
 constexpr uint8_t kVersion = 1;
 constexpr uint64_t kRetrySecondsMin = 300, kOverdueMarginSeconds = 600;
+constexpr std::string_view kRecordName = "a stored record of remote backups";
 
-// Writes the fields that it is shown, or reads them.
-class Fields {
- public:
-  explicit Fields(ByteWriter& out) : out_(&out) {}
-  explicit Fields(ByteReader& in) : in_(&in) {}
-  bool is_valid() const { return is_valid_ && (in_ == nullptr || !in_->bad()); }
-  void require(bool holds) { is_valid_ = is_valid_ && holds; }
+void job_fields(Fields& f, BackupJob& j) {
+  RestoreRequest& r = j.request;
+  f.version(kVersion);
+  f(j.id);
+  f.choice(j.kind, BackupKind::remove);
+  f.choice(j.stage, BackupJob::Stage::clean);
+  f(j.coordinator, j.target, r.snapshot, r.keyspace, r.table, r.as_keyspace, r.as_table, r.incomplete, r.replace);
+  f(j.with_roles, j.with_uplinks, j.backup, j.schedule, j.sequence, j.workers, j.outcome);
+  f.trailing(r.until);
+}
 
-  void visit(uint64_t& number) { out_ != nullptr ? out_->unsigned_vint(number) : void(number = in_->unsigned_vint()); }
-  void visit(Timestamp& time) { out_ != nullptr ? out_->signed_vint(time.raw) : void(time.raw = in_->signed_vint()); }
-  void visit(std::string& text) { out_ != nullptr ? out_->sized_bytes(text) : void(text = in_->sized_bytes()); }
-  void visit(Uuid& id) { out_ != nullptr ? out_->bytes(id.bytes()) : void(id = read_uuid(*in_)); }
-  void visit(StoreAddress& store) {
-    out_ != nullptr ? encode_store_address(store, *out_) : void(store = decode_store_address(*in_));
-  }
-  void visit(bool& flag) { choice(flag, true); }
-  void visit(BackupKind& kind) { choice(kind, BackupKind::remove); }
-  void visit(BackupJob::Stage& stage) { choice(stage, BackupJob::Stage::clean); }
-  void visit(BackupWorker::State& state) { choice(state, BackupWorker::State::failed); }
-  void visit(BackupTarget& t) {
-    all(t.store, t.key);
-    require(t.key.empty() || t.key.size() == kBackupKeyBytes);
-  }
-  void visit(BackupCounts& c) { all(c.files, c.bytes, c.moved_bytes, c.corrupt_files); }
-  void visit(BackupWorker& w) { all(w.node, w.address, w.state, w.error, w.counts); }
-  void visit(RestoredTable& t) { all(t.keyspace, t.table, t.files, t.bytes, t.hidden_rows); }
-  void visit(RestoreRequest& r) {
-    all(r.snapshot, r.keyspace, r.table, r.as_keyspace, r.as_table, r.incomplete, r.replace);
-  }
-  void visit(BackupOutcome& o) {
-    all(o.job, o.kind, o.name, o.destination, o.error, o.counts, o.notes, o.missing, o.tables, o.kept);
-  }
-  void visit(BackupJob& j) {
-    all(j.id, j.kind, j.stage, j.coordinator, j.target, j.request, j.with_roles, j.with_uplinks, j.backup, j.schedule,
-        j.sequence, j.workers, j.outcome);
-    if (in_ != nullptr && !in_->bad() && !in_->done()) j.request.until.emplace();
-    if (j.request.until) visit(*j.request.until);
-  }
-  void visit(ScheduleMark& m) { all(m.sequence, m.trusted_at); }
-  void visit(BackupSchedule& s) {
-    all(s.id, s.target, s.every_seconds, s.keep, s.is_requested, s.attempt, s.success, s.problem, s.writers);
-    require(s.every_seconds > 0 && s.every_seconds <= kBackupEverySecondsMax && s.keep > 0);
-  }
-  void visit(std::pair<std::string, ScheduleAges>& a) {
-    all(a.first, a.second.attempt.sequence, a.second.attempt.millis, a.second.success.sequence,
-        a.second.success.millis);
-  }
-  template <class T>
-  void visit(std::vector<T>& items) {
-    uint64_t count = items.size();
-    visit(count);
-    for (size_t i = 0; i < count && is_valid(); ++i) visit(in_ != nullptr ? items.emplace_back() : items[i]);
-  }
+void outcome_fields(Fields& f, BackupOutcome& outcome) {
+  f.version(kVersion);
+  f(outcome);
+}
 
- private:
-  template <class... T>
-  void all(T&... fields) {
-    (visit(fields), ...);
-  }
-  template <class T>
-  void choice(T& value, T last) {
-    auto number = static_cast<uint64_t>(value);
-    visit(number);
-    require(number <= static_cast<uint64_t>(last));
-    if (is_valid_) value = static_cast<T>(number);
-  }
+void schedule_fields(Fields& f, BackupSchedule& s) {
+  f.version(kVersion);
+  f(s.id, s.target, s.every_seconds, s.keep, s.is_requested, s.attempt, s.success, s.problem, s.writers);
+  f.require(s.every_seconds > 0 && s.every_seconds <= kBackupEverySecondsMax && s.keep > 0);
+}
 
-  ByteWriter* out_ = nullptr;
-  ByteReader* in_ = nullptr;
-  bool is_valid_ = true;
-};
-
-template <class T>
-Bytes encode(T record) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  Fields fields(out);
-  fields.visit(record);
-  MUST(fields.is_valid());
-  return bytes;
+void ages_fields(Fields& f, AgesBySchedule& ages) {
+  f.version(kVersion);
+  f(ages);
 }
 
 template <class T>
-Result<T> decode(BytesView bytes) {
-  ByteReader in(bytes);
-  Fields fields(in);
-  fields.require(in.u8() == kVersion);
-  T record;
-  fields.visit(record);
-  if (!fields.is_valid() || !in.done()) return fail(Errc::corrupt, "a stored record of remote backups is malformed");
-  return record;
-}
-
-template <class T>
-std::optional<T> entry_in(const CatalogEntries& entries, std::string_view name) {
+std::optional<T> entry_in(const CatalogEntries& entries, std::string_view name, Result<T> (*decode)(BytesView)) {
   const auto found = entries.find(name);
   if (found == entries.end()) return std::nullopt;
-  auto record = decode<T>(found->second);
+  auto record = decode(found->second);
   return record ? std::optional(*std::move(record)) : std::nullopt;
 }
 
-using AgeList = std::vector<std::pair<std::string, ScheduleAges>>;
-
 }  // namespace
+
+EntryKind backup_job_entries() {
+  return {kBackupJobEntry,
+          [](BytesView value, SecretNames& names) { find_secrets<BackupJob>(value, job_fields, names); }};
+}
+
+EntryKind backup_schedule_entries() {
+  return {kBackupSchedulePrefix,
+          [](BytesView value, SecretNames& names) { find_secrets<BackupSchedule>(value, schedule_fields, names); }};
+}
 
 void BackupCounts::add(const BackupCounts& other) {
   files += other.files;
@@ -191,20 +158,26 @@ std::vector<std::string> backups_to_prune(std::vector<BackupHead> heads, const B
   return names;
 }
 
-Bytes encode_backup_job(const BackupJob& job) { return encode(job); }
-Result<BackupJob> decode_backup_job(BytesView bytes) { return decode<BackupJob>(bytes); }
-Bytes encode_backup_outcome(const BackupOutcome& outcome) { return encode(outcome); }
-Result<BackupOutcome> decode_backup_outcome(BytesView bytes) { return decode<BackupOutcome>(bytes); }
-Bytes encode_backup_schedule(const BackupSchedule& schedule) { return encode(schedule); }
-Result<BackupSchedule> decode_backup_schedule(BytesView bytes) { return decode<BackupSchedule>(bytes); }
-Bytes encode_schedule_ages(const AgesBySchedule& ages) { return encode(AgeList(ages.begin(), ages.end())); }
-
+Bytes encode_backup_job(const BackupJob& job) { return encode_record(job, job_fields); }
+Result<BackupJob> decode_backup_job(BytesView bytes) {
+  return decode_record<BackupJob>(bytes, job_fields, kRecordName);
+}
+Bytes encode_backup_outcome(const BackupOutcome& outcome) { return encode_record(outcome, outcome_fields); }
+Result<BackupOutcome> decode_backup_outcome(BytesView bytes) {
+  return decode_record<BackupOutcome>(bytes, outcome_fields, kRecordName);
+}
+Bytes encode_backup_schedule(const BackupSchedule& schedule) { return encode_record(schedule, schedule_fields); }
+Result<BackupSchedule> decode_backup_schedule(BytesView bytes) {
+  return decode_record<BackupSchedule>(bytes, schedule_fields, kRecordName);
+}
+Bytes encode_schedule_ages(const AgesBySchedule& ages) { return encode_record(ages, ages_fields); }
 Result<AgesBySchedule> decode_schedule_ages(BytesView bytes) {
-  TRY(const AgeList list, decode<AgeList>(bytes));
-  return AgesBySchedule(list.begin(), list.end());
+  return decode_record<AgesBySchedule>(bytes, ages_fields, kRecordName);
 }
 
-std::optional<BackupJob> job_in(const CatalogEntries& entries) { return entry_in<BackupJob>(entries, kBackupJobEntry); }
+std::optional<BackupJob> job_in(const CatalogEntries& entries) {
+  return entry_in(entries, kBackupJobEntry, decode_backup_job);
+}
 
 bool is_committing_restore(const CatalogEntries& entries) {
   const auto job = job_in(entries);
@@ -212,7 +185,7 @@ bool is_committing_restore(const CatalogEntries& entries) {
 }
 
 std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries) {
-  return entry_in<BackupOutcome>(entries, kBackupOutcomeEntry);
+  return entry_in(entries, kBackupOutcomeEntry, decode_backup_outcome);
 }
 
 std::vector<BackupSchedule> schedules_in(const CatalogEntries& entries) {

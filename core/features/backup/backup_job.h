@@ -15,6 +15,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/catalog/entry_kind.h"
 #include "core/env/clock.h"
 #include "core/features/backup/backup_records.h"
 #include "core/features/stores/store_address.h"
@@ -123,7 +124,8 @@ bool is_overdue(const BackupSchedule& schedule, const ScheduleAges& ages, Timest
 // The names to delete: the schedule keeps its newest `keep` complete backups, and as many incomplete ones that are newer than those.
 std::vector<std::string> backups_to_prune(std::vector<BackupHead> heads, const BackupSchedule& schedule);
 
-// Errors are Errc::corrupt.
+EntryKind backup_job_entries();
+EntryKind backup_schedule_entries();
 Bytes encode_backup_job(const BackupJob& job);
 Result<BackupJob> decode_backup_job(BytesView bytes);
 Bytes encode_backup_outcome(const BackupOutcome& outcome);

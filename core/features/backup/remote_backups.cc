@@ -98,8 +98,9 @@ BackupOutcome outcome_of(const BackupJob& job) {
   return outcome;
 }
 
-RemoteBackups::RemoteBackups(Node& node, OpenStore open, Executor& transfers)
+RemoteBackups::RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers)
     : node_(node),
+      kinds_(kinds),
       open_(std::move(open)),
       transfers_(transfers),
       supervisor_(node.env().clock, kSuperviseEvery, [this] { return supervise(); }),

@@ -35,7 +35,7 @@ struct RemoteBackupStatus {
 class RemoteBackups final : public Service {
  public:
   // `transfers` may block for minutes. It and the node outlive this.
-  RemoteBackups(Node& node, OpenStore open, Executor& transfers);
+  RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers);
   Task<Status> start() override;
   Task<void> stop() override;
   Task<Status> join() override;
@@ -87,6 +87,7 @@ class RemoteBackups final : public Service {
   Task<Result<bool>> commit_removal(const BackupJob& job, BackupOutcome& outcome);
 
   Node& node_;
+  const EntryKinds kinds_;
   const OpenStore open_;
   Executor& transfers_;
   PeriodicTask supervisor_, worker_;

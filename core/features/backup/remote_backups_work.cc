@@ -6,7 +6,6 @@
 #include "core/env/run_on.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/restore_mapping.h"
-#include "core/features/uplink/records.h"
 #include "core/node/node.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
@@ -179,8 +178,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
   head.missing_nodes = job.workers.size() - head.nodes.size();
   if (head.whole) {
     manifest.access = node_.catalog().schema()->access;
-    for (const auto& [name, value] : *node_.catalog().entries())
-      if (is_backed_up_entry(name)) manifest.entries.emplace(name, value);
+    manifest.entries = entries_to_back_up(kinds_, *node_.catalog().entries());
   }
   const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
@@ -189,7 +187,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
                      counted(head.corrupt_files, "corrupt file") + ", which `ringlet scrub` repairs";
   if (!head.is_complete())
     outcome.error = "the backup " + head.name + " was written, but it is incomplete: " + outcome.error;
-  if (job.target.key.empty() && (manifest.access || !entries_under(manifest.entries, kUplinkEntryPrefix).empty()))
+  if (job.target.key.empty() && (manifest.access || !stored_secrets(kinds_, manifest.entries).empty()))
     outcome.notes.emplace_back(
         "the backup is not encrypted and contains password hashes or uplink credentials; --key-file encrypts it");
   co_return co_await prune(job, outcome);
@@ -290,7 +288,7 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   std::vector<std::string> notes;
   const Plan settings = [&](const Schema& schema, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     notes.clear();
-    return plan_settings_restore(manifest, job, schema, entries, node_.catalog().format(), notes).changes;
+    return plan_settings_restore(kinds_, manifest, job, schema, entries, node_.catalog().format(), notes).changes;
   };
   if (const Status done = co_await propose(settings); !done)
     co_return fail(done.error().code,

@@ -6,9 +6,6 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
-#include "core/catalog/logins/api_tokens.h"
-#include "core/features/ingest/mqtt/mqtt_rule.h"
-#include "core/features/uplink/uplinks.h"
 #include "core/replication/rules/placement.h"
 #include "core/snapshot/expired_rows.h"
 
@@ -64,64 +61,6 @@ std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, 
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
   std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
   return ids;
-}
-
-// Only those of new roles: an existing role's missing tokens may have been revoked since the backup.
-void plan_tokens(const CatalogEntries& backup, const CatalogEntries& now, const std::map<RoleId, RoleId>& new_roles,
-                 std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
-  size_t restored = 0;
-  for (ApiToken& token : tokens_in(backup)) {
-    const std::string entry = std::string(kTokenEntryPrefix) + token.name;
-    if (!new_roles.contains(token.role) || now.contains(entry)) continue;
-    token.role = new_roles.at(token.role);
-    changes.emplace_back(SetEntry{entry, encode_token(token)});
-    ++restored;
-  }
-  if (restored > 0)
-    notes.push_back("restored " + counted(restored, "API token") +
-                    "; revoke again those that you revoked after the backup");
-}
-
-void plan_mqtt_rules(const CatalogEntries& backup, CatalogEntries now, std::vector<CatalogChange>& changes,
-                     std::vector<std::string>& notes) {
-  for (const ingest::MqttRule& rule : ingest::rules_in(backup)) {
-    auto entry = ingest::plan_new_rule(now, rule);
-    notes.push_back(entry ? "restored the MQTT rule " + rule.filter
-                          : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
-    if (!entry) continue;
-    now.emplace(entry->name, *entry->value);
-    changes.emplace_back(*std::move(entry));
-  }
-}
-
-void plan_uplinks(const CatalogEntries& backup, const CatalogEntries& now, FormatVersion active,
-                  std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
-  const CatalogEntries existing = entries_under(now, kUplinkEntryPrefix);
-  size_t count = existing.size();
-  for (const auto& [name, bytes] : entries_under(backup, kUplinkEntryPrefix)) {
-    auto uplink = decode_uplink_entry(bytes);
-    if (existing.contains(name)) {
-      notes.push_back("left the existing uplink " + name + " unchanged");
-    } else if (!uplink || uplink->name != name) {
-      notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
-    } else if (count >= kUplinksMax) {
-      notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
-                      counted(count, "uplink"));
-    } else {
-      ++count;
-      uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
-      if (active < kUplinkPeriodsFormat && (uplink->adds_columns || uplink->is_append_only)) {
-        uplink->adds_columns = uplink->is_append_only = false;
-        notes.push_back("the uplink " + name + " lost --create-table and --append-only, which need format version " +
-                        to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " +
-                        name + "` with them");
-      }
-      changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
-      notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
-                      ". It forwards only new writes; if its target may lack restored rows, run `ringlet uplink copy " +
-                      name + "`");
-    }
-  }
 }
 
 }  // namespace
@@ -200,19 +139,14 @@ std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vec
   return lost;
 }
 
-bool is_backed_up_entry(std::string_view name) {
-  return name.starts_with(kUplinkEntryPrefix) || name.starts_with(kTokenEntryPrefix) ||
-         name.starts_with(ingest::kMqttEntryPrefix);
-}
-
-CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
-                                     const CatalogEntries& entries, FormatVersion active,
+CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& backup, const BackupJob& job,
+                                     const Schema& schema, const CatalogEntries& entries, FormatVersion active,
                                      std::vector<std::string>& notes) {
   CatalogCommand command{schema.version, {}};
   const bool is_full = backup.head.whole && job.request.keyspace.empty();
+  std::map<RoleId, RoleId> new_roles;
   if (is_full && job.with_roles && backup.access) {
-    const auto new_roles = plan_roles(*backup.access, schema, command.changes, notes);
-    plan_tokens(backup.entries, entries, new_roles, command.changes, notes);
+    new_roles = plan_roles(*backup.access, schema, command.changes, notes);
   } else {
     const char* why = !is_full          ? "only a full restore of a full backup has them"
                       : !job.with_roles ? "--without-roles was given"
@@ -220,8 +154,9 @@ CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJ
     notes.push_back(std::string("no roles or grants were restored, because ") + why +
                     (schema.access ? "" : "; this ring has no roles and asks for no password on loopback"));
   }
-  if (is_full && job.with_uplinks) plan_uplinks(backup.entries, entries, active, command.changes, notes);
-  if (is_full) plan_mqtt_rules(backup.entries, entries, command.changes, notes);
+  for (const EntryKind& kind : kinds)
+    if (is_full && kind.restore != nullptr && (job.with_uplinks || !kind.sends_rows))
+      kind.restore({backup.entries, entries, active, new_roles, command.changes, notes});
   return command;
 }
 

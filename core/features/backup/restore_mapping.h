@@ -19,13 +19,10 @@ std::vector<std::string> limit_replication(Schema& schema, size_t nodes);
 std::vector<std::string> rows_over_limits(const BackupHead& head, const std::vector<SnapshotManifest>& parts,
                                           const RestoreRequest& request, const Schema& schema, size_t nodes);
 
-bool is_backed_up_entry(std::string_view name);  // of the catalog
-
-// Creates the backup's roles, with their grants and API tokens, and its uplinks and MQTT rules, as far as the ring lacks them. What the
-// ring has stays unchanged.
+// Creates the backup's roles, with their grants, and its entries, as far as the ring lacks them. What the ring has stays unchanged.
 // Sentences that say what was and was not restored are appended to `notes`.
-CatalogCommand plan_settings_restore(const BackupManifest& backup, const BackupJob& job, const Schema& schema,
-                                     const CatalogEntries& entries, FormatVersion active,
+CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& backup, const BackupJob& job,
+                                     const Schema& schema, const CatalogEntries& entries, FormatVersion active,
                                      std::vector<std::string>& notes);
 
 }  // namespace ringlet

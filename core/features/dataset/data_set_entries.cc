@@ -9,40 +9,37 @@ constexpr std::string_view kSourcePrefix = "dataset-source/", kFollowPrefix = "d
 
 std::string source_name(const TableId& set) { return std::string(kSourcePrefix) + to_string(set); }
 
+void source_fields(Fields& f, StoreAddress& source) {
+  f.version(kVersion);
+  address_fields(f, source, "data sets from");
+}
+
+void follow_fields(Fields& f, DataSetFollow& follow) {
+  f.version(kVersion);
+  f(follow.keyspace, follow.table);
+  address_fields(f, follow.source, "data sets from");
+  f(follow.every_seconds, follow.bytes_per_second, follow.latest, follow.is_pending, follow.problem);
+  f.require(follow.every_seconds <= kFollowSecondsMax);
+}
+
 }  // namespace
+
+EntryKind data_set_source_entries() {
+  return {kSourcePrefix,
+          [](BytesView value, SecretNames& names) { find_secrets<StoreAddress>(value, source_fields, names); }};
+}
+
+EntryKind data_set_follow_entries() {
+  return {kFollowPrefix,
+          [](BytesView value, SecretNames& names) { find_secrets<DataSetFollow>(value, follow_fields, names); }};
+}
 
 std::string DataSetFollow::entry_name() const { return std::string(kFollowPrefix) + keyspace + "." + table; }
 
-Bytes encode_follow(const DataSetFollow& follow) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.sized_bytes(follow.keyspace);
-  out.sized_bytes(follow.table);
-  encode_store_address(follow.source, out);
-  out.unsigned_vint(follow.every_seconds);
-  out.unsigned_vint(follow.bytes_per_second);
-  out.bytes(follow.latest.bytes());
-  out.u8(follow.is_pending ? 1 : 0);
-  out.sized_bytes(follow.problem);
-  return bytes;
-}
+Bytes encode_follow(const DataSetFollow& follow) { return encode_record(follow, follow_fields); }
 
 Result<DataSetFollow> decode_follow(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  DataSetFollow follow;
-  follow.keyspace = in.sized_bytes();
-  follow.table = in.sized_bytes();
-  follow.source = decode_store_address(in);
-  follow.every_seconds = in.unsigned_vint();
-  follow.bytes_per_second = in.unsigned_vint();
-  if (const BytesView id = in.bytes(16); !in.bad()) follow.latest = uuid_from_bytes(id);
-  follow.is_pending = in.u8() == 1;
-  follow.problem = in.sized_bytes();
-  if (version != kVersion || in.bad() || !in.done() || follow.every_seconds > kFollowSecondsMax)
-    return fail(Errc::corrupt, "the stored location of a data set is malformed");
-  return follow;
+  return decode_record<DataSetFollow>(bytes, follow_fields, "the stored location of a data set");
 }
 
 std::vector<DataSetFollow> follows_in(const CatalogEntries& entries) {
@@ -52,17 +49,10 @@ std::vector<DataSetFollow> follows_in(const CatalogEntries& entries) {
   return follows;
 }
 
-static std::optional<StoreAddress> decode_source(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  StoreAddress stored = decode_store_address(in);
-  if (version != kVersion || in.bad()) return std::nullopt;
-  return stored;
-}
-
 StoreAddress source_of(const CatalogEntries& entries, const TableId& set, const std::string& url) {
   const auto found = entries.find(source_name(set));
-  const auto stored = found == entries.end() ? std::nullopt : decode_source(found->second);
+  if (found == entries.end()) return {.url = url};
+  const auto stored = decode_record<StoreAddress>(found->second, source_fields, "the source of a data set");
   return stored && stored->url == url ? *stored : StoreAddress{.url = url};
 }
 
@@ -72,22 +62,10 @@ Status check_source_format(const StoreAddress& source, FormatVersion active) {
   return require_format(active, kBucketHostFormat, "{bucket} in --s3-endpoint");
 }
 
-std::vector<StoreAddress> sources_in(const CatalogEntries& entries) {
-  std::vector<StoreAddress> sources;
-  for (const auto& [name, bytes] : entries_under(entries, kSourcePrefix))
-    if (const auto stored = decode_source(bytes)) sources.push_back(*stored);
-  for (const DataSetFollow& follow : follows_in(entries)) sources.push_back(follow.source);
-  return sources;
-}
-
 void plan_source(const CatalogEntries& entries, const TableId& set, const StoreAddress& source,
                  std::vector<CatalogChange>& changes) {
   if (source_of(entries, set, source.url) == source) return;
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  encode_store_address(source, out);
-  changes.emplace_back(SetEntry{source_name(set), std::move(bytes)});
+  changes.emplace_back(SetEntry{source_name(set), encode_record(source, source_fields)});
 }
 
 CatalogCommand plan_entry_cleanup(const Schema& schema, const CatalogEntries& entries) {

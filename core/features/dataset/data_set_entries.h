@@ -6,12 +6,15 @@
 
 #include <vector>
 
-#include "core/catalog/catalog_command.h"
+#include "core/catalog/entry_kind.h"
 #include "core/features/stores/store_address.h"
 
 namespace ringlet {
 
 inline constexpr uint64_t kFollowSecondsMax = uint64_t{366} * 86400;
+
+EntryKind data_set_source_entries();
+EntryKind data_set_follow_entries();
 
 // A table that loads whatever is published at a location, and switches to it.
 struct DataSetFollow {
@@ -26,12 +29,11 @@ struct DataSetFollow {
   bool operator==(const DataSetFollow&) const = default;
 };
 Bytes encode_follow(const DataSetFollow& follow);
-Result<DataSetFollow> decode_follow(BytesView bytes);  // Errc::corrupt
+Result<DataSetFollow> decode_follow(BytesView bytes);
 std::vector<DataSetFollow> follows_in(const CatalogEntries& entries);
 
 // The address for fetching a set from `url`, with the credentials that were stored for that URL.
 StoreAddress source_of(const CatalogEntries& entries, const TableId& set, const std::string& url);
-std::vector<StoreAddress> sources_in(const CatalogEntries& entries);           // of sets and of followed locations
 Status check_source_format(const StoreAddress& source, FormatVersion active);  // can every node use it?
 void plan_source(const CatalogEntries& entries, const TableId& set, const StoreAddress& source,
                  std::vector<CatalogChange>& changes);

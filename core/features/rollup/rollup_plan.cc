@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/fields.h"
 #include "core/data/change_log.h"
 #include "core/data/identifier.h"
 
@@ -382,39 +383,17 @@ std::string Rollup::select_keys(const ColumnMarks& of_columns) const {
   return "SELECT " + selection + " FROM " + cql_name(source->keyspace, source->name);
 }
 
+static void cursor_fields(Fields& f, std::map<TableId, RollupCursors>& by_target) {
+  f.version(kCursorsVersion);
+  f.list(by_target, [&f](auto& item) { f(item.first, item.second.log, item.second.positions); });
+}
+
 Bytes encode_rollup_cursors(const std::map<TableId, RollupCursors>& by_target) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kCursorsVersion);
-  out.unsigned_vint(by_target.size());
-  for (const auto& [target, cursors] : by_target) {
-    out.bytes(target.bytes());
-    out.bytes(cursors.log.bytes());
-    out.unsigned_vint(cursors.positions.size());
-    for (const auto& [stream, position] : cursors.positions) {
-      out.signed_vint(stream);
-      out.signed_vint(position);
-    }
-  }
-  return bytes;
+  return encode_record(by_target, cursor_fields);
 }
 
 Result<std::map<TableId, RollupCursors>> decode_rollup_cursors(BytesView bytes) {
-  ByteReader in(bytes);
-  std::map<TableId, RollupCursors> by_target;
-  const bool is_known = in.u8() == kCursorsVersion;
-  for (uint64_t left = in.unsigned_vint(); is_known && left > 0; --left) {
-    const BytesView ids = in.bytes(2 * sizeof(TableId));
-    if (in.bad()) break;
-    RollupCursors& cursors = by_target[uuid_from_bytes(ids.substr(0, sizeof(TableId)))];
-    cursors.log = uuid_from_bytes(ids.substr(sizeof(TableId)));
-    for (uint64_t streams = in.unsigned_vint(); streams > 0 && !in.bad(); --streams) {
-      const int64_t stream = in.signed_vint();
-      cursors.positions[stream] = in.signed_vint();
-    }
-  }
-  if (!is_known || in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up state is corrupt");
-  return by_target;
+  return decode_record<std::map<TableId, RollupCursors>>(bytes, cursor_fields, "metadata.db: the roll-up state");
 }
 
 }  // namespace ringlet

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/fields.h"
 
 namespace ringlet {
 namespace {
@@ -21,54 +22,23 @@ bool RollupRecord::count_incomplete(BytesView window) {
   return true;
 }
 
-Bytes encode_rollup_records(const RollupRecords& records) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kRollupRecordsVersion);
-  out.unsigned_vint(records.size());
-  for (const auto& [target, record] : records) {
-    out.bytes(target.bytes());
-    out.unsigned_vint(record.incomplete_windows);
-    out.unsigned_vint(record.waited_seconds);
-    out.unsigned_vint(record.columns.size());
-    for (const ColumnMark mark : record.columns) out.big(mark);
-    out.unsigned_vint(record.counted.size());
-    for (const uint32_t hash : record.counted) out.big(hash);
-    out.unsigned_vint(record.accounted.size());
-    for (const auto& [stream, position] : record.accounted) {
-      out.signed_vint(stream);
-      out.signed_vint(position);
-    }
-    out.signed_vint(record.accounted_at.raw);
-  }
-  return bytes;
+static void record_fields(Fields& f, RollupRecords& records) {
+  const uint8_t version = f.version(kRollupRecordsVersion, 1, kRollupRecordsVersion);
+  const auto big_endian = [&f](auto& number) { f.big_endian(number); };
+  f.list(records, [&](auto& item) {
+    auto& [target, record] = item;
+    f(target, record.incomplete_windows, record.waited_seconds);
+    f.list(record.columns, big_endian);
+    f.list(record.counted, big_endian);
+    if (version >= 2) f(record.accounted);
+    if (version >= 3) f(record.accounted_at);
+  });
 }
 
+Bytes encode_rollup_records(const RollupRecords& records) { return encode_record(records, record_fields); }
+
 Result<RollupRecords> decode_rollup_records(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  if (version < 1 || version > kRollupRecordsVersion)
-    return fail(Errc::corrupt,
-                "metadata.db: the roll-up records have version " + std::to_string(version) + ", not 1 to 3");
-  RollupRecords records;
-  for (uint64_t left = in.unsigned_vint(); left > 0; --left) {
-    const BytesView id = in.bytes(sizeof(TableId));
-    if (in.bad()) break;
-    RollupRecord& record = records[uuid_from_bytes(id)];
-    record.incomplete_windows = in.unsigned_vint();
-    record.waited_seconds = in.unsigned_vint();
-    for (uint64_t marks = in.unsigned_vint(); marks > 0 && !in.bad(); --marks)
-      record.columns.insert(in.big<ColumnMark>());
-    for (uint64_t windows = in.unsigned_vint(); windows > 0 && !in.bad(); --windows)
-      record.counted.push_back(in.big<uint32_t>());
-    for (uint64_t streams = version == 1 ? 0 : in.unsigned_vint(); streams > 0 && !in.bad(); --streams) {
-      const int64_t stream = in.signed_vint();
-      record.accounted[stream] = in.signed_vint();
-    }
-    if (version >= 3) record.accounted_at.raw = in.signed_vint();
-  }
-  if (in.bad() || !in.done()) return fail(Errc::corrupt, "metadata.db: the roll-up records are corrupt");
-  return records;
+  return decode_record<RollupRecords>(bytes, record_fields, "metadata.db: the record of roll-ups");
 }
 
 }  // namespace ringlet

@@ -4,13 +4,14 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/fields.h"
 #include "core/base/numbers.h"
 
 namespace ringlet {
 namespace {
 
 template <class Address>
-auto fields_of(Address& a) {
+auto texts_of(Address& a) {
   return std::array{&a.url, &a.query, &a.endpoint, &a.region, &a.user, &a.password, &a.token, &a.ca};
 }
 
@@ -41,20 +42,16 @@ Status set_location(StoreAddress& address, std::string_view location) {
   address.query = location.substr(std::min(address.url.size() + 1, location.size()));
   while (address.url.size() > 1 && address.url.ends_with('/') && !address.url.ends_with("://")) address.url.pop_back();
   size_t bytes = 0;
-  for (const std::string* field : fields_of(address)) bytes += field->size();
+  for (const std::string* field : texts_of(address)) bytes += field->size();
   if (bytes <= kStoreAddressBytesMax) return {};
   return fail(Errc::config, "the location, credentials and CA certificate exceed " + byte_size(kStoreAddressBytesMax) +
                                 ": give only the CA that signed the server's certificate");
 }
 
-void encode_store_address(const StoreAddress& address, ByteWriter& out) {
-  for (const std::string* field : fields_of(address)) out.sized_bytes(*field);
-}
-
-StoreAddress decode_store_address(ByteReader& in) {
-  StoreAddress address;
-  for (std::string* field : fields_of(address)) *field = in.sized_bytes();
-  return address;
+void address_fields(Fields& f, StoreAddress& address, std::string_view purpose) {
+  for (std::string* text : texts_of(address)) f(*text);
+  f.secret(!address.password.empty() || !address.token.empty() || !address.query.empty(),
+           "the credentials for " + std::string(purpose) + " ", address.url);
 }
 
 }  // namespace ringlet

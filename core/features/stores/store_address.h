@@ -32,7 +32,7 @@ struct StoreAddress {
 Status set_location(StoreAddress& address, std::string_view location);
 std::string without_secrets(std::string_view location);  // drops a URL's user, password and query
 
-void encode_store_address(const StoreAddress& address, ByteWriter& out);
-StoreAddress decode_store_address(ByteReader& in);
+class Fields;
+void address_fields(Fields& f, StoreAddress& address, std::string_view purpose);  // such as "backups to"
 
 }  // namespace ringlet

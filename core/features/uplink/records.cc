@@ -17,131 +17,111 @@
 
 #include <algorithm>
 
+#include "core/base/numbers.h"
+
 namespace ringlet {
+
+// Fields finds these by their arguments, so they cannot be in an unnamed namespace.
+static void fields_of(Fields& f, UplinkHost& h) { f(h.host, h.port); }
+static void fields_of(Fields& f, UplinkTable& t) {
+  f(t.keyspace, t.table, t.route.keyspace, t.route.table, t.route.columns, t.route.where);
+}
+static void fields_of(Fields& f, UplinkSettings& s) {
+  f(s.name, s.to, s.user, s.password);
+  f.secret(!s.password.empty(), "the password of uplink ", s.name);
+  f.flags({&s.tls, &s.paused});
+  f(s.authority, s.keep_bytes);
+  f.as_unsigned(s.keep_seconds);
+  f(s.bytes_per_second, s.tables);
+}
+static void fields_of(Fields& f, UplinkMark& m) {
+  f.big_endian(m.id);
+  f(m.store, m.copies);
+}
+static void fields_of(Fields& f, LogPosition& p) { f(p.segment, p.offset); }
+static void fields_of(Fields& f, UplinkLosses& l) { f(l.rows, l.first, l.last); }
+static void fields_of(Fields& f, UplinkPeriod& p) {
+  f(p.table, p.rows, p.expires, p.deleted, p.waited_seconds);
+  f.choice(p.state, UplinkPeriod::State::awaits_columns);
+  f.flags({&p.is_copy, &p.is_for_columns, &p.spans_shards});
+}
+
 namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kPeriodsProgressVersion = 4;
 constexpr uint8_t kRemovalsProgressVersion = 5;
 constexpr uint8_t kEntryWithFlagsVersion = 2;
-constexpr uint8_t kOfCopy = 1, kCounted = 2;
-constexpr uint8_t kForColumns = 2, kSpansShards = 4;
-constexpr uint8_t kAddsColumns = 1, kAppendOnly = 2;
 constexpr size_t kNameBytesMax = 48;
-constexpr uint8_t kTls = 1, kPaused = 2;
 
-std::string text(ByteReader& in) { return std::string(in.sized_bytes()); }
-
-// As many as were announced, or until the bytes end.
-template <class Read>
-void each(ByteReader& in, Read read) {
-  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) read();
+template <class T>
+void list_fields(Fields& f, std::vector<T>& all) {
+  f.version(kVersion);
+  f(all);
 }
 
-void encode(const UplinkTable& table, ByteWriter& out) {
-  for (const std::string* name : {&table.keyspace, &table.table, &table.route.keyspace, &table.route.table})
-    out.sized_bytes(*name);
-  out.unsigned_vint(table.route.columns.size());
-  for (const std::string& column : table.route.columns) out.sized_bytes(column);
-  out.sized_bytes(table.route.where);
+void entry_fields(Fields& f, UplinkSettings& s) {
+  const uint8_t written = s.adds_columns || s.is_append_only ? kEntryWithFlagsVersion : kVersion;
+  const uint8_t version = f.version(written, kVersion, kEntryWithFlagsVersion);
+  f(s);
+  f.big_endian(s.id);
+  f(s.certificate, s.key, s.consistency, s.is_keep_bytes_explicit, s.copies);
+  f.secret(!s.key.empty(), "the client key of uplink ", s.name);
+  for (UplinkTable& table : s.tables) f(table.route.key_names);
+  if (version == kEntryWithFlagsVersion) f.flags({&s.adds_columns, &s.is_append_only});
+  f.require(s.id != 0 && is_uplink_name(s.name) && !s.to.empty());
+  f.require(!s.tables.empty() && s.tables.size() <= kUplinkTablesMax);
 }
 
-UplinkTable decode_uplinked(ByteReader& in) {
-  UplinkTable table;
-  for (std::string* name : {&table.keyspace, &table.table, &table.route.keyspace, &table.route.table}) *name = text(in);
-  each(in, [&] { table.route.columns.push_back(text(in)); });
-  table.route.where = text(in);
-  return table;
-}
-
-void encode(const UplinkSettings& one, ByteWriter& out) {
-  out.sized_bytes(one.name);
-  out.unsigned_vint(one.to.size());
-  for (const UplinkHost& host : one.to) {
-    out.sized_bytes(host.host);
-    out.unsigned_vint(host.port);
-  }
-  out.sized_bytes(one.user);
-  out.sized_bytes(one.password);
-  out.u8(static_cast<uint8_t>((one.tls ? kTls : 0) | (one.paused ? kPaused : 0)));
-  out.sized_bytes(one.authority);
-  out.unsigned_vint(one.keep_bytes);
-  out.unsigned_vint(static_cast<uint64_t>(one.keep_seconds));
-  out.unsigned_vint(one.bytes_per_second);
-  out.unsigned_vint(one.tables.size());
-  for (const UplinkTable& table : one.tables) encode(table, out);
-}
-
-UplinkSettings decode_one(ByteReader& in) {
-  UplinkSettings one;
-  one.name = text(in);
-  each(in, [&] {
-    std::string host = text(in);
-    one.to.push_back({std::move(host), static_cast<uint16_t>(in.unsigned_vint())});
+void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
+  const uint8_t version = f.version(written, kVersion, kRemovalsProgressVersion);
+  f(p.shard_count, p.cursors, p.losses, p.refused_rows);
+  if (version < kProgressVersion) return;
+  f(p.waited_seconds);
+  if (version < kRingProgressVersion) return;
+  f(p.expired_rows);
+  f.list(p.files, [&f](auto& item) {
+    auto& [key, file] = item;
+    f(key.first);
+    f.flags({&key.second, &file.is_counted});
+    f(file.rows, file.from, file.position);
   });
-  one.user = text(in);
-  one.password = text(in);
-  const uint8_t flags = in.u8();
-  one.tls = (flags & kTls) != 0;
-  one.paused = (flags & kPaused) != 0;
-  one.authority = text(in);
-  one.keep_bytes = in.unsigned_vint();
-  one.keep_seconds = static_cast<int64_t>(in.unsigned_vint());
-  one.bytes_per_second = in.unsigned_vint();
-  each(in, [&] { one.tables.push_back(decode_uplinked(in)); });
-  return one;
-}
-
-void encode(const UplinkPeriods& periods, ByteWriter& out) {
-  out.unsigned_vint(periods.all.size());
-  for (const UplinkPeriod& period : periods.all) {
-    out.bytes(period.table.bytes());
-    period.rows.encode(out);
-    out.signed_vint(period.expires.raw);
-    out.signed_vint(period.deleted.raw);
-    out.unsigned_vint(period.waited_seconds);
-    out.u8(static_cast<uint8_t>(period.state));
-    out.u8(static_cast<uint8_t>((period.is_copy ? kOfCopy : 0) | (period.is_for_columns ? kForColumns : 0) |
-                                (period.spans_shards ? kSpansShards : 0)));
-  }
-  out.unsigned_vint(periods.cursor.shard);
-  out.sized_bytes(periods.cursor.prefix);
-  out.sized_bytes(periods.cursor.position);
-  out.unsigned_vint(periods.missing_columns.size());
-  for (const std::string& name : periods.missing_columns) out.sized_bytes(name);
-  out.unsigned_vint(periods.missing_seconds);
-  out.unsigned_vint(periods.truncated_through.segment.raw);
-  out.unsigned_vint(periods.truncated_through.offset);
-  out.signed_vint(periods.doubted_through.raw);
-  out.sized_bytes(periods.removal_mark);
-  out.unsigned_vint(periods.grace_seconds);
-}
-
-// False: a period has an unknown state.
-bool decode_periods(ByteReader& in, uint8_t version, UplinkPeriods& periods) {
-  bool is_valid = true;
-  each(in, [&] {
-    UplinkPeriod& period = periods.all.emplace_back();
-    for (auto& byte : period.table.raw) byte = in.u8();
-    period.rows = UplinkLosses::decode(in);
-    period.expires = Seconds{in.signed_vint()};
-    period.deleted = Seconds{in.signed_vint()};
-    period.waited_seconds = in.unsigned_vint();
-    period.state = static_cast<UplinkPeriod::State>(in.u8());
-    is_valid = is_valid && period.state <= UplinkPeriod::State::awaits_columns;
-    const uint8_t flags = in.u8();
-    period.is_copy = (flags & kOfCopy) != 0;
-    period.is_for_columns = (flags & kForColumns) != 0;
-    period.spans_shards = (flags & kSpansShards) != 0;
+  if (version < kPeriodsProgressVersion) return;
+  f.list(p.periods, [&f, version](auto& item) {
+    auto& [table, of] = item;
+    f(table, of.all, of.cursor.shard, of.cursor.prefix, of.cursor.position, of.missing_columns, of.missing_seconds);
+    f(of.truncated_through, of.doubted_through);
+    if (version >= kRemovalsProgressVersion) f(of.removal_mark, of.grace_seconds);
   });
-  periods.cursor = {static_cast<uint16_t>(in.unsigned_vint()), text(in), text(in)};
-  each(in, [&] { periods.missing_columns.push_back(text(in)); });
-  periods.missing_seconds = in.unsigned_vint();
-  periods.truncated_through = {SegmentId{in.unsigned_vint()}, in.unsigned_vint()};
-  periods.doubted_through = Timestamp{in.signed_vint()};
-  if (version < kRemovalsProgressVersion) return is_valid;
-  periods.removal_mark = text(in);
-  periods.grace_seconds = in.unsigned_vint();
-  return is_valid;
+}
+
+void restore_uplinks(const EntryRestore& restore) {
+  const CatalogEntries existing = entries_under(restore.existing, kUplinkEntryPrefix);
+  std::vector<std::string>& notes = restore.notes;
+  size_t count = existing.size();
+  for (const auto& [name, bytes] : entries_under(restore.backup, kUplinkEntryPrefix)) {
+    auto uplink = decode_uplink_entry(bytes);
+    if (existing.contains(name)) {
+      notes.push_back("left the existing uplink " + name + " unchanged");
+    } else if (!uplink || uplink->name != name) {
+      notes.push_back("the uplink " + name + " was not restored, because this release cannot read its settings");
+    } else if (count >= kUplinksMax) {
+      notes.push_back("the uplink " + name + " was not restored, because the ring already has " +
+                      counted(count, "uplink"));
+    } else {
+      ++count;
+      uplink->copies = 0;  // or the nodes would repeat the original ring's last `uplink copy`
+      if (restore.active < kUplinkPeriodsFormat && (uplink->adds_columns || uplink->is_append_only)) {
+        uplink->adds_columns = uplink->is_append_only = false;
+        notes.push_back("the uplink " + name + " lost --create-table and --append-only, which need format version " +
+                        to_string(kUplinkPeriodsFormat) + ": run `ringlet ring finalize`, then `ringlet uplink set " +
+                        name + "` with them");
+      }
+      restore.changes.emplace_back(SetEntry{std::string(kUplinkEntryPrefix) + name, encode_uplink_entry(*uplink)});
+      notes.push_back("restored the uplink " + name + (uplink->paused ? ", which is paused" : "") +
+                      ". It forwards only new writes; if its target may lack restored rows, run `ringlet uplink copy " +
+                      name + "`");
+    }
+  }
 }
 
 // After a change of the number of shards, any shard may hold a period's rows.
@@ -160,11 +140,6 @@ void add_doubts(const UplinkPeriods& other, UplinkPeriods& into) {
   if (into.removal_mark != other.removal_mark) into.removal_mark.clear();
 }
 
-Status whole(const ByteReader& in, const char* what) {
-  if (!in.bad() && in.done()) return {};
-  return fail(Errc::corrupt, std::string("metadata.db: the record of ") + what + " is corrupt");
-}
-
 }  // namespace
 
 void UplinkLosses::add(const UplinkLosses& more) {
@@ -174,13 +149,16 @@ void UplinkLosses::add(const UplinkLosses& more) {
 }
 
 void UplinkLosses::encode(ByteWriter& out) const {
-  out.unsigned_vint(rows);
-  out.signed_vint(first.raw);
-  out.signed_vint(last.raw);
+  UplinkLosses copy = *this;
+  Fields fields(out);
+  fields(copy);
 }
 
 UplinkLosses UplinkLosses::decode(ByteReader& in) {
-  return {in.unsigned_vint(), Timestamp{in.signed_vint()}, Timestamp{in.signed_vint()}};
+  UplinkLosses losses;
+  Fields fields(in);
+  fields(losses);
+  return losses;
 }
 
 void UplinkPeriod::add(const UplinkPeriod& more) {
@@ -255,163 +233,42 @@ std::string progress_setting(const std::string& uplink, ShardId shard) {
   return "uplink-progress-" + std::to_string(shard.raw) + "-" + uplink;
 }
 
-Bytes encode_uplinks(const std::vector<UplinkSettings>& all) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.unsigned_vint(all.size());
-  for (const UplinkSettings& one : all) encode(one, out);
-  return bytes;
+EntryKind uplink_entries() {
+  const auto secrets = [](BytesView value, SecretNames& names) {
+    find_secrets<UplinkSettings>(value, entry_fields, names);
+  };
+  return {.prefix = kUplinkEntryPrefix, .find_secrets = secrets, .restore = restore_uplinks, .sends_rows = true};
 }
+
+Bytes encode_uplinks(const std::vector<UplinkSettings>& all) { return encode_record(all, list_fields<UplinkSettings>); }
 
 Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes) {
-  ByteReader in(bytes);
-  std::vector<UplinkSettings> all;
-  if (in.u8() != kVersion) return fail(Errc::invalid, "the uplinks in metadata.db are of another version of Ringlet");
-  each(in, [&] { all.push_back(decode_one(in)); });
-  TRY_STATUS(whole(in, "uplinks"));
-  return all;
+  return decode_record<std::vector<UplinkSettings>>(bytes, list_fields<UplinkSettings>,
+                                                    "metadata.db: the record of uplinks");
 }
 
-Bytes encode_uplink_entry(const UplinkSettings& settings) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  const auto flags =
-      static_cast<uint8_t>((settings.adds_columns ? kAddsColumns : 0) | (settings.is_append_only ? kAppendOnly : 0));
-  out.u8(flags == 0 ? kVersion : kEntryWithFlagsVersion);
-  encode(settings, out);
-  out.big(settings.id);
-  out.sized_bytes(settings.certificate);
-  out.sized_bytes(settings.key);
-  out.unsigned_vint(settings.consistency);
-  out.u8(settings.is_keep_bytes_explicit ? 1 : 0);
-  out.unsigned_vint(settings.copies);
-  for (const UplinkTable& table : settings.tables) {
-    out.unsigned_vint(table.route.key_names.size());
-    for (const std::string& name : table.route.key_names) out.sized_bytes(name);
-  }
-  if (flags != 0) out.u8(flags);
-  return bytes;
-}
+Bytes encode_uplink_entry(const UplinkSettings& settings) { return encode_record(settings, entry_fields); }
 
 Result<UplinkSettings> decode_uplink_entry(BytesView bytes) {
-  ByteReader in(bytes);
-  const uint8_t version = in.u8();
-  if (version != kVersion && version != kEntryWithFlagsVersion)
-    return fail(Errc::invalid, "the uplink's settings were written by another version of Ringlet");
-  UplinkSettings settings = decode_one(in);
-  settings.id = in.big<uint64_t>();
-  settings.certificate = text(in);
-  settings.key = text(in);
-  settings.consistency = static_cast<uint16_t>(in.unsigned_vint());
-  settings.is_keep_bytes_explicit = in.u8() != 0;
-  settings.copies = in.unsigned_vint();
-  for (UplinkTable& table : settings.tables) each(in, [&] { table.route.key_names.push_back(text(in)); });
-  const uint8_t flags = version == kEntryWithFlagsVersion ? in.u8() : 0;
-  settings.adds_columns = (flags & kAddsColumns) != 0;
-  settings.is_append_only = (flags & kAppendOnly) != 0;
-  TRY_STATUS(whole(in, "an uplink's settings"));
-  if (settings.tables.size() > kUplinkTablesMax)
-    return fail(Errc::corrupt, "the uplink's settings have too many tables");
-  if (settings.id == 0 || !is_uplink_name(settings.name) || settings.to.empty() || settings.tables.empty())
-    return fail(Errc::corrupt, "the uplink's settings lack an ID, a valid name, a target or a table");
-  return settings;
+  return decode_record<UplinkSettings>(bytes, entry_fields, "the record of the uplink's settings");
 }
 
-Bytes encode_marks(const std::vector<UplinkMark>& marks) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.unsigned_vint(marks.size());
-  for (const UplinkMark& mark : marks) {
-    out.big(mark.id);
-    out.sized_bytes(mark.store);
-    out.unsigned_vint(mark.copies);
-  }
-  return bytes;
-}
+Bytes encode_marks(const std::vector<UplinkMark>& marks) { return encode_record(marks, list_fields<UplinkMark>); }
 
 Result<std::vector<UplinkMark>> decode_marks(BytesView bytes) {
-  ByteReader in(bytes);
-  if (in.u8() != kVersion) return fail(Errc::invalid, "the uplinks in metadata.db are of another version of Ringlet");
-  std::vector<UplinkMark> marks;
-  each(in, [&] { marks.push_back({in.big<uint64_t>(), text(in), in.unsigned_vint()}); });
-  TRY_STATUS(whole(in, "the ring's uplinks"));
-  return marks;
+  return decode_record<std::vector<UplinkMark>>(bytes, list_fields<UplinkMark>,
+                                                "metadata.db: the record of the ring's uplinks");
 }
 
 Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
-  Bytes bytes;
-  ByteWriter out(bytes);
   const uint8_t ring_version = format < kUplinkPeriodsFormat ? kRingProgressVersion : kRemovalsProgressVersion;
-  out.u8(format < kRingUplinksFormat ? kProgressVersion : ring_version);
-  out.unsigned_vint(progress.shard_count);
-  out.unsigned_vint(progress.cursors.size());
-  for (const auto& [table, at] : progress.cursors) {
-    out.sized_bytes(table);
-    out.unsigned_vint(at.segment.raw);
-    out.unsigned_vint(at.offset);
-  }
-  progress.losses.encode(out);
-  out.unsigned_vint(progress.refused_rows);
-  out.unsigned_vint(progress.waited_seconds.size());
-  for (const auto& [file, seconds] : progress.waited_seconds) {
-    out.unsigned_vint(file.raw);
-    out.unsigned_vint(seconds);
-  }
-  if (format < kRingUplinksFormat) return bytes;
-  out.unsigned_vint(progress.expired_rows);
-  out.unsigned_vint(progress.files.size());
-  for (const auto& [key, file] : progress.files) {
-    out.unsigned_vint(key.first.raw);
-    out.u8(static_cast<uint8_t>((key.second ? kOfCopy : 0) | (file.is_counted ? kCounted : 0)));
-    file.rows.encode(out);
-    out.signed_vint(file.from.raw);
-    out.unsigned_vint(file.position);
-  }
-  if (format < kUplinkPeriodsFormat) return bytes;
-  out.unsigned_vint(progress.periods.size());
-  for (const auto& [table, periods] : progress.periods) {
-    out.sized_bytes(table);
-    encode(periods, out);
-  }
-  return bytes;
+  const uint8_t version = format < kRingUplinksFormat ? kProgressVersion : ring_version;
+  return encode_record(progress, [version](Fields& f, UplinkProgress& p) { progress_fields(f, p, version); });
 }
 
 Result<UplinkProgress> decode_progress(BytesView bytes) {
-  ByteReader in(bytes);
-  UplinkProgress progress;
-  const uint8_t version = in.u8();
-  if (version < kVersion || version > kRemovalsProgressVersion)
-    return fail(Errc::invalid, "how far uplinks are is told by another version of Ringlet");
-  progress.shard_count = static_cast<uint16_t>(in.unsigned_vint());
-  each(in, [&] {
-    std::string table = text(in);
-    const SegmentId segment{in.unsigned_vint()};
-    progress.cursors[std::move(table)] = {segment, in.unsigned_vint()};
-  });
-  progress.losses = UplinkLosses::decode(in);
-  progress.refused_rows = in.unsigned_vint();
-  if (version >= kProgressVersion)
-    each(in, [&] {
-      const FileId file{in.unsigned_vint()};
-      progress.waited_seconds[file] = in.unsigned_vint();
-    });
-  if (version >= kRingProgressVersion) {
-    progress.expired_rows = in.unsigned_vint();
-    each(in, [&] {
-      const FileId file{in.unsigned_vint()};
-      const uint8_t flags = in.u8();
-      progress.files[{file, (flags & kOfCopy) != 0}] = {UplinkLosses::decode(in), Timestamp{in.signed_vint()},
-                                                        in.unsigned_vint(), (flags & kCounted) != 0};
-    });
-  }
-  bool is_valid = true;
-  if (version >= kPeriodsProgressVersion)
-    each(in, [&] { is_valid = decode_periods(in, version, progress.periods[text(in)]) && is_valid; });
-  if (!is_valid) return fail(Errc::corrupt, "metadata.db: a period in an uplink's progress has an unknown state");
-  TRY_STATUS(whole(in, "an uplink's progress"));
-  return progress;
+  const auto list = [](Fields& f, UplinkProgress& p) { progress_fields(f, p, kVersion); };
+  return decode_record<UplinkProgress>(bytes, list, "metadata.db: the record of an uplink's progress");
 }
 
 }  // namespace ringlet

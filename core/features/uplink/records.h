@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/catalog/entry_kind.h"
 #include "core/catalog/format_version.h"
 #include "core/features/uplink/route.h"
 #include "core/storage/log/commit_log.h"
@@ -17,6 +18,8 @@ inline constexpr FormatVersion kUplinkPeriodsFormat{3};
 inline constexpr size_t kUplinkTablesMax = 64;
 inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
 inline constexpr uint16_t kUplinkConsistency = 6;  // LOCAL_QUORUM in the CQL protocol
+
+inline constexpr size_t kUplinksMax = 8;
 
 struct UplinkTable {
   std::string keyspace, table;  // here
@@ -153,6 +156,7 @@ Result<UplinkSettings> decode_uplink_entry(BytesView bytes);
 Bytes encode_marks(const std::vector<UplinkMark>& marks);
 Result<std::vector<UplinkMark>> decode_marks(BytesView bytes);
 
+EntryKind uplink_entries();
 Bytes encode_uplinks(const std::vector<UplinkSettings>& all);
 Result<std::vector<UplinkSettings>> decode_uplinks(BytesView bytes);
 // What each of `shards` goes on from, out of what the shards of the run before have left: a record for each of them. Where there were

@@ -32,8 +32,6 @@ struct UplinkAnswer;
 struct UplinkQuestion;
 struct UplinkShared;
 
-inline constexpr size_t kUplinksMax = 8;  // Invalid
-
 class Uplinks final : public NodeService, private RetentionHold {
  public:
   using SettingsRef = std::shared_ptr<const UplinkSettings>;

@@ -2,6 +2,7 @@
 #include "core/replication/repair/transfer_marks.h"
 
 #include "core/base/checksum.h"
+#include "core/base/fields.h"
 
 namespace ringlet {
 
@@ -13,29 +14,22 @@ uint64_t transfer_key(const std::map<std::string, std::string>& replication, con
   return key;
 }
 
-Bytes encode_transfer_marks(const TransferMarks& marks) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.unsigned_vint(marks.ring.raw);
-  for (const auto& [key, mark] : marks.of_tables) {
-    out.big(key);
-    out.big(mark.next.raw);
-    out.u8(mark.done ? 1 : 0);
-  }
-  return bytes;
+static void transfer_mark_fields(Fields& f, TransferMarks& marks) {
+  f.version(kVersion);
+  f(marks.ring);
+  f.until_end(marks.of_tables, [&f](auto& item) {
+    auto& [key, mark] = item;
+    f.big_endian(key);
+    f.big_endian(mark.next.raw);
+    f(mark.done);
+  });
 }
 
+Bytes encode_transfer_marks(const TransferMarks& marks) { return encode_record(marks, transfer_mark_fields); }
+
 TransferMarks decode_transfer_marks(BytesView bytes) {
-  ByteReader in(bytes);
-  if (in.u8() != kVersion) return {};
-  TransferMarks marks{RingVersion{in.unsigned_vint()}};
-  while (!in.bad() && !in.done()) {
-    TransferMark& mark = marks.of_tables[in.big<uint64_t>()];
-    mark.next = Token{in.big<int64_t>()};
-    mark.done = in.u8() == 1;
-  }
-  return in.bad() ? TransferMarks{} : marks;
+  return decode_record<TransferMarks>(bytes, transfer_mark_fields, "the progress of a transfer")
+      .value_or(TransferMarks{});
 }
 
 }  // namespace ringlet

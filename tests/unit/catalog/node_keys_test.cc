@@ -5,7 +5,7 @@
 
 #include "core/features/backup/backup_job.h"
 #include "core/features/dataset/data_set_entries.h"
-#include "core/features/stored_secrets.h"
+#include "core/features/features.h"
 #include "core/features/uplink/records.h"
 #include "core/membership/key_message.h"
 #include "core/peer/admission.h"
@@ -91,7 +91,7 @@ TEST_SUITE("node_keys") {
                                  {follow.entry_name(), encode_follow(follow)},
                                  {open.entry_name(), encode_follow(open)}};
     std::string names;
-    for (const std::string& name : stored_secrets(entries)) names += name + ";";
+    for (const std::string& name : stored_secrets(entry_kinds(), entries)) names += name + ";";
     CHECK_EQ(names,
              "the client key of uplink cloud;the credentials for backups to s3://b;the credentials for data sets from "
              "s3://d;the encryption key of backups to s3://b;the password of uplink cloud;");

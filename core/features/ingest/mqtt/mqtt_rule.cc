@@ -44,37 +44,39 @@ std::string precedence_of(std::string_view filter) {
   return key;
 }
 
-}  // namespace
-
-Bytes encode_rule(const MqttRule& rule) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kRuleVersion);
-  for (const std::string* text : {&rule.keyspace, &rule.table, &rule.column, &rule.time_member}) out.sized_bytes(*text);
-  out.u8(static_cast<uint8_t>(rule.format));
-  out.u8(static_cast<uint8_t>(rule.unknown));
-  out.unsigned_vint(static_cast<uint64_t>(rule.time_unit_ns));
-  out.u8(static_cast<uint8_t>(rule.level));
-  return bytes;
+void rule_fields(Fields& f, MqttRule& rule) {
+  f.version(kRuleVersion);
+  f(rule.keyspace, rule.table, rule.column, rule.time_member);
+  f.choice(rule.format, PayloadFormat::line);
+  f.choice(rule.unknown, UnknownNames::add);
+  f.as_unsigned(rule.time_unit_ns);
+  f.choice(rule.level, Consistency::all);
+  f.require(rule.time_unit_ns >= 0);
+  f.require(rule.level == Consistency::one || rule.level == Consistency::quorum || rule.level == Consistency::all);
 }
 
+void restore_rules(const EntryRestore& restore) {
+  CatalogEntries entries = restore.existing;
+  for (const MqttRule& rule : rules_in(restore.backup)) {
+    auto entry = plan_new_rule(entries, rule);
+    restore.notes.push_back(entry ? "restored the MQTT rule " + rule.filter
+                                  : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
+    if (!entry) continue;
+    entries.emplace(entry->name, entry->value.value_or(Bytes()));
+    restore.changes.emplace_back(*std::move(entry));
+  }
+}
+
+}  // namespace
+
+EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules}; }
+
+Bytes encode_rule(const MqttRule& rule) { return encode_record(rule, rule_fields); }
+
 Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes) {
-  ByteReader in(bytes);
-  if (const uint8_t version = in.u8(); version != kRuleVersion)
-    return fail(Errc::corrupt,
-                "an MQTT rule has version " + std::to_string(version) + ", and this release reads version 1");
-  MqttRule rule;
+  TRY(MqttRule rule, decode_record<MqttRule>(bytes, rule_fields, "an MQTT rule"));
+  if (!check_filter(filter)) return fail(Errc::corrupt, "an MQTT rule's filter is malformed");
   rule.filter = filter;
-  for (std::string* text : {&rule.keyspace, &rule.table, &rule.column, &rule.time_member}) *text = in.sized_bytes();
-  rule.format = static_cast<PayloadFormat>(in.u8());
-  rule.unknown = static_cast<UnknownNames>(in.u8());
-  rule.time_unit_ns = static_cast<int64_t>(in.unsigned_vint());
-  rule.level = static_cast<Consistency>(in.u8());
-  const bool has_level =
-      rule.level == Consistency::one || rule.level == Consistency::quorum || rule.level == Consistency::all;
-  if (in.bad() || !in.done() || rule.format > PayloadFormat::line || rule.unknown > UnknownNames::add ||
-      rule.time_unit_ns < 0 || !has_level || !check_filter(filter))
-    return fail(Errc::corrupt, "an MQTT rule is malformed");
   return rule;
 }
 

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "core/catalog/catalog_entries.h"
+#include "core/catalog/entry_kind.h"
 #include "core/features/ingest/batch.h"
 #include "core/replication/rules/consistency.h"
 
@@ -30,8 +30,9 @@ struct MqttRule {
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
 };
 
+EntryKind rule_entries();
 Bytes encode_rule(const MqttRule& rule);
-Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes);  // Errc::corrupt
+Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes);
 // In the order in which they are tried: at the first level that differs, a literal comes before a wildcard, and # comes last.
 std::vector<MqttRule> rules_in(const CatalogEntries& entries);
 

@@ -4,6 +4,7 @@
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/dataset/data_set_entries.h"
+#include "core/features/features.h"
 #include "core/features/uplink/uplinks.h"
 
 namespace ringlet {
@@ -144,8 +145,8 @@ TEST_SUITE("remote_backup") {
     const Role admin{.id = RoleId{1}, .name = "admin", .login = true, .superuser = true, .password = "new"};
     state = apply(state, {state.schema->version, {PutRole{admin}}}).value();
     std::vector<std::string> notes;
-    state = apply(state,
-                  plan_settings_restore(manifest_with_roles(), {}, *state.schema, *state.entries, kNewestFormat, notes))
+    state = apply(state, plan_settings_restore(entry_kinds(), manifest_with_roles(), {}, *state.schema, *state.entries,
+                                               kNewestFormat, notes))
                 .value();
     const Access& access = *state.schema->access;
     CHECK_EQ(access.find("admin")->password, "new");
@@ -155,7 +156,8 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(notes.size(), 3);
 
     notes.clear();
-    CHECK(plan_settings_restore(manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {}, kNewestFormat, notes)
+    CHECK(plan_settings_restore(entry_kinds(), manifest_with_roles(), {.request = {.keyspace = "k"}}, {}, {},
+                                kNewestFormat, notes)
               .changes.empty());
     CHECK(notes.front().contains("asks for no password"));
   }
@@ -166,7 +168,7 @@ TEST_SUITE("remote_backup") {
     const BackupManifest backup{.head = {.whole = true}, .entries = {{"uplink/cloud", encode_uplink_entry(uplink)}}};
     for (const FormatVersion active : {kRingUplinksFormat, kUplinkPeriodsFormat}) {
       std::vector<std::string> notes;
-      const CatalogCommand command = plan_settings_restore(backup, {}, {}, {}, active, notes);
+      const CatalogCommand command = plan_settings_restore(entry_kinds(), backup, {}, {}, {}, active, notes);
       REQUIRE_EQ(command.changes.size(), 1);
       const bool can_read = active == kUplinkPeriodsFormat;
       CHECK_EQ(decode_uplink_entry(*std::get<SetEntry>(command.changes[0]).value).value().is_append_only, can_read);
@@ -181,7 +183,7 @@ TEST_SUITE("remote_backup") {
         .head = {.whole = true},
         .entries = {{"uplink/0", uplink_entry("0", 0)}, {"uplink/a", "?"}, {"uplink/b", uplink_entry("b", 0)}}};
     std::vector<std::string> notes;
-    CHECK(plan_settings_restore(backup, {}, {}, full, kNewestFormat, notes).changes.empty());
+    CHECK(plan_settings_restore(entry_kinds(), backup, {}, {}, full, kNewestFormat, notes).changes.empty());
     REQUIRE_EQ(notes.size(), 4);
     CHECK(notes[1].contains("existing uplink 0"));
     CHECK(notes[2].contains("uplink a was not restored"));
