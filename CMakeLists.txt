@@ -42,7 +42,7 @@ ringlet_folder(core/replication/rules LINKS core/catalog)
 ringlet_folder(core/replication WITHOUT rules LINKS core/storage/shard core/peer core/replication/rules)
 ringlet_folder(core/query LINKS core/cql core/catalog/logins core/replication)
 ringlet_folder(core/snapshot LINKS core/query)
-ringlet_folder(core/membership LINKS core/query)
+ringlet_folder(core/membership LINKS core/query thirdparty::sodium)
 ringlet_folder(core/legacy LINKS core/snapshot)
 
 ringlet_folder(core/node/startup LINKS core/query)

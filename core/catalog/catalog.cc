@@ -203,6 +203,19 @@ Task<void> Catalog::store_snapshot() {
   if (co_await local_.snapshot_catalog({state_.schema->version, std::move(snapshot)})) commands_since_snapshot_ = 0;
 }
 
+Task<Status> Catalog::erase_history() {
+  co_await steps_.acquire();
+  Status erased = fail(Errc::busy, "the catalog's last change may not be stored");
+  if (raft_) {
+    Bytes snapshot;
+    ByteWriter out(snapshot);
+    encode_catalog_snapshot(state_, out);
+    erased = co_await local_.erase_catalog_history({state_.schema->version, std::move(snapshot)});
+  }
+  steps_.release();
+  co_return erased;
+}
+
 Task<void> Catalog::carry_out_committed() {
   co_await carrying_out_.acquire();
   is_carrying_out_ = true;

@@ -25,6 +25,16 @@
 
 namespace ringlet {
 
+// May change a message of Raft as it leaves or arrives. False drops it.
+class RaftFilter {
+ public:
+  virtual bool before_send(const NodeId& to, const CatalogState& state, raft::Message& message) = 0;
+  virtual bool after_receive(raft::Message& message) = 0;
+
+ protected:
+  ~RaftFilter() = default;
+};
+
 class Catalog {
  public:
   // Carries a change out on this node: tables made and dropped on every shard, and the snapshot handed to each. The command is durable,
@@ -63,6 +73,8 @@ class Catalog {
   Task<Status> change_members(raft::Members members);  // as raft.h says; Errc::unavailable: another node leads
   // Raft messages for other nodes are dropped, as if the network had lost them.
   void send_only_to(std::function<bool(const NodeId&)> may_send) { may_send_ = std::move(may_send); }
+  void filter_with(RaftFilter& filter) { filter_ = &filter; }  // it outlives stop()
+  Task<Status> erase_history();  // afterwards the directory holds the present state, and nothing of earlier ones
   bool leads() const { return raft_ && raft_->leads(); }
   std::optional<NodeId> leader() const { return leader_; }
   // Waits until the leader changes or a command is committed, at most until the deadline.
@@ -136,6 +148,7 @@ class Catalog {
   Semaphore carrying_out_{1};
 
   std::function<bool(const NodeId&)> may_send_;
+  RaftFilter* filter_ = nullptr;
   bool stopping_ = false;
   Event pace_;        // this node is no longer alone, or stopping_
   size_t heard_ = 0;  // messages that wait for their step

@@ -14,7 +14,8 @@ Result<CatalogEntriesRef> with_entry(const CatalogEntries& entries, const SetEnt
                                    std::to_string(kCatalogEntryNameBytesMax) + " bytes");
   (*next)[change.name] = *change.value;
   size_t bytes = 0;
-  for (const auto& [name, value] : *next) bytes += name.size() + value.size();
+  for (const auto& [name, value] : *next)
+    bytes += name.size() + value.size() - (is_sealed(value) ? kSealedExtraBytes : 0);
   if (bytes > kCatalogEntriesBytesMax)
     return fail(Errc::invalid, "cannot store the setting: the ring's uplinks and other settings would exceed " +
                                    std::to_string(kCatalogEntriesBytesMax >> 10) + " KiB; remove one first");

@@ -27,6 +27,12 @@ inline constexpr size_t kCatalogEntryNameBytesMax = 256;
 inline constexpr size_t kCatalogEntriesBytesMax = size_t{512} << 10;
 inline constexpr FormatVersion kCatalogEntriesFormat{2};
 
+// A witness holds some values encrypted (core/membership/sealed_secrets.h). They count as their plain size, so that it accepts the same
+// commands as the data nodes.
+inline constexpr char kSealedMark = '\xFF';
+inline constexpr size_t kSealedExtraBytes = 41;
+inline bool is_sealed(BytesView value) { return value.size() >= kSealedExtraBytes && value.front() == kSealedMark; }
+
 using CatalogEntries = std::map<std::string, Bytes, std::less<>>;
 using CatalogEntriesRef = std::shared_ptr<const CatalogEntries>;  // immutable and never null
 

@@ -74,16 +74,18 @@ Task<Status> Catalog::take(raft::Input input) {
 }
 
 Task<Bytes> Catalog::hear(PeerRequest request) {
+  bool is_readable = true;
   const auto receive = [&]() -> Task<void> {
     auto message = raft::decode_message(request.bytes);
-    if (message && !stopping_ && heard_ < kRaftHeardMax) {
+    is_readable = !message || filter_ == nullptr || filter_->after_receive(*message);
+    if (message && is_readable && !stopping_ && heard_ < kRaftHeardMax) {
       ++heard_;
       (void)co_await take(raft::Received{request.from, *std::move(message)});
       --heard_;
     }
   };
   co_await run_on(owner_, receive);
-  co_return Bytes(kReceipt);
+  co_return is_readable ? Bytes(kReceipt) : Bytes();
 }
 
 Task<void> Catalog::wait_for_news(Instant deadline) { (void)co_await news_.wait_until(deadline); }
@@ -98,6 +100,7 @@ void Catalog::post(raft::Outgoing outgoing) {
     ByteWriter state(snapshot->state);
     encode_catalog_snapshot(state_, state);
   }
+  if (filter_ != nullptr && !filter_->before_send(outgoing.to, state_, outgoing.message)) return;
   Bytes bytes;
   ByteWriter out(bytes);
   encode_message(outgoing.message, out);

@@ -2,6 +2,7 @@
 #include "core/data/retention_limits.h"
 #include "core/env/run_on.h"
 #include "core/membership/peers.h"
+#include "core/membership/witness_secrets.h"
 #include "core/node/node_parts.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/node/upkeep/disk_failover.h"
@@ -237,6 +238,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps({.start = [&node] { return complete_batches(node); }});
   services.add_steps(background_steps(node, *node.left_batches, [&node] { return node.left_batches->keep(); }));
   services.add_steps(background_steps(node, *node.troubles, [&node] { return node.troubles->keep(); }));
+
+  services.add(std::make_unique<WitnessSecrets>(node.env, *node.local, *node.catalog, *node.logins, node.info));
 
   // Peers can reach the node from here on, and catalog changes can arrive.
   services.add_unowned(*node.membership);

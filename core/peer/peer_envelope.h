@@ -25,6 +25,7 @@ enum class PeerTag : uint8_t {
   backups = 0x83,
   data_sets = 0x84,
   rollups = 0x85,
+  secrets = 0x86,
   keys = 0x8A
 };
 

@@ -4,6 +4,8 @@
 #include "core/base/must.h"
 #include "core/catalog/node_keys.h"
 #include "core/membership/key_message.h"
+#include "core/membership/sealed_secrets.h"
+#include "core/membership/secrets_plan.h"
 #include "core/peer/admission.h"
 
 using namespace ringlet;
@@ -12,8 +14,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const BytesView bytes(reinterpret_cast<const char*>(data), size);
   if (const auto question = decode_question(bytes)) MUST(decode_question(encode_question(*question)).has_value());
   if (const auto answer = decode_answer(bytes)) MUST(encode_answer(*answer).size() <= size);
-  if (const auto key = decode_node_key(bytes)) MUST(decode_node_key(*key_entry({}, *key).value) == *key);
+  if (const auto own = decode_node_key(bytes)) MUST(decode_node_key(*key_entry({}, *own).value) == *own);
   if (const auto ca = decode_listed_authority(bytes)) MUST(decode_listed_authority(*authority_entry(*ca).value) == *ca);
   if (const auto text = decode_key_message(bytes)) MUST(encode_key_message(*text).size() <= size);
+  if (const auto listed = decode_listed_secrets_key(bytes))
+    MUST(decode_listed_secrets_key(encode_listed_secrets_key(*listed)) == *listed);
+  Bytes enveloped = begin_envelope(PeerTag::secrets) + Bytes(bytes);
+  seal_envelope(enveloped);
+  if (const auto message = decode_secrets_message(enveloped))
+    MUST(decode_secrets_message(encode_secrets_message(*message)) == *message);
+  const Bytes key(kSecretsKeyBytes, 'k');
+  MUST(!open_secret(key, "name", bytes) && open_secret(key, "name", seal_secret(key, "name", bytes)) == bytes);
   return 0;
 }

@@ -73,15 +73,7 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
                    "this node has no administrator yet: claim it with the code that it printed at startup. A gateway "
                    "shows it on its monitor and writes it to a claim stick");
   const Role* role = access->find(request.name);
-  const Bytes digest = digest_of(request, role);
-  bool right = false;
-  if (std::ranges::find(source_of(request).known_wrong, digest) == source_of(request).known_wrong.end()) {
-    if (!co_await wait_for_turn(request))
-      co_return fail(Errc::bad_credentials,
-                     "too many wrong passwords " + blamed_for(request) + ": wait a minute, then try again");
-    CO_TRY(right, co_await check(request, role, digest));
-    if (!right) note_wrong(request, digest);
-  }
+  CO_TRY(const bool right, co_await check_within_limits(request, role));
   if (!right) {
     tell_refused(request, "");
     co_return wrong(request.name);
@@ -100,8 +92,27 @@ Task<Result<Identity>> Logins::log_in_here(const LoginRequest& request) {
     source.told = env_.clock.now();
     env_.log.info(kComponent, who_is(request) + " logged in");
   }
-  if (wants_new_hash(same->password, co_await rounds())) co_await renew_hash(*role, request.password);
+  if (!is_sealed(same->password) && wants_new_hash(same->password, co_await rounds()))
+    co_await renew_hash(*role, request.password);
   co_return Identity{same->id, same->name, now->version};
+}
+
+Task<Result<bool>> Logins::check_within_limits(const LoginRequest& request, const Role* role) {
+  const Bytes digest = digest_of(request, role);
+  if (std::ranges::find(source_of(request).known_wrong, digest) != source_of(request).known_wrong.end())
+    co_return false;
+  if (!co_await wait_for_turn(request))
+    co_return fail(Errc::bad_credentials,
+                   "too many wrong passwords " + blamed_for(request) + ": wait a minute, then try again");
+  CO_TRY(const bool right, co_await check(request, role, digest));
+  if (!right) note_wrong(request, digest);
+  co_return right;
+}
+
+Task<Result<bool>> Logins::check_for_witness(const LoginRequest& request) {
+  const AccessRef access = catalog_.schema()->access;
+  if (!access) co_return fail(Errc::unavailable, "this node does not know the ring's roles yet");
+  co_return co_await check_within_limits(request, access->find(request.name));
 }
 
 // --- the first administrator ------------------------------------------------------------------------------------------
@@ -242,6 +253,11 @@ Bytes Logins::digest_of(const LoginRequest& request, const Role* role) const {
   return hmac_sha256(key_, text);
 }
 
+bool Logins::has_sealed_hashes() const {
+  const AccessRef access = catalog_.schema()->access;
+  return access && std::ranges::any_of(access->roles, [](const auto& role) { return is_sealed(role.second.password); });
+}
+
 Task<Result<bool>> Logins::check(const LoginRequest& request, const Role* role, Bytes digest) {
   if (request.password.size() > kPasswordBytesMax || request.name.size() > kRoleNameBytesMax) co_return false;
   std::string stored = role != nullptr ? role->password : std::string();
@@ -250,7 +266,9 @@ Task<Result<bool>> Logins::check(const LoginRequest& request, const Role* role, 
     if (known != known_.end() && same_bytes(known->second, digest)) co_return true;
   }
   const RoleId id = role != nullptr ? role->id : kNobody;
-  CO_TRY(const bool right, co_await check_by_hashing(request, std::move(stored), digest));
+  const bool is_remote = check_sealed_ && has_sealed_hashes();  // for unknown names too, which must look alike
+  CO_TRY(const bool right,
+         co_await (is_remote ? check_sealed_(request) : check_by_hashing(request, std::move(stored), digest)));
   if (known_.size() >= kRolesMax) known_.clear();  // of roles that were dropped
   if (right) known_[id] = digest;
   co_return right;

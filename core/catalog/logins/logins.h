@@ -43,6 +43,12 @@ class Logins {
   Task<Status> claim(std::string code, LoginRequest administrator);
   const std::string& claim_code() const { return claim_code_; }  // for the operator's eyes: printed, never stored
 
+  // A witness holds only sealed hashes, so it has a data node check each password (core/membership/witness_secrets.h). Both are called on
+  // the executor that this was made on. The data node's limits on wrong passwords apply too.
+  using SealedCheck = std::function<Task<Result<bool>>(LoginRequest)>;
+  void check_sealed_with(SealedCheck check) { check_sealed_ = std::move(check); }
+  Task<Result<bool>> check_for_witness(const LoginRequest& request);
+
   // For a role that is made or changed.
   Task<Result<std::string>> hash(std::string password);
 
@@ -61,6 +67,8 @@ class Logins {
   };
 
   Task<Result<Identity>> log_in_here(const LoginRequest& request);
+  Task<Result<bool>> check_within_limits(const LoginRequest& request, const Role* role);
+  bool has_sealed_hashes() const;
   Bytes digest_of(const LoginRequest& request, const Role* role) const;
   Task<Result<bool>> check(const LoginRequest& request, const Role* role, Bytes digest);
   Task<Result<bool>> check_by_hashing(const LoginRequest& request, std::string stored, const Bytes& digest);
@@ -89,6 +97,7 @@ class Logins {
   size_t hashing_ = 0, waiting_ = 0;
   HashingTurns turns_;
   const std::unique_ptr<Rng> dice_;
+  SealedCheck check_sealed_;
   uint32_t rounds_ = 0;
   Semaphore one_change_{1};  // of a password: those who log in wait for one at most
 };

@@ -61,6 +61,7 @@ class SqliteLocalStore final : public LocalStore {
   Task<Status> snapshot_catalog(CatalogRecord snapshot) override {
     return on_local(local_tables::snapshot_catalog, std::move(snapshot));
   }
+  Task<Status> erase_catalog_history(CatalogRecord snapshot) override;
 
  private:
   // Runs `call` on the store's thread and comes back with its answer.
@@ -299,6 +300,20 @@ Status SqliteLocalStore::set_up() {
   manifest_edits_ = manifest.edits;
   TRY(catalog_edits_, local_tables::catalog_edits(*database_));
   return {};
+}
+
+// SQLite zeroes what is deleted (secure_delete), and removes its log when the database is closed.
+Task<Status> SqliteLocalStore::erase_catalog_history(CatalogRecord snapshot) {
+  CO_TRY_STATUS(co_await snapshot_catalog(std::move(snapshot)));
+  const auto erase = [this]() -> Status {
+    Status rewritten = rewrite_schema_log();
+    schema_log_stale_ = !rewritten;
+    TRY_STATUS(std::move(rewritten));
+    const Status copied = database_->execute("PRAGMA wal_checkpoint(RESTART)");
+    database_.reset();
+    return copied ? open_database() : copied;
+  };
+  co_return co_await run_on(env_.local, erase);
 }
 
 Task<Status> SqliteLocalStore::close() {

@@ -124,6 +124,8 @@ class LocalStore {
   };
   virtual Task<Result<Catalog>> catalog() = 0;
   virtual Task<Status> snapshot_catalog(CatalogRecord snapshot) = 0;  // and forget the commands it contains
+  // The same, and then no file keeps the bytes of earlier commands or snapshots.
+  virtual Task<Status> erase_catalog_history(CatalogRecord snapshot) = 0;
   struct RaftLog {
     Bytes raft;  // empty: nothing was ever stored
     std::vector<RaftRecord> entries;

@@ -126,7 +126,8 @@ Status SqliteDatabase::set_up() {
   return execute(
       "PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL;"
       "PRAGMA temp_store=MEMORY; PRAGMA cache_spill=OFF; PRAGMA cache_size=-512; PRAGMA wal_autocheckpoint=256;"
-      "PRAGMA journal_size_limit=1048576; PRAGMA foreign_keys=OFF; PRAGMA trusted_schema=OFF;");
+      "PRAGMA journal_size_limit=1048576; PRAGMA foreign_keys=OFF; PRAGMA trusted_schema=OFF; PRAGMA "
+      "secure_delete=ON;");
 }
 
 Error SqliteDatabase::error(const std::string& doing) {
