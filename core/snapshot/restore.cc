@@ -34,6 +34,12 @@ Task<Result<RestoreReport>> Restore::run() {
   Env& env = parts_.env;
   CO_TRY_STATUS(co_await plan());
   all_.work_->told.step = "check";
+  if (is_download()) {
+    CO_TRY(const bool has_committed, co_await has_committed_download());
+    for (Copy& copy : copies_) copy.made = has_committed;
+    if (has_committed) co_return report();
+    CO_TRY_STATUS(co_await complete_download());
+  }
   const auto check = [&]() -> Task<Status> {
     CO_TRY_STATUS(co_await check_all());
     if (!request_.incomplete) CO_TRY_STATUS(co_await refuse_expired());
@@ -314,15 +320,20 @@ Task<Status> Restore::check(Copy& copy) {
   co_return Status{};
 }
 
-Status Restore::make_room() const {
-  uint64_t wanted = 0;
-  for (const Copy& copy : copies_) wanted += copy.file->bytes;
+Status Restore::make_room() {
+  uint64_t wanted = 0, largest_rewrite = 0;
+  for (const Copy& copy : copies_) {
+    wanted += copy.file->bytes;
+    if (needs_rewrite(copy) || !copy.damage.empty()) largest_rewrite = std::max(largest_rewrite, copy.file->bytes);
+  }
   TRY(const DiskSpace space, parts_.env.disk.space());
   if (request_.replace && parts_.keeps_lost() && is_short_of_space(space))
     return fail(Errc::no_space,
                 "less than an eighth of the disk is free, so no snapshot can be taken of the data that the restore "
                 "would replace. Free some space, or TRUNCATE the tables and restore into them");
-  if (wanted < space.free_bytes) return {};
+  consumes_download_ = is_download() && wanted + wanted / 4 >= space.free_bytes;  // others write meanwhile
+  if (consumes_download_) wanted = largest_rewrite;
+  if (wanted == 0 || wanted < space.free_bytes) return {};
   return fail(Errc::no_space, "the restore needs " + std::to_string(wanted) + " bytes, but only " +
                                   std::to_string(space.free_bytes) + " are free on the disk of the data directory");
 }
@@ -330,6 +341,7 @@ Status Restore::make_room() const {
 Task<Status> Restore::copy_all() {
   for (Copy& one : copies_) {
     CO_TRY_STATUS(one.damage.empty() ? co_await copy(one) : co_await save(one));
+    if (consumes_download_) std::ignore = parts_.env.disk.remove(path_of(*one.file));  // unless it was moved
     ++all_.work_->files_done;
   }
   co_return Status{};
@@ -404,13 +416,13 @@ Task<Status> Restore::copy(Copy& copy) {
       if (report_mismatch) report_mismatch(mismatch);
     };
     const Status copied = co_await copy_once(copy, on_mismatch, counted);
-    if (copied || !differs || attempt == kCopyAttemptsMax) co_return copied;
+    if (copied || !differs || consumes_download_ || attempt == kCopyAttemptsMax) co_return copied;
   }
 }
 
 Task<Status> Restore::copy_once(Copy& copy, std::function<void(const Error&)> on_mismatch, uint64_t& counted) {
   const SnapshotFile& file = *copy.file;
-  const std::string from = path_of(file);
+  CO_TRY(const std::string from, consumes_download_ ? move_download(copy) : Result<std::string>(path_of(file)));
   const bool newest_version = parts_.catalog.format().raw >= kNewestSstablesFormat;
   CO_TRY(const auto adoption, SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest,
                                                                        newest_version, std::move(on_mismatch)}));
@@ -421,7 +433,7 @@ Task<Status> Restore::copy_once(Copy& copy, std::function<void(const Error&)> on
     co_await pace(done - std::exchange(counted, done));
   }
   copy.made = true;
-  all_.written_bytes_ += file.bytes;
+  if (!consumes_download_) all_.written_bytes_ += file.bytes;
   co_return Status{};
 }
 

@@ -47,11 +47,19 @@ class Restore {
   void note_later_writes();
   Status check_places();
   std::string path_of(const SnapshotFile& file) const;
+  // restore_download.cc
+  bool is_download() const;
+  Bytes download_mark() const;
+  Task<Result<bool>> has_committed_download();
+  Task<Status> complete_download();
+  Result<std::string> move_download(const Copy& copy);
+  void note_download_committed(ManifestEdit& edit) const;
+
   Task<Status> check_all();
   Status refuse_damage() const;
   Task<Status> refuse_expired();
   Task<Status> check(Copy& copy);
-  Status make_room() const;
+  Status make_room();
   Task<Status> copy_all();
   Task<Status> copy(Copy& copy);
   Task<Status> copy_once(Copy& copy, std::function<void(const Error&)> on_mismatch, uint64_t& counted);
@@ -98,7 +106,8 @@ class Restore {
   std::vector<RestoreTarget> targets_;
   std::vector<Timestamp> horizons_;  // of retention, by target
   std::vector<Copy> copies_;
-  std::set<Uuid> made_by_;                  // the manifests of the snapshot's files
+  std::set<Uuid> made_by_;  // the manifests of the snapshot's files
+  bool consumes_download_ = false;
   bool backups_lack_ = false;               // something of what was asked for
   std::vector<std::vector<Share>> shares_;  // by shard and target
   std::vector<std::vector<FileId>> held_;   // by target: what tables held that the restore adds to

@@ -122,6 +122,10 @@ class Snapshots {
   // `before_commit`: awaited when all is copied, and nobody has seen anything yet; its error ends the restore.
   using BeforeCommit = std::function<Task<Status>()>;
   Task<Result<RestoreReport>> restore(RestoreRequest request, BeforeCommit before_commit = {});
+  // A downloaded backup for whose copy the disk has no room is moved into place instead. If that restore is interrupted, the next one has
+  // `download` fetch what is gone. Without it, that restore fails with Errc::unavailable.
+  using Download = std::function<Task<Status>(std::string snapshot)>;
+  void download_again_with(Download download) { download_again_ = std::move(download); }
   Task<Result<BackupReport>> backups();
   // Backups from before the snapshot, which needs none of them; "": all that there are. How many runs went.
   Task<Result<uint64_t>> clear_backups(std::string before);
@@ -147,6 +151,7 @@ class Snapshots {
 
   Parts parts_;
   std::optional<SnapshotWork> work_;
+  Download download_again_;
   Event ended_;
   std::atomic<bool> stopping_{false};  // read on the background executor
   std::atomic<uint64_t> written_bytes_ = 0;

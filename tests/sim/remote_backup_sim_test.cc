@@ -5,43 +5,13 @@
 #include "core/features/backup/sealed_object.h"
 #include "core/features/rollup/rollups.h"
 #include "core/features/stores/disk_store.h"
+#include "tests/sim/backup_store_scene.h"
 #include "tests/sim/cql_client.h"
 #include "tests/sim/retention_scene.h"
 #include "tests/sim/ring_scene.h"
 
-namespace ringlet::sim {
+namespace ringlet::sim::backup_store {
 namespace {
-
-constexpr int64_t kBackupRows = 30;
-constexpr const char* kCountRows = "SELECT count(*) FROM k.t";
-
-BackupTarget usb_stick() { return {{.url = "/usb"}, Bytes(kBackupKeyBytes, 'k')}; }
-Table backed_up_table() { return table_of(1, "t", native_type(TypeKind::int_)); }
-std::string insert_row(int64_t k) { return "INSERT INTO k.t (k, v) VALUES (" + std::to_string(k) + ", 1)"; }
-
-void plug_in(NodeDriver& driver, Disk& store) {
-  driver.enable_services().open_store = [&store](const StoreAddress&,
-                                                 const StoreUse&) -> Result<std::unique_ptr<ObjectStore>> {
-    return std::make_unique<DiskStore>(store);
-  };
-}
-
-Task<void> let_pass(const Clock& clock, Duration time) {
-  co_await Executor::current()->sleep_until(clock.now() + time);
-}
-
-Task<Result<BackupOutcome>> run_backup_job(Node& node, BackupKind kind, std::string name, bool incomplete = false) {
-  BackupJob job{
-      .kind = kind, .target = usb_stick(), .request = {.snapshot = std::move(name), .incomplete = incomplete}};
-  CO_TRY(BackupOutcome outcome, co_await node.service<RemoteBackups>().run(std::move(job)));
-  if (!outcome.error.empty()) co_return fail(Errc::io, outcome.error);
-  co_return outcome;
-}
-
-Task<Status> job_status(Node& node, BackupKind kind, std::string name, bool incomplete = false) {
-  CO_TRY_STATUS(co_await run_backup_job(node, kind, std::move(name), incomplete));
-  co_return Status{};
-}
 
 // Reads every byte of every backup without a node, and returns the names of the complete ones.
 Task<std::vector<std::string>> verified_backups(Env& env, Disk& disk) {
@@ -165,8 +135,6 @@ Task<void> cut_scheduled_backup(SimWorld& world, uint64_t cut, bool& was_cut) {
   require_ok(co_await gateway.driver.stop());
 }
 
-Task<void> restore_in_background(Node& node) { (void)co_await job_status(node, BackupKind::restore, "monday"); }
-
 Task<void> cut_remote_restore(SimWorld& world, uint64_t cut, bool& was_cut) {
   BackupGateway gateway(world);
   gateway.driver.options().auto_snapshot_hours = 0;
@@ -200,19 +168,6 @@ void cut_at_every_change(Task<void> (*scenario)(SimWorld&, uint64_t, bool&)) {
   }
   CHECK_GT(cut, 20);
 }
-
-Task<void> found_backed_up_ring(SimCluster& cluster, Disk& store, std::vector<Table> tables) {
-  for (size_t machine = 0; machine < cluster.size(); ++machine) plug_in(cluster.node(machine), store);
-  const bool has_table = !tables.empty();
-  co_await cluster.found(std::move(tables));
-  for (size_t machine = 1; machine < cluster.size(); ++machine) co_await cluster.join(machine);
-  if (cluster.size() > 1) co_await settle(cluster, cluster.size());
-  for (int64_t k = 0; has_table && k < kBackupRows; ++k)
-    MUST(co_await cluster.query(0, insert_row(k), Consistency::one));
-}
-
-Task<Status> back_up_monday(Node& node) { return job_status(node, BackupKind::backup, "monday"); }
-Task<Status> restore_monday(Node& node) { return job_status(node, BackupKind::restore, "monday"); }
 
 Task<void> back_up_ring(SimCluster& cluster, DiskState& image) {
   SimDisk store(cluster.scheduler, cluster.rng, {});
@@ -518,4 +473,4 @@ TEST_SUITE("remote_backup_sim") {
   }
 }
 
-}  // namespace ringlet::sim
+}  // namespace ringlet::sim::backup_store

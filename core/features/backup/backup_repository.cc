@@ -8,6 +8,7 @@
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/snapshot/snapshot_folder.h"
+#include "core/storage/metadata/disk_reserve.h"
 #include "core/storage/sstable/sstable.h"
 
 namespace ringlet {
@@ -49,12 +50,15 @@ bool is_wanted(const SnapshotFile& file, const Schema& schema, const RestoreRequ
   return table && is_requested(*table, request);
 }
 
-// A restore copies what was downloaded, so it needs the space twice.
-Status check_space(Disk& disk, uint64_t to_download, uint64_t total) {
+// The backed-up node may have used its reserve, so this one may too.
+Status check_space(Disk& disk, uint64_t to_download, bool may_use_reserve) {
   TRY(const DiskSpace space, disk.space());
-  if (to_download + total < space.free_bytes) return {};
-  return fail(Errc::no_space, "the restore needs " + byte_size(to_download + total) + " on this node, but only " +
-                                  byte_size(space.free_bytes) +
+  uint64_t usable = space.free_bytes;
+  if (const auto reserve = disk.open(DiskReserve::kFile, OpenMode::read); reserve && may_use_reserve)
+    usable += (*reserve)->size_now().value_or(0);
+  if (to_download == 0 || to_download < usable) return {};
+  return fail(Errc::no_space, "the restore needs " + byte_size(to_download) + " on this node, but only " +
+                                  byte_size(usable) +
                                   " are free: free some space, use a larger disk, or restore one table at a time");
 }
 
@@ -423,7 +427,12 @@ Task<Status> BackupRepository::download_file(std::string path, std::vector<Piece
   const std::string partial = path + ".partial";
   CO_TRY_STATUS(disk.make_directory(path.substr(0, path.rfind('/'))));
   CO_TRY(const auto local, disk.open(partial, OpenMode::create_or_open));
-  const Sink write = [&local](uint64_t offset, BytesView content) { return local->write_now(offset, content); };
+  const Sink write = [&](uint64_t offset, BytesView content) {
+    Status written = local->write_now(offset, content);
+    const bool is_full = !written && written.error().code == Errc::no_space;
+    return is_full && parts_.reserve != nullptr && parts_.reserve->release() ? local->write_now(offset, content)
+                                                                             : written;
+  };
   for (const Piece& piece : pieces) {
     CO_TRY_STATUS(co_await next_step());
     CO_TRY_STATUS(read_piece(piece, write));
@@ -493,7 +502,7 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
     }
     own[i] = std::move(wanted);
   }
-  CO_TRY_STATUS(check_space(disk, to_download, total));
+  CO_TRY_STATUS(check_space(disk, to_download, parts_.reserve != nullptr));
   parts_.progress->bytes = total;
 
   // The snapshot has no files of its own and is finished first, because a start removes unfinished ones.

@@ -17,6 +17,8 @@
 
 namespace ringlet {
 
+class DiskReserve;
+
 struct TransferProgress {
   std::atomic<uint64_t> bytes = 0, bytes_done = 0;
 };
@@ -39,6 +41,7 @@ class BackupRepository {
     const BackupTarget& target;
     const std::atomic<bool>& cancelled;
     TransferProgress* progress = nullptr;  // set for a job
+    DiskReserve* reserve = nullptr;        // which a download may use up; null: it may not
   };
   explicit BackupRepository(Parts parts) : parts_(parts) {}
 

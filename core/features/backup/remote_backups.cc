@@ -110,12 +110,14 @@ Task<Status> RemoteBackups::start() {
   const auto stored = co_await node_.local().setting(kAgesSetting);
   ages_ = decode_schedule_ages(stored.value_or(std::nullopt).value_or("")).value_or(AgesBySchedule{});
   aged_at_ = ages_stored_at_ = node_.env().clock.now();
+  node_.snapshots().download_again_with([this](std::string snapshot) { return download_again(std::move(snapshot)); });
   supervisor_.start(PeriodicTask::FirstRun::after_pause);
   worker_.start(PeriodicTask::FirstRun::after_pause);
   co_return Status{};
 }
 
 Task<void> RemoteBackups::stop() {
+  node_.snapshots().download_again_with({});
   supervisor_.stop();
   worker_.stop();
   is_abandoned_ = true;
@@ -144,8 +146,9 @@ bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().l
 
 // Requests use Env::asked, so that they do not queue behind a job's transfer.
 Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work) {
-  const bool is_job = use == Use::job;
-  StoreUse how{.creates_directory = use == Use::write, .cancelled = is_job ? &is_abandoned_ : &supervisor_.stop_flag()};
+  const bool is_job = use == Use::job || use == Use::repeated_download;
+  StoreUse how{.creates_directory = use == Use::write,
+               .cancelled = use == Use::job ? &is_abandoned_ : &supervisor_.stop_flag()};
   if (is_job)
     how.retry_seconds = kJobRetrySeconds;
   else
@@ -153,11 +156,28 @@ Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use,
   const auto open_and_work = [](RemoteBackups& self, const BackupTarget& to, StoreUse with, TransferProgress* progress,
                                 const RepositoryWork& what) -> Task<Status> {
     CO_TRY(const auto store, self.open_(to.store, with));
-    BackupRepository repository({self.node_.env(), *store, to, *with.cancelled, progress});
+    BackupRepository repository(
+        {self.node_.env(), *store, to, *with.cancelled, progress, &self.node_.local().reserve()});
     co_return co_await what(repository);
   };
   const auto there = [&] { return open_and_work(*this, target, how, is_job ? &progress_ : nullptr, work); };
   co_return co_await run_on(is_job ? transfers_ : node_.env().asked, there);
+}
+
+// The restore's commit waits for this, whatever the job still expects of this node.
+Task<Status> RemoteBackups::download_again(std::string snapshot) {
+  const Entered entered(requests_);
+  const auto job = job_in(*node_.catalog().entries());
+  if (!job || job->snapshot_name() != snapshot) co_return Status{};  // the restore reports the absent files
+  const auto download = [&job, self = node_.info().host_id](BackupRepository& repository) -> Task<Status> {
+    CO_TRY_STATUS(co_await repository.download(*job, self));
+    co_return Status{};
+  };
+  const RepositoryWork work = download;
+  const Status done = co_await with_repository(job->target, Use::repeated_download, work);
+  if (done || supervisor_.is_stopping()) co_return done;
+  co_return fail(Errc::io, "the restore was interrupted, and the backup's files could not be downloaded again: " +
+                               done.error().detail);
 }
 
 // --- the catalog --------------------------------------------------------------------------------------------------------

@@ -54,7 +54,7 @@ class RemoteBackups final : public Service {
   std::vector<std::string> problems() const;  // of schedules that fail or are overdue
 
  private:
-  enum class Use : uint8_t { read, write, job };
+  enum class Use : uint8_t { read, write, job, repeated_download };
   using RepositoryWork = std::function<Task<Status>(BackupRepository&)>;
   using Plan = std::function<Result<std::vector<CatalogChange>>(const Schema&, const CatalogEntries&)>;
   using JobEdit = std::function<void(BackupJob&)>;
@@ -79,6 +79,8 @@ class RemoteBackups final : public Service {
   Task<void> work();
   Task<void> remove_old_snapshots(std::string current);
   Task<Result<BackupCounts>> transfer(const BackupJob& job);
+  Task<Status> download_again(std::string snapshot);
+  Task<Result<bool>> can_repair_instead(const BackupJob& job, const BackupHead& head);
   Task<Status> take_snapshot(const BackupJob& job);
   Task<Status> conclude(const BackupJob& job);
   Task<Result<bool>> commit_backup(const BackupJob& job, BackupOutcome& outcome);  // true: it deleted a manifest

@@ -6,7 +6,9 @@
 #include "core/env/run_on.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/restore_mapping.h"
+#include "core/membership/repairs.h"
 #include "core/node/node.h"
+#include "core/replication/rules/placement.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
 
@@ -236,6 +238,24 @@ Task<Result<bool>> RemoteBackups::commit_removal(const BackupJob& job, BackupOut
   co_return true;
 }
 
+// Whether each node has downloaded one part, and each keyspace has one replica or one on every node. Sending each part to the others would
+// then fill their disks with what they have already, so a repair exchanges only the differences.
+Task<Result<bool>> RemoteBackups::can_repair_instead(const BackupJob& job, const BackupHead& head) {
+  const RingRef ring = co_await node_.catalog().ring();
+  if (!ring || head.nodes.size() != job.workers.size()) co_return false;
+  const auto read = [&] { return read_snapshot(node_.env().disk, job.snapshot_name()); };
+  CO_TRY(const SnapshotManifest downloaded, co_await run_on(node_.env().background, read));
+  const SchemaRef schema = node_.catalog().schema();
+  for (const auto& [name, saved] : downloaded.schema->keyspaces) {
+    if (!job.request.keyspace.empty() && name != job.request.keyspace) continue;
+    const KeyspaceRef existing = schema->keyspace(job.request.as_keyspace.empty() ? name : job.request.as_keyspace);
+    const Placement placement(ring, (existing ? existing : saved)->replication);
+    for (const Placement::Range& range : placement.ranges())
+      if (range.owners != job.workers.size() && range.owners != 1) co_return false;
+  }
+  co_return true;
+}
+
 Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& outcome) {
   BackupManifest manifest;
   const RepositoryWork read = [&](BackupRepository& repository) {
@@ -249,7 +269,9 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   const SchemaRef before = node_.catalog().schema();
   RestoreRequest request = job.request;
   request.snapshot = job.snapshot_name();
-  request.to_all_replicas = head.nodes.size() != job.workers.size() || foreign_nodes(head, job) > 0;
+  const bool is_other_ring = head.nodes.size() != job.workers.size() || foreign_nodes(head, job) > 0;
+  const bool repairs = is_other_ring && (co_await can_repair_instead(job, head)).value_or(false);
+  request.to_all_replicas = is_other_ring && !repairs;
   auto restored = co_await node_.ring_snapshots().restore(request);
   // After a restart the ring may still be finishing this same restore, or the other nodes may not have been seen yet.
   for (int tries = 1; !restored && (is_conflict(restored.error().code) || restored.error().code == Errc::unavailable) &&
@@ -273,6 +295,13 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   outcome.missing = restored->report.missing;
   outcome.missing.insert(outcome.missing.end(), job.outcome.missing.begin(), job.outcome.missing.end());
   outcome.notes = restored->report.notes;
+  for (const SnapshotTable& restored_table : restored->report.tables) {
+    const TableRef table = node_.catalog().schema()->table(restored_table.id);
+    if (!repairs || !table || node_.repairs() == nullptr) continue;
+    if (const auto compared = co_await node_.repairs()->repair(table); !compared)
+      outcome.missing.push_back("rows of " + table->keyspace + "." + table->name +
+                                " on some replicas, until `ringlet repair` succeeds: " + compared.error().detail);
+  }
   for (const std::string& reason : restored->report.left_out) outcome.notes.push_back(reason);
   if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
     outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");
@@ -294,7 +323,10 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
     co_return fail(done.error().code,
                    "the tables were restored, but roles and uplinks were not: " + done.error().detail);
   outcome.notes.insert(outcome.notes.end(), notes.begin(), notes.end());
-  co_return Status{};
+  if (outcome.missing.empty() || job.request.incomplete) co_return Status{};
+  const size_t others = outcome.missing.size() - 1;
+  co_return fail(Errc::io, "the backup was restored only in part. It is missing " + outcome.missing.front() +
+                               (others == 0 ? "" : "; and " + counted(others, "more part")));
 }
 
 }  // namespace ringlet
