@@ -35,6 +35,13 @@ class RaftFilter {
   ~RaftFilter() = default;
 };
 
+// What the peers' statuses say of Raft (core/membership/fence.h).
+enum class RaftCalm : uint8_t {
+  busy,
+  settled,  // this node agrees with its leader, or as the leader with every member
+  calm,     // and has done so for some seconds, in which all peers have responded
+};
+
 class Catalog {
  public:
   // Carries a change out on this node: tables made and dropped on every shard, and the snapshot handed to each. The command is durable,
@@ -75,6 +82,8 @@ class Catalog {
   void send_only_to(std::function<bool(const NodeId&)> may_send) { may_send_ = std::move(may_send); }
   void filter_with(RaftFilter& filter) { filter_ = &filter; }  // it outlives stop()
   Task<Status> erase_history();  // afterwards the directory holds the present state, and nothing of earlier ones
+  void rest_by(std::function<RaftCalm()> calm) { calm_ = std::move(calm); }  // is asked at each tick
+  bool leads_and_ticks() const;                                              // false while a step hangs on the disk
   bool leads() const { return raft_ && raft_->leads(); }
   std::optional<NodeId> leader() const { return leader_; }
   // Waits until the leader changes or a command is committed, at most until the deadline.
@@ -148,6 +157,8 @@ class Catalog {
   Semaphore carrying_out_{1};
 
   std::function<bool(const NodeId&)> may_send_;
+  std::function<RaftCalm()> calm_;
+  Instant ticked_at_{};
   RaftFilter* filter_ = nullptr;
   bool stopping_ = false;
   Event pace_;        // this node is no longer alone, or stopping_

@@ -14,7 +14,8 @@ namespace {
 
 constexpr const char* kReceipt = "\1";
 constexpr int64_t kHandOverEverySeconds = 4;
-constexpr uint64_t kTicksBetweenPings = 20, kTicksBetweenHistoryWrites = 10;
+constexpr uint64_t kTicksBetweenPings = 20, kTicksBetweenCalmPings = 600, kTicksBetweenHistoryWrites = 10;
+constexpr Duration kTickOverdueAfter = millis(700);
 constexpr const char* kPing = "?";  // no Raft message, so it only gets a receipt
 
 // Each of the other voters in turn, since one may be dead, or as new as this node. None for most of the time, in which the ring can work.
@@ -43,8 +44,10 @@ Task<void> Catalog::stop() {
 // A node that is alone needs no time: it is woken when somebody else becomes a member.
 Task<void> Catalog::keep_time() {
   for (uint64_t ticks = 0; !stopping_; ++ticks) {
+    const bool is_calm = calm_ && calm_() == RaftCalm::calm;
     // Followers send each other nothing until an election, and opening a connection to a distant witness would then take too long.
-    if (ticks % kTicksBetweenPings == 0 && state_.ring && state_.ring->witness() && !leads())
+    if (ticks % (is_calm ? kTicksBetweenCalmPings : kTicksBetweenPings) == 0 && state_.ring && state_.ring->witness() &&
+        !leads())
       for (const NodeId& voter : members_.voters)
         if (voter != self_ && voter != leader_ && (!may_send_ || may_send_(voter)))
           behind_.spawn(deliver(voter, kPing));
@@ -53,11 +56,16 @@ Task<void> Catalog::keep_time() {
       continue;
     }
     const bool woken = co_await pace_.wait_until(env_.clock.now() + millis(kRaftTickMillis));
-    if (!woken) (void)co_await take(raft::Tick{});
+    // A leader goes on with its heartbeats until the followers have had time to see that they may rest.
+    const bool rests = calm_ && !is_frozen() && calm_() >= (leads() ? RaftCalm::calm : RaftCalm::settled);
+    if (!woken) std::ignore = co_await take(rests ? raft::Input(raft::Rest{}) : raft::Input(raft::Tick{}));
+    ticked_at_ = env_.clock.now();
     if (ticks % kTicksBetweenHistoryWrites == 0 && history_stored_through_ != history_.newest().applied.index)
       behind_.spawn(store_history());
   }
 }
+
+bool Catalog::leads_and_ticks() const { return leads() && env_.clock.now() - ticked_at_ < kTickOverdueAfter; }
 
 // After a failure the next entry tries again. Until then, a restart only forgets some positions that could have shown a divergence.
 Task<void> Catalog::store_history() {

@@ -21,6 +21,10 @@ Bytes encode_check_in(const CheckIn& message) {
   out.u8((message.is_clock_trusted ? 1 : 0) | (message.is_clock_confirmed ? 2 : 0));
   encode_epoch(message.epoch, out);
   if (message.status) encode_member_status(*message.status, out);
+  if (message.status && !(message.heartbeat.empty() && message.version.empty())) {
+    out.sized_bytes(message.heartbeat);
+    out.sized_bytes(message.version);
+  }
   seal_envelope(bytes);
   return bytes;
 }
@@ -46,6 +50,10 @@ Result<CheckIn> decode_check_in(BytesView bytes) {
   message.is_clock_confirmed = (flags & 2) != 0;
   TRY(message.epoch, decode_epoch(in));
   if (!in.done()) message.status = decode_member_status(in);
+  if (!in.done()) {
+    message.heartbeat = in.sized_bytes();
+    message.version = in.sized_bytes();
+  }
   if (in.bad() || message.kind > CheckIn::Kind::reply || message.standing > Standing::clone ||
       std::max(message.address.size(), message.twin.size()) > kAddressBytesMax)
     return malformed();

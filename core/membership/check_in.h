@@ -1,11 +1,12 @@
-// CheckIn: the message with which a node asks a peer whether it may act as a member, and the peer's reply.
+// CheckIn: the one periodic message between members. With it a node asks a peer whether it may act as a member, and both tell their epoch,
+// clock and progress. It also carries a heartbeat and the peer's release.
 //
-// It is apart from the heartbeat, whose layout is fixed until a ring is finalized. Release 0.1.0 rejects a check-in as a message of an
-// unknown version. A later release may append fields, which the decoder skips.
+// Release 0.1.0 rejects a check-in as a message of an unknown version, and 0.2.0 reads it up to the epoch. A later release may append
+// fields, which the decoder skips.
 //
 // Message: u32 checksum of what follows (little-endian, seeded with the tag), u8 tag 0x7e, u8 kind, u8 standing, 8 bytes run (big-endian),
 // sized address, sized twin, vint ring version, vint catalog version, signed vint wall clock, u8 flags (bit 0 it is trusted, 1 confirmed),
-// the epoch (epoch.h), [the status (member_status.h)].
+// the epoch (epoch.h), [the status (member_status.h), [sized heartbeat, sized version]].
 #pragma once
 
 #include "core/catalog/ring.h"
@@ -42,6 +43,9 @@ struct CheckIn {
   Epoch epoch{};
   bool is_clock_confirmed = false;  // it is trusted, and still shows the time that a trusted majority had
   std::optional<MemberStatus> status{};
+  // Only beside a status; empty: none. A request has a greeting, and its reply the response to that (core/replication/rpc/heartbeat.h) and
+  // a NodeVersion (version_messages.h).
+  Bytes heartbeat{}, version{};
   bool operator==(const CheckIn&) const = default;
 };
 

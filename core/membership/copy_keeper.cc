@@ -1,4 +1,4 @@
-// The partner gets heartbeats of its own from here, so that a slow link to the witness does not delay a takeover.
+// In doubt the partner gets heartbeats of its own from here, so that a slow link to the witness does not delay a takeover.
 #include "core/membership/copy_keeper.h"
 
 #include "core/base/planted.h"
@@ -66,7 +66,9 @@ Task<void> CopyKeeper::run() {
 }
 
 Task<PairFacts> CopyKeeper::observe(const Ring& ring, NodeId partner) {
-  const auto known = co_await replicas_.detector().heartbeat(partner);
+  FailureDetector& detector = replicas_.detector();
+  const bool is_at_rest = lagging_node(ring) == nullptr && ready_at_ != kNever;
+  const auto known = co_await (is_at_rest ? detector.current_heartbeat(partner) : detector.heartbeat(partner));
   const PeerHealth& health = replicas_.health();
   const RingMember& member = replicas_.member();
   const std::optional<bool> serves = health.serves_clients(partner);

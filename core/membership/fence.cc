@@ -13,7 +13,7 @@ namespace ringlet {
 namespace {
 
 constexpr const char* kRemovedSetting = "removed-from-ring";  // the text of the reason
-constexpr Duration kTickEvery = millis(500), kCheckInEvery = seconds(1), kCheckInTimeout = seconds(1);
+constexpr Duration kTickEvery = millis(500), kCheckInTimeout = seconds(1);
 constexpr Duration kCheckAgainAfter = millis(110);
 // Peers need two missed heartbeats before a node can be removed.
 constexpr int64_t kLeaseMicros = 1'800'000;
@@ -54,6 +54,7 @@ Fence::Fence(const HistoryGuard::Parts& parts, RingMember& member)
       gates_(env_.shards.size()),
       task_(env_.clock, kTickEvery, [this] { return tick(); }) {
   member.fence = this;
+  catalog_.rest_by([this] { return raft_calm(); });
   catalog_.send_only_to([this](const NodeId& peer) { return may_send_raft(peer); });
 }
 
@@ -109,11 +110,12 @@ Task<void> Fence::tick() {
     task_.run_by(announce_again_at_);
   const Sighting own = history_.own();
   const RingRef ring = replicas_->ring();
+  const bool is_calm = raft_calm() == RaftCalm::calm;
   for (const NodeId& id : peers_to_ask()) {
     const Peer& peer = peers_[id];
     const auto index = ring->find(id);
     const bool has_news = peer.told != own && index && !ring->node(*index).is_witness();
-    if (!peer.is_checking && (!peer.is_open || now >= peer.check_at || (announces && has_news)))
+    if (!peer.is_checking && (!peer.is_open || is_due(id, is_calm) || (announces && has_news)))
       checks_.spawn(check_periodically(id));
   }
   checks_.spawn(history_.store());
@@ -121,9 +123,9 @@ Task<void> Fence::tick() {
 
 Task<void> Fence::check_periodically(NodeId peer) {
   peers_[peer].is_checking = true;
-  peers_[peer].check_at = env_.clock.now() + kCheckInEvery;
+  peers_[peer].asked_at = env_.clock.now();
   peers_[peer].told = history_.own();
-  (void)co_await ask(peer, CheckIn::Kind::request, env_.clock.now() + kCheckInTimeout);
+  (void)co_await ask(peer, CheckIn::Kind::request, env_.clock.now() + kCheckInTimeout, peers_[peer].is_open);
   peers_[peer].is_checking = false;
 }
 
@@ -209,12 +211,16 @@ Task<Status> Fence::check_in(NodeId peer) {
   co_return co_await run_on(*env_.shards.front(), check);
 }
 
-Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
+Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline, bool with_heartbeat) {
   const auto closed = [] { return fail(Errc::unavailable, "the two nodes do not accept each other as members"); };
   if (replicas_ == nullptr || !stop_reason_.empty() || epoch_.lost.contains(id)) co_return closed();
   const Instant sent = env_.clock.now();
-  auto bytes = co_await env_.net.call(id, Traffic::data, encode_check_in(own_message(kind, id)), deadline);
+  CheckIn request = own_message(kind, id);
+  if (with_heartbeat) request.heartbeat = replicas_->detector().greeting_for(id);
+  auto bytes = co_await env_.net.call(id, Traffic::data, encode_check_in(request), deadline);
   Peer& peer = peers_[id];
+  if (!bytes && with_heartbeat && peer.current) checks_.spawn(record_response(id, fail(bytes.error())));
+  if (!bytes || with_heartbeat) peer.current.reset();
   const bool is_reached =
       bytes || bytes.error().code == Errc::unauthorized || bytes.error().payload.get<ConnectionRefused>() != nullptr;
   peer.unreached = is_reached ? 0 : std::min(peer.unreached + 1, kUnreachedUntilCutOff);
@@ -229,6 +235,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
   if (is_check_in(*bytes)) {
     CO_TRY(const CheckIn reply, decode_check_in(*bytes));
     if (sent >= peer.reached_at) {
+      if (peer.run != reply.run) peer.current.reset();
       peer.run = reply.run;
       peer.address = reply.address;
       peer.reached_at = sent;
@@ -238,6 +245,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline) {
     // A node that starts while part of the majority is down learns its time from one that remembers it.
     if (reply.is_clock_confirmed && !env_.clock.ring_time()) env_.clock.set_ring_time(reply.wall);
     if (kind == CheckIn::Kind::probe) co_return Status{};
+    if (with_heartbeat) take_heartbeat(id, reply);
     co_await take_reply(id, reply);
   } else {  // release 0.1.0
     peer.run = 0;
@@ -275,7 +283,7 @@ void Fence::compare_histories(const NodeId& peer, const CheckIn& message) {
   history_.compare(peer, message.status);
   peers_[peer].compared_at = env_.clock.now();
   history_.review_votes(was_paused());
-  if (is_first) peers_[peer].check_at = {};  // the peer records this run only from a message that says so
+  if (is_first) peers_[peer].asked_at = {};  // the peer records this run only from a message that says so
 }
 
 bool Fence::has_running_majority() const {

@@ -1,4 +1,4 @@
-// Fence: keeps a node that may be wrong from doing harm. It checks in with every peer once a second (check_in.h), and so learns whether it
+// Fence: keeps a node that may be wrong from doing harm. It checks in with every peer periodically (check_in.h), and so learns whether it
 // was removed, whether it is a clone, whether the ring was recovered, and what time the ring has. history_guard.h
 // judges the rest of those messages.
 //
@@ -10,12 +10,14 @@
 //   - a removal is stored, so the node does not serve after a restart without peers. Being a clone lasts for this run only
 //   - a recovery does not stop a node whose side has a leader and most of the ring's nodes
 // Used on shard 0's executor, except where a function says otherwise. fence_answers.cc has the side that judges the peers.
+// fence_status.cc has the pace of check-ins, and what they spare a calm ring: heartbeats of their own, polls of versions, and Raft's ticks.
 #pragma once
 
 #include "core/catalog/catalog.h"
 #include "core/env/periodic_task.h"
 #include "core/membership/check_in.h"
 #include "core/membership/history_guard.h"
+#include "core/membership/version_messages.h"
 #include "core/replication/peer_fence.h"
 #include "core/replication/replicas.h"
 
@@ -42,6 +44,10 @@ class Fence final : public PeerFence {
   }
   Task<void> verify_with(NodeId peer, Instant deadline) override;
   Task<void> announce_progress() override;
+  bool has_current_status(const NodeId& peer) const override { return current_status(peer) != nullptr; }
+
+  void report_version(const NodeVersion& own) { own_version_ = &own; }  // it outlives the fence
+  std::optional<NodeVersion> version_of(const NodeId& peer) const;      // none without a current status
 
   // On any shard's executor: whether a request must go to answer() instead of its usual receiver.
   bool intercepts(ShardId shard, const PeerRequest& request) const;
@@ -71,12 +77,18 @@ class Fence final : public PeerFence {
     bool is_stopped = false;
     bool operator==(const Gate&) const = default;
   };
+  struct CurrentStatus {
+    MemberStatus member;
+    std::optional<NodeVersion> version;
+  };
   struct Peer {
     bool is_open = false, is_checking = false;
-    Instant check_at{}, compared_at{};
-    int failures = 0;                       // check-ins in a row without a reply; counted up to 2
-    Sighting told{};                        // of this node, in the last request
-    int unreached = 0;                      // check-ins in a row that did not reach its machine; counted up to 2
+    Instant asked_at{}, compared_at{};  // the first is of the last periodic check-in, or zero to have one sent now
+    std::optional<CurrentStatus>
+        current;        // from its reply to that, if it had a heartbeat's response; none after any failure
+    int failures = 0;   // check-ins in a row without a reply; counted up to 2
+    Sighting told{};    // of this node, in the last request
+    int unreached = 0;  // check-ins in a row that did not reach its machine; counted up to 2
     std::optional<int64_t> wall_offset_us;  // its machine's clock minus Clock::now(); none while it does not reply
     bool is_clock_trusted = false;
     // The process that replied to the request sent at `reached_at`.
@@ -95,7 +107,7 @@ class Fence final : public PeerFence {
   Task<void> check_after_pause();
   Task<void> check_until(NodeId peer, Instant deadline);
   Task<void> check_periodically(NodeId peer);
-  Task<Status> ask(NodeId peer, CheckIn::Kind kind, Instant deadline);
+  Task<Status> ask(NodeId peer, CheckIn::Kind kind, Instant deadline, bool with_heartbeat = false);
   Task<void> take_reply(NodeId peer, const CheckIn& reply);
   Task<void> follow_epoch(NodeId peer, const CheckIn& message);
   Task<void> take_rejection(NodeId peer, const CheckIn& reply);
@@ -107,6 +119,16 @@ class Fence final : public PeerFence {
   Task<void> publish();
   CheckIn own_message(CheckIn::Kind kind, const NodeId& peer) const;
   std::vector<NodeId> peers_to_ask() const;
+
+  // fence_status.cc
+  bool is_witness_link(const NodeId& peer) const;
+  bool is_due(const NodeId& peer, bool is_calm) const;
+  const CurrentStatus* current_status(const NodeId& peer) const;
+  void take_heartbeat(const NodeId& peer, const CheckIn& reply);
+  Task<void> record_response(NodeId peer, Result<Bytes> response);
+  Task<void> add_heartbeat(NodeId peer, Bytes greeting, Instant deadline, CheckIn& reply);
+  bool is_settled() const;
+  RaftCalm raft_calm();
 
   // fence_answers.cc
   Task<Bytes> answer_here(const PeerRequest& request);
@@ -131,6 +153,8 @@ class Fence final : public PeerFence {
   std::optional<Instant> had_leader_at_;
   std::optional<Rival> rival_;
   Instant announce_again_at_{};
+  const NodeVersion* own_version_ = nullptr;
+  Instant calm_from_ = kNever;
   bool announces_ = false;
   std::string stop_reason_;
   std::map<std::string, Instant> reports_;  // when each was last true

@@ -52,7 +52,9 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
       twin = std::exchange(peers_[node].clone_address, {});
       compare_histories(node, *asked);
       if (peers_[node].run != asked->run) {  // it has restarted, and Raft waits for its reply
-        peers_[node].check_at = {};
+        peers_[node].asked_at = {};
+        peers_[node].current.reset();
+        calm_from_ = kNever;
         task_.wake();
       }
       co_await publish();
@@ -61,6 +63,8 @@ Task<Bytes> Fence::answer_here(const PeerRequest& request) {
   CheckIn reply = own_message(CheckIn::Kind::reply, node);
   reply.standing = standing;
   reply.twin = std::move(twin);
+  if (is_request && standing == Standing::member && !asked->heartbeat.empty())
+    co_await add_heartbeat(node, asked->heartbeat, request.deadline, reply);
   co_return encode_check_in(reply);
 }
 

@@ -51,7 +51,9 @@ MemberStatus HistoryGuard::status_for(const NodeId& peer) const {
           .abstains = abstains_,
           .has_diverged = split_.has_diverged,
           .is_other_side = split_.other_side.contains(peer),
-          .rejected_recovery = split_.rejected_recovery};
+          .rejected_recovery = split_.rejected_recovery,
+          .leads = parts_.catalog.leads_and_ticks(),
+          .follows = parts_.catalog.leader() == peer};
 }
 
 bool HistoryGuard::has_compared(const NodeId& peer) const {

@@ -8,6 +8,7 @@
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
 #include "core/membership/version_gate.h"
+#include "core/peer/node_services.h"
 #include "core/replication/left_batches.h"
 #include "core/replication/rules/ring_plan.h"
 
@@ -74,6 +75,8 @@ Task<Status> Membership::take_part(RingRef ring) {
                                       parts_.log, parts_.budget, parts_.is_declared_copy};
     peers_ = std::make_unique<Peers>(history, parts_.shards, parts_.coordinators, parts_.router, parts_.is_restoring,
                                      parts_.info, paxos);
+    peers_->fence().report_version(parts_.versions.own_version());
+    parts_.versions.take_versions_from([this](const NodeId& peer) { return peers_->fence().version_of(peer); });
     peers_->observe_copies(parts_.before_copy);
     if (was_in_ring && !parts_.stopped_cleanly) peers_->suspect_missed_writes();
   }

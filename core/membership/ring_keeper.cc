@@ -317,7 +317,10 @@ Task<void> RingKeeper::replace_self(RingRef ring) {
 // --- who answers -----------------------------------------------------------------------------------------------------
 
 Task<void> RingKeeper::greet(NodeId node) {
-  const bool has_replied = (co_await replicas_->detector().heartbeat(node)).has_value();
+  FailureDetector& detector = replicas_->detector();
+  const bool is_changing = std::ranges::any_of(ring_->nodes(), &RingNode::is_moving);
+  const bool has_replied =
+      (co_await (is_changing ? detector.heartbeat(node) : detector.current_heartbeat(node))).has_value();
   const PeerHealth& health = replicas_->health();
   const bool answers = !health.is_down(node);
   if (!answers) returned_.erase(node);

@@ -119,7 +119,7 @@ Task<Status> VersionGate::join() {
 Task<void> VersionGate::run() {
   if (is_lone() && copy_.empty() && catalog_.format() == options_.supported) co_return;  // until the ring changes
   co_await drop_copy_if_space_is_short();
-  (void)co_await poll();
+  co_await update_reports(false);
   co_await finalize_if_due();
   if (env_.clock.now() >= running_time_stored_at_ + kStoreRunningTimeEvery) co_await store_running_time();
   task().run_by(env_.clock.now() + kPollEvery);
@@ -156,14 +156,22 @@ RingVersions VersionGate::versions() const {
 }
 
 Task<RingVersions> VersionGate::poll() {
+  co_await update_reports(true);
+  co_return versions();
+}
+
+Task<void> VersionGate::update_reports(bool asks_all) {
   TaskGroup polls;
   const RingRef ring = ring_;
-  if (ring)
-    for (const RingNode& node : ring->nodes())
-      if (node.id != info_.host_id) polls.spawn(poll_peer(node.id));
+  for (const RingNode& node : ring ? ring->nodes() : std::span<const RingNode>()) {
+    if (node.id == info_.host_id) continue;
+    if (auto version = asks_all || !status_source_ ? std::nullopt : status_source_(node.id))
+      reports_[node.id] = {true, std::move(version)};
+    else
+      polls.spawn(poll_peer(node.id));
+  }
   (void)co_await slot_state();
   co_await polls.join();
-  co_return versions();
 }
 
 Task<void> VersionGate::poll_peer(NodeId node) {

@@ -37,7 +37,11 @@ class VersionGate final : public PeerService, public PeriodicService {
   void ring_changed(RingRef ring);
   Task<Status> join() override;
 
-  RingVersions versions() const;           // as of the last poll, a few seconds ago
+  RingVersions versions() const;  // as of the last poll, a few seconds ago
+  const NodeVersion& own_version() const { return own_; }
+  // The periodic poll asks only those peers of which this returns nothing.
+  using StatusSource = std::function<std::optional<NodeVersion>(const NodeId&)>;
+  void take_versions_from(StatusSource source) { status_source_ = std::move(source); }
   Task<RingVersions> poll();               // asks every node now
   Task<Result<FormatVersion>> finalize();  // returns the active version. Errc::invalid names the nodes that block it
   std::optional<Duration> finalizes_in() const;  // running time until a lone node finalizes by itself
@@ -50,6 +54,7 @@ class VersionGate final : public PeerService, public PeriodicService {
 
  private:
   Task<void> run() override;
+  Task<void> update_reports(bool asks_all);
   Task<void> poll_peer(NodeId node);
   Task<Result<VersionMessage>> ask(NodeId node, VersionMessage question, Duration timeout);
   Task<VersionMessage> answer_here(NodeId from, VersionMessage question);
@@ -72,6 +77,7 @@ class VersionGate final : public PeerService, public PeriodicService {
   const bool joins_;
   Executor& home_;
   NodeVersion own_;
+  StatusSource status_source_;
   RingRef ring_;
   struct Report {
     bool responds = false;

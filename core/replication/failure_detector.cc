@@ -13,10 +13,27 @@ Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
       health_.record_missed_heartbeat(node, opened.error().code == Errc::unauthorized);
       co_return std::nullopt;
     }
-  Bytes greeting =
-      horizons_.add_to_request(node, encode_greeting(view_.known(), make_greeting(context_, *view_.ring())));
-  const auto bytes = co_await context_.env.net.call(node, Traffic::data, std::move(greeting),
-                                                    context_.now() + millis(kPeerGreetingMillis));
+  const Instant deadline = context_.now() + millis(kPeerGreetingMillis);
+  co_return co_await take_response(node,
+                                   co_await context_.env.net.call(node, Traffic::data, greeting_for(node), deadline));
+}
+
+Task<std::optional<KnownVersions>> FailureDetector::current_heartbeat(NodeId node) {
+  MUST(context_.home.raw == 0);
+  const PeerState& state = health_.state(node);
+  const KnownVersions own = view_.known();
+  const auto last = versions_.find(node);
+  if (last != versions_.end() && last->second.ring == own.ring && last->second.schema == own.schema &&
+      !state.is_silent && state.report_is_fresh && context_.member.fence->has_current_status(node))
+    co_return own;
+  co_return co_await heartbeat(node);
+}
+
+Bytes FailureDetector::greeting_for(const NodeId& node) const {
+  return horizons_.add_to_request(node, encode_greeting(view_.known(), make_greeting(context_, *view_.ring())));
+}
+
+Task<std::optional<KnownVersions>> FailureDetector::take_response(NodeId node, Result<Bytes> bytes) {
   if (!bytes) {
     health_.record_missed_heartbeat(node, bytes.error().code == Errc::unauthorized);
     co_return std::nullopt;
@@ -26,6 +43,7 @@ Task<std::optional<KnownVersions>> FailureDetector::heartbeat(NodeId node) {
   health_.record_heartbeat(node, welcome != nullptr ? std::optional(apply_welcome(context_, *welcome)) : std::nullopt);
   if (!reply) co_return std::nullopt;
   if (const auto* refusal = std::get_if<Error>(&reply->body)) record_refusal(*refusal, reply->known.ring);
+  versions_[node] = reply->known;
   view_.record_peer_versions(reply->known);
   horizons_.record_reply(node, reply->retention);
   if (horizons_.has_higher(reply->retention)) co_await horizons_.adopt(reply->retention);

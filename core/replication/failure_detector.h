@@ -22,6 +22,12 @@ class FailureDetector {
 
   // Sends one heartbeat and records the outcome in health(). Returns the peer's versions, or nullopt without a readable reply.
   Task<std::optional<KnownVersions>> heartbeat(NodeId node);
+  // For periodic callers on shard 0. The outcome of the heartbeat in the last check-in, while that is current and shows the same versions as
+  // this node has. Otherwise heartbeat().
+  Task<std::optional<KnownVersions>> current_heartbeat(NodeId node);
+  // The two halves of a heartbeat, for the check-in that carries it.
+  Bytes greeting_for(const NodeId& node) const;
+  Task<std::optional<KnownVersions>> take_response(NodeId node, Result<Bytes> bytes);
   // Contacts every peer, so that health() is right from the first client request. True if this node was removed while it was down.
   Task<bool> check_removed();
   // Returns when every live peer has the ring and the schema that this shard has now, or at the deadline.
@@ -42,7 +48,8 @@ class FailureDetector {
   ShardView& view_;
   HorizonExchange& horizons_;
   PeerHealth health_;
-  bool probing_ = false;  // probe_silent_peers() is running
+  std::map<NodeId, KnownVersions> versions_;  // in each peer's last response
+  bool probing_ = false;                      // probe_silent_peers() is running
 };
 
 }  // namespace ringlet

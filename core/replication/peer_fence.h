@@ -25,6 +25,9 @@ class PeerFence {
   virtual bool is_verified_with(ShardId shard, const NodeId& peer) const = 0;
   virtual Task<void> verify_with(NodeId peer, Instant deadline) = 0;  // tries to
   virtual Task<void> announce_progress() = 0;
+
+  // Only on shard 0: whether the periodic check-ins with the peer carry heartbeats, and none has failed or is overdue.
+  virtual bool has_current_status(const NodeId& peer) const = 0;
 };
 
 }  // namespace ringlet

@@ -112,6 +112,7 @@ Task<bool> SimNetwork::travel(SimNet& from, SimNet& to, const char* what, size_t
   const Duration most = late ? weather.late_max : weather.usual_max;
   const Duration takes{static_cast<int64_t>(dice_->below(static_cast<uint64_t>(most.nanos) + 1))};
   const bool cut = cuts_.contains({from.name(), to.name()});
+  for (SimNet* end : {&from, &to}) end->totals_ = {end->totals_.messages + 1, end->totals_.bytes + bytes};
   faults_ += late || lost || cut ? 1 : 0;
   tell(from, to, what, bytes, cut ? "  <- CUT OFF" : lost ? "  <- LOST" : late ? "  <- LATE" : "");
   if (cut || lost || !from.powered_) co_return false;

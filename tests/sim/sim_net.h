@@ -46,6 +46,10 @@ class SimNet final : public Net {
   void power_up() { powered_ = true; }
   const std::string& name() const { return name_; }
   const std::string& address() const { return address_; }
+  struct Totals {
+    uint64_t messages = 0, bytes = 0;
+  };
+  const Totals& totals() const { return totals_; }  // of the requests and responses from and to this machine
   void move_to(std::string address) { address_ = std::move(address); }
 
  private:
@@ -61,6 +65,7 @@ class SimNet final : public Net {
   std::vector<std::shared_ptr<SimCall>> waiting_;
   void fail_calls(const Error& error);
   bool knows(const NodeId& node) const;  // as a peer
+  Totals totals_;
   size_t answering_ = 0;
   Event idle_;
   bool powered_ = true;

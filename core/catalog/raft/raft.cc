@@ -1,6 +1,8 @@
 // One step: an input is taken, and what follows from it is put together.
 #include "core/catalog/raft/raft.h"
 
+#include <algorithm>
+
 #include "core/base/must.h"
 #include "core/base/ring_limits.h"
 
@@ -53,6 +55,22 @@ void Raft::take(const Tick&) {
   // A node alone that has nothing to commit need not lead before somebody proposes: it stores nothing and sleeps on.
   const bool idle = is_alone() && committed_ == log_.last().index;
   if (ticks_ >= patience_ && !idle && may_lead()) campaign(true);
+}
+
+// A resting follower stops defending its leader, because another member may notice that leader's death first. Once it ticks again, it waits
+// half an election timeout at least, in which a leader that is alive wakes up too.
+void Raft::take(const Rest& /*rest*/) {
+  if (const Leading* leading = std::get_if<Leading>(&role_)) {
+    const auto has_all = [this](const auto& peer) { return peer.second.match == log_.last().index; };
+    if (leading->heir || !std::ranges::all_of(leading->peers, has_all)) return take(Tick{});
+    ticks_ = 0;
+  } else if (!leader()) {
+    take(Tick{});
+  } else {
+    ticks_ = std::min(ticks_ + 1, kElectionTicks);
+    if (patience_ < ticks_ + kElectionTicks / 2)
+      patience_ = ticks_ + kElectionTicks / 2 + static_cast<int>(dice_.below(kElectionTicks));
+  }
 }
 
 void Raft::take(const Received& received) {

@@ -33,6 +33,9 @@ constexpr bool reaches(const Position& one, const Position& other) {
 }
 
 struct Tick {};  // some time has passed, always the same
+// Instead of a Tick, while the caller knows by other means that the leader and its followers agree and are alive. A leader with nothing to
+// send then sends no heartbeats, and a follower starts no election. It takes no part in safety, which does not depend on time.
+struct Rest {};
 struct Received {
   NodeId from;
   Message message;  // the state of a Snapshot is one that the state machine can read
@@ -47,7 +50,7 @@ struct ChangeMembers {  // by one node: a learner more, a learner that becomes a
 struct HandOver {  // leadership, to another voter
   NodeId to;
 };
-using Input = std::variant<Tick, Received, Propose, ChangeMembers, HandOver>;
+using Input = std::variant<Tick, Rest, Received, Propose, ChangeMembers, HandOver>;
 
 struct Outgoing {
   NodeId to;
@@ -110,6 +113,7 @@ class Raft {
   };
 
   void take(const Tick&);
+  void take(const Rest& /*rest*/);
   void take(const Received& received);
   void take(const Propose& propose);
   void take(const ChangeMembers& change);

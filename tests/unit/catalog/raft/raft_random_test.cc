@@ -69,7 +69,10 @@ class Trouble {
   void wake(int node) {
     if (!ring_.member(node).raft) ring_.start(node);
   }
-  void tick(int node) { note(node_of(node), ring_.step(node, Tick{})); }
+  // A member may rest at any time, rightly or not.
+  void tick(int node) {
+    note(node_of(node), ring_.step(node, ++ticks_taken_ % 7 == 0 ? Input(Rest{}) : Input(Tick{})));
+  }
 
   RaftRing::Fate fate() {
     if (dice_.below(2000) >= crashes_) return RaftRing::Fate::done;
@@ -122,6 +125,7 @@ class Trouble {
   }
 
   SeededRng dice_;
+  uint64_t ticks_taken_ = 0;
   RaftRing ring_;
   uint64_t loss_ = 0, copies_ = 0, crashes_ = 0, ticks_ = 0;
   int cut_off_ = kNodes;
