@@ -28,7 +28,7 @@ constexpr std::string_view kLatest =
 constexpr std::string_view kInsertReading =
     "INSERT INTO telemetry.readings (host, metric, day, at, value) VALUES (?, ?, ?, ?, ?)";
 constexpr std::string_view kInsertLatest =
-    "INSERT INTO telemetry.latest (host, metric, at, value, unit) VALUES (?, ?, ?, ?, ?)";
+    "INSERT INTO telemetry.latest (host, metric, at, value, unit) VALUES (?, ?, ?, ?, ?);";
 
 template <class T>
 Bytes big_bytes(T value) {
@@ -159,15 +159,25 @@ Task<Status> Telemetry::store(const std::vector<TelemetryValue>& values) {
   constexpr uint64_t kDiskBytesForAllSamples = 1u << 30;
   const uint64_t keep_one_of = std::max<uint64_t>(1, kDiskBytesForAllSamples / node_.memory_plan().disk.usable_bytes);
   const bool is_kept = samples_++ % keep_one_of == 0;
+  if (task().is_stopping() || values.empty()) co_return Status{};
+  // All at once, and the latest values as one mutation, so that a sample takes one message to each peer.
+  Status first_error;
+  const auto write = [&](std::string_view text, std::vector<Bytes> bound) -> Task<void> {
+    if (Status done = co_await run_statement(text, bound); first_error) first_error = std::move(done);
+  };
+  TaskGroup writes;
+  std::string batch = "BEGIN UNLOGGED BATCH ";
+  std::vector<Bytes> latest;
   for (const TelemetryValue& v : values) {
-    if (task().is_stopping()) co_return Status{};
     const Bytes value = big_bytes(std::bit_cast<uint64_t>(v.value));
-    const std::vector<Bytes> reading = {host_, v.metric, day, at, value};
-    if (is_kept) CO_TRY_STATUS(co_await run_statement(kInsertReading, reading));
-    const std::vector<Bytes> latest = {host_, v.metric, at, value, v.unit};
-    CO_TRY_STATUS(co_await run_statement(kInsertLatest, latest));
+    if (is_kept) writes.spawn(write(kInsertReading, {host_, v.metric, day, at, value}));
+    batch += kInsertLatest;
+    latest.insert(latest.end(), {host_, v.metric, at, value, v.unit});
   }
-  co_return Status{};
+  batch += "APPLY BATCH";
+  writes.spawn(write(batch, std::move(latest)));
+  co_await writes.join();
+  co_return first_error;
 }
 
 Task<Status> Telemetry::run_statement(std::string_view text, const std::vector<Bytes>& values) {
