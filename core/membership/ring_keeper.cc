@@ -110,6 +110,7 @@ Task<Result<NodeId>> RingKeeper::find_lost(std::string which) {
   if (lost->id == info_.host_id || replicas_ == nullptr || !replicas_->health().is_down(lost->id))
     co_return fail(Errc::invalid, "node " + lost->address + " is up: only a node that is down can be replaced");
   CO_TRY_STATUS(check_change_can_finish(state_of(ring, {}), *lost, State::replacing));
+  returned_.erase(lost->id);  // it may go down and return between two looks
   co_return lost->id;
 }
 
