@@ -4,7 +4,7 @@
 //   fetch      each other data node asks a holder for the key, stores it, and lists itself as a holder
 //   activate   once all hold it, every secret that goes to the witness is sealed
 //   rewrite    a witness that finds a plain secret asks for this: a data node proposes each secret again
-//   erase      the witness then removes the earlier states from its files
+//   erase      the witness then removes the earlier states from its files, and its copy from before the upgrade
 //
 // The catalog entry "keys/secrets", version 1: u8 version, sized fingerprint, vint holders x ID, u8 flags (bit 0 active, 1 rewrite wanted).
 // Message, version 1, in the envelope with the tag `secrets`: u8 version, u8 kind, sized name, sized secret.

@@ -141,6 +141,14 @@ Task<void> VersionGate::drop_copy_if_space_is_short() {
   co_await local_.look_for_space(env_);
 }
 
+Task<Status> VersionGate::drop_copy() {
+  if (copy_.empty()) co_return Status{};
+  const auto drop = [&] { return drop_previous_format_copy(env_.disk); };
+  CO_TRY_STATUS(co_await run_on(env_.asked, drop));
+  copy_.clear();
+  co_return Status{};
+}
+
 // --- what the nodes run ----------------------------------------------------------------------------------------------
 
 RingVersions VersionGate::versions() const {

@@ -38,6 +38,7 @@ class VersionGate final : public PeerService, public PeriodicService {
   Task<Status> join() override;
 
   RingVersions versions() const;  // as of the last poll, a few seconds ago
+  Task<Status> drop_copy();       // of the directory from before the upgrade, if there is one
   const NodeVersion& own_version() const { return own_; }
   // The periodic poll asks only those peers of which this returns nothing.
   using StatusSource = std::function<std::optional<NodeVersion>(const NodeId&)>;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/membership/sealed_secrets.h"
+#include "core/membership/version_gate.h"
 
 namespace ringlet {
 namespace {
@@ -13,11 +14,13 @@ constexpr Duration kSecretsStepPause = millis(20), kSecretsRetryPause = seconds(
 
 }  // namespace
 
-WitnessSecrets::WitnessSecrets(Env& env, LocalStore& local, Catalog& catalog, Logins& logins, const NodeInfo& info)
+WitnessSecrets::WitnessSecrets(Env& env, LocalStore& local, Catalog& catalog, Logins& logins, VersionGate& versions,
+                               const NodeInfo& info)
     : env_(env),
       local_(local),
       catalog_(catalog),
       logins_(logins),
+      versions_(versions),
       info_(info),
       task_(env.clock, PeriodicTask::kOnDemand, [this] { return run(); }) {}
 
@@ -101,6 +104,7 @@ Task<Status> WitnessSecrets::take_step(SecretsStep step, RingRef ring) {
       co_return co_await fetch_key(std::move(ring), listed.fingerprint);
     case SecretsStep::erase:
       CO_TRY_STATUS(co_await catalog_.erase_history());
+      CO_TRY_STATUS(co_await versions_.drop_copy());
       co_return co_await note_erased(true);
     case SecretsStep::create:
       if (key_.empty()) CO_TRY_STATUS(co_await store_key(env_.rng.secret(kSecretsKeyBytes)));

@@ -17,9 +17,12 @@
 
 namespace ringlet {
 
+class VersionGate;
+
 class WitnessSecrets final : public NodeService, private RaftFilter {
  public:
-  WitnessSecrets(Env& env, LocalStore& local, Catalog& catalog, Logins& logins, const NodeInfo& info);
+  WitnessSecrets(Env& env, LocalStore& local, Catalog& catalog, Logins& logins, VersionGate& versions,
+                 const NodeInfo& info);
 
   Task<Status> start() override;  // before the node takes part in Raft
   Task<void> stop() override;
@@ -46,6 +49,7 @@ class WitnessSecrets final : public NodeService, private RaftFilter {
   LocalStore& local_;
   Catalog& catalog_;
   Logins& logins_;
+  VersionGate& versions_;
   const NodeInfo& info_;
   Bytes key_;  // empty: this node has none
   bool has_erased_ = false;

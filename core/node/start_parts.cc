@@ -239,7 +239,8 @@ void list_services(NodeParts& node, const ManifestState& manifest) {
   services.add_steps(background_steps(node, *node.left_batches, [&node] { return node.left_batches->keep(); }));
   services.add_steps(background_steps(node, *node.troubles, [&node] { return node.troubles->keep(); }));
 
-  services.add(std::make_unique<WitnessSecrets>(node.env, *node.local, *node.catalog, *node.logins, node.info));
+  services.add(std::make_unique<WitnessSecrets>(node.env, *node.local, *node.catalog, *node.logins, *node.version_gate,
+                                                node.info));
 
   // Peers can reach the node from here on, and catalog changes can arrive.
   services.add_unowned(*node.membership);

@@ -11,10 +11,15 @@ namespace {
 
 constexpr const char *kSecretEntry = "other/secret", *kAdminPassword = "the password of admin";
 
+bool folder_holds(const DiskState& state, InodeId folder, BytesView text) {
+  return std::ranges::any_of(state.inodes.at(folder).names, [&](const auto& name) {
+    const Inode& inode = state.inodes.at(name.second);
+    return inode.folder ? folder_holds(state, name.second, text) : inode.cache.contains(text);
+  });
+}
+
 bool disk_holds(SimCluster& cluster, size_t machine, BytesView text) {
-  const DiskState& state = cluster.world(machine).disk.state();
-  return std::ranges::any_of(state.inodes.at(kRootFolder).names,
-                             [&](const auto& name) { return state.inodes.at(name.second).cache.contains(text); });
+  return folder_holds(cluster.world(machine).disk.state(), kRootFolder, text);
 }
 
 std::string hash_on(SimCluster& cluster, size_t machine) {
