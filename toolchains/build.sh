@@ -28,4 +28,4 @@ if [ ! -f "$stamp" ] || [ "$(inputs 2>&1)" != "$(cat "$stamp")" ]; then
   cmake --preset "$preset" >"$log" 2>&1 || { tail -30 "$log" >&2; die "cmake --preset $preset failed: $root/$log"; }
   inputs >"$stamp"
 fi
-NINJA_STATUS="[%f/%t] " ninja -C "build/$preset" -j "${JOBS:-$(nproc)}" "$@" 2>&1 | build_progress "building $preset"
+NINJA_STATUS="[%f/%t] " with_jemalloc ninja -C "build/$preset" -j "${JOBS:-$(nproc)}" "$@" 2>&1 | build_progress "building $preset"

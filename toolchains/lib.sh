@@ -31,6 +31,11 @@ install_packages() {
   ) 9>"$root/build/apt.lock"
 }
 
+# with_jemalloc COMMAND...: Clang's tools need about an eighth less time with this allocator and huge pages. Their output is the same.
+with_jemalloc() { LD_PRELOAD=libjemalloc.so.2${LD_PRELOAD:+:$LD_PRELOAD} MALLOC_CONF=$jemalloc_settings "$@"; }
+jemalloc_settings=dirty_decay_ms:-1
+[ ! -d /sys/kernel/mm/transparent_hugepage ] || jemalloc_settings+=,thp:always,metadata_thp:always
+
 # Of ninja's lines that say how far it is, one every few seconds; warnings and errors at once.
 build_progress() {
   local line shown=$SECONDS
