@@ -17,7 +17,7 @@ from units import Sources
 PASSED = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "ringlet/clang-tidy"
 CONFIGURATION = Path("tests/tidy/lint/clang-tidy.yaml")
 FILES_MAX = 48  # in one run
-COMMAND = ["clang-tidy-19", "--quiet", f"--config-file={CONFIGURATION}"]
+COMMAND = ["clang-tidy-22", "--quiet", f"--config-file={CONFIGURATION}"]
 FLAGS = ["--target=x86_64-linux-gnu", "--sysroot=build/sysroot/amd64", "-std=c++23", "-I.", "-Ibuild/release/generated"]
 FLAGS += ["-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS", "-fno-caret-diagnostics"]
 

@@ -23,4 +23,4 @@ need npm nodejs npm
 "$root/toolchains/sysroot.sh" amd64
 
 cd "$root"
-PYTHONPATH=toolchains/unity exec python3 tests/tidy/lint/lint.py "${files[@]}"
+PYTHONPATH=toolchains/unity with_jemalloc python3 tests/tidy/lint/lint.py "${files[@]}"
