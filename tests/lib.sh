@@ -16,7 +16,7 @@ export ASAN_OPTIONS="external_symbolizer_path=$symbolizer" UBSAN_OPTIONS="print_
   TSAN_OPTIONS="external_symbolizer_path=$symbolizer"
 
 # keep_freed_memory: for the simulator, which otherwise spends up to a third of its time on getting the same pages from the kernel again.
-keep_freed_memory() { export GLIBC_TUNABLES=glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432:glibc.malloc.tcache_count=2000; }
+keep_freed_memory() { export GLIBC_TUNABLES=glibc.malloc.trim_threshold=268435456:glibc.malloc.mmap_threshold=33554432:glibc.malloc.tcache_count=2000:glibc.malloc.hugetlb=1; }
 
 passed=0
 failed=0

@@ -53,7 +53,8 @@ python_with() {
   ) 9>"$folder/installing.lock"
 }
 
-maven() { mvn -q -B -Dmaven.repo.local="$RINGLET_CACHE/repository" "$@"; }
+# Maven only downloads, which is too short for the optimising JIT to pay off.
+maven() { MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -q -B -Dmaven.repo.local="$RINGLET_CACHE/repository" "$@"; }
 
 # java_with POM FOLDER [SOURCE...]: FOLDER/lib then holds these libraries with all that they need, FOLDER/classes these files compiled.
 java_with() {

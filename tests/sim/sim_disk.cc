@@ -201,15 +201,15 @@ void SimDisk::forget_removed() {
 }
 
 uint64_t SimDisk::used_bytes() const {
-  std::set<InodeId> alive;
-  for (const auto& [id, count] : open_files_) alive.insert(id);
+  // Every write that extends a file asks, so this avoids an allocation for each file.
+  std::vector<bool> alive(state_.inodes.rbegin()->first + 1);
+  for (const auto& [id, count] : open_files_) alive.at(id) = true;
   for (const auto& [id, inode] : state_.inodes) {
-    for (const auto& [name, target] : inode.names) alive.insert(target);
+    for (const auto& [name, target] : inode.names) alive.at(target) = true;
   }
   uint64_t used = 0;
-  for (const InodeId id : alive) {
-    const Inode& inode = state_.inodes.at(id);
-    if (inode.folder) continue;
+  for (const auto& [id, inode] : state_.inodes) {
+    if (inode.folder || !alive[id]) continue;
     used +=
         (std::max<uint64_t>(inode.cache.size(), inode.reserved_bytes) + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
   }

@@ -4,8 +4,12 @@ set(RINGLET_COLD_FOLDERS
     cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
     core/features/dataset core/features/health core/features/lake core/features/retention core/features/stores core/formats/cassandra
     core/legacy core/membership core/node/offline core/node/startup core/query/ddl core/query/system core/snapshot core/storage/metadata)
-# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers.
-set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers")
+# Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log.
+set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers|/core/storage/metadata/sqlite_log")
+# The tests under a sanitizer spend their time in its allocator and in the storage engine. The layers above take longer to compile than to run.
+if(RINGLET_SANITIZE AND NOT RINGLET_FUZZ)
+  list(APPEND RINGLET_COLD_FOLDERS cli net core/catalog core/cql core/features core/node core/query core/replication)
+endif()
 
 if(RINGLET_SANITIZE MATCHES address)
   set(RINGLET_FOR_SIZE -Oz -fsanitize-address-outline-instrumentation)  # calls compile sooner than inlined checks

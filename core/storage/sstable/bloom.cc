@@ -21,7 +21,7 @@ uint64_t next_probe(uint64_t at) { return at * 0x9E3779B97F4A7C15u; }
 size_t bit_of(uint64_t probe) { return static_cast<size_t>(probe >> 55); }
 uint64_t first_probe(uint64_t hash) { return next_probe((hash << 32) | 1); }
 
-// Many times quicker than std::pow, and each new sstable asks thousands of times.
+// Many times quicker than std::pow, and a search asks thousands of times.
 double power(double base, int exponent) {
   double product = 1;
   for (; exponent > 0; exponent /= 2, base *= base)
@@ -54,17 +54,24 @@ int best_probes(double bits_per_key) {
   return best;
 }
 
-}  // namespace
-
-double bloom_fp_chance(const BloomShape& shape) { return fp_chance_of(shape.bits_per_key, shape.probes); }
-
-BloomShape bloom_shape(double fp_chance) {
+BloomShape search_shape(double fp_chance) {
   double low = kBitsMin, high = kBitsMax;
   while (high - low > 0.05) {
     const double middle = (low + high) / 2;
     (fp_chance_of(middle, best_probes(middle)) <= fp_chance ? high : low) = middle;
   }
   return {high, best_probes(high)};
+}
+
+}  // namespace
+
+double bloom_fp_chance(const BloomShape& shape) { return fp_chance_of(shape.bits_per_key, shape.probes); }
+
+// The search costs more than writing a small SSTable, and most tables ask for the same chance.
+BloomShape bloom_shape(double fp_chance) {
+  constexpr double kUsualChance = 0.01;
+  static const BloomShape usual = search_shape(kUsualChance);
+  return fp_chance == kUsualChance ? usual : search_shape(fp_chance);
 }
 
 void BloomBuilder::finish(Bytes& out) {
