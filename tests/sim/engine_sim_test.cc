@@ -125,7 +125,7 @@ TEST_SUITE("engine_sim") {
     if (every_seed()) {
       CHECK_GE(seen.size(), 8);  // renames and reserves of the log, truncations of SQLite, folders of tables, ...
       add_figure("crash images recovered", images);
-      CHECK_GE(images, long_run() ? 50'000 : 2000);
+      CHECK_GE(images, long_run() ? 5000 * seed_factor() : 2000);
     }
     CHECK_GT(acknowledged, 0);
     CHECK_GT(groups, 0);  // compressed in the log

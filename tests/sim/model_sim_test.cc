@@ -197,7 +197,7 @@ TEST_SUITE("model_sim") {
     size_t operations = 0;
     uint64_t compactions = 0, lives = 0, row_hits = 0;
     const std::vector<uint64_t> all = seeds(18, 2);
-    const size_t wanted = kOperations * (long_run() ? 10 : 1);
+    const size_t wanted = kOperations * seed_factor();
     std::string told;
     for (const uint64_t seed : all) told += " " + std::to_string(seed);
     MESSAGE("seeds:", told);

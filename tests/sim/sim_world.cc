@@ -85,6 +85,12 @@ uint64_t run_sim(uint64_t seed, WorldOptions options, const Scenario& scenario) 
 
 bool long_run() { return std::getenv("RINGLET_LONG") != nullptr; }
 
+size_t seed_factor() {
+  if (!long_run()) return 1;
+  const char* given = std::getenv("RINGLET_SIM_FACTOR");
+  return given != nullptr ? std::max<size_t>(1, std::stoull(given)) : 10;
+}
+
 // The address sanitizer multiplies a test's time, and what it looks for shows under most seeds. It gets seeds 1, 4 and 7 and then
 // every eleventh, or every third with RINGLET_SIM_THOROUGH=1. The release build runs all seeds.
 #if __has_feature(address_sanitizer)
@@ -104,8 +110,8 @@ std::vector<uint64_t> seeds(size_t n, size_t fresh) {
   if (const char* given = std::getenv("RINGLET_SIM_SEEDS")) return numbers_in(given);
   std::vector<uint64_t> all;
   if (long_run()) {
-    fresh = std::max(n, 10 * fresh);
-    n *= 10;
+    fresh = std::max(n, seed_factor() * fresh);
+    n *= seed_factor();
   }
   for (uint64_t seed = 1; seed <= n; seed = seed_after(seed)) all.push_back(seed);
   if (const char* given = std::getenv("RINGLET_SIM_FRESH")) fresh = std::stoull(given);

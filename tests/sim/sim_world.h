@@ -64,10 +64,11 @@ inline uint64_t run_sim(uint64_t seed, const Scenario& scenario) { return run_si
 
 // RINGLET_LONG=1: a run of an hour instead of minutes.
 bool long_run();
-bool every_seed();  // none is left out, by RINGLET_SIM_SEEDS or a sanitizer: sums over all of them can be checked
+size_t seed_factor();  // 1, or in a long run RINGLET_SIM_FACTOR (10)
+bool every_seed();     // none is left out, by RINGLET_SIM_SEEDS or a sanitizer: sums over all of them can be checked
 
-// 1..n, always the same, and `fresh` new ones, or as many as the environment says: RINGLET_SIM_FRESH=k. In a long run ten times
-// as many of each, and n new ones at least. With RINGLET_SIM_SEEDS=a,b,c exactly those.
+// 1..n, always the same, and `fresh` new ones, or as many as the environment says: RINGLET_SIM_FRESH=k. In a long run
+// seed_factor() times as many of each, and n new ones at least. With RINGLET_SIM_SEEDS=a,b,c exactly those.
 std::vector<uint64_t> seeds(size_t n, size_t fresh = 0);
 
 }  // namespace ringlet::sim
