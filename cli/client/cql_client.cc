@@ -12,7 +12,8 @@ Result<CqlClient> CqlClient::connect(const CqlTarget& target, int silent_seconds
   Bytes startup, response;
   append_startup(0, startup, Packing::none, clock);
   auto greeted = client.ask(startup);
-  if (!greeted && greeted.error().code == Errc::io && client.received_.empty())
+  const bool is_http = client.received_.starts_with("HTTP/");
+  if (!greeted && (is_http || (greeted.error().code == Errc::io && client.received_.empty())))
     return fail(Errc::io, "the server at " + join_host_port(target.host, target.port) +
                               " closed the connection; check that this is the CQL port and not the HTTP port");
   TRY(CqlAnswer answer, std::move(greeted));

@@ -39,6 +39,19 @@ bool has_lines(std::string_view text, size_t lines) {
   return std::ranges::count(text, '\n') == count && std::ranges::count(text, '\r') == count;
 }
 
+// A client that speaks another protocol, or ends its lines with LF alone, would otherwise wait for the timeout.
+bool can_begin_head(std::string_view text) {
+  // Some clients add a line end after a body and then close. They expect no second response.
+  if (kLineEnd.starts_with(text)) return true;
+  char before = 0;
+  for (const char c : text) {
+    if (c == '\n' ? before != '\r' : static_cast<unsigned char>(c) < ' ' && c != '\r' && c != '\t') return false;
+    before = c;
+  }
+  const std::string_view method = text.substr(0, text.find(' '));
+  return is_token(method) && std::string_view(" /").starts_with(text.substr(method.size(), 2));
+}
+
 ptrdiff_t count_of(const Request& request, std::string_view name) {
   return std::ranges::count(request.headers, name, &std::pair<std::string, std::string>::first);
 }
@@ -135,6 +148,7 @@ RequestParser::Next RequestParser::next() {
   if (in_body_) return take_body(request_.body);
   const size_t end = buffer_.find(kHeadEnd);
   if (std::min(end, buffer_.size()) > kHttpHeadBytesMax) return refuse({431, "the request headers are too large"});
+  if (!can_begin_head(BytesView(buffer_).substr(0, end))) return refuse(malformed());
   if (end == Bytes::npos) return Next::more_bytes;
   request_ = {};
   body_bytes_ = 0;
@@ -196,11 +210,11 @@ RequestParser::Next RequestParser::take_body(Bytes& out) {
       data_left_ -= data.size();
       continue;
     }
-    const size_t end = rest.substr(0, kChunkLineBytesMax).find(kLineEnd);
+    const size_t end = rest.substr(0, kChunkLineBytesMax).find('\n');
     if (end == BytesView::npos && rest.size() < kChunkLineBytesMax) break;
     if (end == BytesView::npos) return refuse(malformed_chunk());
-    if (auto refusal = read_framing(rest.substr(0, end + kLineEnd.size()))) return refuse(*std::move(refusal));
-    rest.remove_prefix(end + kLineEnd.size());
+    if (auto refusal = read_framing(rest.substr(0, end + 1))) return refuse(*std::move(refusal));
+    rest.remove_prefix(end + 1);
   }
   buffer_.erase(0, buffer_.size() - rest.size());
   in_body_ = in_body_ && !message_->is_complete;
@@ -209,7 +223,8 @@ RequestParser::Next RequestParser::take_body(Bytes& out) {
 
 // The end of a chunk, the size of the next one, or a trailer. Extensions and trailers are ignored.
 std::optional<Refusal> RequestParser::read_framing(std::string_view line) {
-  if (!has_lines(line, 1) || !message_->parse(line) || message_->fields.size() >= kHttpHeadersMax)
+  if (!line.ends_with(kLineEnd) || !has_lines(line, 1) || !message_->parse(line) ||
+      message_->fields.size() >= kHttpHeadersMax)
     return malformed_chunk();
   return announce(std::exchange(message_->announced, 0));
 }

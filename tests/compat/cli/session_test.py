@@ -174,3 +174,10 @@ def who_asks():
             as_reader = ringlet("cql", *node.cql_flags(), *admin, stdin="LOGIN reader r\nSELECT k FROM k.t;\nDROP TABLE k.t;\n")
             refused(as_reader, "0x2100")
             assert "(1 row)" in as_reader.out, as_reader
+
+
+@test
+def cql_on_the_http_port():
+    """The shell says so when it was given the HTTP port."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        refused(ringlet("cql", "--port", node.http_port, "-e", "SELECT * FROM system.local"), "not the HTTP port")

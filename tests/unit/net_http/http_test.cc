@@ -115,6 +115,13 @@ TEST_SUITE("http requests") {
     for (size_t i = 0; i < kHttpHeadersMax; ++i) trailers += "X: y\r\n";
     CHECK_EQ(refusal_of(trailers + "\r\n"), 400);
   }
+  TEST_CASE("bytes that cannot become a request are refused without waiting for more") {
+    for (const char* bytes : {"GET /ping HTTP/1.0\n\n", "GET / HTTP/1.1\r\nHost: a\n", "hello\r\n", "EHLO x\r\n",
+                              "GET / HTTP/1.1\r\n\x01", "\x04", "\n"})
+      CHECK_EQ(refusal_of(bytes), 400);
+    CHECK_EQ(refusal_of(kChunked + "2\nhi\n0\n\n"), 400);
+    CHECK_EQ(refusal_of("\r\n"), 0);
+  }
   TEST_CASE("any method reaches the routes, and an offer to switch protocols is ignored") {
     for (const std::string method : {"POST", "CONNECT", "PRI", "BREW"}) {
       RequestParser parser = parse(method + " / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n" +
