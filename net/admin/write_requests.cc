@@ -101,6 +101,15 @@ Response outcome_of(const ingest::LineSource& lines) {
 
 Response retry_later(const std::string& why) { return refuse(503, why + "; send the request again"); }
 
+// Gzip's checksum comes last, so stored lines may be damaged. Clients drop a batch after 400, but after 503 they overwrite those lines
+// and add the missing ones.
+Response broken_body(const Refusal& refusal, uint64_t stored) {
+  if (stored == 0) return refuse(refusal.status, refusal.reason);
+  const std::string why = refusal.reason + " (" + counted(stored, "line") + " stored)";
+  return refusal.status == 400 ? retry_later(why + ", and the stored lines may be damaged")
+                               : refuse(refusal.status, why);
+}
+
 Task<Response> write(const Request& request, const Identity& who, ingest::Ingest& ingest) {
   MUST(request.streamed != nullptr);
   const auto parameters = parameters_of(request);
@@ -122,10 +131,7 @@ Task<Response> write(const Request& request, const Identity& who, ingest::Ingest
       co_return retry_later("other requests are using the memory for long lines");
     do {
       const auto ended = co_await body.read(text);
-      if (!ended)
-        co_return refuse(
-            ended.error().status,
-            ended.error().reason + (lines.stored() > 0 ? " (" + counted(lines.stored(), "line") + " stored)" : ""));
+      if (!ended) co_return broken_body(ended.error(), lines.stored());
       is_last = *ended;
       co_await Executor::current()->yield_if_due();
     } while (!is_last && text.size() < kSliceBytesMax && (text.size() < kUnchargedBytes || memory.grow_to(charge())));

@@ -36,15 +36,14 @@ class HttpServer::StreamedBody final : public BodyReader {
       const RequestParser::Next next = parser_.take_body(out);
       if (next == RequestParser::Next::refused) co_return std::unexpected(parser_.refusal());
       if (next == RequestParser::Next::request || out.size() > before) co_return next == RequestParser::Next::request;
-      const Instant deadline = clock_.now() + time_left_;
-      connection_.deadline = deadline;
+      connection_.wait_for_peer(clock_.now() - waited_, kHttpRequestSecondsMax);
       const bool has_more = co_await receive();
       connection_.deadline = kNever;
       if (!has_more) co_return std::unexpected(Refusal{503, "the request body ended early; send the request again"});
-      time_left_ = deadline - clock_.now();
+      waited_ = clock_.now() - connection_.waiting_since;
       if (received_ < kStreamedPieceBytes) continue;
       received_ = 0;
-      time_left_ = seconds(kHttpRequestSecondsMax);
+      waited_ = {};
     }
   }
 
@@ -64,7 +63,7 @@ class HttpServer::StreamedBody final : public BodyReader {
   RequestParser& parser_;
   Bytes piece_;
   size_t received_ = 0;
-  Duration time_left_ = seconds(kHttpRequestSecondsMax);
+  Duration waited_{};  // for the current piece
 };
 
 Result<std::unique_ptr<HttpServer>> HttpServer::open(LoopExecutor& loop, const std::string& host, uint16_t port,
@@ -96,14 +95,31 @@ Task<void> HttpServer::accept_loop() {
       continue;
     }
     if (!socket) co_return;
-    if (connections_.size() < kHttpConnectionsMax || let_the_slowest_go()) tasks_.spawn(serve(std::move(*socket)));
+    if (co_await wait_for_place()) tasks_.spawn(serve(std::move(*socket)));
   }
 }
 
-// False: the node is at work for all of them.
+Task<bool> HttpServer::wait_for_place() {
+  const Instant last = loop_.clock().now() + seconds(kPlaceWaitSecondsMax);
+  while (!stopping_ && loop_.clock().now() < last) {
+    if (connections_.size() < kHttpConnectionsMax) {
+      evict_from_ = kNever;
+      co_return true;
+    }
+    evict_from_ = std::min(evict_from_, loop_.clock().now() + seconds(kStalledSeconds));
+    if (loop_.clock().now() >= evict_from_ && let_the_slowest_go()) co_return true;
+    co_await place_freed_.wait_until(loop_.clock().now() + millis(100));
+  }
+  co_return false;
+}
+
+// False: no client has kept the node waiting for long.
 bool HttpServer::let_the_slowest_go() {
-  const auto slowest = std::ranges::min_element(connections_, {}, &Connection::deadline);
-  if (slowest == connections_.end() || slowest->deadline == kNever) return false;
+  const auto since = [](const Connection& one) { return one.deadline == kNever ? kNever : one.waiting_since; };
+  const auto slowest = std::ranges::min_element(connections_, {}, since);
+  MUST(slowest != connections_.end());
+  if (slowest->deadline == kNever || loop_.clock().now() < slowest->waiting_since + millis(kSlowClientMillis))
+    return false;
   slowest->deadline = kNever;
   slowest->stream->stop();
   return true;
@@ -131,6 +147,7 @@ Task<void> HttpServer::serve(Socket socket) {
   co_await converse(*at);
   give_room_back(*at);
   connections_.erase(at);
+  place_freed_.notify_all();
 }
 
 Task<void> HttpServer::converse(Connection& connection) {
@@ -172,7 +189,7 @@ Task<bool> HttpServer::handle(Connection& connection, RequestParser& parser, boo
   const bool refused = tls_ != nullptr && tls_->refuses(*connection.stream);
   const Response response = refused ? ask_for_tls(request) : co_await handler_(request);
   give_room_back(connection);
-  const bool keep_alive = request.keep_alive && !stopping_ && !parser.in_body();
+  const bool keep_alive = request.keep_alive && !stopping_ && connections_.size() <= kKeptAliveMax && !parser.in_body();
   const Status sent = co_await answer(connection, response, keep_alive, request.method == "HEAD");
   if (sent && parser.in_body()) co_await discard_input(connection);
   co_return sent&& keep_alive;
@@ -207,10 +224,10 @@ Task<bool> HttpServer::read_more(Connection& connection, RequestParser& parser) 
   if (parser.between_requests()) {
     connection.idle = true;
     if (stopping_) co_return false;
-    connection.deadline = loop_.clock().now() + seconds(kHttpIdleSecondsMax);
+    connection.wait_for_peer(loop_.clock().now(), kHttpIdleSecondsMax);
   } else if (connection.idle) {  // from its first byte on, a request has this long, however slowly it drips
     connection.idle = false;
-    connection.deadline = loop_.clock().now() + seconds(kHttpRequestSecondsMax);
+    connection.wait_for_peer(loop_.clock().now(), kHttpRequestSecondsMax);
   }
   if (parser.take_expectation() && !co_await connection.stream->write_all(kContinue)) co_return false;
   std::string buffer(4096, '\0');
@@ -221,7 +238,7 @@ Task<bool> HttpServer::read_more(Connection& connection, RequestParser& parser) 
 }
 
 Task<Status> HttpServer::answer(Connection& connection, const Response& response, bool keep_alive, bool head_only) {
-  connection.deadline = loop_.clock().now() + seconds(kHttpRequestSecondsMax);
+  connection.wait_for_peer(loop_.clock().now(), kHttpRequestSecondsMax);
   const Bytes bytes = encode_response(response, keep_alive, head_only);
   Status sent = co_await connection.stream->write_all(bytes);
   if (sent && !keep_alive) connection.stream->end_write();

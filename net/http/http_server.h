@@ -1,8 +1,9 @@
 // HttpServer: the admin port. One coroutine per connection, all on shard 0's loop: this port serves people and scrapers.
 //
 // Always holds
-//   - at most kHttpConnectionsMax connections; a request, a pause and an answer each have their time. At the bound a new one takes
-//     the place of whoever has the least of that time left: clients that say nothing, or little by little, lock nobody out
+//   - at most kHttpConnectionsMax connections; a request, a pause and an answer each have their time. Further ones wait in the
+//     listener's backlog. Only if that queue stalls do they take the places of the slowest clients. So a burst of writers is served in
+//     turn, and clients that say nothing, or little by little, lock nobody out
 //   - a handler's answer is sent whole or the connection ends; a handler is never cut off in its work
 // stop() accepts nothing more and lets idle connections go; join() waits for the handlers that still work. Between the two the
 // node may be stopped, which ends long work.
@@ -34,13 +35,20 @@ class HttpServer {
   struct Connection {
     std::unique_ptr<Stream> stream;
     Instant deadline = kNever;  // for what the peer has to do next; kNever while we work
+    Instant waiting_since{};    // when that wait began
     bool idle = true;           // no request has begun to arrive
     bool large = false;         // one of kLargeBodiesMax
+
+    void wait_for_peer(Instant since, int64_t seconds_max) {
+      waiting_since = since;
+      deadline = since + seconds(seconds_max);
+    }
   };
   class StreamedBody;
   HttpServer(LoopExecutor& loop, std::unique_ptr<TcpListener> listener, Handler handler)
       : loop_(loop), listener_(std::move(listener)), handler_(std::move(handler)) {}
   Task<void> accept_loop();
+  Task<bool> wait_for_place();
   bool let_the_slowest_go();
   Task<void> close_late();
   Task<void> serve(Socket socket);
@@ -61,7 +69,8 @@ class HttpServer {
   uint64_t requests_ = 0;
   size_t large_bodies_ = 0;
   bool stopping_ = false;
-  Event stopped_;
+  Instant evict_from_ = kNever;  // kNever if the last connection got a free place
+  Event stopped_, place_freed_;
   TaskGroup tasks_;
 };
 

@@ -6,6 +6,11 @@
 
 namespace ringlet::http {
 
+// --- connections beyond kHttpConnectionsMax wait for a place -----------------------------------------------------------
+inline constexpr size_t kKeptAliveMax = 48;          // with more connections, each response closes its own
+inline constexpr int64_t kStalledSeconds = 3;        // without a free place for so long, slow clients lose theirs
+inline constexpr int64_t kSlowClientMillis = 250;    // a client that has kept the node waiting so long is slow
+inline constexpr int64_t kPlaceWaitSecondsMax = 30;  // if none is slow either, the first in line is closed
 // --- bodies: up to kHttpBodyBytesMax at any time; larger ones, as a pasted statement is, only so many at once -----------
 inline constexpr size_t kLargeBodyBytesMax = 1u << 20;  // 413, closed
 inline constexpr size_t kLargeBodiesMax = 4;            // 503, closed

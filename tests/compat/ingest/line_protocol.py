@@ -2,9 +2,12 @@
 
 import gzip
 import json
+import signal
 import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection
 
 from influxdb_client import InfluxDBClient, Point
 from influxdb_client.client.write_api import SYNCHRONOUS
@@ -191,6 +194,45 @@ def with_curl():
             assert node.values(f"SELECT count(*), sum(v) FROM plant.m{number}") == [(30_000, sum(range(30_000)))]
         assert "204 No Content" in curl(node, "/api/v3/write_lp?db=plant", "--data-binary", "v3 v=1 1700000000")
         assert node.values("SELECT toUnixTimestamp(time) FROM plant.v3") == [(1700000000000,)]
+
+
+@test
+def damaged_gzip():
+    """A body whose checksum fails after its first lines were stored asks for a retry, which corrects them."""
+    with Server() as node:
+        body = gzip.compress("".join(f"m temperature=1.5 {i}\n" for i in range(40_000)).encode(), 0)
+        node.write(body.replace(b"=1.5", b"=9.5", 1), headers=GZIP).has(503, "may be damaged", "send the request again")
+        node.write(body, headers=GZIP).has(204)
+        assert node.values("SELECT count(*), max(temperature) FROM plant.m") == [(40_000, 1.5)]
+
+
+@test
+def burst_of_writers():
+    """Three hundred devices that connect at the same moment are all served, although the port has 64 places."""
+    with Server() as node, ExitStack() as stack:
+        node.write("m v=1 0").has(204)
+        devices = []
+        node.process.send_signal(signal.SIGSTOP)
+        try:
+            for i in range(1000, 1300):
+                devices.append(stack.enter_context(socket.create_connection(("127.0.0.1", node.http_port), timeout=60)))
+                devices[-1].sendall(b"POST /write?db=plant HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\nm v=1 %d" % i)
+        finally:
+            node.process.send_signal(signal.SIGCONT)
+        assert [device.recv(12) for device in devices] == [b"HTTP/1.1 204"] * 300
+        assert count(node, "plant.m") == 301
+
+
+@test
+def idle_devices_leave_room():
+    """Devices that keep their connections open cannot fill the port, so none is cut off to make room for another."""
+    with Server() as node, ExitStack() as stack:
+        devices = [stack.enter_context(closing(HTTPConnection("127.0.0.1", node.http_port, timeout=60))) for _ in range(100)]
+        for i, device in enumerate(devices * 2):
+            device.request("POST", "/write?db=plant", f"m v=1 {i}")
+            with device.getresponse() as response:
+                assert response.status == 204
+        assert count(node, "plant.m") == 200
 
 
 @test
