@@ -193,6 +193,14 @@ Status take_extensions(StatementProperties& properties, TableOptions& options) {
   return {};
 }
 
+// Released versions accept any text, so it is no error.
+void warn_about_level(const std::string& text, std::vector<std::string>& warnings) {
+  constexpr int64_t kLevelMin = -131072, kLevelMax = 22;
+  if (const auto level = integer_in(text); !level || *level < kLevelMin || *level > kLevelMax)
+    warnings.push_back(
+        "compression_level is not a level of Zstandard, so another level is used: choose one from 1 to 22");
+}
+
 Status take_maps(StatementProperties& properties, TableOptions& options, std::vector<std::string>& warnings) {
   TRY(auto compaction, properties.map("compaction"));
   if (compaction) {
@@ -281,6 +289,8 @@ Result<Map> stored_compression(Map given, std::vector<std::string>& warnings) {
                                                 "compression_level"};
     if (!kKeys.contains(key)) return config("Unknown compression options " + key);
   }
+  if (name == "ZstdCompressor" && given.contains("compression_level"))
+    warn_about_level(given["compression_level"], warnings);
   if (auto old = given.extract("chunk_length_kb")) given.emplace("chunk_length_in_kb", old.mapped());
   given.erase("crc_check_chance");  // a property of its own since long ago
   given.erase("enabled");

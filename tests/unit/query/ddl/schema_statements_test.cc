@@ -78,6 +78,20 @@ TEST_SUITE("schema_statements") {
     CHECK_EQ(warnings_of("ALTER KEYSPACE system_distributed WITH durable_writes = false"), "");
   }
 
+  TEST_CASE("a compression level that Zstandard does not have gets a warning") {
+    SchemaBench bench;
+    REQUIRE_EQ(bench.run(kCreateKs), "");
+    REQUIRE_EQ(bench.run("CREATE TABLE t (k int PRIMARY KEY)"), "");
+    const auto warnings_at = [&bench](const std::string& level) {
+      REQUIRE_EQ(bench.run("ALTER TABLE t WITH compression = {'class': 'ZstdCompressor', 'compression_level': '" +
+                           level + "'}"),
+                 "");
+      return bench.last()->warnings.size();
+    };
+    for (const char* level : {"-5", "1", "22"}) CHECK_EQ(warnings_at(level), 0);
+    for (const char* level : {"abc", "23", "3.5", ""}) CHECK_EQ(warnings_at(level), 1);
+  }
+
   TEST_CASE("a keyspace with tables that loses all replicas gets a warning") {
     SchemaBench bench;
     REQUIRE_EQ(bench.run(kCreateKs), "");
