@@ -40,9 +40,9 @@ function addTarget() {
     const hash = encrypt.control.checked ? hex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(key)))) : "";
     const account = s3.hidden ? {} : { endpoint: endpoint.value(), region: region.value(), user: user.value(), password: password.value() };
     const schedule = { destination: destination.value(), every_seconds: Number(every.value()), keep: Number(keep.value()) };
-    await ask(`${path}/schedule`, { ...schedule, store: { ...account, key: hash } });
+    const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account, key: hash } });
     if (hash) download("ringlet-backup.key", key + "\n");
-    notice("Target added. The first backup starts now.");
+    notice(["Target added. The first backup starts now.", ...notes].join(" "));
   });
   made.addEventListener("input", () => {
     s3.hidden = !destination.value().startsWith("s3://");

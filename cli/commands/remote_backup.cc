@@ -109,6 +109,7 @@ void print_remote_status(const Json& status) {
     std::printf("last job: %s: %s\n", job_words(last).c_str(),
                 problem.empty() ? "done" : ("FAILED: " + problem).c_str());
   }
+  print_remote_notes(status);
 }
 
 }  // namespace ringlet::cli

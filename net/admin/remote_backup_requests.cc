@@ -108,7 +108,7 @@ Json running_json(const RemoteBackupStatus& status) {
       {"nodes", std::move(nodes)}};
 }
 
-Task<Result<std::string>> show_status(Json, Node& node) {
+Json status_json(Node& node) {
   const RemoteBackupStatus status = node.service<RemoteBackups>().status();
   Json schedules = Json::array();
   for (const ScheduleStatus& s : status.schedules)
@@ -121,10 +121,12 @@ Task<Result<std::string>> show_status(Json, Node& node) {
                          {"seconds_until_due", s.seconds_until_due},
                          {"overdue", s.is_overdue},
                          {"problem", s.problem}});
-  co_return dump(Json{{"running", running_json(status)},
-                      {"last", status.last ? outcome_json(*status.last) : Json()},
-                      {"schedules", std::move(schedules)}});
+  return Json{{"running", running_json(status)},
+              {"last", status.last ? outcome_json(*status.last) : Json()},
+              {"schedules", std::move(schedules)}};
 }
+
+Task<Result<std::string>> show_status(Json, Node& node) { co_return dump(status_json(node)); }
 
 Task<Result<std::string>> run_job(Json body, Node& node, BackupKind kind) {
   const Instant began = node.env().clock.now();
@@ -168,9 +170,12 @@ Task<Result<std::string>> set_schedule(Json body, Node& node) {
   CO_TRY(BackupTarget target, target_of(body));
   CO_TRY(const auto every, count_of(body, "every_seconds"));
   CO_TRY(const auto keep, count_of(body, "keep"));
-  CO_TRY_STATUS(
-      co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0), keep.value_or(0)));
-  co_return co_await show_status(std::move(body), node);
+  std::vector<std::string> warnings;
+  CO_TRY_STATUS(co_await node.service<RemoteBackups>().schedule(std::move(target), every.value_or(0), keep.value_or(0),
+                                                                &warnings));
+  Json status = status_json(node);
+  status["notes"] = warnings;
+  co_return dump(status);
 }
 
 Task<Result<std::string>> remove_schedule(Json body, Node& node) {
@@ -253,7 +258,7 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .field("every_seconds", "integer", "Time between backups. Required.")
           .field("keep", "integer", "Number of complete backups to keep. Required.")
           .example(R"({"destination": "/mnt/usb/backups", "every_seconds": 86400, "keep": 7})")
-          .returns("The same as GET `/api/v1/remote-backups`."),
+          .returns("The same as GET `/api/v1/remote-backups`, and `notes` with warnings about the destination."),
       set_schedule);
   add(at_destination("DELETE", "/api/v1/remote-backups/schedule",
                      "Removes the schedule of a destination. Its backups stay.")

@@ -203,7 +203,9 @@ class S3Store final : public HttpStore {
                         "list-type=2&prefix=" + percent_encoded(prefix, false);
     const auto response = call(folder, request);
     if (!response && response.error().code == Errc::not_found)
-      return fail(Errc::io, address_.url + ": the server has no such bucket; check its name and --s3-endpoint");
+      return fail(Errc::io, address_.url +
+                                ": the server has no such bucket; check its name and --s3-endpoint, which needs "
+                                "{bucket} where a host name contains the bucket");
     if (!response) return fail(response.error());
     const auto xml = (*response)->read_all(kListingBytesMax);
     const auto listing = xml ? parse_s3_listing(*xml) : fail(xml.error());

@@ -145,10 +145,12 @@ bool RemoteBackups::is_down(const NodeId& node) const {
 bool RemoteBackups::leads() const { return node_.is_alone() || node_.catalog().leads(); }
 
 // Requests use Env::asked, so that they do not queue behind a job's transfer.
-Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work) {
+Task<Status> RemoteBackups::with_repository(const BackupTarget& target, Use use, const RepositoryWork& work,
+                                            std::vector<std::string>* warnings) {
   const bool is_job = use == Use::job || use == Use::repeated_download;
   StoreUse how{.creates_directory = use == Use::write,
-               .cancelled = use == Use::job ? &is_abandoned_ : &supervisor_.stop_flag()};
+               .cancelled = use == Use::job ? &is_abandoned_ : &supervisor_.stop_flag(),
+               .warnings = warnings};
   if (is_job)
     how.retry_seconds = kJobRetrySeconds;
   else
@@ -308,7 +310,8 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   CO_TRY_STATUS(co_await prepare(wish));
   const SchemaRef schema = node_.catalog().schema();
   const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, repository); };
-  CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check));
+  std::vector<std::string> warnings;
+  CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check, &warnings));
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     TRY_STATUS(check_idle(entries));
     return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(wish)}};
@@ -316,7 +319,10 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
   CO_TRY_STATUS(co_await propose(plan));
   while (co_await supervisor_.sleep_until(node_.env().clock.now() + kOutcomeCheckEvery)) {
     const CatalogEntriesRef entries = node_.catalog().entries();
-    if (const auto last = outcome_in(*entries); last && last->job == wish.id) co_return *last;
+    if (auto last = outcome_in(*entries); last && last->job == wish.id) {
+      last->notes.insert(last->notes.end(), warnings.begin(), warnings.end());
+      co_return *last;
+    }
     if (const auto job = job_in(*entries); !job || job->id != wish.id)
       co_return fail(Errc::unavailable,
                      "the job has ended, and a later one has replaced its outcome: see the nodes' logs");
@@ -351,7 +357,8 @@ Task<Result<BackupListing>> RemoteBackups::list(BackupTarget target) {
   co_return listing;
 }
 
-Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep) {
+Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep,
+                                     std::vector<std::string>* warnings) {
   const Entered entered(requests_);
   CO_TRY_STATUS(check_format(target, node_.catalog().format()));
   if (every_seconds == 0 || every_seconds > kBackupEverySecondsMax)
@@ -361,7 +368,7 @@ Task<Status> RemoteBackups::schedule(BackupTarget target, uint64_t every_seconds
   const RepositoryWork probe = [self = node_.info().host_id](BackupRepository& repository) {
     return repository.probe(self);
   };
-  CO_TRY_STATUS(co_await with_repository(target, Use::write, probe));
+  CO_TRY_STATUS(co_await with_repository(target, Use::write, probe, warnings));
   const std::string new_id = to_hex(node_.env().rng.secret(6));
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     const std::vector<BackupSchedule> all = schedules_in(entries);

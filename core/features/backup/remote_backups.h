@@ -47,7 +47,8 @@ class RemoteBackups final : public Service {
   Task<Result<BackupListing>> list(BackupTarget target);
 
   // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
-  Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep);
+  Task<Status> schedule(BackupTarget target, uint64_t every_seconds, uint64_t keep,
+                        std::vector<std::string>* warnings = nullptr);
   Task<Status> unschedule(std::string url);  // its backups stay
 
   RemoteBackupStatus status() const;
@@ -59,7 +60,8 @@ class RemoteBackups final : public Service {
   using Plan = std::function<Result<std::vector<CatalogChange>>(const Schema&, const CatalogEntries&)>;
   using JobEdit = std::function<void(BackupJob&)>;
 
-  Task<Status> with_repository(const BackupTarget& target, Use use, const RepositoryWork& work);
+  Task<Status> with_repository(const BackupTarget& target, Use use, const RepositoryWork& work,
+                               std::vector<std::string>* warnings = nullptr);
   Task<Status> propose(const Plan& plan);
   Task<Status> edit_job(const BackupJob& seen, const JobEdit& edit);
   Task<Status> finish(const BackupJob& seen, BackupOutcome outcome);

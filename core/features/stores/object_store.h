@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/features/stores/store_address.h"
 
@@ -49,6 +50,7 @@ struct StoreUse {
   const std::atomic<bool>* cancelled = nullptr;  // once set, waits for the network end with Errc::cancelled
   int silent_seconds_max = 60;                   // how long a server may send or accept nothing
   int retry_seconds = 2;                         // for how long a request is repeated after its first failure
+  std::vector<std::string>* warnings = nullptr;  // opening adds what the user should know about the destination
 };
 // Errc::config: the address is invalid.
 using OpenStore = std::function<Result<std::unique_ptr<ObjectStore>>(const StoreAddress&, const StoreUse&)>;

@@ -7,6 +7,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 import time
 import urllib.request
 
@@ -124,6 +125,16 @@ def ring_to_s3_to_one_node():
             done(ask(node, "dataset", "load", "plant.prices", "s3://plant/prices", "--s3-endpoint", endpoint, "--switch", *admin))
             done(ask(node, "backup", "delete", "monday", "--from", where, "--s3-endpoint", endpoint, *admin))
             assert answer(ask(node, "backup", "list", "--from", where, *s3, *admin, "--json"))["backups"] == []
+
+
+@test
+def disk_not_mounted():
+    """a backup or a schedule warns if its directory is on the data's own disk, and only then"""
+    with Folder() as folder, tempfile.TemporaryDirectory(dir="/dev/shm") as other, Node(folder / "node", "--telemetry=false") as node:
+        done(node.cql(f"{KEYSPACE.format(1)}; {READINGS}"))
+        assert ("same disk" in done(ask(node, "snapshot", "--name", "apart", "--to", other)).out) == (os.stat(other).st_dev == folder.stat().st_dev)
+        assert "same disk" in done(ask(node, "snapshot", "--name", "beside", "--to", folder / "usb")).out
+        assert "same disk" in done(ask(node, "backup", "schedule", "--to", folder / "stick", "--every", "1d")).out
 
 
 @test
