@@ -31,7 +31,7 @@ Result<std::unique_ptr<Machine>> Machine::open(const std::string& data_directory
   machine->handshakes_ = std::make_unique<WorkerExecutor>(machine->clock_, "handshakes");
   machine->names_ = std::make_unique<WorkerExecutor>(machine->clock_, "names");
   machine->hashing_ = std::make_unique<WorkerExecutor>(machine->clock_, "hashing");
-  machine->asked_ = std::make_unique<WorkerExecutor>(machine->clock_, "asked");
+  machine->asked_ = std::make_unique<WorkerExecutor>(machine->clock_, "asked", ThreadPriority::low);
   machine->transfers_ = std::make_unique<WorkerExecutor>(machine->clock_, "transfers", ThreadPriority::low);
   std::vector<Executor*> executors;
   for (uint16_t s = 0; s < shards; ++s) {

@@ -23,7 +23,7 @@ struct Env {
   Executor& merges;   // compactions: runs only while the processor is idle, so nothing urgent may wait for it
   Executor& local;    // SQLite's; may block on the disk
   Executor& hashing;  // of passwords, each a fraction of a second of work
-  // Long work that a person asked for and waits for: compact, scrub, verify, restore. At the priority of requests.
+  // Long work that a person asked for and waits for: compact, scrub, verify, restore. It never waits for an idle processor.
   Executor& asked = background;
 };
 

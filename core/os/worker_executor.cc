@@ -2,6 +2,7 @@
 #include "core/os/worker_executor.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +16,21 @@ namespace {
 
 constexpr Duration kTurn = millis(2);
 
+// Whatever its nice value, a thread may finish its time slice before one that wakes up gets the processor, unless that one has a shorter
+// slice. The default is at most 3 ms. Linux before 6.12 ignores the request.
+void let_requests_preempt() {
+  struct {  // sched_attr, which this glibc does not declare
+    uint32_t size, policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t slice_ns, deadline_ns, period_ns;
+  } attributes{};
+  if (syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 || attributes.policy != SCHED_OTHER) return;
+  attributes.slice_ns = 4'000'000;
+  syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
 // All of it is best effort: a container may forbid it, and the work is then merely less polite.
 void become(ThreadPriority priority) {
   if (priority == ThreadPriority::normal) return;
@@ -22,6 +38,7 @@ void become(ThreadPriority priority) {
   const auto thread_id = static_cast<id_t>(syscall(SYS_gettid));
   // Requests go first; at 5 beside one other busy thread it is still a quarter of a processor, which writers will wait for.
   setpriority(PRIO_PROCESS, thread_id, priority == ThreadPriority::idle ? 19 : 5);
+  let_requests_preempt();
   syscall(SYS_ioprio_set, kIoprioWhoProcess, 0, kIoprioClassBestEffort << kIoprioClassShift | kIoprioLowest);
 }
 

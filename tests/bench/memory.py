@@ -18,6 +18,7 @@ import tempfile
 import threading
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 COMPAT = os.path.join(HERE, "..", "compat")
@@ -243,10 +244,11 @@ def quiet(directory):
         alone, beside = [], []
         for _ in range(5):
             alone.append(hot_reads(node))
-            compaction = node.tell("upgradesstables", "--all")
-            beside.append(hot_reads(node))
-            assert compaction.poll() is None, "the compaction ended before the reads beside it"
-            finished(compaction, "upgrade")
+            with ThreadPoolExecutor(1) as pool:
+                reads = pool.submit(hot_reads, node)
+                while not reads.done():  # a fast machine needs several compactions to cover the reads
+                    finished(node.tell("upgradesstables", "--all"), "upgrade")
+            beside.append(reads.result())
         a, b, all_a, all_b = (statistics.median(r[what] for r in runs) for what in ("p99_of_tenths_us", "p99_us") for runs in (alone, beside))
         assert b <= 10 * a, f"p99 {a:.0f} us alone, {b:.0f} us beside a compaction"
         node.terminate(60)
