@@ -13,7 +13,7 @@ fetch() {
   need mvn maven
   rm -rf lib
   cp "$here/pom.xml" .
-  mvn -q -B -Dmaven.repo.local="$RINGLET_CACHE/repository" -DincludeScope=runtime -DoutputDirectory="$RINGLET_CACHE/lib" \
+  maven -DincludeScope=runtime -DoutputDirectory="$RINGLET_CACHE/lib" \
     org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
   fresh installed "$here/pom.xml"
 }
