@@ -148,7 +148,7 @@ std::optional<uint64_t> hash_with(uint64_t hash, KeyPart part, const Rows& rows,
   return hash64(**value, hash);
 }
 
-std::optional<uint64_t> hash_of_key(const Key& key, const Rows& rows, const Survey& survey,
+std::optional<uint64_t> hash_of_key(const KeyParts& key, const Rows& rows, const Survey& survey,
                                     const FileOptions& options) {
   std::optional<uint64_t> hash = 0;
   for (size_t i = 0; hash && i < key.size(); ++i) hash = hash_with(*hash, key[i], rows, survey, options);
@@ -181,7 +181,7 @@ bool take_value(SurveyedColumn& column, const std::string& text, uint64_t line, 
 }
 
 // An error: the import would reject the row whatever the types.
-Status take_row(const Rows& rows, Survey& survey, const Key& key, bool does_key_fit, const FileOptions& options) {
+Status take_row(const Rows& rows, Survey& survey, const KeyParts& key, bool does_key_fit, const FileOptions& options) {
   bool has_misfit = false;
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
@@ -242,7 +242,7 @@ Result<Survey> read_sample(const SurveyInput& input) {
   return fail(Errc::invalid, "the file has no rows");
 }
 
-Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const Key& key) {
+Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const KeyParts& key) {
   TRY(Rows rows, Rows::open(input));
   RepeatCounter keys;
   while (true) {
@@ -264,8 +264,8 @@ Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const Key&
   return keys.finish();
 }
 
-Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const Key& key,
-                                            const Key& more) {
+Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const KeyParts& key,
+                                            const KeyParts& more) {
   TRY(Rows rows, Rows::open(input));
   std::vector<RepeatCounter> counters;
   for (size_t i = 0; i <= more.size(); ++i) counters.emplace_back(RepeatCounter::kRunHashes / (1 + more.size() / 2));

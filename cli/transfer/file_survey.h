@@ -57,7 +57,7 @@ struct KeyPart {
   bool is_nanos = false;  // the nanoseconds of that column's time
   bool operator==(const KeyPart&) const = default;
 };
-using Key = std::vector<KeyPart>;
+using KeyParts = std::vector<KeyPart>;
 
 inline constexpr size_t kExactDigits = 15;  // of an integer in a double
 
@@ -68,10 +68,10 @@ Result<Survey> read_sample(const SurveyInput& input);
 
 // Checks every row against the columns' types, and widens bigint to double where needed. Returns how many rows repeat `key`, which
 // holds only if the key's types stay as they were. Fails if the import would reject too many rows whatever the types.
-Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const Key& key);
+Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const KeyParts& key);
 
 // How many rows repeat `key`, then `key` with the first of `more`, with the first two, and so on.
-Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const Key& key,
-                                            const Key& more);
+Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const KeyParts& key,
+                                            const KeyParts& more);
 
 }  // namespace ringlet::cli

@@ -22,15 +22,15 @@ std::optional<size_t> index_of(const Columns& columns, std::string_view name) {
   return found == columns.end() ? std::nullopt : std::optional(static_cast<size_t>(found - columns.begin()));
 }
 
-bool is_in(const Key& key, KeyPart part) { return std::ranges::find(key, part) != key.end(); }
+bool is_in(const KeyParts& key, KeyPart part) { return std::ranges::find(key, part) != key.end(); }
 
 // The column that sorts the rows, if it is a time.
-std::optional<size_t> time_of(const Columns& columns, const Key& key) {
+std::optional<size_t> time_of(const Columns& columns, const KeyParts& key) {
   if (key.empty() || columns[key.back().column].type != TypeKind::timestamp) return std::nullopt;
   return key.back().column;
 }
 
-size_t count_replaced(const Columns& columns, const Key& key) {
+size_t count_replaced(const Columns& columns, const KeyParts& key) {
   const size_t rows = columns.front().values.size();
   std::set<std::string> seen;
   for (size_t row = 0; row < rows; ++row) {
@@ -55,8 +55,8 @@ bool is_row_number(const Columns& columns, size_t column) {
 }
 
 // Labels before the first measurement name the series. A later one, such as a status, joins only if it tells rows apart.
-Key series_key(const Columns& columns, size_t time, bool has_constants) {
-  Key key{{time}};
+KeyParts series_key(const Columns& columns, size_t time, bool has_constants) {
+  KeyParts key{{time}};
   size_t replaced = count_replaced(columns, key);
   bool is_past_measurement = false;
   for (size_t i = 0; i < columns.size(); ++i) {
@@ -72,8 +72,8 @@ Key series_key(const Columns& columns, size_t time, bool has_constants) {
   return key;
 }
 
-Result<Key> named_key(const Columns& columns, const ProposalWishes& wishes) {
-  Key key;
+Result<KeyParts> named_key(const Columns& columns, const ProposalWishes& wishes) {
+  KeyParts key;
   for (const std::string& name : wishes.key) {
     if (is_among(name, wishes.constants)) continue;
     const auto column = index_of(columns, column_name_of(name));
@@ -87,7 +87,7 @@ Result<Key> named_key(const Columns& columns, const ProposalWishes& wishes) {
   return key;
 }
 
-Result<Key> sampled_key(const Columns& columns, const ProposalWishes& wishes) {
+Result<KeyParts> sampled_key(const Columns& columns, const ProposalWishes& wishes) {
   const SurveyedColumn& first = columns.front();
   const bool is_entity =
       first.name == "id" && first.type != TypeKind::bigint && first.is_complete() && is_unique(columns, 0);
@@ -96,7 +96,7 @@ Result<Key> sampled_key(const Columns& columns, const ProposalWishes& wishes) {
     if (columns[i].type == TypeKind::timestamp && columns[i].is_complete() &&
         !(is_of_influx && describes_query(columns[i].name)))
       return series_key(columns, i, !wishes.constants.empty());
-  Key key;
+  KeyParts key;
   for (size_t i = 0; i < columns.size() && columns[i].is_complete() && columns[i].type != TypeKind::double_; ++i) {
     key.push_back({i});
     if (count_replaced(columns, key) == 0) return key;
@@ -111,8 +111,8 @@ bool is_influx_label(const SurveyedColumn& column) {
 }
 
 // InfluxDB's group key names the series. An aggregate has no _time, but the end of its window.
-Result<Key> annotated_key(const Columns& columns) {
-  Key key;
+Result<KeyParts> annotated_key(const Columns& columns) {
+  KeyParts key;
   for (size_t i = 0; i < columns.size(); ++i)
     if (const SurveyedColumn& column = columns[i];
         is_influx_label(column) &&
@@ -133,7 +133,8 @@ Result<Key> annotated_key(const Columns& columns) {
 }
 
 // A time of day in the partition key would put each reading of a day into another partition.
-Status check_series(const Columns& columns, const Key& key, const ProposalWishes& wishes, const FileOptions& options) {
+Status check_series(const Columns& columns, const KeyParts& key, const ProposalWishes& wishes,
+                    const FileOptions& options) {
   const auto time = time_of(columns, key);
   if (!time) return {};
   const bool has_only_days =
@@ -156,7 +157,7 @@ Status check_series(const Columns& columns, const Key& key, const ProposalWishes
 }
 
 // As a number in the partition key, such a time would give each reading a partition of its own.
-bool has_fine_time_in_partition(const Columns& columns, const Key& key, const ProposalWishes& wishes) {
+bool has_fine_time_in_partition(const Columns& columns, const KeyParts& key, const ProposalWishes& wishes) {
   return std::ranges::any_of(key, [&](KeyPart part) {
     const SurveyedColumn& column = columns[part.column];
     const bool sorts = part == key.back() && key.size() + wishes.constants.size() > 1;
@@ -166,7 +167,7 @@ bool has_fine_time_in_partition(const Columns& columns, const Key& key, const Pr
 }
 
 // Readings that are whole numbers so far often have fractions later.
-bool is_whole_reading(const Columns& columns, size_t i, const Key& key) {
+bool is_whole_reading(const Columns& columns, size_t i, const KeyParts& key) {
   const SurveyedColumn& column = columns[i];
   return time_of(columns, key) && column.type == TypeKind::bigint && !column.declared &&
          !names_identifier(column.name) && !is_in(key, {i}) && !column.has_long_integer;
@@ -177,7 +178,7 @@ std::string note_on_text(const std::string& name, const OddValue& odd) {
 }
 
 // Makes text of the columns that later values do not fit, unless --max-errors covers those rows.
-Status settle_types(Survey& survey, const Key& key, const SurveyInput& input, const ProposalWishes& wishes,
+Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& input, const ProposalWishes& wishes,
                     std::vector<std::string>& notes) {
   const bool tolerates_misfits = survey.rejected_rows + survey.misfit_rows <= input.errors_max;
   for (size_t i = 0; i < survey.columns.size(); ++i) {
@@ -198,10 +199,10 @@ Status settle_types(Survey& survey, const Key& key, const SurveyInput& input, co
 }
 
 // What may join the key, most welcome first.
-Key key_candidates(const Survey& survey, const Key& key) {
+KeyParts key_candidates(const Survey& survey, const KeyParts& key) {
   const Columns& columns = survey.columns;
   const auto time = time_of(columns, key);
-  Key more;
+  KeyParts more;
   if (time && columns[*time].has_nanos && !is_in(key, {*time, true}) && !index_of(columns, kNanosColumn))
     more.push_back({*time, true});
   for (size_t i = 0; i < columns.size(); ++i) {
@@ -219,11 +220,11 @@ Key key_candidates(const Survey& survey, const Key& key) {
 }
 
 // Adds each candidate that tells more rows apart. Returns how many rows still repeat the key.
-Result<uint64_t> complete_key(const SurveyInput& input, const Survey& survey, Key& key, Key candidates) {
+Result<uint64_t> complete_key(const SurveyInput& input, const Survey& survey, KeyParts& key, KeyParts candidates) {
   const bool is_series = time_of(survey.columns, key).has_value();
   while (true) {
     const auto end = candidates.begin() + static_cast<ptrdiff_t>(std::min(candidates.size(), kCandidatesMax));
-    const Key more(candidates.begin(), end);
+    const KeyParts more(candidates.begin(), end);
     candidates.erase(candidates.begin(), end);
     TRY(const std::vector<uint64_t> repeats, count_repeats(input, survey, key, more));
     for (size_t i = 0; i < more.size(); ++i) {
@@ -238,8 +239,8 @@ Result<uint64_t> complete_key(const SurveyInput& input, const Survey& survey, Ke
 }
 
 // The constants lead the key, unless the user has named its columns.
-std::vector<std::string> key_names(const Columns& columns, const Key& key, const std::vector<std::string>& constants,
-                                   const ProposalWishes& wishes) {
+std::vector<std::string> key_names(const Columns& columns, const KeyParts& key,
+                                   const std::vector<std::string>& constants, const ProposalWishes& wishes) {
   std::vector<std::string> names;
   if (wishes.key.empty()) {
     names = constants;
@@ -252,7 +253,7 @@ std::vector<std::string> key_names(const Columns& columns, const Key& key, const
   return names;
 }
 
-Status lay_out(const Survey& survey, const Key& key, const FileOptions& options, const ProposalWishes& wishes,
+Status lay_out(const Survey& survey, const KeyParts& key, const FileOptions& options, const ProposalWishes& wishes,
                TableProposal& proposal) {
   const Columns& columns = survey.columns;
   const auto need = [&](const char* flag) {
@@ -292,7 +293,7 @@ Status lay_out(const Survey& survey, const Key& key, const FileOptions& options,
 
 Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& survey, const ProposalWishes& wishes) {
   TRY_STATUS(check_rows(input, survey, {}));
-  TRY(Key key, wishes.key.empty() ? annotated_key(survey.columns) : named_key(survey.columns, wishes));
+  TRY(KeyParts key, wishes.key.empty() ? annotated_key(survey.columns) : named_key(survey.columns, wishes));
   for (const KeyPart part : key)
     if (const SurveyedColumn& column = survey.columns[part.column];
         column.type != TypeKind::text && column.nulls > input.errors_max)
@@ -300,13 +301,13 @@ Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& su
                                      "; export them separately, or use another --key");
   TableProposal proposal{.rows = survey.rows};
   TRY(proposal.replaced_rows,
-      complete_key(input, survey, key, wishes.key.empty() ? key_candidates(survey, key) : Key{}));
+      complete_key(input, survey, key, wishes.key.empty() ? key_candidates(survey, key) : KeyParts{}));
   TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
   return proposal;
 }
 
 // Chooses the sample's types and key.
-Result<Key> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
+Result<KeyParts> draft(Columns& columns, const FileOptions& options, const ProposalWishes& wishes) {
   for (SurveyedColumn& column : columns) column.type = type_of(column, options);
   if (!wishes.key.empty()) return named_key(columns, wishes);
   for (const SurveyedColumn& column : columns) TRY_STATUS(check_notation(column, options));
@@ -336,7 +337,7 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   TRY(Survey survey, read_sample(input));
   if (survey.is_annotated) return propose_for_annotated(input, survey, wishes);
   TableProposal proposal;
-  TRY(Key key, draft(survey.columns, input.options, wishes));
+  TRY(KeyParts key, draft(survey.columns, input.options, wishes));
   // An awkward key loses no row, and scripts rely on the table that they have always got. So these are notes and not errors.
   if (wishes.key.empty()) {
     if (const Status sensible = check_series(survey.columns, key, wishes, input.options); !sensible)
@@ -356,7 +357,7 @@ Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wis
   TRY_STATUS(settle_types(survey, key, input, wishes, proposal.notes));
   const bool is_count_valid = key_types() == sampled_types;
   if (proposal.replaced_rows > 0 || !is_count_valid) {
-    Key candidates = wishes.key.empty() ? key_candidates(survey, key) : Key{};
+    KeyParts candidates = wishes.key.empty() ? key_candidates(survey, key) : KeyParts{};
     if (!candidates.empty() || !is_count_valid) {
       TRY(proposal.replaced_rows, complete_key(input, survey, key, std::move(candidates)));
     }
