@@ -91,15 +91,16 @@ class RequestParser::Message {
 
  private:
   static Message& of(llhttp_t* parser) { return *static_cast<Message*>(parser->data); }
-  template <std::string_view Message::* Part>
+  template <auto Part>
   static int keep(llhttp_t* parser, const char* at, size_t bytes) {
-    if (bytes > 0) of(parser).*Part = {at, bytes};
+    if (bytes > 0) of(parser).*Part = std::string_view(at, bytes);
     return 0;
   }
   static llhttp_settings_t callbacks();
 
   llhttp_t parser_{};
-  std::string_view name_, value_;
+  // Copies: llhttp completes a trailer only on the next line, when the buffer may have moved.
+  std::string name_, value_;
 };
 
 llhttp_settings_t RequestParser::Message::callbacks() {
@@ -110,7 +111,7 @@ llhttp_settings_t RequestParser::Message::callbacks() {
   on.on_body = keep<&Message::data>;
   on.on_header_value_complete = [](llhttp_t* parser) {
     Message& message = of(parser);
-    const std::string_view value = std::exchange(message.value_, {});
+    const std::string value = std::exchange(message.value_, {});
     message.fields.emplace_back(lower_case(std::exchange(message.name_, {})),
                                 value.substr(0, value.find_last_not_of(" \t") + 1));
     return 0;

@@ -31,7 +31,7 @@ for name in $names; do
     count 1 0
   else
     say "FAILED: $name; the input is in build/fuzz/found/$name-*, and the report in $logs/$name.log"
-    tail -n 100 "$logs/$name.log"
+    grep -av '^#[0-9]' "$logs/$name.log" | tail -n 200
     count 0 1
   fi
 done

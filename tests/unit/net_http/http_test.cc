@@ -42,6 +42,13 @@ TEST_SUITE("http requests") {
     CHECK_EQ(bodies, "hello\r\nworld|hello|");
     CHECK_EQ(continued, 1);
   }
+  TEST_CASE("a trailer may end in one read and be followed by a larger one") {
+    RequestParser parser = parse(kChunked + "2\r\nhi\r\n0\r\nX: y\r\n");
+    REQUIRE(parser.next() == Next::more_bytes);
+    parser.feed("Z: " + std::string(900, 'z') + "\r\n\r\n");
+    REQUIRE(parser.next() == Next::request);
+    CHECK_EQ(parser.request().body, "hi");
+  }
   TEST_CASE("a streamed body is handed on in pieces, and has a larger limit") {
     CHECK_EQ(refusal_of(kChunked + "100001\r\n"), 413);
     RequestParser parser([](const Request& head) { return head.path == "/write"; });
