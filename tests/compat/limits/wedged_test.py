@@ -1,13 +1,26 @@
 """The previous release, RINGLET_PREVIOUS, fills a disk of 64 MB with its commit log. RINGLET_BINARY recovers every row from it."""
 
+import contextlib
 import os
 import sys
 import tempfile
+import time
 
-from gateway_disk import BINARY, MIB, CannotMount, Readings, bytes_in, node_on_disk
+from gateway_disk import BINARY, MIB, PATIENCE_SECONDS, CannotMount, Readings, bytes_in, node_on_disk
 
 ATTEMPTS = 10
 SENTENCE = "a node whose disk the previous release filled with its commit log starts, keeps its rows and accepts writes"
+
+
+def wait_until_shrunk(log: str) -> None:
+    """The node already serves while it flushes the last replayed rows and removes their segments."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while time.monotonic() < deadline:
+        with contextlib.suppress(FileNotFoundError):  # a segment was removed during the count
+            if bytes_in(log) <= 16 * MIB:
+                return
+        time.sleep(0.25)
+    raise AssertionError(f"the commit log still takes {bytes_in(log) // MIB} MiB")
 
 
 def recovers(directory: str) -> bool:
@@ -24,7 +37,7 @@ def recovers(directory: str) -> bool:
         node.binary = BINARY
         node.start(seconds=120)
         readings.check()
-        assert bytes_in(log) <= 16 * MIB
+        wait_until_shrunk(log)
         readings.delete_oldest(0.25)
         readings.check_writes_resume()
         node.kill()
