@@ -13,13 +13,7 @@ mkdir -p "$logs"
 replay() {
   local name=$1 changes=$each
   [ "$name" != tls_fuzz ] || changes=$((each / 50)) # each input is a handshake
-  local command=("build/asan/$name" "-mutated=$changes" "tests/fuzz/corpus/$name")
-  # As in spread.py, allocations record whole stacks only in the repeat of a failed run.
-  if ASAN_OPTIONS=$ASAN_OPTIONS:malloc_context_size=2 "${command[@]}" >"$logs/$name.log" 2>&1; then
-    touch "$logs/$name.passed"
-  else
-    "${command[@]}" >>"$logs/$name.log" 2>&1 || true
-  fi
+  if "build/asan/$name" "-mutated=$changes" "tests/fuzz/corpus/$name" >"$logs/$name.log" 2>&1; then touch "$logs/$name.passed"; fi
 }
 
 for name in "${fuzzers[@]}"; do
