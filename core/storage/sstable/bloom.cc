@@ -67,7 +67,7 @@ BloomShape search_shape(double fp_chance) {
 
 double bloom_fp_chance(const BloomShape& shape) { return fp_chance_of(shape.bits_per_key, shape.probes); }
 
-// The search costs more than writing a small SSTable, and most tables ask for the same chance.
+// Every new SSTable needs a shape, and most tables ask for the same chance.
 BloomShape bloom_shape(double fp_chance) {
   constexpr double kUsualChance = 0.01;
   static const BloomShape usual = search_shape(kUsualChance);
