@@ -84,7 +84,8 @@ struct PeerNet::Link {
   bool dialling = false;
   Event changed;
   uint64_t certificate = 0;  // under which it was made
-  Instant again{};           // no dialling before
+  Instant again{};           // no dialling before, unless a member has connected since the last dial began
+  uint64_t arrivals = 0;     // PeerNet::arrivals_ when it began
   Error problem{Errc::unavailable, {}, {}};
 };
 
@@ -181,10 +182,14 @@ Task<Result<Bytes>> PeerNet::call_with_body(NodeId to, Traffic traffic, Bytes he
   Link& link = part.links[{to, traffic}];
   if (link.connection && (link.certificate != certificate_.load() || standing_of(link.remote) != PeerStanding::member))
     part.tasks.spawn(retire(part, std::exchange(link.connection, nullptr)));
+  bool has_dialled = false;
   while (!link.connection) {
     if (part.stopping) co_return fail(Errc::unavailable, "this node is shutting down");
     if (!link.dialling) {
-      if (clock_.now() < link.again) co_return fail(link.problem);
+      const uint64_t arrivals = arrivals_.load();
+      if (clock_.now() < link.again && (link.arrivals == arrivals || has_dialled)) co_return fail(link.problem);
+      link.arrivals = arrivals;
+      has_dialled = true;
       link.dialling = true;
       part.tasks.spawn(connect(part, link, to));
       continue;
@@ -329,6 +334,7 @@ Task<void> PeerNet::hear(Part& part, Socket socket) {
                             part.unproven);
     co_return;
   }
+  if (standing == PeerStanding::member) ++arrivals_;
   PeerConnection connection(clock_, *std::move(stream), credentials->node, &service);
   const auto at = part.heard.insert(part.heard.end(), &connection);
   co_await connection.run();

@@ -4,7 +4,8 @@
 //   - a request is sent to a node, or reaches the service, only while the list of keys makes that node a member (core/catalog/node_keys.h)
 //   - a connection without a node's certificate is a guest, who may ask for admission (core/peer/admission.h) and nothing else: for some seconds, a few at a time
 //   - each shard has connections of its own, one for each class of traffic: none waits for another's. They are made when first needed,
-//     and made again after a failure, not more often than ten times a second
+//     and made again after a failure, not more often than ten times a second. A member that connects ends that pause, so a call to a node
+//     that has restarted does not fail with the error of an earlier attempt
 //   - a peer that is gone without a word is noticed within kPeerSilenceSeconds
 // Until use() and listen() this node is alone: every call is Errc::unavailable.
 #pragma once
@@ -91,6 +92,7 @@ class PeerNet final : public Net, public GuestNet {
   std::atomic<PeerService*> service_{nullptr}, guests_{nullptr}, outsiders_{nullptr};
   std::atomic<uint64_t> certificate_{0};   // counts use()
   std::atomic<uint64_t> keys_version_{1};  // rises with each trust()
+  std::atomic<uint64_t> arrivals_{0};      // counts the connections that members have opened to this node
   Seldom tells_of_refused_{seconds(60)};   // connections
   mutable std::mutex mutex_;               // guards the rest
   std::vector<PeerAddress> peers_;

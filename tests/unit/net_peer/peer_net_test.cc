@@ -185,6 +185,16 @@ TEST_SUITE("peer_net") {
     CHECK(one.ask(two, "hello").contains("TLS"));  // so it was another connection
   }
 
+  TEST_CASE("the first call to a node that is back and has connected succeeds, right after a call that failed") {
+    const TlsAuthority authority;
+    Node one(1, authority), two(2, authority);
+    one.net.set_peers({{two.id, one.address().address}});  // nobody answers there under that ID
+    CHECK(one.ask(two, "hello").contains("different node"));
+    introduce(one, two);
+    CHECK_EQ(two.ask(one, "back"), "heard 4 bytes");
+    CHECK_EQ(one.ask(two, "hello"), "heard 5 bytes");
+  }
+
   TEST_CASE("a node that was away is reached again") {
     const TlsAuthority authority;
     Node one(1, authority);
