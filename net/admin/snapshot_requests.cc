@@ -7,6 +7,7 @@
 #include "core/data/time_text.h"
 #include "core/snapshot/auto_snapshots.h"
 #include "core/snapshot/restore_until.h"
+#include "core/snapshot/restore_verdict.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
 #include "net/admin/answers.h"
@@ -194,6 +195,10 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
   }
   CO_TRY(const RestoredRing ring, co_await node.ring_snapshots().restore(request));
   const RestoreReport& restored = ring.report;
+  if (Status whole = check_restored_whole("snapshot", request, restored.missing); !whole) {
+    if (!restored.kept.empty()) whole.error().detail += ". The replaced rows are in the snapshot " + restored.kept;
+    co_return fail(std::move(whole).error());
+  }
   Json answer = {{"restored", restored_json(restored.tables)}, {"seconds", seconds_since(began, node)}};
   if (!restored.kept.empty()) answer["kept"] = {{"snapshot", restored.kept}, {"hours", node.auto_snapshots().hours()}};
   if (!restored.notes.empty()) answer["notes"] = restored.notes;
@@ -203,7 +208,7 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
             "no roles, grants or uplinks were restored, because only a backup made with `snapshot --to` has them") +
         (node.catalog().schema()->access ? "" : "; this ring has no roles and asks for no password on loopback"));
   if (!ring.waits_for.empty()) answer["waits_for"] = ring.waits_for;
-  if (request.backups || request.incomplete || !restored.missing.empty()) answer["missing"] = restored.missing;
+  if (request.backups || request.incomplete) answer["missing"] = restored.missing;
   if (request.backups)
     answer["through_ms"] = std::min(restored.through, request.until.value_or(restored.through)).raw / 1000;
   if (request.backups || !restored.left_out.empty()) answer["left_out"] = restored.left_out;

@@ -9,6 +9,7 @@
 #include "core/membership/repairs.h"
 #include "core/node/node.h"
 #include "core/replication/rules/placement.h"
+#include "core/snapshot/restore_verdict.h"
 #include "core/snapshot/ring_snapshots.h"
 #include "core/snapshot/snapshot_folder.h"
 
@@ -323,10 +324,7 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
     co_return fail(done.error().code,
                    "the tables were restored, but roles and uplinks were not: " + done.error().detail);
   outcome.notes.insert(outcome.notes.end(), notes.begin(), notes.end());
-  if (outcome.missing.empty() || job.request.incomplete) co_return Status{};
-  const size_t others = outcome.missing.size() - 1;
-  co_return fail(Errc::io, "the backup was restored only in part. It is missing " + outcome.missing.front() +
-                               (others == 0 ? "" : "; and " + counted(others, "more part")));
+  co_return check_restored_whole("backup", job.request, outcome.missing);
 }
 
 }  // namespace ringlet

@@ -215,6 +215,30 @@ def moved():
 
 
 @test
+def restore_in_part():
+    """a restore fails if the new owner of some rows has no room for them, and brings all rows once it has"""
+    if not CAN_FILL:
+        raise Skip("this machine does not allow mounting a tmpfs")
+    with Ring(1) as ring:
+        one, two = ring.members[0], ring.member()
+        rows = "".join(f"INSERT INTO lone.orders (id) VALUES ({i});" for i in range(30))
+        done(one.ask("cql", "-e", f"{replicated('lone', 1)}; CREATE TABLE lone.orders (id int PRIMARY KEY); {rows}"))
+        done(one.ask("snapshot", "--name", "monday"))
+        done(one.ask("cql", "-e", "TRUNCATE lone.orders; CREATE TABLE lone.probes (id int PRIMARY KEY)"))
+        ring.join(two, one)
+        until("the second has joined", lambda: all_up(one, two))
+        ring.small_disk(two)
+        ring.heal()
+        two.fill_disk()
+        until("it rejects writes", lambda: one.ask("cql", "-e", rows.replace("orders", "probes")).code != 0)
+        failed = one.ask("restore", "monday")
+        assert failed.code == 1 and "only in part" in failed.err and "lone.orders" in failed.err, failed
+        two.free_disk()
+        until("the restore succeeds", lambda: one.ask("restore", "monday").code == 0)
+        assert len(list(ring.connect(one).execute("SELECT id FROM lone.orders"))) == 30
+
+
+@test
 def full_replica():
     """a write that a replica's full disk keeps from its level is a failure, as in Cassandra, and QUORUM goes on"""
     if not CAN_FILL:
