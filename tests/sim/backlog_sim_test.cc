@@ -553,7 +553,7 @@ TEST_SUITE("backlog_sim") {
         {.kind = FaultKind::crash, .op = DiskOp::remove},
         {.kind = FaultKind::no_space, .op = DiskOp::write, .for_good = true, .path_contains = "metadata"}};
     for (Fault fault : faults)
-      for (bool has_struck = true; has_struck; fault.nth += fault.for_good ? 3 : 1) {
+      for (bool has_struck = true; has_struck; fault.nth += (fault.for_good ? 3 : 1) * cut_stride()) {
         INFO("fault ", static_cast<int>(fault.kind), " at operation ", fault.nth);
         Scene scene(1);
         scene.gateway.world.run(fault_at_one_step(scene, fault, has_struck));

@@ -190,9 +190,9 @@ TEST_SUITE("backup_sim") {
     Cuts cuts;
     CHECK(all_sound(none, 0, 4, &cuts));
     CHECK_GT(cuts.size(), 100);
-    for (const uint64_t cut : cuts) {
-      CAPTURE(cut);
-      CHECK(all_sound(none, cut, 3));
+    for (size_t i = 0; i < cuts.size(); i += cut_stride()) {
+      CAPTURE(cuts[i]);
+      CHECK(all_sound(none, cuts[i], 3));
     }
   }
 

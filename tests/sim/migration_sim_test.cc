@@ -121,7 +121,8 @@ TEST_SUITE("migration") {
       const DiskState old = world.disk.state();
       const Cuts cuts = cuts_of_a_migration(world);
       REQUIRE_GT(cuts.size(), 100);
-      for (const uint64_t cut : cuts) {
+      for (size_t i = 0; i < cuts.size(); i += cut_stride()) {
+        const uint64_t cut = cuts[i];
         CAPTURE(cut);
         world.disk.crash();
         world.disk.restart(old);
@@ -150,7 +151,7 @@ TEST_SUITE("migration") {
       const DiskState old = world.disk.state();
       const uint64_t operations = cuts_of_a_migration(world).back();
       for (const FaultKind kind : {FaultKind::io_error, FaultKind::no_space})
-        for (uint64_t nth = 1; nth <= operations; ++nth) {
+        for (uint64_t nth = 1; nth <= operations; nth += cut_stride()) {
           CAPTURE(kind);
           CAPTURE(nth);
           world.disk.crash();

@@ -18,11 +18,7 @@ namespace {
 
 constexpr WorldOptions kTwoShards{.shards = 2};
 constexpr int kPartitions = 6, kRows = 12;
-#if defined(__OPTIMIZE__) && !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
-constexpr size_t kOperations = 1'000'000;
-#else
-constexpr size_t kOperations = 40'000;  // a build to find other things with
-#endif
+const size_t kOperations = seed_stride() == 1 ? 1'000'000 : 40'000;  // a sanitizer looks for other faults
 
 std::vector<Table> all_tables() {
   std::vector<Table> tables;

@@ -162,7 +162,7 @@ Task<void> cut_remote_restore(SimWorld& world, uint64_t cut, bool& was_cut) {
 
 void cut_at_every_change(Task<void> (*scenario)(SimWorld&, uint64_t, bool&)) {
   uint64_t cut = 1;
-  for (bool was_cut = true; was_cut; ++cut) {
+  for (bool was_cut = true; was_cut; cut += cut_stride()) {
     INFO("cut " << cut);
     run_sim(1, [&](SimWorld& world) { return scenario(world, cut, was_cut); });
   }

@@ -230,7 +230,7 @@ TEST_CASE("sim: neither a writer with old timestamps nor a stopped roll-up holds
 
 TEST_CASE("sim: max_age waits until a roll-up has a new column's values, whichever write a power cut ends") {
   bool was_cut = true;
-  for (uint64_t operations = 0; was_cut; ++operations) {
+  for (uint64_t operations = 0; was_cut; operations += cut_stride()) {
     CAPTURE(operations);
     REQUIRE_LT(operations, 1000);
     on_rolled_up_site([&](RolledUpSite& s) -> Task<void> {
@@ -410,7 +410,7 @@ TEST_CASE("sim: a roll-up counts a value that was written before its first pass 
 
 TEST_CASE("sim: the count of an incomplete window survives a power cut at any of the pass's writes") {
   bool was_cut = true;
-  for (uint64_t operations = 0; was_cut; ++operations) {
+  for (uint64_t operations = 0; was_cut; operations += cut_stride()) {
     CAPTURE(operations);
     REQUIRE_LT(operations, 1000);
     on_rolled_up_site([&](RolledUpSite& s) -> Task<void> {

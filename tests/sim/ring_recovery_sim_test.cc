@@ -145,7 +145,7 @@ TEST_CASE("sim: two recoveries of one ring never merge") {
 
 TEST_CASE("sim: a recovery that loses power at any fsync can be repeated, also in a ring that is not finalized") {
   bool was_cut = true;
-  for (uint64_t nth = 1; was_cut; ++nth)
+  for (uint64_t nth = 1; was_cut; nth += cut_stride())
     run_cluster(nth, {.machines = 2, .factor = 2}, [&](SimCluster& cluster) -> Task<void> {
       StatementScene scene{cluster};
       cluster.node(0).options().versions.supported = kFirstFormat;

@@ -91,17 +91,21 @@ size_t seed_factor() {
   return given != nullptr ? std::max<size_t>(1, std::stoull(given)) : 10;
 }
 
-// The address sanitizer multiplies a test's time, and what it looks for shows under most seeds. It gets seeds 1, 4 and 7 and then
-// every eleventh, or every third with RINGLET_SIM_THOROUGH=1. The release build runs all seeds.
+// The address sanitizer multiplies a test's time, and what it looks for shows under most seeds. It gets every eleventh seed and
+// every fifth power cut of a sweep, or every third seed and every cut with RINGLET_SIM_THOROUGH=1. The release build runs all of them.
 #if __has_feature(address_sanitizer)
 constexpr bool kSanitized = true;
 #else
 constexpr bool kSanitized = false;
 #endif
 
-static uint64_t seed_after(uint64_t seed) {
-  if (!kSanitized) return seed + 1;
-  return seed + (seed < 7 || std::getenv("RINGLET_SIM_THOROUGH") != nullptr ? 3 : 11);
+static bool is_thorough() { return std::getenv("RINGLET_SIM_THOROUGH") != nullptr; }
+
+uint64_t cut_stride() { return kSanitized && !is_thorough() ? 5 : 1; }
+
+uint64_t seed_stride() {
+  if (!kSanitized) return 1;
+  return is_thorough() ? 3 : 11;
 }
 
 bool every_seed() { return !kSanitized && std::getenv("RINGLET_SIM_SEEDS") == nullptr; }
@@ -113,7 +117,7 @@ std::vector<uint64_t> seeds(size_t n, size_t fresh) {
     fresh = std::max(n, seed_factor() * fresh);
     n *= seed_factor();
   }
-  for (uint64_t seed = 1; seed <= n; seed = seed_after(seed)) all.push_back(seed);
+  for (uint64_t seed = 1; seed <= n; seed += seed_stride()) all.push_back(seed);
   if (const char* given = std::getenv("RINGLET_SIM_FRESH")) fresh = std::stoull(given);
   std::random_device entropy;
   for (; fresh > 0; --fresh) all.push_back(uint64_t{entropy()} << 32 | entropy());

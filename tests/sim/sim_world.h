@@ -67,6 +67,10 @@ bool long_run();
 size_t seed_factor();  // 1, or in a long run RINGLET_SIM_FACTOR (10)
 bool every_seed();     // none is left out, by RINGLET_SIM_SEEDS or a sanitizer: sums over all of them can be checked
 
+// The steps between the seeds and between the power cuts that a test tries: 1, or more under the address sanitizer.
+uint64_t seed_stride();
+uint64_t cut_stride();
+
 // 1..n, always the same, and `fresh` new ones, or as many as the environment says: RINGLET_SIM_FRESH=k. In a long run
 // seed_factor() times as many of each, and n new ones at least. With RINGLET_SIM_SEEDS=a,b,c exactly those.
 std::vector<uint64_t> seeds(size_t n, size_t fresh = 0);

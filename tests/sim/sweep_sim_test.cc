@@ -12,13 +12,6 @@
 namespace ringlet::sim {
 namespace {
 
-// Builds that are slow look at some operations only.
-#if defined(__OPTIMIZE__) && !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
-constexpr uint64_t kStride = 1;
-#else
-constexpr uint64_t kStride = 5;
-#endif
-
 bool names_what_and_where(const Error& error) {
   for (const char* place : {"commitlog", "sstables", "metadata.db", "schema.log", "snapshots", "backups", "quarantine",
                             "LOCK", "FORMAT", "hints", "certs", "the data directory"})
@@ -92,14 +85,14 @@ void sweep(FaultKind kind, bool for_good) {
     scenario.configure(options);
     if (kind == FaultKind::crash && options.log.mode == LogMode::periodic) continue;  // promises nothing for that
     uint64_t nth = 1;
-    for (bool reached = true; reached; nth += kStride) {
+    for (bool reached = true; reached; nth += seed_stride()) {
       reached = false;
       for (uint64_t n = 0; n < survivors; ++n, ++runs)
         reached |= reaches(scenario, {.kind = kind, .nth = nth, .for_good = for_good}, (nth + n) % 8);
     }
     const std::string name = scenario.name;
-    MESSAGE(name, ": ", nth - 1 - kStride, " operations");
-    CHECK_GT(nth, 1 + kStride);
+    MESSAGE(name, ": ", nth - 1 - seed_stride(), " operations");
+    CHECK_GT(nth, 1 + seed_stride());
     if (kind == FaultKind::io_error && for_good) add_figure("scenarios swept");
   }
   MESSAGE("scenarios: ", sweep_scenarios().size(), ", runs: ", runs);

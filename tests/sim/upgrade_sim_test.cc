@@ -198,7 +198,7 @@ TEST_SUITE("upgrade_sim") {
       Duration took{};
       run_cluster(1, {}, [&](SimCluster& cluster) { return time_finalize(cluster, old, &took); });
       for (const size_t victim : {0, 2})
-        for (int64_t cut = 1; cut < kCuts; ++cut)
+        for (int64_t cut = 1; cut < kCuts; cut += static_cast<int64_t>(cut_stride()))
           run_cluster(1, {}, [&](SimCluster& cluster) {
             return cut_during_finalize(cluster, old, victim, Duration{took.nanos * cut * cut / (kCuts * kCuts)});
           });

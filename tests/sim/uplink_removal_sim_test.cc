@@ -44,7 +44,7 @@ Task<bool> cut_power_within(Scene& scene, uint64_t nth, std::function<Task<void>
 // Repeats the plot with a later power cut until the cut comes after the work.
 void play_with_cuts(uint64_t stride, Task<bool> (*plot)(Scene& scene, uint64_t nth)) {
   bool was_cut = true;
-  for (uint64_t nth = 1; was_cut; nth += stride) {
+  for (uint64_t nth = 1; was_cut; nth += stride * cut_stride()) {
     INFO("power cut at operation ", nth);
     Scene scene(1);
     const auto run = [&]() -> Task<void> {
