@@ -14,6 +14,7 @@ include(precompile)
 include(planted)
 include(version)
 include(size)
+include(cases)
 include(web)
 include(tzdata)
 include(unity)
@@ -119,6 +120,8 @@ ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc c
 ringlet_planted_tests(LINKS core/node net/cql tests/sim ringlet_cli_parts)
 ringlet_executable(cql_tests SOURCES tests/cql/*_test.cc tests/doctest_main.cc
                    LINKS core/node core/os net/cql net/admin tests/sim tests/cql)
+ringlet_libraries_first(unit_tests sim_tests)
+ringlet_plain_cases(unit_tests sim_tests)
 ringlet_cases_at(-O0 unit_tests cql_tests)
 ringlet_cases_at(-Oz sim_tests portable_tests)  # these run for longer: many seeds, or an emulator
 ringlet_executables_of_each(tests/fuzz/*_fuzz.cc LINKS core/node core/os core/features/lake core/formats/cassandra net/cql net/admin net/mqtt net/peer

@@ -23,20 +23,23 @@ add_compile_options(-Wall -Wextra -Werror -Wnon-virtual-dtor -Woverloaded-virtua
 add_compile_options(-ffunction-sections -fdata-sections)
 # Paths in the binary are relative to the repository: the same bytes, and ccache hits, in every checkout.
 add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(-fno-pie)  # a static binary lies at a fixed address
 add_link_options(-fuse-ld=lld -Wl,--gc-sections)
 
 set(RINGLET_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them; their binaries link libc dynamically")
 option(RINGLET_FUZZ "Build tests/fuzz with libFuzzer instead of as replayers of their corpora" OFF)
 if(RINGLET_SANITIZE)
-  add_compile_options(-fsanitize=${RINGLET_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -O1 -g1)
+  set(RINGLET_SANITIZER_FLAGS -fsanitize=${RINGLET_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -O1 -g1)
   add_link_options(-fsanitize=${RINGLET_SANITIZE})
   # The checks of undefined behaviour that stand before every use of a pointer took two fifths of the compile time, and the address sanitizer
   # finds most of what they do. The preset `fuzz` keeps them.
   if(RINGLET_SANITIZE MATCHES undefined AND NOT RINGLET_FUZZ)
-    add_compile_options(-fno-sanitize=null,alignment,object-size,pointer-overflow,vptr,function)
+    list(APPEND RINGLET_SANITIZER_FLAGS -fno-sanitize=null,alignment,object-size,pointer-overflow,vptr,function -UNDEBUG)
   endif()
+  # A target with the property RINGLET_PLAIN gets exactly the flags of the release build (cases.cmake).
+  add_compile_options("$<$<NOT:$<BOOL:$<TARGET_PROPERTY:RINGLET_PLAIN>>>:${RINGLET_SANITIZER_FLAGS}>")
+  add_link_options(-no-pie)
 else()
-  add_compile_options(-fno-pie)  # a static binary lies at a fixed address
   add_link_options(-static)
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
     add_link_options(-Wl,--strip-all -Wl,--icf=safe -Wl,-O2)

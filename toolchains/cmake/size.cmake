@@ -23,20 +23,3 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" OR RINGLET_SANITIZE)
   list(FILTER cold_sources EXCLUDE REGEX "${RINGLET_ENTRANCES}")
   set_source_files_properties(${cold_sources} PROPERTIES COMPILE_OPTIONS "${RINGLET_FOR_SIZE}")
 endif()
-
-# ringlet_cases_at(level executable...): their *_test.cc files, which are much code that runs once, get that level. -O0 compiles in a third
-# of the time of -O2, and -Oz in half. The product and the tests' helpers keep their level. The helpers are linked first because the linker
-# keeps the first copy of an inline function.
-function(ringlet_cases_at level)
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT RINGLET_SANITIZE)
-    return()
-  endif()
-  foreach(target IN LISTS ARGN)
-    get_target_property(helpers ${target} SOURCES)
-    set(cases ${helpers})
-    list(FILTER helpers EXCLUDE REGEX "_test\\.cc$")
-    list(FILTER cases INCLUDE REGEX "_test\\.cc$")
-    set_target_properties(${target} PROPERTIES SOURCES "${helpers};${cases}")
-    set_property(SOURCE ${cases} APPEND PROPERTY COMPILE_OPTIONS "$<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${target}>:${level}>")
-  endforeach()
-endfunction()
