@@ -8,7 +8,7 @@ Three lanes run side by side, each doing one thing at a time in the order of the
 
 A job with idle priority gets only the processor time that the foreground leaves, so a foreground group has the same timing
 as when it runs alone. `long` groups run last, one at a time, with nothing beside them. The name `release` stands for the long groups
-with the lanes and settings of tests/release.txt.
+with the lanes and settings of tests/release.txt, which has a second foreground lane, `devices`.
 """
 
 import contextlib
@@ -28,12 +28,13 @@ LOGS = Path("build/tests")
 AUTOGROUP = Path("/proc/self/autogroup")
 GRACE_SECONDS = 20  # between SIGTERM and SIGKILL
 REPORT_EVERY_SECONDS = 60
+FOREGROUND = {"ci", "devices"}
 
 
 @dataclass
 class Group:
     name: str
-    when: str  # ci, idle or long
+    when: str  # ci, devices, idle or long
     minutes: float
     needs: list[str]  # each PRESET:TARGET,...
     unbuilt: list[str]
@@ -127,7 +128,7 @@ class Schedule:
         sys.stdout.buffer.flush()
 
     def start_jobs(self) -> None:
-        has_foreground = len(self.groups) > 1 and any(group.when == "ci" for group in self.groups)
+        has_foreground = len(self.groups) > 1 and any(group.when in FOREGROUND for group in self.groups)
         for group in list(self.waiting):
             group.unbuilt = [need for need in group.unbuilt if need not in self.built]
             if broken := [need for need in group.unbuilt if need in self.broken]:
@@ -158,7 +159,7 @@ class Schedule:
 
     def collect(self, lane: str, job: Job, seconds: float) -> None:
         group, cpu_before = job.group, cpu_seconds_of_ended_jobs()
-        if lane == "ci" or "ci" not in self.jobs:  # the limit of a background group counts only while it can run
+        if lane in FOREGROUND or FOREGROUND.isdisjoint(self.jobs):  # the limit of a background group counts only while it can run
             job.charged_seconds += seconds
         if lane != "build" and job.charged_seconds > 60 * group.minutes and job.process.poll() is None:
             job.stop()

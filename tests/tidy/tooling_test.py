@@ -63,6 +63,17 @@ def release_resumes():
 
 
 @test
+def release_overlaps():
+    """a release check runs the groups of devices beside the others"""
+    with Folder() as folder:
+        make_repository(folder, {f"{own} long 1 -": f"touch build/{own}; until [ -e build/{other} ]; do sleep 0.1; done; {PASSES}"
+                                 for own, other in ("ab", "ba")})
+        write(folder, {"tests/release.txt": "a devices\nb ci\n", ".gitignore": "build\n"})
+        subprocess.run(["git", "init", "--quiet"], cwd=folder, check=True)
+        assert run_schedule(folder, "release")[:2] == (0, "4 passed, 0 failed, 0 skipped")
+
+
+@test
 def release_is_complete():
     """every long group has a short form for the release check"""
     rows = {name: [line.split() for line in (ROOT / "tests" / name).read_text().splitlines() if not line.startswith("#")]
