@@ -95,7 +95,9 @@ TEST_SUITE("engine_sim") {
   TEST_CASE("sim: a power cut at any kind of disk operation loses nothing acknowledged and brings nothing back") {
     size_t images = 0, acknowledged = 0, groups = 0;
     std::map<DiskOp, size_t> cuts, seen;
-    for (const uint64_t seed : seeds(long_run() ? 26 : 14)) {
+    std::vector<uint64_t> all = seeds(long_run() ? 26 : 14);
+    if (seed_stride() > 3) all.insert(all.end(), {4, 7});  // so that a sanitizer sees compressed groups in the log
+    for (const uint64_t seed : all) {
       const bool from_first_start = seed % 3 == 0;
       const auto counts = operations_of(seed, from_first_start);
       for (const DiskOp kind : kChanges) {
