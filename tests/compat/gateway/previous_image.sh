@@ -12,9 +12,11 @@ cache=$root/build/cache/releases
 image=$cache/ringlet-$release-$(openssl pkey -in "$key" -pubout | sha256sum | cut -c1-12).img
 checkout=$cache/image-source-$release
 
+mkdir -p "$cache"
+exec 8>"$cache/image-$release.lock"
+flock 8
 if [ ! -f "$image" ]; then
   git -C "$root" cat-file -e "$release^{commit}" 2>/dev/null || die "cannot build the image of release $release: the git history lacks it"
-  mkdir -p "$cache"
   [ -d "$checkout/.git" ] || git clone --quiet --shared --no-checkout "$root" "$checkout"
   git -C "$checkout" -c advice.detachedHead=false checkout --quiet --force "$release"
   RINGLET_BUILT="" RINGLET_SIGNING_KEY=$key "$checkout/firmware/build.sh" qemu-arm64 >&2
