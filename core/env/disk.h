@@ -36,6 +36,10 @@ class File {
   // Grows the file to at least `size` bytes, zeros past its old end, with room for all of them: later writes below `size`
   // find no ENOSPC. Like any change of size it needs a sync.
   virtual Status reserve_now(uint64_t size) = 0;
+  // Frees the blocks of a range, which then reads as zeros. The size stays, and the change needs a sync. Not every file system can.
+  virtual Status punch_hole_now(uint64_t /*offset*/, uint64_t /*bytes*/) {
+    return fail(Errc::io, "this kind of file cannot free a part of its space");
+  }
   // Takes what is synced of the file out of the page cache, as far as the system does so: the next read is the medium's.
   virtual void drop_cached_now() {}
 

@@ -136,6 +136,15 @@ Status OsFile::fill_with_zeros(uint64_t size) {
   return {};
 }
 
+Status OsFile::punch_hole_now(uint64_t offset, uint64_t bytes) {
+  const auto punch = [&] {
+    return fallocate(fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+                     static_cast<off_t>(bytes));
+  };
+  if (until_not_interrupted(punch) == 0) return {};
+  return system_failure(errno, "free " + std::to_string(bytes) + " bytes of", path_);
+}
+
 void OsFile::drop_cached_now() { (void)posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
 
 Result<std::optional<size_t>> OsFile::read_cached(uint64_t offset, std::span<char> out) {

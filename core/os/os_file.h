@@ -36,6 +36,7 @@ class OsFile final : public File {
   Result<uint64_t> links_now() override;
   Status truncate_now(uint64_t size) override;
   Status reserve_now(uint64_t size) override;
+  Status punch_hole_now(uint64_t offset, uint64_t bytes) override;
   void drop_cached_now() override;
   Result<std::optional<size_t>> read_cached(uint64_t offset, std::span<char> out) override;
   Task<Result<size_t>> read(uint64_t offset, std::span<char> out) override;

@@ -14,6 +14,7 @@
 
 #include "core/base/checksum.h"
 #include "core/base/must.h"
+#include "core/storage/log/flushed_prefix.h"
 #include "core/storage/log/log_group_format.h"
 #include "core/storage/log/log_replay.h"
 
@@ -118,6 +119,8 @@ uint64_t check(const Script& script, std::optional<uint64_t> end) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   ByteReader in({reinterpret_cast<const char*>(data), size});
+  if (const auto prefix = decode_flushed_prefix({reinterpret_cast<const char*>(data), size}))
+    MUST(decode_flushed_prefix(encode_flushed_prefix(*prefix)).value() == *prefix);
   const uint8_t mode = in.u8();
   const Script script = run(in);
   std::optional<uint64_t> end;

@@ -55,6 +55,7 @@ class Survival {
     if (!before.folder) {
       after.medium = survive(id, before);
       after.cache = after.medium;
+      after.hole_bytes = after.synced_hole_bytes = before.synced_hole_bytes;
       after.reserved_bytes = std::min<uint64_t>(before.reserved_bytes, after.medium.size());
       return;
     }
@@ -140,6 +141,7 @@ void Inode::resize(uint64_t size, uint64_t order) {
 }
 
 void Inode::make_durable(uint64_t through_order, SectorRange sectors) {
+  synced_hole_bytes = hole_bytes;
   for (const Size& size : unsynced_sizes) {
     if (size.order <= through_order) medium.resize(size.bytes, '\0');
   }

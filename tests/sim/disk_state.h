@@ -38,6 +38,7 @@ struct Inode {
   };
   std::vector<Size> unsynced_sizes;
   uint64_t reserved_bytes = 0;
+  uint64_t hole_bytes = 0, synced_hole_bytes = 0;  // take no space
   // a folder
   std::map<std::string, InodeId> names;  // as the running system sees them
   struct Name {

@@ -211,7 +211,8 @@ uint64_t SimDisk::used_bytes() const {
   for (const auto& [id, inode] : state_.inodes) {
     if (inode.folder || !alive[id]) continue;
     used +=
-        (std::max<uint64_t>(inode.cache.size(), inode.reserved_bytes) + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+        (std::max<uint64_t>(inode.cache.size(), inode.reserved_bytes) + kBlockBytes - 1) / kBlockBytes * kBlockBytes -
+        inode.hole_bytes;
   }
   return used;
 }

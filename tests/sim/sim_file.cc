@@ -144,6 +144,17 @@ Status SimFile::reserve_now(uint64_t size) {
   return disk_.end(plan, path_);
 }
 
+// A file has at most one hole, which only grows.
+Status SimFile::punch_hole_now(uint64_t offset, uint64_t bytes) {
+  TRY_STATUS(check_writable());
+  TRY(const Plan plan, begin(DiskOp::truncate));
+  MUST(offset % kBlockBytes == 0 && bytes % kBlockBytes == 0 && offset + bytes <= file().cache.size());
+  MUST(bytes >= file().hole_bytes);
+  const uint64_t known = std::exchange(file().hole_bytes, bytes);
+  file().write(offset + known, std::string(bytes - known, '\0'), disk_.state_.next_order++);
+  return disk_.end(plan, path_);
+}
+
 // --- syncs ----------------------------------------------------------------------------------------------------------
 
 Status SimFile::apply_sync(uint64_t through_order, SectorRange sectors, const Plan& plan) {

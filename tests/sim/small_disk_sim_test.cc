@@ -391,6 +391,48 @@ TEST_SUITE("small_disk_sim") {
         require_ok(co_await gateway.driver().stop());
       });
   }
+
+  TEST_CASE("sim: a node without room to flush one full log segment recovers, through power cuts") {
+    for (const uint64_t seed : seeds(2))
+      run_sim(seed, kUpToTwoShards, [&](SimWorld& world) -> Task<void> {
+        Gateway gateway(world, seed);
+        gateway.driver().options().memory_bytes = 1024 * kMiB;
+        co_await gateway.start(4096 * kMiB, 1);
+        co_await gateway.write(23 * kMiB + kMiB / 2);
+        co_await gateway.cut_power(0);
+        for (const char* file : {DiskReserve::kFile, DiskReserve::kLastFile}) std::ignore = world.disk.remove(file);
+        REQUIRE_GE(gateway.log_bytes(), 24 * kMiB);
+        world.disk.set_capacity(world.disk.used_bytes() + 3 * kMiB);
+        gateway.driver().options().memory_bytes = 256 * kMiB;
+        // The first start trims the segment that was made ahead, and another program then takes that space.
+        world.disk.plan({.kind = FaultKind::crash, .op = DiskOp::write, .path_contains = "sstables"});
+        REQUIRE_FALSE(co_await gateway.driver().start(1));
+        world.disk.restart(survivor_of(world.disk.state(), 1));
+        REQUIRE_LT(gateway.log_bytes(), 25 * kMiB);
+        world.disk.set_capacity(world.disk.used_bytes() + 2 * kMiB);
+        const std::pair<DiskOp, const char*> kCuts[] = {{DiskOp::truncate, "commitlog"},
+                                                        {DiskOp::sync, "commitlog/"},
+                                                        {DiskOp::sync, "metadata"},
+                                                        {DiskOp::sync, "sstables"}};
+        for (uint64_t cut = 0; cut < 8; ++cut) {
+          const auto [op, path] = kCuts[cut % std::size(kCuts)];
+          world.disk.plan({.kind = FaultKind::crash, .op = op, .nth = 2 + (seed + cut) % 5, .path_contains = path});
+          if (co_await gateway.driver().start(1 + cut % 2))
+            co_await gateway.cut_power(seed + cut);
+          else
+            world.disk.restart(survivor_of(world.disk.state(), (seed + cut) % 4));
+          world.disk.clear_faults();
+        }
+        require_ok(co_await gateway.driver().start(1));
+        CHECK(gateway.driver().node().replay_report().holes.empty());
+        co_await gateway.wait(15);
+        CHECK_LE(gateway.log_bytes(), 8 * kMiB);  // the last segment may stay, but is nearly all hole
+        co_await gateway.check();
+        co_await gateway.delete_sensors(kSensors / 2);
+        co_await gateway.check_writes_resume();
+        require_ok(co_await gateway.driver().stop());
+      });
+  }
 }
 
 }  // namespace

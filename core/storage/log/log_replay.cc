@@ -5,11 +5,15 @@
 
 #include <algorithm>
 
+#include "core/storage/log/flushed_prefix.h"
+
 namespace ringlet {
 namespace {
 
 using log_format::kSegmentHeaderBytes;
 using log_format::SegmentHeader;
+
+constexpr uint64_t kStepBytes = 512u << 10;  // of a segment that is flushed and freed part by part
 
 struct Segment {
   SegmentId id;
@@ -29,6 +33,9 @@ class Replayer {
   explicit Replayer(LogReplayWork& work) : work_(work), files_(work.files), report_(work.report) {}
 
   Task<Result<LogReplayed>> run() {
+    if (work_.local != nullptr) {
+      CO_TRY(flushed_prefix_, co_await load_flushed_prefix(*work_.local));
+    }
     CO_TRY_STATUS(find_segments());
     report_missing();
     link_segments();
@@ -37,6 +44,7 @@ class Replayer {
       if (segment.abandoned) files_.give_up(segment.id);
       if (const auto listed = listing_of(segment.id)) files_.note_synced(segment.id, listed->synced_through);
       note_oldest(segment);
+      if (segment.id == flushed_prefix_.segment) (void)free_prefix(segment);  // a power cut may have come before that
     }
     for (Segment& segment : segments_) {
       if (!segment.abandoned) CO_TRY_STATUS(co_await replay_segment(segment));
@@ -62,17 +70,47 @@ class Replayer {
     co_return Status{};
   }
 
+  uint64_t first_offset(const Segment& segment) const {
+    return segment.id == flushed_prefix_.segment ? flushed_prefix_.offset : kSegmentHeaderBytes;
+  }
+
+  Status free_prefix(const Segment& segment) {
+    files_.abandon(segment.id);  // a file with a hole has no reserved space to recycle
+    return free_flushed_prefix(*segment.file, std::min(first_offset(segment), segment.bytes));
+  }
+
+  // Whether the sstables of the segment's records may not fit beside it.
+  bool needs_steps(const Segment& segment) const {
+    if (!is_disk_full() || !segment.header || segment.bytes <= 2 * kStepBytes) return false;
+    const Result<DiskSpace> space = work_.disk.space();
+    return space && space->free_bytes < 2 * segment.bytes;
+  }
+
+  // After a flush of what was replayed up to `end`. Returns false if something before it is still needed, or the space stays taken.
+  Task<bool> give_back_prefix(const Segment& segment, uint64_t end) {
+    co_await work_.unlink_below(segment.id);
+    const bool is_oldest = files_.needed().begin()->first == segment.id && !files_.has_files_to_unlink();
+    if (!is_oldest || files_.uses.used(segment.id) || files_.uses.used(segment.header->previous_segment))
+      co_return false;
+    const LogPosition flushed{segment.id, end};
+    MUST(end > first_offset(segment));
+    if (!co_await store_flushed_prefix(*work_.local, flushed)) co_return false;
+    flushed_prefix_ = flushed;
+    co_return free_prefix(segment).has_value();
+  }
+
   Task<Status> make_room() {
     if (is_disk_full() && !std::exchange(trimmed_, true)) co_await trim_unused_ends();
     co_return co_await work_.make_room();
   }
 
   // The length of the segment's records, or nullopt if the rest of the file must stay as evidence of damage.
-  static std::optional<uint64_t> used_bytes(const Segment& segment, uint64_t synced_through) {
+  std::optional<uint64_t> used_bytes(const Segment& segment, uint64_t synced_through) const {
     if (segment.end) return segment.end;
     Bytes bytes(segment.bytes, '\0');
     if (segment.file->read_now(0, bytes).value_or(0) != bytes.size()) return {};
     LogScan::Part part;
+    part.from = first_offset(segment);
     part.synced_through = synced_through;
     const auto ignore = [](const log_format::FoundRecord&, uint64_t) { return Status{}; };
     const LogScan scan = scan_log_segment(bytes, segment.id, {}, ignore, part);
@@ -200,9 +238,17 @@ class Replayer {
     resize_for_overwrite(bytes_, segment.bytes);
     CO_TRY(const size_t read, segment.file->read_now(0, bytes_));
     bytes_.resize(read);
-    const auto visit = [&](const log_format::FoundRecord& record, uint64_t end) { return take(segment, record, end); };
+    uint64_t reached = 0;
+    const auto visit = [&](const log_format::FoundRecord& record, uint64_t end) {
+      reached = end;
+      return take(segment, record, end);
+    };
     LogScan::Part part;
-    part.pause = work_.wants_room;
+    part.from = first_offset(segment);
+    bool goes_in_steps = needs_steps(segment);
+    part.pause = [&] {
+      return (goes_in_steps && reached >= part.from + kStepBytes) || (work_.wants_room && work_.wants_room());
+    };
     const auto listed = listing_of(segment.id);
     if (listed) part.synced_through = listed->synced_through;
     files_.note_synced(segment.id, std::max(part.synced_through, segment.end.value_or(0)));
@@ -216,6 +262,8 @@ class Replayer {
       holes += scan.holes.size();
       part.from = scan.end;
       if (scan.paused) CO_TRY_STATUS(co_await make_room());
+      // Damage stays as evidence until the start has recorded it.
+      if (scan.paused && goes_in_steps) goes_in_steps = holes == 0 && co_await give_back_prefix(segment, scan.end);
     } while (scan.paused);
     if (!segment.header && records == 0 && holes == 0) {  // made, and never begun
       if (listed && !segment.made && segment.bytes == listed->bytes)
@@ -271,7 +319,8 @@ class Replayer {
     if (last_ == nullptr) return {};
     MUST(last_->file != nullptr);
     const auto listed = listing_of(last_->id);
-    const uint64_t synced = std::max(last_->synced_through, listed ? listed->synced_through : 0);
+    const uint64_t flushed = last_->id == flushed_prefix_.segment ? flushed_prefix_.offset : 0;
+    const uint64_t synced = std::max({last_->synced_through, listed ? listed->synced_through : 0, flushed});
     const uint64_t end = found_.end.offset, from = std::min(synced, end);
     bytes_.resize(end - from);
     TRY(const size_t read, last_->file->read_now(from, bytes_));
@@ -285,6 +334,7 @@ class Replayer {
   std::vector<Segment> segments_;
   Segment* last_ = nullptr;
   bool trimmed_ = false;
+  LogPosition flushed_prefix_;
   Bytes bytes_;
   LogReplayed found_;
 };

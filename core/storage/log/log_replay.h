@@ -6,6 +6,7 @@
 //   - one on the list that does not even have the header it was made with has lost what it held: a hole, too, as is a bad record
 //     below what the list knows to be on the medium
 //   - a segment's header names the segment before it and where that one ends; segments between the two were abandoned
+//   - what lies in a flushed prefix (flushed_prefix.h) is skipped
 //   - what lies above a segment's end, as its successor tells it, was abandoned too
 //   - the last segment ends at its first bad record, a torn tail, unless a later record says that the bad one had been synced:
 //     that is a hole, as is every bad record below an end that a successor tells. Holes are reported, and passed over
