@@ -7,7 +7,7 @@
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
 #include "core/time/client_clock.h"
-#include "core/time/majority_time.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 namespace {
@@ -44,11 +44,12 @@ Task<Status> check_not_removed(LocalStore& local) {
   co_return reason ? fail(Errc::config, *std::move(reason)) : Status{};
 }
 
-Fence::Fence(const HistoryGuard::Parts& parts, RingMember& member)
+Fence::Fence(const HistoryGuard::Parts& parts, RingMember& member, TimeService& time)
     : env_(parts.env),
       local_(parts.local),
       catalog_(parts.catalog),
       member_(member),
+      time_(time),
       run_(env_.rng.stream("run")->next() | 1),
       history_(parts, member),
       gates_(env_.shards.size()),
@@ -243,7 +244,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline, bool wi
     peer.wall_offset_us = reply.wall.raw - (sent.nanos + env_.clock.now().nanos) / 2000;
     peer.is_clock_trusted = reply.is_clock_trusted;
     // A node that starts while part of the majority is down learns its time from one that remembers it.
-    if (reply.is_clock_confirmed && !env_.clock.ring_time()) env_.clock.set_ring_time(reply.wall);
+    if (reply.is_clock_confirmed) time_.learn_majority_time(reply.wall);
     if (kind == CheckIn::Kind::probe) co_return Status{};
     if (with_heartbeat) take_heartbeat(id, reply);
     co_await take_reply(id, reply);
@@ -389,8 +390,7 @@ void Fence::review_peers() {
     if (peer.wall_offset_us)
       clocks.push_back({Timestamp{*peer.wall_offset_us + clock.now().nanos / 1000}, peer.is_clock_trusted});
   }
-  clock.set_ring_time(
-      majority_time({clock.system_wall(), clock.system_trusted()}, clocks, ids.size() + 1, clock.ring_time()));
+  time_.follow_majority(clocks, ids.size() + 1);
   // A single peer cannot meet a level that this node cannot.
   const bool is_cut_off = ids.size() > 1 && unreached == ids.size();
   if (member_.is_cut_off.exchange(is_cut_off) || !is_cut_off || task_.is_stopping()) return;

@@ -28,7 +28,7 @@ Task<Status> check_not_removed(LocalStore& local);
 
 class Fence final : public PeerFence {
  public:
-  Fence(const HistoryGuard::Parts& parts, RingMember& member);
+  Fence(const HistoryGuard::Parts& parts, RingMember& member, TimeService& time);
 
   Task<Status> open();
   void start(Replicas& replicas);
@@ -139,6 +139,7 @@ class Fence final : public PeerFence {
   LocalStore& local_;
   Catalog& catalog_;
   RingMember& member_;
+  TimeService& time_;
   Replicas* replicas_ = nullptr;  // null until start()
   const uint64_t run_;
   HistoryGuard history_;

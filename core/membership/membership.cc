@@ -70,11 +70,11 @@ Task<Status> Membership::take_part(RingRef ring) {
   if (!peers_) {
     CO_TRY(const auto was_in_ring, co_await parts_.local.setting(kInRingSetting));
     CO_TRY_STATUS(co_await parts_.local.set_setting(kInRingSetting, "yes"));
-    const PaxosMedium paxos{&parts_.purge_clock, parts_.periodic_log};
+    const PaxosMedium paxos{&parts_.time, parts_.periodic_log};
     const HistoryGuard::Parts history{parts_.env, parts_.local,  parts_.catalog,
                                       parts_.log, parts_.budget, parts_.is_declared_copy};
     peers_ = std::make_unique<Peers>(history, parts_.shards, parts_.coordinators, parts_.router, parts_.is_restoring,
-                                     parts_.info, paxos);
+                                     parts_.info, paxos, parts_.time);
     peers_->fence().report_version(parts_.versions.own_version());
     parts_.versions.take_versions_from([this](const NodeId& peer) { return peers_->fence().version_of(peer); });
     peers_->observe_copies(parts_.before_copy);

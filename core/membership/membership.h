@@ -31,7 +31,7 @@ class MissedNode;
 class NodeServices;
 class PeerPort;
 class Peers;
-class PurgeClock;
+class TimeService;
 class Repairs;
 class PeerRouter;
 class RingKeeper;
@@ -56,7 +56,7 @@ class Membership final : public Service {
     VersionGate& versions;
     LeftBatches& left_batches;
     NodeServices& services;
-    const PurgeClock& purge_clock;
+    TimeService& time;
     CommitLog& log;
     CompactionBudget& budget;
     CommitLog* periodic_log;   // null unless the log is synced periodically; Paxos then syncs it itself

@@ -25,7 +25,7 @@ class Peers final : public PeerService {
  public:
   using Coordinators = std::vector<std::unique_ptr<Coordinator>>;
   Peers(const HistoryGuard::Parts& parts, Shards& shards, const Coordinators& coordinators, const PeerRouter& router,
-        std::function<bool()> is_restoring, const NodeInfo& own, PaxosMedium paxos)
+        std::function<bool()> is_restoring, const NodeInfo& own, PaxosMedium paxos, TimeService& time)
       : env_(parts.env),
         shards_(shards),
         coordinators_(coordinators),
@@ -33,7 +33,7 @@ class Peers final : public PeerService {
         local_(parts.local),
         router_(router),
         member_(env_, own, paxos, local_.reserve(), catalog_),
-        fence_(parts, member_),
+        fence_(parts, member_, time),
         cleanups_(env_, local_, catalog_, shards, std::move(is_restoring), member_),
         watch_(env_.clock, seconds(1), [this] { return watch(); }) {}
 

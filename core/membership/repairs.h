@@ -69,7 +69,7 @@ class Repairs {
   Task<void> tell_engines();
 
  private:
-  Seconds now() const { return member_.paxos.clock->now(env_.clock); }
+  Seconds now() const { return member_.paxos.time->purge_until(); }
   bool is_shared(const Table& table) const;
   Task<void> look();
   void look_soon();

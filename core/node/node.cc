@@ -46,6 +46,7 @@ CommitLog& Node::log() const { return *parts_->log; }
 CompactionBudget& Node::compaction_budget() const { return *parts_->compaction_budget; }
 FlashMeter& Node::flash() const { return *parts_->flash; }
 ClockMark& Node::clock_mark() const { return *parts_->clock_mark; }
+TimeService& Node::time() const { return parts_->clock_mark->time(); }
 KnownDamage& Node::known_damage() const { return *parts_->known_damage; }
 const LogReplayReport& Node::replay_report() const { return parts_->replay_report; }
 const StrayReport& Node::strays() const { return parts_->strays; }

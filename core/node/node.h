@@ -10,6 +10,7 @@
 #include "core/base/types.h"
 #include "core/env/env.h"
 #include "core/peer/node_services.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 
@@ -84,6 +85,7 @@ class Node {
   CompactionBudget& compaction_budget() const;
   FlashMeter& flash() const;
   ClockMark& clock_mark() const;
+  TimeService& time() const;
   KnownDamage& known_damage() const;
   const LogReplayReport& replay_report() const;
   const StrayReport& strays() const;

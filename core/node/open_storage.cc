@@ -153,7 +153,7 @@ void make_shards(NodeParts& node) {
   engine.compaction = node.options.compaction;
   engine.budget = node.compaction_budget;
   engine.keeper = node.backups.get();
-  engine.purge_clock = &node.clock_mark->purge_clock();
+  engine.time = &node.clock_mark->time();
   engine.with_flush = [&node] { return node.clock_mark->with_flush(); };
   engine.watch = [&node](const TableRef& table) { return watch_guardrails(table, node.info.guardrails, node.env.log); };
   engine.newest_sstables = [&node] { return node.catalog->format().raw >= kNewestSstablesFormat; };

@@ -138,7 +138,7 @@ void make_membership(NodeParts& node, RingEntry entry) {
                           .versions = *node.version_gate,
                           .left_batches = *node.left_batches,
                           .services = node.services,
-                          .purge_clock = node.clock_mark->purge_clock(),
+                          .time = node.clock_mark->time(),
                           .log = *node.log,
                           .budget = *node.compaction_budget,
                           .periodic_log = node.options.log.mode == LogMode::periodic ? node.log.get() : nullptr,

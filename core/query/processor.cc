@@ -58,11 +58,8 @@ cql::WriteDefaults Processor::write_defaults(const QueryOptions& options, Client
     defaults.stamp = home().timestamps.propose(Timestamp{*options.timestamp}, client, wall);
   else
     defaults.stamp = {.at = home().stamps.next(), .by = options.own_record ? StampedBy::record : StampedBy::node};
-  defaults.now = options.now_in_seconds ? Seconds{*options.now_in_seconds} : to_seconds(wall);
-  // A clock that stands before the data: what is to live for a week must not be gone once the clock is set.
-  const Timestamp newest = home().stamps.newest();
-  if (defaults.now < to_seconds(newest) && home().stamps.behind()) [[unlikely]]
-    defaults.now = to_seconds(newest);
+  defaults.now =
+      home().timestamps.ttl_start(options.now_in_seconds ? Seconds{*options.now_in_seconds} : to_seconds(wall));
   defaults.counter_replica = services_.node.counter_epoch;
   defaults.mutation_bytes_max = services_.node.mutation_bytes_max();
   return defaults;

@@ -49,7 +49,8 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
 Status WriteAdmission::check_timestamp(const Write& write) const {
   if (write.is_stamped_by_node || write.at.raw <= shard_.stamps.newest().raw + kClocksApartMicros) return {};
   const int64_t seconds_max = node_.timestamp_ahead_seconds_max;
-  if (seconds_max == 0 || write.at.raw <= env_.clock.wall().raw + seconds_max * 1'000'000 || !env_.clock.trusted())
+  if (seconds_max == 0 || write.at.raw <= env_.clock.wall().raw + seconds_max * 1'000'000 ||
+      !shard_.timestamps.is_clock_trusted())
     return {};
   return fail(Errc::invalid, "the timestamp " + std::to_string(write.at.raw) + " is more than " +
                                  std::to_string(seconds_max / 3600) +

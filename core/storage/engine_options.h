@@ -11,7 +11,7 @@
 #include "core/storage/metadata/local_store.h"
 #include "core/storage/sstable/block_cache.h"
 #include "core/storage/sstable/sstable.h"
-#include "core/time/purge_clock.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 
@@ -38,7 +38,7 @@ struct EngineOptions {
   std::shared_ptr<CompactionBudget> budget;  // the node's; null: one of its own, without a bound
   ByteSemaphore* large_rows = nullptr;  // sstable/large_blocks.h; the node's, which outlives the engine; null: no bound
   FlushedFileKeeper* keeper = nullptr;  // outlives the engine; null: there is none
-  const PurgeClock* purge_clock = nullptr;  // outlives the engine; null: the wall clock, whatever it does
+  const TimeService* time = nullptr;    // outlives the engine; null: the wall clock, whatever it does
   std::function<std::pair<std::string, Bytes>()> with_flush;  // a setting, committed with each flush; null: none
   std::function<PartitionWatch(const TableRef&)> watch;  // for each file of a user's table, on any thread; null: none
   std::function<bool()> newest_sstables;  // SstableOptions::newest_version, for each file, on any thread; null: never

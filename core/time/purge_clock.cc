@@ -23,24 +23,4 @@ PurgeTime advance(PurgeTime time, int64_t elapsed, int64_t wall, bool trusted) {
   return advance({proven, 0, 0}, 0, wall, false);
 }
 
-void PurgeClock::begin(PurgeTime time, const Clock& clock) {
-  time_ = time;
-  at_ = clock.now();
-  (void)tick(clock);
-}
-
-PurgeTime PurgeClock::tick(const Clock& clock) {
-  const Instant now = clock.now();
-  time_ = advance(time_, (now - at_).nanos / 1000, clock.wall().raw, clock.trusted());
-  at_ = now;
-  ahead_of_monotonic_.store(time_.now - now.nanos / 1000, std::memory_order_relaxed);
-  return time_;
-}
-
-Seconds PurgeClock::now(const Clock& clock) const {
-  const Timestamp wall = clock.wall();
-  const int64_t mine = clock.now().nanos / 1000 + ahead_of_monotonic_.load(std::memory_order_relaxed);
-  return to_seconds(clock.trusted() ? wall : Timestamp{std::min(wall.raw, mine)});
-}
-
 }  // namespace ringlet

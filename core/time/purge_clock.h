@@ -1,4 +1,4 @@
-// PurgeClock: by which time expired data and deletions are destroyed. Reads hide what has expired by the wall clock, and show it again
+// PurgeTime: by which time expired data and deletions are destroyed. Reads hide what has expired by the wall clock, and show it again
 // where that goes back; what is destroyed does not come back. So nothing goes on the word of a clock that has only just jumped:
 //
 //   - a trusted wall clock is followed at once, and so is any wall clock backwards
@@ -6,9 +6,7 @@
 //   - a start after a time without power is such a jump. Nodes that never run for an hour lag behind by one of their lives
 #pragma once
 
-#include <atomic>
-
-#include "core/env/clock.h"
+#include <cstdint>
 
 namespace ringlet {
 
@@ -20,19 +18,5 @@ struct PurgeTime {  // microseconds
 };
 // `elapsed` later. Pure.
 PurgeTime advance(PurgeTime time, int64_t elapsed, int64_t wall, bool trusted);
-
-class PurgeClock {
- public:
-  // On one thread.
-  void begin(PurgeTime time, const Clock& clock);
-  PurgeTime tick(const Clock& clock);  // every now and then
-
-  Seconds now(const Clock& clock) const;  // any thread
-
- private:
-  PurgeTime time_;
-  Instant at_;
-  std::atomic<int64_t> ahead_of_monotonic_{0};  // microseconds
-};
 
 }  // namespace ringlet

@@ -15,11 +15,9 @@
 #include "core/base/types.h"
 #include "core/env/clock.h"
 #include "core/env/executor.h"
+#include "core/time/clock_trust.h"
 
 namespace ringlet {
-
-// Steps of a clock and differences between clocks up to here are everyday life: stamps count over them.
-inline constexpr int64_t kClockStepMicros = 10'000'000;
 
 class Stamps {
  public:
@@ -62,7 +60,12 @@ class Stamps {
   }
 
  private:
-  bool stands_before_data(int64_t wall) { return wall < newest().raw - kClockStepMicros && !trusted(); }
+  bool stands_before_data(int64_t wall) {
+    const auto is_behind = [&](bool is_confirmed) {
+      return judge_clock(Timestamp{wall}, newest(), is_confirmed) == ClockTrust::behind_data;
+    };
+    return is_behind(false) && is_behind(trusted());  // most writes need no answer from the kernel
+  }
   int64_t align(int64_t t) const { return t + (shard_ - t % count_ + count_) % count_; }
   bool trusted() {
     if (clock_.now() >= look_at_) {

@@ -22,6 +22,13 @@ class TimestampPolicy {
   // Places later writes above `at`, unless that is deliberately far ahead.
   void continue_above(Timestamp at);
 
+  bool is_clock_trusted() const { return clock_.trusted(); }  // asks the kernel
+  // When a TTL starts. While the clock is behind the data that is the data's time, or setting the clock would expire the row.
+  Seconds ttl_start(Seconds now) {
+    const Seconds newest = to_seconds(stamps_.newest());
+    return now < newest && stamps_.behind() ? newest : now;
+  }
+
   // --- on the shard of the connection ---------------------------------------------------------------------------------
   WriteStamp propose(Timestamp client_default, ClientClock& client, Timestamp wall) const;
   // A write that is below a retention horizon only because a clock is wrong must not be lost. It takes the node's time, or the horizon if

@@ -15,11 +15,11 @@ using Json = nlohmann::ordered_json;
 
 std::string clock_text(const NodeReport& report, const Node& node) {
   const Clock& clock = node.env().clock;
-  const Timestamp newest = node.clock_mark().newest();
+  const Timestamp newest = node.time().newest_write();
   const Json json = {{"now_ms", clock.wall().raw / 1000},
-                     {"trusted", clock.trusted()},
+                     {"trusted", node.time().is_trusted()},
                      {"vouched", clock.vouched()},
-                     {"behind_data", node.clock_mark().behind()},
+                     {"behind_data", node.time().is_behind_data()},
                      {"newest_write_ms", newest.raw / 1000},
                      {"future_sstables", report.engine().future_sstables},
                      {"uses_ring_time", clock.uses_ring_time()},

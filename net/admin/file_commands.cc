@@ -176,7 +176,7 @@ std::string FileCommands::in_the_way_of(const std::vector<TableRef>& tables) con
 Task<Response> FileCommands::carry_out(const Request& request, Work work) {
   auto tables = tables_of(request.body);
   if (!tables) co_return refuse(tables.error());
-  if (work == Work::timestamps && !node_.env().clock.trusted())
+  if (work == Work::timestamps && !node_.time().is_trusted())
     co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
   // The node must also forget the future time itself, or a start with an untrusted clock would continue from there.
   if (work == Work::timestamps)

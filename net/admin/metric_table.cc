@@ -2,7 +2,6 @@
 #include "net/admin/metric_table.h"
 #include "core/data/retention_limits.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
-#include "core/node/startup/clock_mark.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/storage/sstable/stray_files.h"
 
@@ -111,10 +110,10 @@ constexpr Metric kNode[] = {
      [](Samples& m) { m.add(m.report.disk_full); }},
     {"ringlet_clock_trusted", "gauge", "",
      "1 if the kernel reports the clock as synchronized or an operator has confirmed it.",
-     [](Samples& m) { m.add(m.node.env().clock.trusted()); }},
+     [](Samples& m) { m.add(m.node.time().is_trusted()); }},
     {"ringlet_clock_behind_data", "gauge", "",
      "1 if stored writes have timestamps later than the clock. See `ringlet clock`.",
-     [](Samples& m) { m.add(m.node.clock_mark().behind()); }},
+     [](Samples& m) { m.add(m.node.time().is_behind_data()); }},
     {"ringlet_future_sstables", "gauge", "", "Sstables with timestamps in the future, which override newer writes.",
      [](Samples& m) { m.add(m.report.engine().future_sstables); }},
     {"ringlet_disk_total_bytes", "gauge", "", "Size of the data directory's file system, excluding reserved blocks.",

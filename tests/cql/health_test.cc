@@ -63,14 +63,14 @@ TEST_SUITE("health of a node") {
       scene.world.clock.jump_wall(seconds(kYearSeconds));
       co_await scene.rows("INSERT INTO t (k) VALUES (1)");
       scene.world.clock.jump_wall(seconds(-kYearSeconds));
-      CHECK(scene.node.clock_mark().behind());
+      CHECK(scene.node.time().is_behind_data());
 
       scene.world.clock.set_synchronized(true);
       const http::Request repair{.method = "POST", .path = "/api/v1/timestamps"};
       const http::Response answer = co_await watched.routes.handle(repair);
       CHECK_EQ(answer.status, 200);
       scene.world.clock.set_synchronized(false);
-      CHECK_FALSE(scene.node.clock_mark().behind());
+      CHECK_FALSE(scene.node.time().is_behind_data());
     });
   }
 

@@ -132,9 +132,7 @@ Task<Status> RemoteBackups::join() {
   co_return Status{};
 }
 
-Timestamp RemoteBackups::trusted_now() const {
-  return node_.env().clock.trusted() ? node_.env().clock.wall() : Timestamp{0};
-}
+Timestamp RemoteBackups::trusted_now() const { return node_.time().is_trusted() ? node_.time().now() : Timestamp{0}; }
 
 bool RemoteBackups::is_down(const NodeId& node) const {
   Replicas* const replicas = node_.coordinator(ShardId{0}).replicas();

@@ -21,7 +21,6 @@
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
 #include "core/membership/ring_keys.h"
-#include "core/node/startup/clock_mark.h"
 #include "core/node/startup/known_damage.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/query/trouble_log.h"
@@ -363,8 +362,7 @@ std::vector<std::string> HealthMonitor::exposed_secrets() const {
 
 // What can be had without waiting.
 void HealthMonitor::ask_node(HealthFacts& facts) {
-  const Clock& clock = node_.env().clock;
-  facts.now = clock.wall();
+  facts.now = node_.time().now();
   facts.disk_percent_max = node_.info().guardrails.of(Guardrail::data_disk_usage_percentage).fail;
   facts.disk_full = node_.local().reserve().full();
   if (const auto pace = history_.disk_bytes_per_second(); pace && facts.disk)
@@ -380,11 +378,10 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
     facts.is_ca_exposed |= key.is_signer;
   }
   facts.exposed_secrets = exposed_secrets();
-  facts.clock_trusted = clock.trusted();
-  facts.clock_behind = node_.clock_mark().behind();
+  facts.clock_trusted = node_.time().is_trusted();
+  facts.clock_behind = node_.time().is_behind_data();
   for (const auto& [id, horizon] : node_.shards()[ShardId{0}].horizons.current->by_table())
-    if (const TableRef table = node_.catalog().schema()->table(id);
-        table && horizon.raw - kClockStepMicros > facts.now.raw)
+    if (const TableRef table = node_.catalog().schema()->table(id); table && is_in_future(horizon, facts.now))
       facts.future_horizons.push_back(table->keyspace + "." + table->name);
   facts.flash_budget = node_.flash().budget();
   if (const auto certificate = certificate_ ? certificate_() : std::nullopt) {

@@ -4,9 +4,9 @@
 #include "core/base/numbers.h"
 #include "core/base/planted.h"
 #include "core/data/retention_limits.h"
+#include "core/features/retention/horizon_plan.h"
 #include "core/storage/retention/cutter.h"
 #include "core/storage/retention/slice_plan.h"
-#include "core/time/purge_clock.h"
 
 namespace ringlet {
 namespace {
@@ -28,9 +28,7 @@ Task<Status> Retention::start() {
   if (stored) {
     CO_TRY(RetentionRecord record, decode_retention_record(*stored));
     horizons_ = std::move(record.horizons);
-    agreed_time_ = AgreedTime(record.agreed_time);
-    clock_history_.unset_from = record.unset_from;
-    clock_history_.steps = std::move(record.steps);
+    parts_.time.recall({record.agreed_time, record.unset_from, std::move(record.steps)});
   }
   is_started_ = true;
   for (const auto& [table, horizon] : horizons_) parts_.holds.raise(table, horizon);
@@ -98,20 +96,9 @@ Task<void> Retention::look() {
 }
 
 void Retention::read_clocks() {
-  const Clock& clock = parts_.env.clock;
-  const Timestamp wall = clock.wall(), newest = parts_.newest_stamp();
-  const int64_t monotonic = clock.now().nanos / 1000;
-  const bool is_trusted = clock.trusted(), is_behind = !is_trusted && wall.raw < newest.raw - kClockStepMicros;
-  // The purge clock counts whole seconds.
-  age_time_ = std::min(wall, Timestamp{(parts_.purge_clock.now(clock).raw + 1) * kSecondMicros});
-  const PeerClocks peers = parts_.peer_clocks();
+  const RetentionPeers peers = parts_.peers();
   lacks_schema_ = peers.has_newer_schema;
-  const auto alone_ran_until = peers.is_in_ring ? std::nullopt : std::optional(age_time_);
-  if (clock_history_.observe({wall, monotonic, newest, is_behind, is_trusted, alone_ran_until})) is_stored_ = false;
-  const Timestamp agreed = agreed_time_.advance(age_time_, peers.is_in_ring ? peers.latest : age_time_, monotonic);
-  if (!PLANTED(lone_clock_raises_horizon)) age_time_ = agreed;
-  // While the clock is behind the data, timestamps go on from the data's time.
-  size_time_ = is_behind && !peers.is_in_ring ? newest : age_time_;
+  if (parts_.time.review(peers.clocks)) is_stored_ = false;
 }
 
 std::vector<TableRef> Retention::limited_tables() const {
@@ -130,10 +117,9 @@ HorizonMap Retention::horizons_by_age() {
     if (limits.max_age_seconds == 0) continue;
     const int64_t step = slice_bounds(limits, 1).micros;
     if (micros(step / 2) < kRetentionLookEvery) looks_.run_by(parts_.env.clock.now() + micros(step / 2));
-    if (!parts_.env.clock.trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
+    if (!parts_.time.is_trusted()) looks_.run_by(parts_.env.clock.now() + kUntrustedLookEvery);
     if (lacks_schema_) continue;
-    const Timestamp aged =
-        clock_history_.aged_below(age_time_, static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
+    const Timestamp aged = parts_.time.aged_below(static_cast<int64_t>(limits.max_age_seconds) * kSecondMicros);
     const Timestamp target = std::min(aged, parts_.holds.needed_from(table->id, table->options.cdc));
     if (target.raw > 0 && parts_.holds.horizon(table->id).raw <= target.raw - step) wanted[table->id] = target;
   }
@@ -169,7 +155,7 @@ Task<void> Retention::keep_size(TableRef table) {
   if (total.bytes <= max_bytes || total.is_cutting || held_other_rows || parts_.holds_rows_of_others()) co_return;
 
   read_clocks();
-  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), size_time_, total.is_stuck};
+  const SizeFacts facts{max_bytes, total.bytes, parts_.holds.horizon(id), parts_.time.horizon_limit(), total.is_stuck};
   AgeSamples samples;
   auto sample = [&](Shard& shard) -> Task<void> {
     const AgeSamples ages = co_await shard.engine.cutter().ages(id, facts.now);
@@ -234,7 +220,8 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
 }
 
 Task<Status> Retention::store(const HorizonMap& horizons) {
-  const RetentionRecord record{horizons, agreed_time_.last(), clock_history_.unset_from, clock_history_.steps};
+  TimeService::Memory time = parts_.time.memory();
+  const RetentionRecord record{horizons, time.agreed_time, time.unset_from, std::move(time.steps)};
   co_return co_await parts_.local.set_setting(std::string(kRetentionSetting), encode_retention_record(record));
 }
 

@@ -18,15 +18,13 @@
 #include "core/peer/node_service.h"
 #include "core/storage/metadata/local_store.h"
 #include "core/storage/shard/shard.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 
-class PurgeClock;
-
-struct PeerClocks {
-  bool is_in_ring = false;
-  std::optional<Timestamp> latest{};  // among the peers that respond
-  bool has_newer_schema = false;      // one of them, which may have raised max_age or added a roll-up
+struct RetentionPeers {
+  PeerClocks clocks;
+  bool has_newer_schema = false;  // one of them, which may have raised max_age or added a roll-up
 };
 
 class Retention final : public NodeService, public HorizonKeeper {
@@ -36,9 +34,8 @@ class Retention final : public NodeService, public HorizonKeeper {
     LocalStore& local;
     Shards& shards;
     RetentionHolds& holds;
-    const PurgeClock& purge_clock;
-    std::function<Timestamp()> newest_stamp;  // that tells what time it was
-    std::function<PeerClocks()> peer_clocks;
+    TimeService& time;
+    std::function<RetentionPeers()> peers;
     std::function<bool()> holds_rows_of_others;  // a restore is sending them to their replicas, so sizes say nothing
   };
   explicit Retention(Parts parts);
@@ -66,10 +63,7 @@ class Retention final : public NodeService, public HorizonKeeper {
 
   const Parts parts_;
   HorizonMap horizons_;
-  bool is_stored_ = true;  // horizons_ and clock_history_ are in metadata.db
-  ClockHistory clock_history_;
-  AgreedTime agreed_time_;
-  Timestamp age_time_{0}, size_time_{0};  // the present, as far as the node can rely on it
+  bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
   std::map<TableId, Instant> warned_of_eviction_;
   Semaphore raising_{1};
   PeriodicTask looks_;

@@ -2,7 +2,6 @@
 #include "core/features/retention/retention_feature.h"
 
 #include "core/membership/membership.h"
-#include "core/node/startup/clock_mark.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/node_info.h"
@@ -11,18 +10,17 @@
 namespace ringlet {
 namespace {
 
-PeerClocks peer_clocks(Node& node) {
+RetentionPeers peers_of(Node& node) {
   const Replicas* const replicas = node.coordinator(ShardId{0}).replicas();
-  if (replicas == nullptr) return {.is_in_ring = node.had_peers_before() || node.membership().entry().has_to_ask()};
-  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1,
-                    .has_newer_schema = !replicas->view().has_caught_up()};
+  if (replicas == nullptr) return {{.is_in_ring = node.had_peers_before() || node.membership().entry().has_to_ask()}};
+  PeerClocks clocks{.is_in_ring = replicas->ring()->nodes().size() > 1};
   for (const RingNode& peer : replicas->ring()->nodes()) {
     const PeerState& state = replicas->health().state(peer.id);
     if (peer.id == node.info().host_id || !state.report_is_fresh || state.is_silent) continue;
     const Timestamp wall{state.report.wall_offset_us + node.env().clock.now().nanos / 1000};
     clocks.latest = std::max(clocks.latest.value_or(wall), wall);
   }
-  return clocks;
+  return {clocks, !replicas->view().has_caught_up()};
 }
 
 }  // namespace
@@ -33,9 +31,8 @@ RetentionFeature::RetentionFeature(Node& node, std::shared_ptr<RetentionHolds> h
                   .local = node.local(),
                   .shards = node.shards(),
                   .holds = *holds_,
-                  .purge_clock = node.clock_mark().purge_clock(),
-                  .newest_stamp = [&node] { return node.clock_mark().newest(); },
-                  .peer_clocks = [&node] { return peer_clocks(node); },
+                  .time = node.time(),
+                  .peers = [&node] { return peers_of(node); },
                   .holds_rows_of_others = [&node] { return node.ring_snapshots().is_committing(); }}) {}
 
 }  // namespace ringlet

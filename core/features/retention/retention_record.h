@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/data/horizons.h"
-#include "core/features/retention/horizon_plan.h"
+#include "core/time/clock_history.h"
 
 namespace ringlet {
 

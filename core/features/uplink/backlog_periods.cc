@@ -151,7 +151,7 @@ Task<Status> UplinkBacklog::review(TableLane of) {
     facts.truncated_through = removals.truncated_through;
     facts.has_lost_rows = removals.has_damaged_files;
     facts.now = to_seconds(here_.env.clock.wall());
-    facts.is_clock_trusted = here_.env.clock.trusted();
+    facts.is_clock_trusted = here_.shard.timestamps.is_clock_trusted();
     facts.grace_seconds = grace_seconds_of(*table);
   }
   facts.keep_seconds = keep_seconds();

@@ -43,7 +43,8 @@ ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
     : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::after_pause),
       env_(env),
       local_(local),
-      built_(built) {}
+      built_(built),
+      time_(env.clock, [this] { return newest(); }) {}
 
 Task<Status> ClockMark::load(bool has_files) {
   CO_TRY(const auto newest, co_await local_.setting(std::string(kNewest)));
@@ -60,7 +61,7 @@ Task<Status> ClockMark::load(bool has_files) {
     CO_TRY(const auto numbers, (decode_numbers<3>(*stored, kPurge)));
     purge = {numbers[0], numbers[1], numbers[2]};
   }
-  purge_clock_.begin(purge, env_.clock);
+  time_.resume_purge_time(purge);
   // Otherwise a power cut before the first periodic store would leave files and no stored time.
   if (!stored && !has_files) (void)co_await store_purge_time();
   co_return Status{};
@@ -76,9 +77,9 @@ Task<Status> ClockMark::begin(Shards& shards, CommitLog& log) {
   shards_ = &shards;
   log_ = &log;
   // The data shows how long the node ran after it last stored the purge time.
-  PurgeTime purge = purge_clock_.tick(env_.clock);
+  PurgeTime purge = time_.advance_purge_time();
   purge.now = std::clamp(found_.load(), purge.now, purge.now + (kStoreEvery.nanos + kLookEvery.nanos) / 1000);
-  purge_clock_.begin(purge, env_.clock);
+  time_.resume_purge_time(purge);
   // A clock that stands before the release is as wrong as one that stands before the data.
   if (env_.clock.wall() < built_) found_ = std::max(found_.load(), built_.raw);
   auto begin = [newest = Timestamp{PLANTED(time_begins_anew) ? 0 : found_.load()},
@@ -111,14 +112,14 @@ std::pair<std::string, Bytes> ClockMark::with_flush() const {
 }
 
 Task<Status> ClockMark::store_purge_time() {
-  const PurgeTime time = purge_clock_.tick(env_.clock);
+  const PurgeTime time = time_.advance_purge_time();
   const std::array<int64_t, 3> numbers = {time.now, time.ahead, time.held};
   co_return co_await local_.set_setting(std::string(kPurge), encode_numbers(numbers));
 }
 
 Task<Status> ClockMark::settle() {
   const Timestamp now = env_.clock.wall();
-  if (newest().raw <= now.raw + kClockStepMicros || !env_.clock.trusted()) co_return Status{};
+  if (!is_in_future(newest(), now) || !time_.is_trusted()) co_return Status{};
   // In a ring such data is of a peer whose clock is fast, and more of it comes: later writes go on above.
   CO_TRY(const auto in_ring, co_await local_.setting("in-ring"));
   if (in_ring && newest().raw <= now.raw + kClocksApartMicros) co_return Status{};
@@ -136,12 +137,8 @@ Task<Status> ClockMark::settle() {
   co_return co_await local_.set_setting(std::move(name), std::move(value));
 }
 
-bool ClockMark::behind() const {
-  return env_.clock.wall().raw < newest().raw - kClockStepMicros && !env_.clock.trusted();
-}
-
 void ClockMark::warn_if_behind() {
-  const bool behind = this->behind();
+  const bool behind = time_.is_behind_data();
   if (behind && !warned_)
     env_.log.warning(kComponent, "the clock reads " + time_text_of(env_.clock.wall()) +
                                      ", but there is data with a timestamp of " + time_text_of(newest()) +
@@ -152,7 +149,7 @@ void ClockMark::warn_if_behind() {
 }
 
 Task<void> ClockMark::run() {
-  (void)purge_clock_.tick(env_.clock);
+  (void)time_.advance_purge_time();
   (void)co_await settle();  // a failure is tried again at the next look
   warn_if_behind();
   if (env_.clock.now() < store_at_) co_return;

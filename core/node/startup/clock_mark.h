@@ -13,7 +13,7 @@
 #include "core/env/task.h"
 #include "core/storage/metadata/local_store.h"
 #include "core/storage/shard/shard.h"
-#include "core/time/purge_clock.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 
@@ -31,11 +31,10 @@ class ClockMark final : public PeriodicService {
   Task<Status> settle();  // the clock may be trusted by now: what lies ahead of it then counts no more
 
   std::pair<std::string, Bytes> with_flush() const;  // a setting; any thread
-  const PurgeClock& purge_clock() const { return purge_clock_; }
-  Timestamp newest() const;  // any thread
-  bool behind() const;       // the clock stands before the data, and is not known to be right
+  TimeService& time() { return time_; }
 
  private:
+  Timestamp newest() const;  // any thread
   Task<void> run() override;
   Task<Status> store_purge_time();
   void warn_if_behind();
@@ -47,7 +46,7 @@ class ClockMark final : public PeriodicService {
   CommitLog* log_ = nullptr;
   std::atomic<int64_t> found_{0}, found_ahead_{0};  // by the start
   std::atomic<uint64_t> log_counts_from_{0};        // segment << 32 | offset
-  PurgeClock purge_clock_;
+  TimeService time_;
   Instant store_at_{};
   bool warned_ = false;
 };

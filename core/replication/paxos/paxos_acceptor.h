@@ -14,16 +14,16 @@
 #include "core/replication/fragment_page.h"
 #include "core/replication/paxos/paxos.h"
 #include "core/storage/shard/shard.h"
-#include "core/time/purge_clock.h"
+#include "core/time/time_service.h"
 
 namespace ringlet {
 
 TableRef paxos_table();  // every engine of a node has it, though no catalog does
 
 struct PaxosMedium {
-  const PurgeClock* clock = nullptr;  // null: the wall clock
+  const TimeService* time = nullptr;  // null: the wall clock
   CommitLog* unsynced = nullptr;      // the log, where a write is acknowledged before it is synced
-  Seconds now(const Clock& wall) const { return clock != nullptr ? clock->now(wall) : to_seconds(wall.wall()); }
+  Seconds now(const Clock& wall) const { return time != nullptr ? time->purge_until() : to_seconds(wall.wall()); }
 };
 
 // Requests by which another replica learns what this page of a replica's paxos_table() says. Errc::corrupt.

@@ -51,8 +51,8 @@ std::vector<PlanFile> plan_files(const ShardStore& shard, const TableStore& stor
 
 PlanContext plan_context(const ShardStore& shard, const TableStore& store) {
   PlanContext plan;
-  const PurgeClock* purge_clock = shard.options.purge_clock;
-  plan.now = purge_clock != nullptr ? purge_clock->now(shard.env.clock) : to_seconds(shard.env.clock.wall());
+  const TimeService* time = shard.options.time;
+  plan.now = time != nullptr ? time->purge_until() : to_seconds(shard.env.clock.wall());
   plan.gc_before = purge_tombstones_before(shard, *store.table, plan.now);
   plan.memtable_min_timestamp = store.active->min_timestamp();
   for (const auto& memtable : store.frozen)

@@ -56,6 +56,12 @@ def check_unordered_iteration(tree):
     return found
 
 
+def check_clock_verdict(tree):
+    """net/transport issues certificates before there is a node."""
+    others = [p for p in tree.cpp() if not p.startswith(("core/env/", "core/time/", "net/transport/", "tests/"))]
+    return find(tree, others, r"(\.|->)(trusted|set_ring_time)\(", "ask the time service (core/time/time_service.h)")
+
+
 def check_assert(tree):
     return find(tree, tree.cpp(), r"(?<![\w.])assert\s*\(|#\s*include\s*<(cassert|assert\.h)>", "use MUST, which stays on")
 
@@ -91,6 +97,9 @@ RULES = [
          [{"core/storage/shard/planted.cc": "std::unordered_map<int, int> seen;\nfor (auto& s : seen) out(s);\n"},
           {"core/storage/shard/planted.h": "// x\nstd::unordered_set<int> seen_;\n", "core/storage/shard/planted.cc": "for (int s : seen_) f(s);\n"}],
          {"core/storage/shard/planted.cc": "std::unordered_map<int, int> seen;\n// order does not matter: a sum\nfor (auto& s : seen) n += s.second;\n"}),
+    Rule("only core/time decides how far the clock is trusted", check_clock_verdict,
+         [{"core/features/backup/planted.cc": "if (env.clock.trusted()) prune();\n"}],
+         {"core/features/backup/planted.cc": "if (node.time().is_trusted()) prune();\n"}),
     Rule("nobody uses assert", check_assert, [{"net/cql/planted.cc": "assert(x);\n"}], {"net/cql/planted.cc": "static_assert(x);\n"}),
     Rule("core throws nothing", check_throw, [{"core/data/planted.cc": "throw 1;\n"}], {"core/data/planted.cc": "// throw\n"}),
     Rule("the program takes no date from libstdc++", check_narrow_time,

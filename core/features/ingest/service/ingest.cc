@@ -209,7 +209,8 @@ Task<bool> Ingest::may_hold_future_data() {
       co_return;
     };
     co_await node_.shards().visit_all(count);
-    future_.counted(now, wall, files, files > 0 && node_.coordinator(kHome).replicas() != nullptr && clock.trusted());
+    future_.counted(now, wall, files,
+                    files > 0 && node_.coordinator(kHome).replicas() != nullptr && node_.time().is_trusted());
   }
   co_return future_.is_on(now);
 }
@@ -280,9 +281,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   const Instant all_until = future_.asks_all_replicas(begun) ? begun + kForAllReplicas : begun;
   const Timestamp at = timestamp_for(batch);
   std::erase_if(rivals, [at](const HeldWrites& held) { return !held.may_hide(at); });
-  // While the clock is behind the data, a TTL starts at the data's time. Otherwise setting the clock would expire the row.
-  const Seconds now =
-      to_seconds(shard.stamps.behind() ? std::max(shard.stamps.newest(), context.clock.wall()) : context.clock.wall());
+  const Seconds now = shard.timestamps.ttl_start(to_seconds(context.clock.wall()));
   PendingWrites pending;
   const auto start = [&](Mutation& mutation) {
     pending.running.enter();

@@ -6,6 +6,7 @@
 #include "core/features/retention/disk_forecast.h"
 #include "core/features/retention/horizon_plan.h"
 #include "core/storage/retention/slice_plan.h"
+#include "core/time/clock_history.h"
 
 namespace ringlet {
 namespace {

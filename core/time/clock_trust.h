@@ -1,0 +1,24 @@
+// ClockTrust: how far the node believes its wall clock. judge_clock() is the only rule for that. Pure.
+#pragma once
+
+#include "core/base/types.h"
+
+namespace ringlet {
+
+// Steps of a clock and differences between clocks up to this size are normal.
+inline constexpr int64_t kClockStepMicros = 10'000'000;
+
+constexpr bool is_in_future(Timestamp at, Timestamp now) { return at.raw > now.raw + kClockStepMicros; }
+
+enum class ClockTrust : uint8_t {
+  behind_data,  // stored writes are later than the clock, and nothing says which of the two is wrong
+  unconfirmed,
+  trusted,  // by the kernel, an operator or a majority of the ring
+};
+
+constexpr ClockTrust judge_clock(Timestamp wall, Timestamp newest_write, bool is_confirmed) {
+  if (is_confirmed) return ClockTrust::trusted;
+  return is_in_future(newest_write, wall) ? ClockTrust::behind_data : ClockTrust::unconfirmed;
+}
+
+}  // namespace ringlet
