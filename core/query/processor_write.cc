@@ -64,6 +64,11 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
       first.is_counter() && options.consistency == Consistency::any)
     co_return fail(Errc::invalid,
                    "Consistency level ANY is not yet supported for counter table " + first.table()->name);
+  const auto awaits_horizon = [this](const WriteRequest::Part& part) {
+    return services_.admission.must_await_horizon(part.plan->table()->id);
+  };
+  if (std::ranges::any_of(request.parts, awaits_horizon)) [[unlikely]]
+    co_await services_.admission.await_horizon(context.deadline);
   const SchemaRef known = schema();
   const WriteAdmission::Author author = services_.admission.author(*known, client.identity);
   ModifyRequest modify;

@@ -44,6 +44,18 @@ Status WriteAdmission::check_permission(const Author& author, const Table& table
   return {};
 }
 
+bool WriteAdmission::must_await_horizon(const TableId& table) const {
+  const Timestamp horizon = shard_.horizons.current->of(table);
+  return horizon != kNoTimestamp && is_in_future(horizon, env_.clock.wall()) && !shard_.stamps.behind();
+}
+
+Task<void> WriteAdmission::await_horizon(Instant request_deadline) {
+  constexpr Duration kWaitMax = seconds(5);
+  MUST(shard_.horizons.keeper != nullptr);
+  const Instant now = env_.clock.now();
+  return shard_.horizons.keeper->await_lowering(now + std::min(kWaitMax, Duration{(request_deadline - now).nanos / 2}));
+}
+
 // No later write wins over a timestamp from the far future, which comes from a wrong unit or a wrong clock. So it is rejected, if the node
 // knows the time and has not assigned such timestamps itself.
 Status WriteAdmission::check_timestamp(const Write& write) const {

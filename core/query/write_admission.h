@@ -47,6 +47,9 @@ class WriteAdmission {
   // If the first is true, await the second before admit().
   bool must_measure_disk(const Author& author) const;
   Task<void> measure_disk() { return disk_usage_.look(env_); }
+  // A write waits briefly while a horizon in the future is lowered. Otherwise it would take that horizon as its timestamp.
+  bool must_await_horizon(const TableId& table) const;
+  Task<void> await_horizon(Instant request_deadline);
 
   // Errc::unauthorized, or Errc::invalid for the timestamp or a disk.
   Result<Admitted> admit(const Author& author, const Write& write);

@@ -268,6 +268,10 @@ Task<Status> FileCommands::work_on_table(TableRef table, Work work, Json& told) 
                         : work == Work::upgrade_all ? FileWork::upgrade_all
                         : work == Work::timestamps  ? FileWork::timestamps
                                                     : FileWork::verify;
+  // The repair lowers timestamps no further than the horizon.
+  if (HorizonKeeper* const keeper = node_.shards()[ShardId{0}].horizons.keeper;
+      keeper != nullptr && work == Work::timestamps)
+    co_await keeper->await_lowering(node_.env().clock.now() + seconds(60));
   uint64_t fetched = 0;
   if (what == FileWork::scrub && is_data_set(table->id)) {
     CO_TRY(fetched, co_await data_sets_.mend(table));

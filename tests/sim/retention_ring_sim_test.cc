@@ -168,4 +168,20 @@ TEST_CASE("sim: one node's clock does not raise the retention horizon of a ring"
   });
 }
 
+TEST_CASE("sim: a ring's node never lowers a horizon, which its peer would bring back") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    co_await scene.run(0, create_table("'max_age': '1h'"));
+    co_await scene.pass(seconds(20));
+    scene.cut_off(1);
+    cluster.world(1).clock.jump_wall(seconds(-86400));
+    co_await scene.pass(seconds(30));
+    CHECK_GT(horizon_of(cluster.node(1).node()), cluster.world(1).clock.wall());
+    co_await scene.run(1, "INSERT INTO k.r (p, c, a) VALUES (0, 0, 1)", Consistency::one);
+    cluster.network.mend();
+    co_await scene.pass(seconds(30));
+    co_await scene.expect(0, "SELECT a FROM k.r", {1}, Consistency::all);
+  });
+}
+
 }  // namespace ringlet::sim::retention

@@ -512,4 +512,28 @@ TEST_CASE("sim: max_age on a node waits for the windows of the others after the 
   });
 }
 
+TEST_CASE("sim: after a horizon is lowered, a roll-up counts new rows and keeps the windows whose rows are gone") {
+  on_rolled_up_site([](RolledUpSite& scene) -> Task<void> {
+    constexpr int64_t kAheadSeconds = int64_t{40} * 86400;
+    SimClock& clock = scene.site.world.clock;
+    co_await scene.begin("'max_age': '1h'");
+    co_await scene.write_every_five_seconds(12);
+    co_await scene.site.sleep(seconds(60));
+    scene.site.world.disk.crash();
+    clock.jump_wall(seconds(kAheadSeconds));
+    co_await scene.lose_power(1);
+    co_await scene.site.sleep(millis(3 * kMinuteMs - scene.now_ms() % kMinuteMs));
+    CHECK_EQ(co_await scene.source_rows(), 0);
+    clock.jump_wall(seconds(-kAheadSeconds));
+    co_await scene.write_every_five_seconds(5);
+    CHECK_LT(horizon_of(scene.site.node.node()), clock.wall());
+    co_await scene.write(scene.first_ms + 1);
+    co_await scene.site.sleep(seconds(180));
+    CHECK_EQ(co_await scene.source_rows(), 6);
+    const Numbers sums = co_await scene.sums();
+    CHECK_GE(sums.at(0), 12);
+    CHECK_EQ(sums.at(1), 5);
+  });
+}
+
 }  // namespace ringlet::sim::retention

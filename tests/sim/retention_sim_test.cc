@@ -6,7 +6,7 @@
 namespace ringlet::sim::retention {
 namespace {
 
-constexpr int64_t kHourMicros = 3'600'000'000;
+constexpr int64_t kHourMicros = 3'600'000'000, kAheadSeconds = int64_t{40} * 86400;
 constexpr size_t kLargeReadingBytes = 32000;
 
 struct Gateway {
@@ -33,6 +33,15 @@ struct Gateway {
       co_await run(insert_reading(written, usings ? usings(written) : ""));
       if (written % 64 == 0) world.disk.forget_removed();
     }
+  }
+  // Leaves the clock ahead. The horizon hides readings 0 to 2, which have the right time, and shows 3 to 5.
+  Task<void> run_ahead() {
+    const int64_t right = world.clock.wall().raw;
+    world.clock.jump_wall(seconds(kAheadSeconds));
+    co_await begin("'max_age': '1h'");
+    co_await write(3, [right](int) { return using_timestamp(right); });
+    co_await write(3);
+    CHECK_EQ(check_newest(co_await readings(), 6), 3);
   }
   Task<Numbers> readings() { return run("SELECT a FROM k.r"); }
   Task<void> pass(Duration time) { co_await Executor::current()->sleep_until(world.clock.now() + time); }
@@ -324,24 +333,66 @@ TEST_CASE("sim: a single node that starts with its clock years ahead keeps its r
   });
 }
 
-TEST_CASE("sim: a clock repair loses no row under a horizon in the future, and health names the table") {
+TEST_CASE("sim: after a lone node's clock ran ahead, new rows get the right time, keep their order and age out") {
+  for (const uint64_t seed : seeds(8))
+    on_gateway(seed, {.shards = 1 + seed % 2}, [](Gateway& g) -> Task<void> {
+      co_await g.run_ahead();
+      g.world.clock.jump_wall(seconds(-kAheadSeconds));
+      if (g.world.seed % 4 < 2) co_await g.cut_power(g.world.seed, g.world.shards.size());
+      co_await g.write(2);
+      const Numbers stamp = co_await g.run("SELECT writetime(a) FROM k.r WHERE p = 2 AND c = 6");
+      CHECK_LE(stamp.at(0), g.world.clock.wall().raw + 1000);
+      for (const int value : {9, 8, 7}) {
+        co_await g.run("UPDATE k.r SET b = " + std::to_string(value) + " WHERE p = 2 AND c = 6");
+        co_await g.cut_power(g.world.seed, 1);
+        co_await g.expect("SELECT b FROM k.r WHERE p = 2 AND c = 6", {value});
+      }
+      CHECK_EQ(check_newest(co_await g.readings(), 8), 5);
+      CHECK(co_await g.driver.work_on_files(*g.table(), FileWork::timestamps));
+      co_await g.pass(seconds(3000));
+      CHECK_EQ(check_newest(co_await g.readings(), 8), 5);
+      co_await g.pass(seconds(1000));
+      co_await g.expect("SELECT count(*) FROM k.r", {0});
+    });
+}
+
+TEST_CASE("sim: a power cut while a horizon is lowered brings no row back and loses no acknowledged one") {
+  for (uint64_t cut = 1; cut <= 30; cut += cut_stride())
+    on_gateway(cut, {.shards = 2}, [](Gateway& g) -> Task<void> {
+      co_await g.run_ahead();
+      g.world.clock.jump_wall(seconds(-kAheadSeconds));
+      constexpr DiskOp kOps[] = {DiskOp::write, DiskOp::sync, DiskOp::sync_directory};
+      g.world.disk.plan({.op = kOps[g.world.seed % 3], .nth = 1 + (g.world.seed / 3)});
+      const bool was_acknowledged = (co_await g.client.run(insert_reading(6))).has_value();
+      co_await g.cut_power(g.world.seed % 4, 2);
+      if (!was_acknowledged) co_await g.run(insert_reading(6));
+      co_await g.pass(seconds(15));
+      CHECK_LT(g.horizon(), g.world.clock.wall());
+      CHECK_EQ(check_newest(co_await g.readings(), 7), 4);
+    });
+}
+
+TEST_CASE("sim: a horizon stays in the future while its rows cannot be removed, and no write or repair loses a row") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     g.driver.enable_services();
     g.driver.options().info.timestamp_ahead_seconds_max = 86400;
-    g.world.clock.jump_wall(seconds(int64_t{40} * 86400));
-    co_await g.begin("'max_age': '1d'");
-    co_await g.write(3);
-    g.world.clock.jump_wall(seconds(int64_t{-40} * 86400));
-    co_await g.pass(seconds(60));
+    co_await g.run_ahead();
+    g.world.disk.plan(
+        {.kind = FaultKind::io_error, .op = DiskOp::write, .for_good = true, .path_contains = "sstables"});
+    g.world.clock.jump_wall(seconds(-kAheadSeconds));
     co_await g.write(2);
-    CHECK(co_await g.driver.work_on_files(*g.table(), FileWork::timestamps));
-    co_await g.cut_power(1, 1);
-    co_await g.pass(seconds(60));
-    co_await g.expect("SELECT count(*) FROM k.r", {5});
+    co_await g.pass(seconds(20));
     const auto names_table = [](const Finding& one) {
-      return one.means.contains("k.r") && one.todo.contains("TRUNCATE");
+      return one.code == "data_from_future" && one.means.contains("k.r");
     };
     CHECK(std::ranges::any_of(g.driver.node().service<HealthMonitor>().latest().findings, names_table));
+    g.world.disk.clear_faults();
+    CHECK(co_await g.driver.work_on_files(*g.table(), FileWork::timestamps));
+    CHECK_GT(g.horizon(), g.world.clock.wall());
+    CHECK_EQ(check_newest(co_await g.readings(), 8), 5);
+    co_await g.pass(seconds(70));
+    CHECK_LT(g.horizon(), g.world.clock.wall());
+    CHECK_EQ(check_newest(co_await g.readings(), 8), 5);
   });
 }
 

@@ -155,6 +155,7 @@ class Year {
     while (writes.running() > 0) co_await pass(kStep);
     co_await pass(kAfterWrites);
     check_health();
+    check_horizon();
     if (round_ % days(1) != days(1) - 1) co_return;
     const size_t asked = site_.pick(dice_.below(cluster_.size()));
     co_await audit_readings(asked, 0);
@@ -217,13 +218,7 @@ class Year {
     co_return std::nullopt;
   }
 
-  // A clock nine days ahead leaves a lone gateway's horizon two days ahead, and writes get that timestamp until the time has come.
-  bool is_from_future(int round) const {
-    const int first = cluster_.size() == 1 ? std::max(0, round - days(2)) : round;
-    for (int earlier = first; earlier <= round; ++earlier)
-      if (calendar_[earlier].machines == MachineState::clock_days_ahead) return true;
-    return false;
-  }
+  bool is_from_future(int round) const { return calendar_[round].machines == MachineState::clock_days_ahead; }
 
   Task<void> audit_readings(size_t m, int sensor) {
     const auto times = co_await select(m, "SELECT at FROM k.t WHERE sensor = " + to_string(sensor));
@@ -287,6 +282,15 @@ class Year {
           state == TargetState::fine || state == TargetState::loses_answers)
         return false;
     return true;
+  }
+
+  void check_horizon() {
+    if (cluster_.size() > 1 || !site_.has_power(0) || site_.started_in(0) == round_) return;
+    Node& node = cluster_.node(0).node();
+    const Timestamp horizon =
+        node.shards()[ShardId{0}].horizons.current->of(node.catalog().schema()->table("k", "t")->id);
+    if (horizon > site_.true_time() && calendar_[round_].machines == MachineState::fine)
+      ledger_.violate("a corrected clock leaves no horizon in the future", "round " + to_string(round_));
   }
 
   void check_health() {
@@ -418,9 +422,10 @@ Task<void> live(SimCluster& cluster, uint64_t seed, Scale scale) {
 }
 
 // A long run has one seed too, unless RINGLET_SIM_SEEDS names others.
-void run_year(size_t machines, size_t shards, Scale scale) {
+void run_year(size_t machines, size_t shards, Scale scale, std::optional<uint64_t> second_seed = {}) {
   std::vector<uint64_t> all = seeds(1);
   if (long_run() && every_seed()) all.resize(1);
+  if (second_seed && !long_run() && every_seed()) all.push_back(*second_seed);
   const ClusterOptions options{.machines = machines, .shards = shards, .steps_max = UINT64_MAX};
   for (const uint64_t seed : all)
     run_cluster(seed, options, [seed, scale](SimCluster& cluster) { return live(cluster, seed, scale); });
@@ -430,7 +435,8 @@ void run_year(size_t machines, size_t shards, Scale scale) {
 
 TEST_SUITE("year_sim") {
   TEST_CASE("sim: an unattended gateway delivers or counts every row through outages, power cuts and clock steps") {
-    run_year(1, 2, long_run() ? kYear : kSeason);
+    run_year(1, 2, long_run() ? kYear : kSeason,
+             4);  // with that seed, no stalled uplink keeps the horizon out of the future
   }
   TEST_CASE("sim: an unattended ring delivers or counts every row through outages, power cuts and clock steps") {
     run_year(3, 1, long_run() ? kYear : kSeason);

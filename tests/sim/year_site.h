@@ -77,8 +77,11 @@ class Site {
       const bool applies = plan.machine == m || plan.machines == MachineState::all_off;
       const MachineState state = applies ? plan.machines : MachineState::fine;
       if (std::exchange(machine.state, state) == state) continue;
-      if (is_kept_off(m) || state == MachineState::clock_unset) cluster_.world(m).disk.crash();
+      // Every other time a gateway starts with a wrong time that it trusts, which puts its horizon in the future.
+      const bool starts_ahead = state == MachineState::clock_days_ahead && cluster_.size() == 1 && leaps_++ % 2 == 0;
+      if (is_kept_off(m) || state == MachineState::clock_unset || starts_ahead) cluster_.world(m).disk.crash();
       set_clock(m);
+      if (starts_ahead) cluster_.world(m).clock.set_synchronized(true);
     }
     co_await notice_cuts();
   }
@@ -163,7 +166,7 @@ class Site {
   SeededRng dice_;
   std::vector<Machine> machines_;
   const int64_t wall_at_zero_;
-  int round_ = 0;
+  int round_ = 0, leaps_ = 0;
   Instant settled_at_;
   uint64_t incomplete_before_ = 0;  // by nodes that have ended
 };

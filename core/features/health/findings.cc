@@ -234,17 +234,20 @@ Found clock_untrusted(Facts facts) {
 
 Found data_from_future(Facts facts) {
   if (!facts.future_horizons.empty() && facts.clock_trusted)
-    return finding(HealthLevel::warn, "A retention horizon is in the future.",
-                   "New rows of " + name_list(facts.future_horizons) +
-                       " are kept, but overwriting a value may have no effect and max_age removes nothing.",
-                   "Check the time with `ringlet clock`. If it is correct, save the rows with `ringlet export`, "
-                   "TRUNCATE the table and import them again.");
+    return finding(
+        HealthLevel::warn, "A retention horizon is in the future.",
+        "New rows of " + name_list(facts.future_horizons) +
+            " are kept, but overwriting a value may have no effect and max_age removes nothing.",
+        "Check the time with `ringlet clock`. A single node lowers the horizon by itself, or its log says why not. "
+        "In a ring, save the rows with `ringlet export`, TRUNCATE the table and import them again.");
   if (facts.future_files == 0 || facts.clock_behind) return {};
   return finding(HealthLevel::warn, "Some data has timestamps in the future.",
                  counted(facts.future_files, "file") + (facts.future_files == 1 ? " holds" : " hold") +
                      " writes with future timestamps. New writes and deletes to the same cells have no effect.",
-                 "Check the time with `ringlet clock`. If it is correct, `ringlet clock repair` resets those "
-                 "timestamps to now. In a ring, run it on every node.");
+                 std::string("Check the time with `ringlet clock`. If it is correct, ") +
+                     (facts.clock_trusted ? "" : "run `ringlet clock trust`. Then ") +
+                     "`ringlet clock repair` resets those "
+                     "timestamps to now. In a ring, run it on every node.");
 }
 
 Found flash_over_budget(Facts facts) {

@@ -21,7 +21,9 @@ constexpr uint64_t kRoomPercent = 103;
 }  // namespace
 
 Retention::Retention(Parts parts)
-    : parts_(std::move(parts)), looks_(parts_.env.clock, kRetentionLookEvery, [this] { return look(); }) {}
+    : parts_(std::move(parts)),
+      looks_(parts_.env.clock, kRetentionLookEvery, [this] { return look(); }),
+      lowerings_(parts_.env.clock, PeriodicTask::kOnDemand, [this] { return lower_horizons(); }) {}
 
 Task<Status> Retention::start() {
   CO_TRY(const auto stored, co_await parts_.local.setting(std::string(kRetentionSetting)));
@@ -31,17 +33,20 @@ Task<Status> Retention::start() {
     parts_.time.recall({record.agreed_time, record.unset_from, std::move(record.steps)});
   }
   is_started_ = true;
-  for (const auto& [table, horizon] : horizons_) parts_.holds.raise(table, horizon);
+  for (const auto& [table, horizon] : horizons_) parts_.holds.set(table, horizon);
   co_await publish(true);
   for (uint16_t s = 0; s < parts_.shards.count(); ++s) watchers_.spawn(watch(parts_.shards[ShardId{s}]));
   read_clocks();
   looks_.start(PeriodicTask::FirstRun::after_pause);
+  lowerings_.start(PeriodicTask::FirstRun::after_pause);
   if (!is_stored_ || !limited_tables().empty()) looks_.run_by(parts_.env.clock.now() + seconds(1));
   co_return Status{};
 }
 
 Task<void> Retention::stop() {
   looks_.stop();
+  lowerings_.stop();
+  lowered_.notify_all();
   if (!is_started_) co_return;
   read_clocks();  // after a restart, a step cannot be told from time without power
   auto end_waits = [](Shard& shard) -> Task<void> {
@@ -53,6 +58,7 @@ Task<void> Retention::stop() {
 
 Task<Status> Retention::join() {
   co_await looks_.join();
+  co_await lowerings_.join();
   co_await watchers_.join();
   co_await raising_.acquire();  // an adoption may be under way
   if (is_started_ && !is_stored_) std::ignore = co_await store(horizons_);
@@ -90,6 +96,7 @@ Task<void> Retention::watch(Shard& shard) {
 
 Task<void> Retention::look() {
   read_clocks();
+  if (is_lowering_due()) lowerings_.wake();
   co_await raise(horizons_by_age(), Source::own_limits);
   for (const TableRef& table : limited_tables())
     if (retention_limits(table->options).max_bytes != 0 && !looks_.is_stopping()) co_await keep_size(table);
@@ -198,6 +205,8 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
   co_await raising_.acquire();
   HorizonMap next = horizons_;
   for (const auto& [table, horizon] : wanted) {
+    if (source == Source::own_limits && horizon > parts_.time.horizon_limit())
+      continue;  // the clock was corrected meanwhile
     Timestamp& known = next.try_emplace(table, horizon).first->second;
     known = std::max(known, horizon);
   }
@@ -210,7 +219,7 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
       for (const auto& [table, horizon] : before)
         if (!horizons_.contains(table)) parts_.holds.forget(table);
       for (const auto& [table, horizon] : horizons_)
-        if (horizon > parts_.holds.horizon(table)) parts_.holds.raise(table, horizon, source == Source::own_limits);
+        if (horizon > parts_.holds.horizon(table)) parts_.holds.set(table, horizon, source == Source::own_limits);
       std::erase_if(warned_of_eviction_, [this](const auto& one) { return !schema().table(one.first); });
       co_await publish(has_stored);
     }

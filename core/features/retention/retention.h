@@ -1,13 +1,13 @@
 // Retention: decides, stores and publishes the horizons of this node's tables. Each shard's Cutter (core/storage/retention) removes the rows.
 //
 // Always holds
-//   - a horizon only rises, and lasts as long as its table ID
+//   - a horizon lasts as long as its table ID. It falls only on a lone node, from the future, and after all that it hid is durably removed
 //   - only the table's own limits raise it, here or on a peer; the disk's free space is never an input
 //   - max_age waits while a peer has a newer schema
 //   - it never passes the time that the node can rely on, so a wrong clock does not hide the writes that follow its correction
 //   - a horizon that this node raises is in metadata.db before it takes effect. A peer's takes effect even if it cannot be stored, but no
 //     file is cut until it is
-// On shard 0's executor, except adopt().
+// On shard 0's executor, except adopt() and await_lowering().
 #pragma once
 
 #include <functional>
@@ -47,6 +47,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
 
   Task<void> adopt(HorizonMap horizons) override;
+  Task<void> await_lowering(Instant deadline) override;
 
  private:
   Task<void> look();
@@ -61,14 +62,23 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<void> publish(bool is_synced);
   const Schema& schema() const { return *parts_.shards[ShardId{0}].schema; }
 
+  // horizon_lowering.cc
+  bool is_lowering_due() const;
+  Task<void> lower_horizons();
+  Task<Status> lower(TableRef table, Timestamp from);
+  Task<Status> commit_lowering(const Table& table, Timestamp from);
+
   const Parts parts_;
   HorizonMap horizons_;
   bool is_stored_ = true;  // horizons_ and the time service's memory are in metadata.db
   std::map<TableId, Instant> warned_of_eviction_;
   Semaphore raising_{1};
-  PeriodicTask looks_;
+  PeriodicTask looks_, lowerings_;
+  Event lowered_;
+  Instant lower_again_at_{};  // after a failure
+  std::string lowering_trouble_;
   TaskGroup watchers_;
-  bool is_started_ = false, lacks_schema_ = false;
+  bool is_started_ = false, lacks_schema_ = false, is_committing_lowering_ = false;
 };
 
 }  // namespace ringlet

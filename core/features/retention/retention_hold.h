@@ -44,7 +44,7 @@ class RetentionHolds {
     for (const RetentionHold* hold : holds_) oldest = std::min(oldest, hold->needed_from(table));
     return oldest;
   }
-  void raise(const TableId& table, Timestamp horizon, bool is_own = true) {
+  void set(const TableId& table, Timestamp horizon, bool is_own = true) {
     horizons_[table] = {horizon, is_own ? horizon : own_horizon(table)};
   }
   void forget(const TableId& table) { horizons_.erase(table); }

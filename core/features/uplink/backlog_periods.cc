@@ -142,8 +142,7 @@ Task<Status> UplinkBacklog::review(TableLane of) {
   if (const TableRef table = definition_of(*of)) {
     CO_TRY(const TableRemovals removals, co_await table_removals(here_.shard.engine, table->id));
     if (keeps_periods()) {
-      CO_TRY(const std::optional<Bytes> mark, co_await here_.local.setting(removal_mark_setting(*table)));
-      facts.removal_mark = mark.value_or(Bytes());
+      CO_TRY(facts.removal_mark, co_await load_removal_mark(here_.local, *table));
     }
     if (definition_of(*of) != table) co_return fail(Errc::busy, "the table has changed meanwhile");
     facts.table = table->id;

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "core/base/must.h"
+#include "core/storage/table_removals.h"
 
 namespace ringlet {
 namespace {
@@ -127,11 +128,15 @@ PeriodLedger::Losses PeriodLedger::review(const Facts& facts) {
   UplinkLosses owed = waiting();
   owed.add(facts.queued);
   const bool has_removal = !facts.removal_mark.empty() && facts.removal_mark != stored_.removal_mark;
-  if (has_removal) stored_.removal_mark = facts.removal_mark;
+  if (has_removal) {
+    const Timestamp removed =
+        removed_through(std::exchange(stored_.removal_mark, facts.removal_mark), facts.removal_mark);
+    stored_.doubted_through = std::max(stored_.doubted_through, std::min(owed.last, removed));
+  }
   if (owed.first > owed.last) {
     stored_.doubted_through = kNoTimestamp;
     stored_.grace_seconds = UINT64_MAX;
-  } else if (has_removal || facts.has_lost_rows || facts.truncated_through > stored_.truncated_through) {
+  } else if (facts.has_lost_rows || facts.truncated_through > stored_.truncated_through) {
     stored_.doubted_through = std::max(stored_.doubted_through, owed.last);
   }
   note_grace(facts.grace_seconds);

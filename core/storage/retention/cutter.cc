@@ -121,6 +121,49 @@ void Cutter::set_horizon(const TableId& table, Timestamp horizon, bool is_synced
   shard_.job_ended.notify_all();
 }
 
+Task<Status> Cutter::remove_hidden(TableId table) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store) co_return Status{};
+  CO_TRY_STATUS(co_await flusher_.flush(table));
+  CO_TRY_STATUS(co_await finish_cuts(store));
+  // An earlier cut has kept old cells for the sake of newer ones, which may have been purged since.
+  mark_files_to_cut(*store);
+  shard_.job_ended.notify_all();
+  co_return co_await finish_cuts(store);
+}
+
+Task<Status> Cutter::finish_cuts(StoreRef store) {
+  while (is_cutting(*store) && !store->dropped) {
+    if (waits_ended_ || shard_.stopping) co_return fail(Errc::cancelled, "the node is shutting down");
+    if (store->retention.is_failing || !store->retention.is_synced)
+      co_return fail(Errc::io, "the rows below it cannot be removed. Check the disk and its free space");
+    co_await shard_.job_ended.wait();
+  }
+  if (!store->damaged_files().empty())
+    co_return fail(Errc::corrupt, "the table has a corrupt file. Run `ringlet scrub`");
+  co_return Status{};
+}
+
+void Cutter::lower_horizon(const TableId& table, Timestamp horizon) {
+  shard_.must_be_home();
+  const StoreRef store = shard_.find(table);
+  if (!store || store->dropped || store->retention.horizon <= horizon) return;
+  TableRetention& retention = store->retention;
+  MUST(!retention.is_split());
+  retention.horizon = horizon;
+  retention.eviction.reset();  // it was planned for timestamps above the old horizon
+  for (auto& [id, file] : retention.files) file.written_under = std::min(file.written_under, horizon);
+  mark_files_to_cut(*store);
+  store->rows->clear();
+  shard_.job_ended.notify_all();
+}
+
+bool Cutter::has_feed(const TableId& table) const {
+  const StoreRef store = shard_.find(table);
+  return store && store->feed != nullptr;
+}
+
 void Cutter::evict(const TableId& table, const Eviction& eviction) {
   shard_.must_be_home();
   const StoreRef store = shard_.find(table);

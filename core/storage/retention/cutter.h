@@ -43,6 +43,11 @@ class Cutter {
 
   // A lower horizon than the table has is ignored. `is_synced`: metadata.db has it.
   void set_horizon(const TableId& table, Timestamp horizon, bool is_synced);
+  // Durably removes all rows that the horizon hides now, so that none of them returns under a lower one.
+  Task<Status> remove_hidden(TableId table);
+  // REQUIRES: remove_hidden() has succeeded under the present horizon, and metadata.db has the new one
+  void lower_horizon(const TableId& table, Timestamp horizon);
+  bool has_feed(const TableId& table) const;  // see table_removals.h
   void evict(const TableId& table, const Eviction& eviction);
   void remove_duplicates(const TableId& table);  // in the background; see duplicates.h
   // Flushes may add so many bytes before they wait for a cut. nullopt: any number.
@@ -60,6 +65,7 @@ class Cutter {
   using Store = std::shared_ptr<TableStore>;
 
   void end_split_if_done(TableStore& store);
+  Task<Status> finish_cuts(Store store);
   bool is_due(const TableStore& store) const;
   Task<Status> cut_next(Store store);
   Task<Status> evict_next(Store store, uint64_t workspace);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/data/horizons.h"
+#include "core/env/clock.h"
 #include "core/env/task.h"
 
 namespace ringlet {
@@ -13,6 +14,9 @@ class HorizonKeeper {
   // Raises this node's horizons to a peer's, where those are higher. They are in force on every shard when it returns. Call it on any
   // shard's executor.
   virtual Task<void> adopt(HorizonMap horizons) = 0;
+  // Returns when the horizons that a wrong clock has left in the future are lowered, or cannot be, or at the deadline. On any shard's
+  // executor.
+  virtual Task<void> await_lowering(Instant deadline) = 0;
 
  protected:
   ~HorizonKeeper() = default;

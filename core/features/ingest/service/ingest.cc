@@ -274,6 +274,11 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   WriteAdmission& admission = node_.admission(kHome);
   const WriteAdmission::Author author = admission.author(batch.schema(), writer.identity);
   if (admission.must_measure_disk(author)) co_await admission.measure_disk();
+  const auto awaits_horizon = [&](const Batch::TableUse& use) {
+    return admission.must_await_horizon(use.layout.table->id);
+  };
+  if (std::ranges::any_of(batch.tables(), awaits_horizon)) [[unlikely]]
+    co_await admission.await_horizon(context.deadline);
 
   const bool reads_all = co_await may_hold_future_data();
   CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));
