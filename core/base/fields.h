@@ -11,7 +11,7 @@
 //
 // Always holds
 //   - a field function changes its record only while is_reading(), so it may be given a constant one
-//   - reading stops at the first fault, and never makes more items than there are bytes
+//   - reading stops at the first fault, keeps only whole items, and never makes more items than there are bytes
 #pragma once
 
 #include <initializer_list>
@@ -152,7 +152,7 @@ class Fields {
     while (is_valid() && has_more()) {
       Value one = new_item<Container>();
       item(one);
-      items.insert(items.end(), std::move(one));
+      if (is_valid()) items.insert(items.end(), std::move(one));
     }
   }
 
@@ -182,6 +182,20 @@ Result<T> decode_record(BytesView bytes, const List& list, std::string_view what
   list(fields, record);
   TRY_STATUS(fields.check_end(what));
   return record;
+}
+
+// For a record inside a larger encoding.
+template <class T, class List>
+void encode_fields(const T& record, const List& list, ByteWriter& out) {
+  Fields fields(out);
+  list(fields, const_cast<T&>(record));
+}
+// Returns false after a fault. `record` then has what came before it.
+template <class T, class List>
+bool decode_fields(ByteReader& in, const List& list, T& record) {
+  Fields fields(in);
+  list(fields, record);
+  return fields.is_valid();
 }
 
 // Adds the names of an encoded record's secrets. One that cannot be decoded has none.

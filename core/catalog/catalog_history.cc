@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/fields.h"
 #include "core/catalog/applied_commands.h"
 
 namespace ringlet {
@@ -15,18 +16,9 @@ raft::LogIndex index_of(const CatalogPosition& position) { return position.appli
 
 }  // namespace
 
-void encode_catalog_position(const CatalogPosition& position, ByteWriter& out) {
-  for (const uint64_t field : {position.applied.index.raw, position.applied.term.raw, position.version.raw})
-    out.unsigned_vint(field);
-  out.big(position.command);
-}
-
-CatalogPosition decode_catalog_position(ByteReader& in) {
-  CatalogPosition position;
-  for (uint64_t* field : {&position.applied.index.raw, &position.applied.term.raw, &position.version.raw})
-    *field = in.unsigned_vint();
-  position.command = in.big<uint32_t>();
-  return position;
+void fields_of(Fields& f, CatalogPosition& position) {
+  f(position.applied.index, position.applied.term, position.version);
+  f.big_endian(position.command);
 }
 
 void CatalogHistory::append(const CatalogPosition& position) {
@@ -73,25 +65,18 @@ bool CatalogHistory::contradicts(const CatalogPosition& other) const {
          (own->command != 0 && other.command != 0 && own->command != other.command);
 }
 
-Bytes CatalogHistory::encode() const {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kCatalogHistoryVersion);
-  for (const CatalogPosition& position : positions_) encode_catalog_position(position, out);
-  return bytes;
+void CatalogHistory::fields(Fields& f, CatalogHistory& history) {
+  auto& positions = history.positions_;
+  f.version(kCatalogHistoryVersion);
+  f.until_end(positions);
+  f.require(std::ranges::adjacent_find(positions, std::ranges::greater_equal{}, index_of) == positions.end());
+  while (f.is_reading() && positions.size() > kPositionsMax) positions.pop_front();
 }
 
+Bytes CatalogHistory::encode() const { return encode_record(*this, fields); }
+
 Result<CatalogHistory> CatalogHistory::decode(BytesView bytes) {
-  const auto corrupt = [] { return fail(Errc::corrupt, "metadata.db: the catalog's history is corrupt"); };
-  ByteReader in(bytes);
-  if (in.u8() != kCatalogHistoryVersion) return corrupt();
-  CatalogHistory history;
-  while (!in.done()) {
-    const CatalogPosition position = decode_catalog_position(in);
-    if (in.bad() || (!history.positions_.empty() && index_of(position) <= index_of(history.newest()))) return corrupt();
-    history.append(position);
-  }
-  return history;
+  return decode_record<CatalogHistory>(bytes, fields, "metadata.db: the catalog's history");
 }
 
 }  // namespace ringlet

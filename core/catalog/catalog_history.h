@@ -17,8 +17,8 @@ struct CatalogPosition {
   uint32_t command = 0;  // from the ID of the proposal that made `version`; 0: not known, as after a snapshot
   bool operator==(const CatalogPosition&) const = default;
 };
-void encode_catalog_position(const CatalogPosition& position, ByteWriter& out);
-CatalogPosition decode_catalog_position(ByteReader& in);  // the caller checks in.bad()
+class Fields;
+void fields_of(Fields& f, CatalogPosition& position);
 
 struct AppliedCommands;
 
@@ -35,9 +35,10 @@ class CatalogHistory {
   bool contradicts(const CatalogPosition& other) const;  // false if this history lacks that index
 
   Bytes encode() const;
-  static Result<CatalogHistory> decode(BytesView bytes);  // Errc::corrupt
+  static Result<CatalogHistory> decode(BytesView bytes);
 
  private:
+  static void fields(Fields& f, CatalogHistory& history);
   void append(const CatalogPosition& position);
 
   std::deque<CatalogPosition> positions_;

@@ -3,22 +3,18 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
+
 namespace ringlet {
 namespace {
 
 constexpr const char* kEpochSetting = "ring-epoch";
 
-void write_id_list(const auto& ids, ByteWriter& out) {
-  MUST(ids.size() <= kEpochListMax);
-  out.unsigned_vint(ids.size());
-  for (const Uuid& id : ids) out.bytes(id.bytes());
-}
-
-bool read_id_list(ByteReader& in, auto& ids) {
-  const uint64_t count = in.unsigned_vint();
-  for (uint64_t i = 0; i < std::min<uint64_t>(count, kEpochListMax); ++i)
-    if (const BytesView id = in.bytes(16); !in.bad()) ids.insert(ids.end(), uuid_from_bytes(id));
-  return ids.size() == count;
+void epoch_fields(Fields& f, Epoch& epoch) {
+  f(epoch.ids, epoch.lost, epoch.pending, epoch.base);
+  const bool fits = std::max({epoch.ids.size(), epoch.lost.size(), epoch.pending.size()}) <= kEpochListMax;
+  MUST(fits || f.is_reading());
+  f.require(fits);
 }
 
 }  // namespace
@@ -29,18 +25,12 @@ EpochOrder compare_epochs(const Epoch& own, const Epoch& other) {
   return in_other == other.ids.end() ? EpochOrder::ahead : EpochOrder::rival;
 }
 
-void encode_epoch(const Epoch& epoch, ByteWriter& out) {
-  write_id_list(epoch.ids, out);
-  write_id_list(epoch.lost, out);
-  write_id_list(epoch.pending, out);
-  out.unsigned_vint(epoch.base.raw);
-}
+void encode_epoch(const Epoch& epoch, ByteWriter& out) { encode_fields(epoch, epoch_fields, out); }
 
 Result<Epoch> decode_epoch(ByteReader& in) {
   Epoch epoch;
-  const bool has_lists = read_id_list(in, epoch.ids) && read_id_list(in, epoch.lost) && read_id_list(in, epoch.pending);
-  epoch.base = SchemaVersion{in.unsigned_vint()};
-  if (!has_lists || in.bad()) return fail(Errc::corrupt, "the record of the ring's recoveries is malformed");
+  if (!decode_fields(in, epoch_fields, epoch))
+    return fail(Errc::corrupt, "the record of the ring's recoveries is malformed");
   return epoch;
 }
 
@@ -52,10 +42,7 @@ Task<Result<Epoch>> load_epoch(LocalStore& local) {
 }
 
 Task<Status> store_epoch(LocalStore& local, const Epoch& epoch) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  encode_epoch(epoch, out);
-  return local.set_setting(kEpochSetting, std::move(bytes));
+  return local.set_setting(kEpochSetting, encode_record(epoch, epoch_fields));
 }
 
 }  // namespace ringlet

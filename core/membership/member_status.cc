@@ -1,15 +1,18 @@
 // Unknown flags are ignored, so that a later release may add some.
 #include "core/membership/member_status.h"
 
-#include <array>
+#include "core/base/fields.h"
 
 namespace ringlet {
 namespace {
 
-constexpr std::array kStatusFlags = {&MemberStatus::has_compared, &MemberStatus::abstains, &MemberStatus::has_diverged,
-                                     &MemberStatus::is_other_side};
-constexpr unsigned kHasRejectedRecovery = 1U << kStatusFlags.size();
-constexpr unsigned kLeadsRaft = kHasRejectedRecovery << 1, kFollowsReceiver = kHasRejectedRecovery << 2;
+void member_status_fields(Fields& f, MemberStatus& s) {
+  bool has_rejected_recovery = s.rejected_recovery.has_value();
+  f.flags(
+      {&s.has_compared, &s.abstains, &s.has_diverged, &s.is_other_side, &has_rejected_recovery, &s.leads, &s.follows});
+  f(s.own, s.seen, s.catalog, s.log_end.index, s.log_end.term);
+  f.optional(s.rejected_recovery, has_rejected_recovery);
+}
 
 }  // namespace
 
@@ -20,31 +23,13 @@ bool agree_in_raft(const MemberStatus& leader, const MemberStatus& follower) {
 }
 
 void encode_member_status(const MemberStatus& status, ByteWriter& out) {
-  unsigned flags = status.rejected_recovery ? kHasRejectedRecovery : 0;
-  for (size_t bit = 0; bit < kStatusFlags.size(); ++bit) flags |= status.*kStatusFlags[bit] ? 1U << bit : 0;
-  flags |= (status.leads ? kLeadsRaft : 0) | (status.follows ? kFollowsReceiver : 0);
-  out.u8(static_cast<uint8_t>(flags));
-  encode_sighting(status.own, out);
-  encode_sighting(status.seen, out);
-  encode_catalog_position(status.catalog, out);
-  out.unsigned_vint(status.log_end.index.raw);
-  out.unsigned_vint(status.log_end.term.raw);
-  if (status.rejected_recovery) out.bytes(status.rejected_recovery->bytes());
+  encode_fields(status, member_status_fields, out);
 }
 
 MemberStatus decode_member_status(ByteReader& in) {
   MemberStatus status;
-  const unsigned flags = in.u8();
-  for (size_t bit = 0; bit < kStatusFlags.size(); ++bit) status.*kStatusFlags[bit] = ((flags >> bit) & 1U) != 0;
-  status.leads = (flags & kLeadsRaft) != 0;
-  status.follows = (flags & kFollowsReceiver) != 0;
-  status.own = decode_sighting(in);
-  status.seen = decode_sighting(in);
-  status.catalog = decode_catalog_position(in);
-  status.log_end.index.raw = in.unsigned_vint();
-  status.log_end.term.raw = in.unsigned_vint();
-  if ((flags & kHasRejectedRecovery) != 0)
-    if (const BytesView id = in.bytes(sizeof(Uuid)); !in.bad()) status.rejected_recovery = uuid_from_bytes(id);
+  const bool is_whole = decode_fields(in, member_status_fields, status);
+  MUST(is_whole || in.bad());
   return status;
 }
 

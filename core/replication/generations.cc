@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/fields.h"
 #include "core/base/planted.h"
 #include "core/base/ring_limits.h"
 
@@ -23,47 +24,34 @@ Task<Result<StoredProgress>> load_progress(LocalStore& local) {
   co_return stored ? decode_stored_progress(*stored).value_or(StoredProgress{}) : StoredProgress{};
 }
 
+void generation_list_fields(Fields& f, GenerationList& list) {
+  f(list);
+  f.require(!list.empty() && list.size() <= kGenerationsMax && list.front().raw > 0 && std::ranges::is_sorted(list));
+}
+
+void generations_fields(Fields& f, StoredGenerations& stored) {
+  f.version(kVersion);
+  generation_list_fields(f, stored.own);
+  f.until_end(stored.of_peers);
+}
+
 }  // namespace
 
 void encode_generation_list(const GenerationList& list, ByteWriter& out) {
-  out.unsigned_vint(list.size());
-  for (const Timestamp generation : list) out.signed_vint(generation.raw);
+  encode_fields(list, generation_list_fields, out);
 }
 
 Result<GenerationList> decode_generation_list(ByteReader& in) {
   GenerationList list;
-  const uint64_t count = in.unsigned_vint();
-  while (list.size() < std::min<uint64_t>(count, kGenerationsMax)) list.push_back(Timestamp{in.signed_vint()});
-  if (in.bad() || list.empty() || list.size() != count || list.front().raw <= 0 || !std::ranges::is_sorted(list))
+  if (!decode_fields(in, generation_list_fields, list))
     return fail(Errc::corrupt, "a node's generation list is malformed");
   return list;
 }
 
-Bytes encode_generations(const StoredGenerations& stored) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  encode_generation_list(stored.own, out);
-  for (const auto& [peer, generation] : stored.of_peers) {
-    out.bytes(peer.bytes());
-    out.signed_vint(generation.raw);
-  }
-  return bytes;
-}
+Bytes encode_generations(const StoredGenerations& stored) { return encode_record(stored, generations_fields); }
 
 StoredGenerations decode_generations(BytesView bytes) {
-  ByteReader in(bytes);
-  if (in.u8() != kVersion) return {};
-  auto own = decode_generation_list(in);
-  if (!own) return {};
-  StoredGenerations stored{*std::move(own), {}};
-  while (!in.done()) {
-    const BytesView peer = in.bytes(16);
-    const Timestamp generation{in.signed_vint()};
-    if (in.bad()) return {};
-    stored.of_peers[uuid_from_bytes(peer)] = generation;
-  }
-  return stored;
+  return decode_record<StoredGenerations>(bytes, generations_fields, "").value_or(StoredGenerations{});
 }
 
 bool lacks(const GenerationList& list, Timestamp known) {

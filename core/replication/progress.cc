@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/base/fields.h"
+
 namespace ringlet {
 namespace {
 
@@ -26,50 +28,25 @@ void Progress::raise_to(const Progress& other) {
   MUST(!other.is_beyond(*this));
 }
 
-void encode_sighting(const Sighting& sighting, ByteWriter& out) {
-  const Progress& progress = sighting.progress;
-  out.signed_vint(sighting.generation.raw);
-  for (const uint64_t field : {progress.log_segment, progress.log_offset, progress.term, progress.applied})
-    out.unsigned_vint(field);
-}
-
-Sighting decode_sighting(ByteReader& in) {
+static void sighting_fields(Fields& f, Timestamp& generation, Progress& progress) {
   constexpr int64_t kGenerationMax = INT64_MAX / 2;  // so that a later one fits
-  Sighting sighting{.generation = Timestamp{std::clamp<int64_t>(in.signed_vint(), 0, kGenerationMax)}};
-  Progress& progress = sighting.progress;
-  for (uint64_t* field : {&progress.log_segment, &progress.log_offset, &progress.term, &progress.applied})
-    *field = in.unsigned_vint();
-  return sighting;
+  f(generation, progress.log_segment, progress.log_offset, progress.term, progress.applied);
+  if (f.is_reading()) generation.raw = std::clamp<int64_t>(generation.raw, 0, kGenerationMax);
 }
 
-Bytes encode_stored_progress(const StoredProgress& stored) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kStoredProgressVersion);
-  out.signed_vint(stored.lacking.raw);
-  out.unsigned_vint(stored.ends.size());
-  for (const auto& [generation, end] : stored.ends) encode_sighting({generation, end}, out);
-  for (const auto& [peer, sighting] : stored.of_peers) {
-    out.bytes(peer.bytes());
-    encode_sighting(sighting, out);
-  }
-  return bytes;
+void fields_of(Fields& f, Sighting& sighting) { sighting_fields(f, sighting.generation, sighting.progress); }
+
+static void stored_progress_fields(Fields& f, StoredProgress& stored) {
+  f.version(kStoredProgressVersion);
+  f(stored.lacking);
+  f.list(stored.ends, [&f](auto& end) { sighting_fields(f, end.first, end.second); });
+  f.until_end(stored.of_peers);
 }
+
+Bytes encode_stored_progress(const StoredProgress& stored) { return encode_record(stored, stored_progress_fields); }
 
 Result<StoredProgress> decode_stored_progress(BytesView bytes) {
-  ByteReader in(bytes);
-  const bool is_known = in.u8() == kStoredProgressVersion;
-  StoredProgress stored;
-  stored.lacking = Timestamp{in.signed_vint()};
-  for (uint64_t left = in.unsigned_vint(); left > 0 && !in.bad(); --left) {
-    const Sighting end = decode_sighting(in);
-    stored.ends[end.generation] = end.progress;
-  }
-  while (!in.bad() && !in.done())
-    if (const BytesView peer = in.bytes(sizeof(NodeId)); !in.bad())
-      stored.of_peers[uuid_from_bytes(peer)] = decode_sighting(in);
-  if (!is_known || in.bad()) return fail(Errc::corrupt, "metadata.db: the record of the nodes' progress is corrupt");
-  return stored;
+  return decode_record<StoredProgress>(bytes, stored_progress_fields, "metadata.db: the record of the nodes' progress");
 }
 
 }  // namespace ringlet

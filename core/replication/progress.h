@@ -25,8 +25,8 @@ struct Sighting {
   Progress progress{};
   bool operator==(const Sighting&) const = default;
 };
-void encode_sighting(const Sighting& sighting, ByteWriter& out);
-Sighting decode_sighting(ByteReader& in);  // the caller checks in.bad()
+class Fields;
+void fields_of(Fields& f, Sighting& sighting);
 
 struct StoredProgress {
   std::map<Timestamp, Progress> ends;  // of this node's generations in earlier runs, as the next start found them
@@ -35,6 +35,6 @@ struct StoredProgress {
   bool operator==(const StoredProgress&) const = default;
 };
 Bytes encode_stored_progress(const StoredProgress& stored);
-Result<StoredProgress> decode_stored_progress(BytesView bytes);  // Errc::corrupt
+Result<StoredProgress> decode_stored_progress(BytesView bytes);
 
 }  // namespace ringlet

@@ -1,24 +1,20 @@
 // The encoder and decoder of a waiting password.
 #include "core/catalog/logins/waiting_password.h"
 
+#include "core/base/fields.h"
+
 namespace ringlet {
 
+static void waiting_password_fields(Fields& f, WaitingPassword& waiting) { f(waiting.name, waiting.hash); }
+
 Bytes encode_waiting_password(const WaitingPassword& waiting) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.sized_bytes(waiting.name);
-  out.sized_bytes(waiting.hash);
-  return bytes;
+  return encode_record(waiting, waiting_password_fields);
 }
 
 Result<WaitingPassword> decode_waiting_password(BytesView bytes) {
-  WaitingPassword waiting;
-  if (bytes.empty()) return waiting;
-  ByteReader in(bytes);
-  waiting.name = in.sized_bytes();
-  waiting.hash = in.sized_bytes();
-  if (in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the recovered password is corrupt. Run `ringlet role recover` again");
+  if (bytes.empty()) return WaitingPassword{};
+  auto waiting = decode_record<WaitingPassword>(bytes, waiting_password_fields, "metadata.db: the recovered password");
+  if (!waiting) waiting.error().detail += ". Run `ringlet role recover` again";
   return waiting;
 }
 

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <utility>
 
+#include "core/base/fields.h"
 #include "core/base/must.h"
 
 namespace ringlet {
@@ -95,50 +96,42 @@ std::optional<double> History::disk_bytes_per_second() const {
   return grown / (static_cast<double>(passed - 1) * kStep);
 }
 
-Bytes History::encode(Timestamp now) const {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.signed_vint(now.raw);
-  for (const Grain& grain : grains_) {
-    out.unsigned_vint(grain.seconds);
-    out.unsigned_vint(grain.points.size());
+void History::fields(Fields& f, Timestamp& stored_at) {
+  f.version(kVersion);
+  f(stored_at);
+  for (Grain& grain : grains_) {
+    uint64_t count = grain.points.size();
+    f(grain.seconds, count);
+    f.require(grain.seconds < grain.step && count <= kPoints);
+    if (!f.is_valid()) return;
+    if (f.is_reading()) grain.points.resize(count);
     for (size_t series = 0; series < kSeries; ++series) {
-      uint32_t before = 0;
-      for (size_t i = 0; i < grain.points.size(); ++i) {
-        const auto bits = std::bit_cast<uint32_t>(grain.at(i)[series]);
-        out.unsigned_vint(bits ^ std::exchange(before, bits));
+      uint32_t bits = 0;
+      for (size_t i = 0; i < count; ++i) {
+        uint32_t change = std::bit_cast<uint32_t>(grain.at(i)[series]) ^ bits;
+        f(change);
+        bits ^= change;
+        if (f.is_reading()) grain.points[i][series] = std::bit_cast<float>(bits);
       }
     }
   }
-  return bytes;
+}
+
+Bytes History::encode(Timestamp now) const {
+  return encode_record(*this, [&now](Fields& f, History& history) { history.fields(f, now); });
 }
 
 Result<History> History::decode(BytesView bytes, Timestamp now) {
-  ByteReader in(bytes);
-  History history;
-  bool makes_sense = in.u8() == kVersion;
-  const int64_t then = in.signed_vint();
-  const uint64_t passed = now.raw > then ? static_cast<uint64_t>(now.raw - then) / 1000000 : 0;
+  Timestamp then{0};
+  const auto list = [&then](Fields& f, History& history) { history.fields(f, then); };
+  TRY(History history, decode_record<History>(bytes, list, "metadata.db: the stored chart history"));
+  const uint64_t passed = now > then ? static_cast<uint64_t>(now.raw - then.raw) / 1000000 : 0;
+  Point unknown;
+  unknown.fill(NAN);
   for (Grain& grain : history.grains_) {
-    const uint64_t seconds = in.unsigned_vint(), count = in.unsigned_vint();
-    makes_sense = makes_sense && seconds < grain.step && count <= kPoints;
-    if (!makes_sense) break;
-    grain.points.resize(count);
-    for (size_t series = 0; series < kSeries; ++series) {
-      uint32_t bits = 0;
-      for (Point& point : grain.points) {
-        bits ^= static_cast<uint32_t>(in.unsigned_vint());
-        point[series] = std::bit_cast<float>(bits);
-      }
-    }
-    Point unknown;
-    unknown.fill(NAN);
-    const uint64_t missed = (seconds + passed + grain.step / 2) / grain.step;
+    const uint64_t missed = (std::exchange(grain.seconds, 0) + passed + grain.step / 2) / grain.step;
     for (uint64_t i = 0; i < std::min<uint64_t>(missed, kPoints); ++i) grain.push(unknown);
   }
-  if (!makes_sense || in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the stored chart history is corrupt");
   return history;
 }
 

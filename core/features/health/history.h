@@ -15,6 +15,8 @@
 
 namespace ringlet {
 
+class Fields;
+
 enum class Series : uint8_t { requests, p50, p99, errors, timeouts, refusals, memory, disk };
 inline constexpr size_t kSeries = 8;
 inline constexpr const char* kSeriesNames[kSeries] = {"requests", "p50",      "p99",    "errors",
@@ -45,7 +47,7 @@ class History {
   // newest point, vint count of points, and for each series in its order the points, the oldest first, each a float as the vint of the bits in
   // which it differs from the one before.
   Bytes encode(Timestamp now) const;
-  // As of now, after a time of which nothing is known. A clock that was set back since tells of no such time. Errc::corrupt.
+  // As of now, after a time of which nothing is known. A clock that was set back since tells of no such time.
   static Result<History> decode(BytesView bytes, Timestamp now);
 
  private:
@@ -59,6 +61,7 @@ class History {
     void push(const Point& point);
   };
   const Grain& grain(uint32_t step) const;
+  void fields(Fields& f, Timestamp& stored_at);
 
   std::array<Grain, kSteps.size()> grains_{{{.step = 1}, {.step = 12}, {.step = 288}, {.step = 2016}}};
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/base/fields.h"
 #include "core/base/planted.h"
 #include "core/data/time_text.h"
 #include "core/data/timestamps.h"
@@ -19,22 +20,13 @@ std::string time_text_of(Timestamp at) { return timestamp_text(at.raw / 1000); }
 
 uint64_t pack(LogPosition position) { return position.segment.raw << 32 | position.offset; }
 
-// Numbers one after the other, big-endian.
-template <size_t n>
-Bytes encode_numbers(const std::array<int64_t, n>& numbers) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  for (const int64_t number : numbers) out.big(number);
-  return bytes;
+// Both settings are three big-endian numbers.
+using ClockNumbers = std::array<int64_t, 3>;
+void clock_numbers_fields(Fields& f, ClockNumbers& numbers) {
+  for (int64_t& number : numbers) f.big_endian(number);
 }
-template <size_t n>
-Result<std::array<int64_t, n>> decode_numbers(BytesView bytes, std::string_view name) {
-  ByteReader in(bytes);
-  std::array<int64_t, n> numbers;
-  for (int64_t& number : numbers) number = in.big<int64_t>();
-  if (in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the setting " + std::string(name) + " is corrupt");
-  return numbers;
+Result<ClockNumbers> decode_numbers(BytesView bytes, std::string_view name) {
+  return decode_record<ClockNumbers>(bytes, clock_numbers_fields, "metadata.db: the setting " + std::string(name));
 }
 
 }  // namespace
@@ -49,7 +41,7 @@ ClockMark::ClockMark(Env& env, LocalStore& local, Timestamp built)
 Task<Status> ClockMark::load(bool has_files) {
   CO_TRY(const auto newest, co_await local_.setting(std::string(kNewest)));
   if (newest) {
-    CO_TRY(const auto numbers, (decode_numbers<3>(*newest, kNewest)));
+    CO_TRY(const auto numbers, decode_numbers(*newest, kNewest));
     found_ = numbers[0];
     log_counts_from_ = static_cast<uint64_t>(numbers[1]);
     found_ahead_ = numbers[2];
@@ -58,7 +50,7 @@ Task<Status> ClockMark::load(bool has_files) {
   PurgeTime purge{has_files ? 0 : env_.clock.wall().raw, 0, 0};
   CO_TRY(const auto stored, co_await local_.setting(std::string(kPurge)));
   if (stored) {
-    CO_TRY(const auto numbers, (decode_numbers<3>(*stored, kPurge)));
+    CO_TRY(const auto numbers, decode_numbers(*stored, kPurge));
     purge = {numbers[0], numbers[1], numbers[2]};
   }
   time_.resume_purge_time(purge);
@@ -107,14 +99,14 @@ std::pair<std::string, Bytes> ClockMark::with_flush() const {
   if (shards_ != nullptr)
     for (uint16_t s = 0; s < shards_->count(); ++s)
       ahead = std::max(ahead, (*shards_)[ShardId{s}].stamps.newest_ahead().raw);
-  const std::array<int64_t, 3> numbers = {newest().raw, static_cast<int64_t>(log_counts_from_.load()), ahead};
-  return {std::string(kNewest), encode_numbers(numbers)};
+  const ClockNumbers numbers = {newest().raw, static_cast<int64_t>(log_counts_from_.load()), ahead};
+  return {std::string(kNewest), encode_record(numbers, clock_numbers_fields)};
 }
 
 Task<Status> ClockMark::store_purge_time() {
   const PurgeTime time = time_.advance_purge_time();
-  const std::array<int64_t, 3> numbers = {time.now, time.ahead, time.held};
-  co_return co_await local_.set_setting(std::string(kPurge), encode_numbers(numbers));
+  const ClockNumbers numbers = {time.now, time.ahead, time.held};
+  co_return co_await local_.set_setting(std::string(kPurge), encode_record(numbers, clock_numbers_fields));
 }
 
 Task<Status> ClockMark::settle() {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
 #include "core/base/numbers.h"
 
 namespace ringlet {
@@ -12,55 +13,32 @@ constexpr Duration kLookEvery = seconds(10);
 constexpr size_t kFilesTold = 3;  // of those that one scrub found damaged
 constexpr const char *kFiles = "damaged-files", *kLosses = "start-losses";
 
+void damaged_files_fields(Fields& f, DamagedFiles& files) { f.until_end(files); }
+
+void losses_fields(Fields& f, std::vector<DataLoss>& losses) {
+  f.until_end(losses, [&f](DataLoss& loss) {
+    f.choice(loss.kind, DataLoss::Kind::scrub);
+    f(loss.at);
+    if (loss.kind == DataLoss::Kind::scrub) f(loss.table);
+    f(loss.what);
+  });
+}
+
+// The items before a fault still count.
+template <class T>
+T readable_items(BytesView bytes, void (*fields)(Fields&, T&)) {
+  T items;
+  ByteReader in(bytes);
+  decode_fields(in, fields, items);
+  return items;
+}
+
 }  // namespace
 
-Bytes encode_damaged_files(const DamagedFiles& files) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  for (const auto& [table, file] : files) {
-    out.bytes(table.bytes());
-    out.unsigned_vint(file.raw);
-  }
-  return bytes;
-}
-
-DamagedFiles decode_damaged_files(BytesView bytes) {
-  DamagedFiles files;
-  for (ByteReader in(bytes); !in.done();) {
-    const BytesView table = in.bytes(16);
-    const FileId file{in.unsigned_vint()};
-    if (in.bad()) break;
-    files.insert({uuid_from_bytes(table), file});
-  }
-  return files;
-}
-
-Bytes encode_losses(const std::vector<DataLoss>& losses) {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  for (const DataLoss& loss : losses) {
-    out.unsigned_vint(static_cast<uint64_t>(loss.kind));
-    out.signed_vint(loss.at.raw);
-    if (loss.kind == DataLoss::Kind::scrub) out.bytes(loss.table.bytes());
-    out.sized_bytes(loss.what);
-  }
-  return bytes;
-}
-
-std::vector<DataLoss> decode_losses(BytesView bytes) {
-  std::vector<DataLoss> losses;
-  for (ByteReader in(bytes); !in.done();) {
-    const uint64_t kind = in.unsigned_vint();
-    const Timestamp at{in.signed_vint()};
-    const bool of_table = kind == static_cast<uint64_t>(DataLoss::Kind::scrub);
-    const BytesView table = of_table ? in.bytes(16) : BytesView();
-    const BytesView what = in.sized_bytes();
-    if (in.bad() || kind > static_cast<uint64_t>(DataLoss::Kind::scrub)) break;
-    losses.push_back({static_cast<DataLoss::Kind>(kind), at, std::string(what),
-                      of_table ? TableId(uuid_from_bytes(table)) : TableId{}});
-  }
-  return losses;
-}
+Bytes encode_damaged_files(const DamagedFiles& files) { return encode_record(files, damaged_files_fields); }
+DamagedFiles decode_damaged_files(BytesView bytes) { return readable_items(bytes, damaged_files_fields); }
+Bytes encode_losses(const std::vector<DataLoss>& losses) { return encode_record(losses, losses_fields); }
+std::vector<DataLoss> decode_losses(BytesView bytes) { return readable_items(bytes, losses_fields); }
 
 KnownDamage::KnownDamage(Env& env, LocalStore& local)
     : PeriodicService(env.clock, kLookEvery, PeriodicTask::FirstRun::now), env_(env), local_(local) {}

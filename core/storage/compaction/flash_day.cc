@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
 #include "core/base/limits.h"
 
 namespace ringlet {
@@ -45,27 +46,20 @@ WrittenBytes FlashDay::last_day() const {
   return sum;
 }
 
-Bytes FlashDay::encode() const {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.unsigned_vint(static_cast<uint64_t>(into_hour_.nanos / 1000000));
-  for (const WrittenBytes& hour : hours_)
-    for (const uint64_t each : hour.by) out.unsigned_vint(each);
-  return bytes;
+void FlashDay::fields(Fields& f, FlashDay& day) {
+  auto ms = static_cast<uint32_t>(day.into_hour_.nanos / 1000000);
+  f.version(kVersion);
+  f(ms);
+  f.require(millis(ms) < kHour);
+  if (f.is_reading()) day.into_hour_ = millis(ms);
+  for (WrittenBytes& hour : day.hours_)
+    for (uint64_t& each : hour.by) f(each);
 }
 
+Bytes FlashDay::encode() const { return encode_record(*this, fields); }
+
 Result<FlashDay> FlashDay::decode(BytesView bytes) {
-  ByteReader in(bytes);
-  FlashDay day;
-  const uint8_t version = in.u8();
-  const uint64_t ms = in.unsigned_vint();
-  for (WrittenBytes& hour : day.hours_)
-    for (uint64_t& each : hour.by) each = in.unsigned_vint();
-  if (in.bad() || !in.done() || version != kVersion || ms >= 3600 * 1000)
-    return fail(Errc::corrupt, "metadata.db: the write statistics of the last day are corrupt");
-  day.into_hour_ = millis(static_cast<int64_t>(ms));
-  return day;
+  return decode_record<FlashDay>(bytes, fields, "metadata.db: the record of the last day's writes");
 }
 
 FlashShare flash_share(uint64_t budget, const WrittenBytes& last_day) {

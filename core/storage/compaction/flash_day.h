@@ -21,6 +21,8 @@
 
 namespace ringlet {
 
+class Fields;
+
 enum class WriteCause : uint8_t { log, flush, compaction, metadata, restore };
 inline constexpr size_t kWriteCauses = 5;
 inline constexpr const char* kWriteCauseNames[kWriteCauses] = {"log", "flush", "compaction", "metadata", "restore"};
@@ -47,6 +49,8 @@ class FlashDay {
   friend bool operator==(const FlashDay&, const FlashDay&) = default;
 
  private:
+  static void fields(Fields& f, FlashDay& day);
+
   static constexpr size_t kHours = 25;
   std::array<WrittenBytes, kHours> hours_;  // newest first
   Duration into_hour_{};

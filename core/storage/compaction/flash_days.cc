@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
+
 namespace ringlet {
 namespace {
 
@@ -18,33 +20,20 @@ void FlashDays::add(const WrittenBytes& more, Timestamp now) {
   std::erase_if(days_, [newest = days_.back().number](const Day& day) { return newest - day.number >= kDaysKept; });
 }
 
-Bytes FlashDays::encode() const {
-  Bytes bytes;
-  ByteWriter out(bytes);
-  out.u8(kVersion);
-  out.unsigned_vint(days_.size());
-  for (const Day& day : days_) {
-    out.unsigned_vint(day.number);
-    for (const uint64_t each : day.written.by) out.unsigned_vint(each);
-  }
-  return bytes;
+void FlashDays::fields(Fields& f, FlashDays& days) {
+  f.version(kVersion);
+  f.list(days.days_, [&f](Day& day) {
+    f(day.number);
+    for (uint64_t& each : day.written.by) f(each);
+  });
+  f.require(days.days_.size() <= kDaysKept);
+  f.require(std::ranges::adjacent_find(days.days_, std::ranges::greater_equal{}, &Day::number) == days.days_.end());
 }
 
+Bytes FlashDays::encode() const { return encode_record(*this, fields); }
+
 Result<FlashDays> FlashDays::decode(BytesView bytes) {
-  ByteReader in(bytes);
-  FlashDays days;
-  const uint8_t version = in.u8();
-  const uint64_t count = in.unsigned_vint();
-  bool makes_sense = version == kVersion && count <= kDaysKept;
-  for (uint64_t i = 0; makes_sense && i < count; ++i) {
-    const uint64_t number = in.unsigned_vint();
-    makes_sense = number <= UINT32_MAX && (days.days_.empty() || number > days.days_.back().number);
-    Day& day = days.days_.emplace_back(Day{static_cast<uint32_t>(number), {}});
-    for (uint64_t& each : day.written.by) each = in.unsigned_vint();
-  }
-  if (!makes_sense || in.bad() || !in.done())
-    return fail(Errc::corrupt, "metadata.db: the daily write statistics are corrupt");
-  return days;
+  return decode_record<FlashDays>(bytes, fields, "metadata.db: the record of the daily writes");
 }
 
 }  // namespace ringlet

@@ -31,6 +31,8 @@ class FlashDays {
   friend bool operator==(const FlashDays&, const FlashDays&) = default;
 
  private:
+  static void fields(Fields& f, FlashDays& days);
+
   std::vector<Day> days_;
 };
 
