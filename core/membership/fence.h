@@ -48,6 +48,7 @@ class Fence final : public PeerFence {
 
   void report_version(const NodeVersion& own) { own_version_ = &own; }  // it outlives the fence
   std::optional<NodeVersion> version_of(const NodeId& peer) const;      // none without a current status
+  bool has_failing_log(const NodeId& peer) const;                       // or this node
 
   // On any shard's executor: whether a request must go to answer() instead of its usual receiver.
   bool intercepts(ShardId shard, const PeerRequest& request) const;

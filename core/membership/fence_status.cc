@@ -43,6 +43,12 @@ std::optional<NodeVersion> Fence::version_of(const NodeId& peer) const {
   return status != nullptr ? status->version : std::nullopt;
 }
 
+bool Fence::has_failing_log(const NodeId& peer) const {
+  if (peer == member_.info.host_id) return member_.has_failing_log;
+  const CurrentStatus* const status = current_status(peer);
+  return status != nullptr && status->member.has_failing_log;
+}
+
 Task<void> Fence::add_heartbeat(NodeId peer, Bytes greeting, Instant deadline, CheckIn& reply) {
   if (gates_.front().excluded.contains(peer)) co_return;
   PeerRequest request{};

@@ -53,7 +53,8 @@ MemberStatus HistoryGuard::status_for(const NodeId& peer) const {
           .is_other_side = split_.other_side.contains(peer),
           .rejected_recovery = split_.rejected_recovery,
           .leads = parts_.catalog.leads_and_ticks(),
-          .follows = parts_.catalog.leader() == peer};
+          .follows = parts_.catalog.leader() == peer,
+          .has_failing_log = member_.has_failing_log};
 }
 
 bool HistoryGuard::has_compared(const NodeId& peer) const {

@@ -1,4 +1,4 @@
-// Unknown flags are ignored, so that a later release may add some.
+// All eight flags are taken, so a later release adds its fields at the end of the check-in.
 #include "core/membership/member_status.h"
 
 #include "core/base/fields.h"
@@ -8,8 +8,8 @@ namespace {
 
 void member_status_fields(Fields& f, MemberStatus& s) {
   bool has_rejected_recovery = s.rejected_recovery.has_value();
-  f.flags(
-      {&s.has_compared, &s.abstains, &s.has_diverged, &s.is_other_side, &has_rejected_recovery, &s.leads, &s.follows});
+  f.flags({&s.has_compared, &s.abstains, &s.has_diverged, &s.is_other_side, &has_rejected_recovery, &s.leads,
+           &s.follows, &s.has_failing_log});
   f(s.own, s.seen, s.catalog, s.log_end.index, s.log_end.term);
   f.optional(s.rejected_recovery, has_rejected_recovery);
 }

@@ -2,7 +2,7 @@
 // nor read it.
 //
 // Encoding: u8 flags (bit 0 has compared, 1 abstains, 2 has diverged, 3 is on the other side, 4 a rejected recovery follows, 5 leads,
-// 6 follows), two sightings
+// 6 follows, 7 has a failing log), two sightings
 // (core/replication/progress.h), a position (core/catalog/catalog_history.h), vint index and vint term of the log's end, [16 bytes recovery].
 #pragma once
 
@@ -22,6 +22,7 @@ struct MemberStatus {
   bool is_other_side = false;               // the sender's and the receiver's do
   std::optional<Uuid> rejected_recovery{};  // by a minority, while the sender's side kept running
   bool leads = false, follows = false;      // in Raft: the sender is the leader, or the receiver is its leader
+  bool has_failing_log = false;             // the sender's commit log hangs or fails; reported only beside a witness
   bool operator==(const MemberStatus&) const = default;
 };
 

@@ -38,8 +38,9 @@ OsLog::~OsLog() {
     const std::lock_guard hold(mutex_);
     stopping_ = true;
   }
-  wake_.notify_one();
+  wake_.notify_all();
   if (writer_.joinable()) writer_.join();
+  if (keeper_.joinable()) keeper_.join();
 }
 
 void OsLog::write(LogLevel level, std::string_view component, std::string_view text) {
@@ -60,7 +61,7 @@ void OsLog::write(LogLevel level, std::string_view component, std::string_view t
       ++lost_;
     }
   }
-  wake_.notify_one();
+  wake_.notify_all();
 }
 
 std::vector<LogLine> OsLog::lines_after(uint64_t number) const {
@@ -86,36 +87,35 @@ void OsLog::keep_in(std::string path) {
     }
     file_ = std::move(file);
   }
-  wake_.notify_one();
+  keeper_ = std::thread([this] { keep_news(); });
+}
+
+void OsLog::keep_news() {
+  for (;;) {
+    std::unique_lock hold(mutex_);
+    wake_.wait(hold, [this] { return kept_through_ < last_number_ || stopping_; });
+    if (kept_through_ == last_number_) return;
+    const std::vector<LogLine> news(std::ranges::upper_bound(lines_, kept_through_, {}, &LogLine::number),
+                                    lines_.end());
+    kept_through_ = last_number_;
+    hold.unlock();
+    for (const LogLine& line : news) file_->add(line);
+  }
 }
 
 // --- the writer's thread ----------------------------------------------------------------------------------------------
 
 void OsLog::run() {
   for (;;) {
-    keep_news();
     LogLine line;
     {
       std::unique_lock hold(mutex_);
-      wake_.wait(hold, [this] { return unwritten_ > 0 || has_news() || stopping_; });
-      if (has_news()) continue;
+      wake_.wait(hold, [this] { return unwritten_ > 0 || stopping_; });
       if (unwritten_ == 0) return;
       line = next_unwritten();
     }
     if (!put(options_.format(line))) break;
   }
-  keep_news();
-}
-
-void OsLog::keep_news() {
-  std::vector<LogLine> news;
-  {
-    const std::lock_guard hold(mutex_);
-    if (!has_news()) return;
-    news.assign(std::ranges::upper_bound(lines_, kept_through_, {}, &LogLine::number), lines_.end());
-    kept_through_ = last_number_;
-  }
-  for (const LogLine& line : news) file_->add(line);
 }
 
 LogLine OsLog::next_unwritten() {
@@ -146,7 +146,6 @@ bool OsLog::wait_until_taken() {
   pollfd ready{options_.descriptor, POLLOUT, 0};
   for (int waited_ms = 0; waited_ms < kPatienceAtEndMs;) {
     if (poll(&ready, 1, kLookEveryMs) > 0) return true;
-    keep_news();
     const std::lock_guard hold(mutex_);
     waited_ms = stopping_ ? waited_ms + kLookEveryMs : 0;
   }

@@ -4,7 +4,7 @@
 //   - write() never waits for the descriptor: a paused terminal, or a pipe that nobody reads, holds up no shard
 //   - lines leave in their order. Where one had to make room before it was written, a line says how many are missing there
 //   - the destructor writes what is left, unless nobody has taken anything of it for a second
-//   - once it is kept in a file (log_file.h), that is written before the descriptor, and does not wait for it
+//   - its file (log_file.h) has a second thread, so a hung disk and a slow reader do not wait for each other
 #pragma once
 
 #include <unistd.h>
@@ -41,7 +41,6 @@ class OsLog final : public Log {
 
  private:
   void run();
-  bool has_news() const { return file_ != nullptr && kept_through_ < last_number_; }
   void keep_news();
   LogLine next_unwritten();
   bool put(std::string_view text);
@@ -53,10 +52,10 @@ class OsLog final : public Log {
   std::deque<LogLine> lines_;
   size_t bytes_ = 0, unwritten_ = 0, lost_ = 0;  // unwritten: so many of the newest lines
   uint64_t last_number_ = 0;
-  std::unique_ptr<LogFile> file_;  // once it is there, the writer's
+  std::unique_ptr<LogFile> file_;  // once it is there, the keeper's
   uint64_t kept_through_ = 0;      // the number of the last line that went to it
   bool stopping_ = false;
-  std::thread writer_;
+  std::thread writer_, keeper_;
 };
 
 }  // namespace ringlet

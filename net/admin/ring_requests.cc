@@ -8,6 +8,8 @@
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/change_blockers.h"
 #include "core/membership/invitations.h"
+#include "core/membership/membership.h"
+#include "core/membership/peers.h"
 #include "core/membership/rebalance.h"
 #include "core/membership/repairs.h"
 #include "core/membership/ring_keeper.h"
@@ -26,10 +28,13 @@ constexpr uint32_t kHoursMax = 24 * 30, kUsesMax = 256;
 
 Task<Json> own_facts(Node& node) {
   const NodeInfo& info = node.info();
-  // The disk is asked where waiting harms no request.
-  const auto measure = [&] { return node.env().disk.space(); };
-  Result<DiskSpace> disk = fail(Errc::timeout, "the disk is not responding");
-  if (!is_disk_late(node.env().clock, node.service<HealthMonitor>())) disk = co_await run_on(node.env().local, measure);
+  // The disk may hang, so it is asked only before the monitor has measured it.
+  const HealthMonitor& monitor = node.service<HealthMonitor>();
+  std::optional<DiskSpace> disk = monitor.disk_space();
+  if (!disk && !is_disk_late(node.env().clock, monitor)) {
+    const auto measure = [&] { return node.env().disk.space(); };
+    if (const auto space = co_await run_on(node.env().local, measure)) disk = *space;
+  }
   Json json = {{"name", info.name},
                {"rack", info.rack},
                {"data_center", info.data_center},
@@ -95,6 +100,8 @@ Task<Response> show_ring(Node& node) {
       if (entry.state == RingNode::State::dead) json["trouble"] = "it is being removed";
       if (sight.answers && entry.is_moving()) json["progress"] = has_all ? 1.0 : sight.progress;
     }
+    if (Peers* const peers = node.membership().peers(); peers != nullptr && peers->fence().has_failing_log(entry.id))
+      json["trouble"] = "its disk hangs or fails";
     add_place(entry, json);
     add_node_version(versions, entry.id, json);
     json["owns"] = all > 0 ? owned[i] / all : 0;

@@ -1,6 +1,7 @@
 // Two data nodes and a witness, one rule at a time. storm_sim_test.cc has them under all faults at once.
 #include <doctest/doctest.h>
 
+#include "core/features/health/health_monitor.h"
 #include "core/membership/ring_keeper.h"
 #include "tests/sim/site_scene.h"
 #include "tests/sim/statement_scene.h"
@@ -87,6 +88,28 @@ TEST_CASE("sim: the partner takes over from a node whose disk fails, which catch
           co_await scene.expect(broken, "SELECT v FROM k.t WHERE k = 0", {2});
         },
         seed);
+}
+
+TEST_CASE("sim: the witness reports that the disk of the only current node fails") {
+  run_cluster(1, {.machines = 3, .factor = 2}, [](SimCluster& cluster) -> Task<void> {
+    cluster.node(2).enable_services();
+    co_await found_pair(cluster, {table_of(1, "t", native_type(TypeKind::int_))});
+    StatementScene scene{cluster};
+    const auto is_reported = [&cluster] {
+      const auto is_it = [](const Finding& one) {
+        return one.code == "peer_disk_fails" && one.level == HealthLevel::bad;
+      };
+      return std::ranges::any_of(cluster.node(2).node().service<HealthMonitor>().latest().findings, is_it);
+    };
+    co_await lose_partner(scene, 0);
+    cluster.world(1).disk.plan({.kind = FaultKind::io_error, .op = DiskOp::sync, .for_good = true});
+    CHECK_FALSE(co_await cluster.query(1, "UPDATE k.t SET v = 1 WHERE k = 1"));
+    co_await scene.pass(seconds(20));
+    CHECK(is_reported());
+    cluster.world(1).disk.clear_faults();
+    co_await scene.pass(seconds(20));
+    CHECK_FALSE(is_reported());
+  });
 }
 
 TEST_CASE("sim: a stale node and the witness never serve a quorum") {

@@ -24,6 +24,7 @@
 #include "core/node/startup/known_damage.h"
 #include "core/node/upkeep/flash_meter.h"
 #include "core/query/trouble_log.h"
+#include "core/replication/rules/current_copies.h"
 #include "core/snapshot/backups.h"
 
 namespace ringlet {
@@ -185,6 +186,7 @@ Task<void> HealthMonitor::take_second() {
   const Instant now = node_.env().clock.now();
   const auto passed = static_cast<uint32_t>(std::max<int64_t>((now - counted_at_).nanos / kSecond.nanos, 1));
   counted_at_ = counted_at_ + seconds(passed);
+  disk_space_ = disk ? std::optional(*disk) : std::nullopt;
   History::Sample sample;
   sample.memory_bytes = memory;
   if (disk) sample.disk_used_bytes = disk->total_bytes - disk->free_bytes;
@@ -315,6 +317,11 @@ Task<Result<HealthFacts>> HealthMonitor::facts() {
     facts.has_left_ring = ring->has_left(node_.info().host_id) || node_.ring_keeper().was_let_go();
     for (const RingNode& other : ring->nodes()) {
       const RingKeeper::Sight sight = node_.ring_keeper().sight_of(other.id);
+      if (Peers* const peers = node_.membership().peers();
+          peers != nullptr && other.id != node_.info().host_id && peers->fence().has_failing_log(other.id)) {
+        facts.nodes_with_failing_log.push_back(other.address);
+        facts.is_only_copy_failing |= is_only_current_copy(*ring, other.id);
+      }
       if (sight.answers && std::abs(sight.clock_ahead_s) > std::abs(facts.other_time_ahead_s)) {
         facts.node_of_other_time = other.address;
         facts.other_time_ahead_s = sight.clock_ahead_s;

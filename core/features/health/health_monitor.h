@@ -44,6 +44,7 @@ class HealthMonitor final : public PeriodicService {
   const Verdict& latest() const { return latest_; }  // as of a few seconds ago: costs nothing
   bool healthy() const;                              // the same, of this node alone; false: that is not known
   const History& history() const { return history_; }
+  const std::optional<DiskSpace>& disk_space() const { return disk_space_; }  // as of a second ago
   Instant history_ends() const { return counted_at_; }
 
  private:
@@ -66,6 +67,7 @@ class HealthMonitor final : public PeriodicService {
   RollupGaps rollup_gaps_;
   std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
   History history_;
+  std::optional<DiskSpace> disk_space_;
   StatementCounts counted_;
   std::vector<uint64_t> requests_;  // of each shard by then
   Verdict latest_;

@@ -127,6 +127,18 @@ std::optional<Finding> majority_lost(const HealthFacts& facts) {
                  .is_local = false};
 }
 
+std::optional<Finding> peer_disk_fails(const HealthFacts& facts) {
+  if (facts.nodes_with_failing_log.empty()) return {};
+  return Finding{
+      .level = facts.is_only_copy_failing ? HealthLevel::bad : HealthLevel::warn,
+      .title = "The disk of " + name_list(facts.nodes_with_failing_log) + " hangs or fails.",
+      .means = facts.is_only_copy_failing
+                   ? "That node has the only current copy, so no node can take over, and writes at QUORUM fail."
+                   : "That node cannot write its commit log.",
+      .todo = "Check its disk and its kernel log, and restart that machine.",
+      .is_local = false};
+}
+
 std::optional<Finding> nodes_silent(const HealthFacts& facts) {
   const std::vector<std::string>& nodes = facts.silent_nodes;
   if (nodes.empty() || facts.has_diverged) return {};

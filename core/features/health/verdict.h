@@ -82,8 +82,10 @@ struct HealthFacts {
   std::map<std::string, int64_t> overruled_clocks;  // seconds ahead of the ring's time, by address
   // A ring's nodes look here for one of theirs: what that means, and what to do.
   std::optional<std::pair<std::string, std::string>> looked_for;
-  std::string node_of_other_time;         // whose clock is furthest from this node's,
-  int64_t other_time_ahead_s = 0;         // and how far
+  std::string node_of_other_time;                   // whose clock is furthest from this node's,
+  int64_t other_time_ahead_s = 0;                   // and how far
+  std::vector<std::string> nodes_with_failing_log;  // other nodes, by their own report
+  bool is_only_copy_failing = false;
   std::vector<std::string> silent_nodes;  // addresses of the ring's other nodes that do not answer
   DataSafety ring;                        // empty on a standalone node
   WitnessLimits witness;

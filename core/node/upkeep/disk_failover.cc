@@ -45,6 +45,7 @@ std::string DiskFailover::fault() const {
 
 Task<void> DiskFailover::run() {
   const Replicas* const replicas = coordinator_.replicas();
+  const bool was_failing = replicas != nullptr && replicas->member().has_failing_log.exchange(false);
   if (replicas == nullptr || !replicas->ring()->witness() || replicas->member().info.is_witness)
     co_return keeper_.step_aside(false);
   task().run_by(env_.clock.now() + kProbeEvery);
@@ -54,7 +55,11 @@ Task<void> DiskFailover::run() {
     probe_age_ = std::min(probe_age_ + 1, kRunsUntilHung);
 
   const std::string reason = fault();
+  replicas->member().has_failing_log = !reason.empty();
   const bool steps_aside = !reason.empty() && partner_can_take_over(*replicas);
+  if (!reason.empty() && !was_failing && !steps_aside)
+    env_.log.error("ring", "this node cannot write its commit log (" + reason +
+                               "), and the other data node cannot take over. Check the disk");
   if (steps_aside == keeper_.has_stepped_aside()) co_return;
   keeper_.step_aside(steps_aside);
   if (steps_aside)

@@ -2,6 +2,7 @@
 #include "core/os/os_log.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <charconv>
@@ -52,6 +53,17 @@ TEST_SUITE("the log on standard error") {
     }
     CHECK_GT(missing, 0);
     CHECK_EQ(seen + missing, kLines);
+  }
+
+  TEST_CASE("lines still go out while the disk of the log's file hangs") {
+    const Pipe terminal, disk;
+    const std::string filling(static_cast<size_t>(fcntl(disk.ends[1], F_GETPIPE_SZ)), 'x');
+    REQUIRE_EQ(write(disk.ends[1], filling.data(), filling.size()), static_cast<ssize_t>(filling.size()));
+    OsLog log({.format = plain, .descriptor = terminal.ends[1]});
+    log.keep_in("/proc/self/fd/" + std::to_string(disk.ends[1]));
+    log.error("test", "the disk hangs");
+    CHECK_EQ(terminal.read_until("\n"), "the disk hangs\n");
+    CHECK(disk.read_until("\n").contains("the disk hangs"));
   }
 
   TEST_CASE("what was written before the end is written out, and what is below the level is not there at all") {
