@@ -343,9 +343,11 @@ Task<void> RingKeeper::greet(NodeId node) {
   const auto at = ring_->find(node);
   sight.progress = at && ring_->node(*at).is_moving() ? std::max(sight.progress, health.thousandths(node) / 1000.0) : 0;
   if (answers) sight.has_lost_data = false;
-  if (std::exchange(sight.answers, answers) == answers) co_return;
-  sight.since = env_.clock.wall();
-  if (!has_place(ring_, node) && !(at && ring_->node(*at).is_witness())) co_return;
+  if (std::exchange(sight.answers, answers) != answers) sight.since = env_.clock.wall();
+  // A witness is in the ring before it listens, and votes only afterwards.
+  const bool is_voting_witness = at && ring_->node(*at).is_witness() && catalog_.members().voters.contains(node);
+  if (!has_place(ring_, node) && !is_voting_witness) co_return;
+  if (std::exchange(sight.is_logged_as_down, !answers) == !answers) co_return;
   const RingNode& entry = ring_->node(*ring_->find(node));
   const std::string what = "node " + entry.address + (answers ? " is up again" : " is down");
   env_.log.write(answers ? LogLevel::info : LogLevel::warning, "ring", what);

@@ -81,7 +81,8 @@ class RingKeeper {
   const RangeTransfer& transfer() const { return transfer_; }
   struct Sight {
     bool answers = true;
-    Timestamp since{0};          // 0: since this node runs
+    Timestamp since{0};  // 0: since this node runs
+    bool is_logged_as_down = false;
     bool has_lost_data = false;  // another node is at its address, or asks there to be let in
     int64_t clock_ahead_s = 0;   // of this node's
     bool is_full = false;        // its disk: it cannot write

@@ -64,9 +64,10 @@ Result<ClientSocket> ClientSocket::connect(const std::string& host, uint16_t por
   TRY(ClientSocket socket, dial(host, port, silent_seconds_max, true));
   if (!tls.on()) return socket;
   TRY(const auto context, client_context(tls));
-  TRY_STATUS(socket.secure(host, context,
-                           "--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it, such as "
-                           "ca.pem on a gateway's boot partition"));
+  TRY_STATUS(
+      socket.secure(host, context,
+                    "--tls-ca specifies the CA to trust: the node's certs/ca.pem, or a copy of it, such as "
+                    "ca.pem on a gateway's boot partition. For a witness, use the certificate in its certs/node.pem"));
   return socket;
 }
 
