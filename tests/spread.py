@@ -23,7 +23,9 @@ SLOWEST_SHOWN = 10
 HANG_SECONDS = os.environ.get("RINGLET_HANG_SECONDS")
 EVERY = int(os.environ.get("RINGLET_EVERY", "1"))
 # With fewer than two frames, the sanitizer reports no leaks.
-SHORT_STACKS = {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":malloc_context_size=2:allocator_release_to_os_interval_ms=-1"}
+# A smaller quarantine and smaller fake stacks save page faults and cache misses.
+QUICK_ASAN = "malloc_context_size=2:allocator_release_to_os_interval_ms=-1:quarantine_size_mb=32:max_uar_stack_size_log=16"
+SHORT_STACKS = {"ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:{QUICK_ASAN}"}
 TIMED_OUT = (124, 137)  # the exit codes of timeout(1)
 SUMMARY = re.compile(r"^\[doctest\] test cases: +\d+ \| +\d+ passed \| +(\d+) failed", re.M)
 DURATION = re.compile(r"^(\d+\.\d+) s: (.*)$", re.M)
