@@ -31,7 +31,7 @@ std::string below_horizon_warning(const Table& table, Timestamp at, Timestamp ho
   return "The write timestamp " + std::to_string(at.raw) + " is below the retention horizon of " + table.keyspace +
          "." + table.name + " (" + timestamp_text(horizon.raw / 1000) +
          "), so the row is not kept unless it has newer cells. Timestamps are microseconds since 1970; "
-         "check the writer's clock";
+         "check the clocks of the writer and the node";
 }
 
 }  // namespace ringlet

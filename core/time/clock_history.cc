@@ -115,6 +115,15 @@ Timestamp ClockHistory::aged_below(Timestamp now, int64_t max_age_micros) const 
   return std::min(limit, protected_from);
 }
 
+bool ClockHistory::explains_lag(int64_t lag_micros) const {
+  for (auto step = steps.rbegin(); step != steps.rend() && lag_micros > 0; ++step) {
+    if (!is_doubted(*step)) continue;
+    lag_micros -= std::max<int64_t>(0, length_of(*step));
+    if (-kJumpMicros <= lag_micros && lag_micros <= kJumpMicros) return true;
+  }
+  return false;
+}
+
 Timestamp AgreedTime::advance(Timestamp own, std::optional<Timestamp> latest_peer, int64_t monotonic_micros) {
   if (at_) agreed_.raw += monotonic_micros - *at_;
   at_ = monotonic_micros;

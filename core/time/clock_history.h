@@ -42,6 +42,8 @@ class ClockHistory {
   bool observe(const ClockReading& reading);
   // The timestamp below which rows are older than `max_age_micros` at `now`.
   Timestamp aged_below(Timestamp now, int64_t max_age_micros) const;
+  // Whether a clock that is so far behind this one has merely not followed the steps that are in doubt.
+  bool explains_lag(int64_t lag_micros) const;
 
   std::vector<ClockStep> steps;         // oldest first
   std::optional<Timestamp> unset_from;  // the clock is not set yet, and has given timestamps from here on

@@ -14,6 +14,12 @@ Seconds TimeService::purge_until() const {
   return to_seconds(clock_.trusted() ? wall : std::min(wall, held));
 }
 
+Timestamp TimeService::aged_below(int64_t max_age_micros) const {
+  const Timestamp aged = history_.aged_below(age_time_, max_age_micros);
+  const int64_t since = monotonic_micros() - max_age_micros;
+  return drivers_ && drivers_->seen_at >= since ? std::min(aged, Timestamp{since + drivers_->offset}) : aged;
+}
+
 void TimeService::resume_purge_time(PurgeTime stored) {
   purge_ = stored;
   purge_advanced_at_ = monotonic_micros();
@@ -52,6 +58,12 @@ bool TimeService::review(const PeerClocks& peers) {
   MUST(age_time_ <= wall);
   horizon_limit_ = is_behind && is_alone_ ? newest : age_time_;  // timestamps then continue from the data's time
   return has_changed;
+}
+
+bool TimeService::observe_drivers(SlowDriverClock::Reading drivers) {
+  if (drivers_ && drivers.seen_at <= drivers_->seen_at) return false;
+  if (!history_.explains_lag(now().raw - monotonic_micros() - drivers.offset)) return false;
+  return !std::exchange(drivers_, drivers).has_value();
 }
 
 void TimeService::recall(Memory memory) {

@@ -16,6 +16,7 @@
 #include "core/time/clock_trust.h"
 #include "core/time/majority_time.h"
 #include "core/time/purge_clock.h"
+#include "core/time/slow_driver_clock.h"
 
 namespace ringlet {
 
@@ -39,7 +40,7 @@ class TimeService {
   Seconds purge_until() const;  // for expired cells, tombstones and Paxos state
 
   // --- the verdict on horizons, as of the last review() -----------------------------------------------------------------
-  Timestamp aged_below(int64_t max_age_micros) const { return history_.aged_below(age_time_, max_age_micros); }
+  Timestamp aged_below(int64_t max_age_micros) const;
   Timestamp horizon_limit() const { return horizon_limit_; }  // a higher horizon would hide new writes
   // Whether a wrong clock has left this horizon in the future, and no other node can have it.
   bool may_lower(Timestamp horizon) const { return is_alone_ && is_in_future(horizon, now()) && !is_behind_data(); }
@@ -50,6 +51,9 @@ class TimeService {
   void follow_majority(std::span<const NodeClock> peers, size_t nodes);
   void learn_majority_time(Timestamp remembered);  // by a peer; ignored if this node knows one
   bool review(const PeerClocks& peers);            // returns true if memory() must be stored again
+  // Drivers that have not followed a jump of this node's clock may be right, so rows age by their time while they write. Returns true
+  // if that is new.
+  bool observe_drivers(SlowDriverClock::Reading drivers);
 
   struct Memory {
     Timestamp agreed_time{0};
@@ -69,6 +73,7 @@ class TimeService {
   std::atomic<int64_t> purge_offset_{0};  // from the monotonic clock
   ClockHistory history_;
   AgreedTime agreed_;
+  std::optional<SlowDriverClock::Reading> drivers_;
   Timestamp age_time_{0}, horizon_limit_{0};
   bool is_alone_ = false;
 };

@@ -27,11 +27,14 @@ void TimestampPolicy::continue_above(Timestamp at) {
     order_.begin(std::max(at, stamps_.newest_ahead()));
 }
 
-WriteStamp TimestampPolicy::propose(Timestamp client_default, ClientClock& client, Timestamp wall) const {
+WriteStamp TimestampPolicy::propose(Timestamp client_default, ClientClock& client, Timestamp wall) {
   WriteStamp stamp{.at = client_default, .by = client.has_node_time ? StampedBy::importer : StampedBy::client};
   if (client_default.raw < 0) return stamp;  // the protocol allows any number, but no clock shows a time before 1970
-  client.follow_steps(wall.raw - clock_.now().nanos / 1000);
+  const int64_t monotonic = clock_.now().nanos / 1000;
+  client.follow_steps(wall.raw - monotonic);
   stamp.client_behind_us = client.behind_by(client_default.raw, wall.raw);
+  if (client_default.raw < wall.raw - kClocksApartMicros && client_default >= kUnsetClockBelow) [[unlikely]]
+    slow_drivers_.observe(client_default.raw, monotonic, stamp.client_behind_us > kClocksApartMicros);
   return stamp;
 }
 
@@ -39,7 +42,8 @@ bool TimestampPolicy::lift_above(Timestamp horizon, WriteStamp& stamp) {
   if (stamp.at >= horizon || stamp.by == StampedBy::statement) return false;
   const NodeTime now = time();
   const bool is_deliberate = stamp.is_from_client() && stamp.client_behind_us == 0 && stamp.at >= kUnsetClockBelow &&
-                             now.wall >= horizon.raw && !now.is_behind_data;
+                             now.wall >= horizon.raw && !now.is_behind_data &&
+                             !slow_drivers_.shows(stamp.at.raw, clock_.now().nanos / 1000);
   if (is_deliberate) return false;
   // A clock that is behind the data counts on from the horizon, so that the writes keep their order.
   if (now.is_behind_data && stamps_.next() < horizon) stamps_.begin(std::max(stamps_.newest(), horizon));

@@ -7,6 +7,7 @@
 
 #include "core/data/mutation.h"
 #include "core/time/client_clock.h"
+#include "core/time/slow_driver_clock.h"
 #include "core/time/stamps.h"
 #include "core/time/write_order.h"
 
@@ -30,7 +31,10 @@ class TimestampPolicy {
   }
 
   // --- on the shard of the connection ---------------------------------------------------------------------------------
-  WriteStamp propose(Timestamp client_default, ClientClock& client, Timestamp wall) const;
+  WriteStamp propose(Timestamp client_default, ClientClock& client, Timestamp wall);
+  std::optional<SlowDriverClock::Reading> slow_drivers() const {
+    return slow_drivers_.last_reading();
+  }  // on any thread
   // A write that is below a retention horizon only because a clock is wrong must not be lost. It takes the node's time, or the horizon if
   // the node's clock is the wrong one. Returns true if it has changed `stamp`.
   bool lift_above(Timestamp horizon, WriteStamp& stamp);
@@ -49,6 +53,7 @@ class TimestampPolicy {
   const Clock& clock_;
   Stamps& stamps_;
   WriteOrder order_;
+  SlowDriverClock slow_drivers_;
 };
 
 }  // namespace ringlet

@@ -43,6 +43,15 @@ struct Gateway {
     co_await write(3);
     CHECK_EQ(check_newest(co_await readings(), 6), 3);
   }
+  // One reading with a driver's default timestamp, on a connection of its own.
+  Task<void> write_by_driver(int64_t behind_seconds) {
+    QueryOptions options;
+    options.timestamp = world.clock.wall().raw - (behind_seconds * 1'000'000);
+    const RequestContext context = driver.context();
+    const std::string text = insert_reading(written++);
+    ClientState connection;
+    CHECK(co_await driver.node().processor(ShardId{0}).query(text, options, connection, context));
+  }
   Task<Numbers> readings() { return run("SELECT a FROM k.r"); }
   Task<void> pass(Duration time) { co_await Executor::current()->sleep_until(world.clock.now() + time); }
   Task<void> flush() { require_ok(co_await driver.flush(*table())); }
@@ -393,6 +402,33 @@ TEST_CASE("sim: a horizon stays in the future while its rows cannot be removed, 
     co_await g.pass(seconds(70));
     CHECK_LT(g.horizon(), g.world.clock.wall());
     CHECK_EQ(check_newest(co_await g.readings(), 8), 5);
+  });
+}
+
+TEST_CASE("sim: the rows of a driver that does not follow a jump of the node's clock live for all of max_age") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_age': '1h'");
+    g.world.clock.jump_wall(seconds(kAheadSeconds));
+    while (g.written < 14) {
+      co_await g.write_by_driver(kAheadSeconds);
+      co_await g.pass(seconds(590));
+      CHECK_EQ(check_newest(co_await g.readings(), g.written), std::min(g.written, 6));
+    }
+    co_await g.write(1);
+    co_await g.pass(seconds(4000));
+    co_await g.expect("SELECT count(*) FROM k.r", {0});
+  });
+}
+
+TEST_CASE(
+    "sim: a slow driver's rows are kept on each new connection, but a timestamp that stands still is not lifted") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    co_await g.begin("'max_age': '1h'");
+    for (const int64_t behind : {0, 0, 0, 0, 60, 120}) {
+      co_await g.write_by_driver(kAheadSeconds + behind);
+      co_await g.pass(seconds(60));
+    }
+    CHECK_EQ(check_newest(co_await g.readings(), 4), 3);  // one timestamp alone cannot show that it is from a clock
   });
 }
 

@@ -106,6 +106,13 @@ void Retention::read_clocks() {
   const RetentionPeers peers = parts_.peers();
   lacks_schema_ = peers.has_newer_schema;
   if (parts_.time.review(peers.clocks)) is_stored_ = false;
+  for (uint16_t s = 0; s < parts_.shards.count(); ++s)
+    if (const auto drivers = parts_.shards[ShardId{s}].timestamps.slow_drivers();
+        drivers && parts_.time.observe_drivers(*drivers))
+      parts_.env.log.warning(
+          "clock",
+          "this node's clock jumped forward, but the clocks of its drivers did not. max_age follows the drivers "
+          "while they write, but a restart can remove their rows early. Correct the wrong clock first");
 }
 
 std::vector<TableRef> Retention::limited_tables() const {
