@@ -59,6 +59,7 @@ int run(const std::vector<std::string_view>& words) {
   if (const Status parsed = verb->parse(std::span(words).subspan(1)); !parsed)
     return wrong_usage(parsed.error().detail +
                        (parsed.error().payload.get<Advice>() != nullptr ? "" : "; see `ringlet help " + name + "`"));
+  for (const std::string& warning : verb->warnings()) std::fprintf(stderr, "warning: %s\n", warning.c_str());
   if (!verb->wants_help()) return verb->run();
   std::fputs(help_text(verb->usage(), help_width()).c_str(), stdout);
   return kDone;

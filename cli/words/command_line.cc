@@ -68,6 +68,12 @@ bool read(std::string_view text, uint64_t least, uint64_t most, std::optional<T>
   return read(text, least, most, &into->emplace());
 }
 
+// Scripts repeat a flag to override it. With these, a person more likely means to add to it.
+bool names_items(const ArgumentUsage& usage) {
+  return usage.names.back() == "--table" || usage.names.back() == "--keyspace" ||
+         usage.help.contains("comma-separated") || usage.help.contains("separated by commas");
+}
+
 }  // namespace
 
 Argument::Argument(std::string_view names, Target target, std::string help) : target_(target) {
@@ -218,6 +224,9 @@ Status Verb::take_flag(std::span<const std::string_view>& words) {
     const std::string problem = "unknown flag " + std::string(name);
     return meant.empty() ? fail(Errc::config, problem) : fail(with_advice(Errc::config, problem, meant));
   }
+  if (argument->is_given() && !argument->takes_many() && names_items(argument->usage()))
+    warnings_.push_back(argument->name() + " is repeated, and only its last value counts; see `ringlet help " + name_ +
+                        "`");
   if (!argument->has_value() && name_size == word.size()) return argument->take("");
   if (name_size != word.size()) return argument->take(word.substr(name_size + (word[name_size] == '=' ? 1 : 0)));
   if (words.empty()) return fail(Errc::config, std::string(name) + " requires a value: " + argument->usage().value);

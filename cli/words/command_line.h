@@ -70,6 +70,7 @@ class Verb {
 
   Status parse(std::span<const std::string_view> words);  // those behind the verb
   int run() const { return run_(); }
+  const std::vector<std::string>& warnings() const { return warnings_; }  // of parse()
   bool wants_help() const { return help_wanted_; }
   const Argument* find(std::string_view name) const;  // "--user"; null: there is none
   Argument* find(std::string_view name);
@@ -87,6 +88,7 @@ class Verb {
   std::vector<std::function<Status()>> checks_;
   std::function<int()> run_;
   bool help_wanted_ = false;
+  std::vector<std::string> warnings_;
 };
 
 class CommandLine {

@@ -41,6 +41,15 @@ TEST_SUITE("the command line") {
     CHECK(loader.json);
     CHECK_EQ(loader.hours, 0u);
   }
+  TEST_CASE("the last value of a repeated flag counts, with a warning if the flag takes a list") {
+    Loader loader;
+    std::string columns;
+    loader.verb.add_option("--columns", &columns, "comma-separated columns");
+    CHECK_EQ(loader.parse({"a.b", "--port", "1", "--port", "2", "--columns", "a", "--columns=b"}), "");
+    CHECK_EQ(columns, "b");
+    REQUIRE_EQ(loader.verb.warnings().size(), 1);
+    CHECK(loader.verb.warnings().front().starts_with("--columns is repeated"));
+  }
   TEST_CASE("what begins with a dash is an argument behind --, and so is a dash alone") {
     Loader loader;
     CHECK_EQ(loader.parse({"-", "--", "--json"}), "");
