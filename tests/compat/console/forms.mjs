@@ -76,6 +76,8 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     const { url } = await start();
     await createReadings(url);
     const page = await open(url + "/#/ring");
+    const unavailable = [];
+    page.on("response", (response) => response.status() === 503 && unavailable.push(response.url()));
     await press(page, "Invite a node");
     await page.getByLabel("Number of new nodes").fill("2");
     same(await page.getByLabel("Keep up to 3 replicas").isChecked(), false); // an unused invitation must change nothing
@@ -113,6 +115,8 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     await submit(page, "Remove");
     await nodesAre("up,up");
     await page.getByRole("heading", { name: "All 2 nodes are up." }).waitFor();
-    must(complaints.every((text) => /status of (409|500)/.test(text)), complaints.join("\n"));
+    // The page may ask for the disk of a node that is still starting, or is not yet known to be dead.
+    same(unavailable.filter((address) => !/\/nodes\/[^/]+\/disk$/.test(address)), []);
+    must(complaints.every((text) => /status of (409|500|503)/.test(text)), complaints.join("\n"));
     complaints.length = 0; // the browser's, about the rejected requests
   }));
