@@ -125,6 +125,44 @@ Task<void> live_through_recovery(SimCluster& cluster, uint64_t seed) {
   co_await clients.judge_all();
 }
 
+// One member at a time goes back to a snapshot of its directory, while the others run and can detect that.
+Task<void> live_through_older_copies(SimCluster& cluster, uint64_t seed) {
+  const bool has_witness = seed % 2 == 0;
+  Storm storm{cluster, Dice(seed), {0, 1}};
+  StormClients clients(storm);
+  if (has_witness) {
+    co_await found_pair(cluster, clients.tables());
+  } else {
+    co_await cluster.found(clients.tables());
+    for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+    co_await settle(cluster, 3);
+    storm.members.push_back(2);
+  }
+  TaskGroup all;
+  for (size_t client = 0; client < kClients; ++client) all.spawn(clients.be_one());
+  if (roll(storm.dice, 2) == 0) all.spawn(change_schema(storm));
+  if (roll(storm.dice, 2) == 0) all.spawn(keep_house(storm));
+  for (int round = 0; round < 2; ++round) {
+    const size_t machine = roll(storm.dice, 3);
+    co_await storm.sleep_up_to(seconds(3));
+    DiskState copy = survivor_of(cluster.world(machine).disk.state(), roll(storm.dice, 8));
+    co_await storm.sleep_up_to(seconds(5));
+    storm.tell("FAULT at " + cluster.world(machine).net.name() + ": its directory goes back");
+    co_await cluster.crash(machine);
+    co_await storm.sleep_up_to(seconds(4));
+    cluster.world(machine).disk.restart(std::move(copy));
+    co_await cluster.wake(machine, 0);
+    co_await storm.sleep(seconds(10));
+    co_await settle(cluster, 3);
+    add_figure("fault: a directory goes back");
+  }
+  storm.ending = true;
+  co_await all.join();
+  co_await storm.sleep(kUntilLeftBatchesAreWhole);
+  co_await clients.judge_all();
+  co_await compare_replicas(storm, clients.tables());
+}
+
 // Returns a hash of who ran when.
 uint64_t run_storm(uint64_t seed, size_t nodes) {
   uint64_t trace = 0;
@@ -157,6 +195,12 @@ TEST_CASE("sim: two nodes and a witness tell the truth in a storm") {
 TEST_CASE("sim: a recovered ring tells the truth beside its lost nodes and a clone") {
   for (const uint64_t seed : seeds(every_seed() ? 12 : 1))
     run_cluster(seed, {.machines = 6}, [seed](SimCluster& cluster) { return live_through_recovery(cluster, seed); });
+}
+
+TEST_CASE("sim: a ring tells the truth while its members go back to older copies of their directories") {
+  for (const uint64_t seed : seeds(every_seed() ? 12 : 1))
+    run_cluster(seed, {.shards = seed % 3 == 0 ? 2u : 1u, .factor = seed % 2 == 0 ? 2u : 3u},
+                [seed](SimCluster& cluster) { return live_through_older_copies(cluster, seed); });
 }
 
 TEST_CASE("sim: a seed makes the same storm again, step for step") {
