@@ -63,7 +63,11 @@ class Million {
   Task<void> run(size_t operations) {
     require_ok(co_await driver_.start(1 + roll(dice_, 2)));
     require_ok(co_await driver_.make(tables_));
-    while (done_ < operations) co_await one_step(roll(dice_, tables_.size()));
+    // With some seeds a short run reaches no compaction, so it continues.
+    const auto lacks_compaction = [&] {
+      return compactions_ + driver_.counts().compactions == 0 && done_ < 10 * operations;
+    };
+    while (done_ < operations || lacks_compaction()) co_await one_step(roll(dice_, tables_.size()));
     co_await restart();
     for (size_t t = 0; t < tables_.size(); ++t) co_await check(t, ReadRange{});
     require_ok(co_await driver_.stop());
