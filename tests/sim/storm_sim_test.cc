@@ -198,7 +198,7 @@ TEST_CASE("sim: a recovered ring tells the truth beside its lost nodes and a clo
 }
 
 TEST_CASE("sim: a ring tells the truth while its members go back to older copies of their directories") {
-  for (const uint64_t seed : seeds(every_seed() ? 12 : 1))
+  for (const uint64_t seed : seeds(every_seed() ? 16 : 1))
     run_cluster(seed, {.shards = seed % 3 == 0 ? 2u : 1u, .factor = seed % 2 == 0 ? 2u : 3u},
                 [seed](SimCluster& cluster) { return live_through_older_copies(cluster, seed); });
 }
