@@ -157,6 +157,7 @@ Task<Status> Catalog::step(raft::Input input) {
   }
   set_state(applied->state);
   history_.follow(output, *applied);
+  if (raft_->is_alone()) history_.forget_before(history_.newest().applied.index);
   stored_term_ = ballot_.term;
   log_end_ = raft_->last();
   if (members_ != raft_->members()) members_ = raft_->members();

@@ -94,6 +94,7 @@ class Catalog {
 
   // --- for a ring in which a member may have started from an older copy of its directory, on the same executor -----------
   const CatalogHistory& history() const { return history_; }
+  void forget_history_before(raft::LogIndex index) { history_.forget_before(index); }
   raft::Term stored_term() const { return stored_term_; }
   raft::Position log_end() const { return log_end_; }
   bool is_current() const { return raft_ && raft_->is_current(); }

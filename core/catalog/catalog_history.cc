@@ -24,7 +24,11 @@ void fields_of(Fields& f, CatalogPosition& position) {
 void CatalogHistory::append(const CatalogPosition& position) {
   MUST(positions_.empty() || index_of(positions_.back()) < index_of(position));
   positions_.push_back(position);
-  if (positions_.size() > kPositionsMax) positions_.pop_front();
+  if (positions_.size() > kPositionsMax) positions_.erase(positions_.end() - kRecentPositions - 1);
+}
+
+void CatalogHistory::forget_before(raft::LogIndex index) {
+  while (positions_.size() > kRecentPositions && index_of(positions_.front()) < index) positions_.pop_front();
 }
 
 void CatalogHistory::move_to(raft::Position applied, SchemaVersion version) {
@@ -59,8 +63,8 @@ const CatalogPosition& CatalogHistory::newest() const {
 
 // A node that has applied nothing has whatever version it was rebuilt with.
 bool CatalogHistory::contradicts(const CatalogPosition& other) const {
-  const auto own = std::ranges::find(positions_, index_of(other), index_of);
-  if (own == positions_.end() || index_of(other).raw == 0) return false;
+  const auto own = std::ranges::lower_bound(positions_, index_of(other), {}, index_of);
+  if (own == positions_.end() || index_of(*own) != index_of(other) || index_of(other).raw == 0) return false;
   return own->applied.term != other.applied.term || own->version != other.version ||
          (own->command != 0 && other.command != 0 && own->command != other.command);
 }
@@ -70,7 +74,7 @@ void CatalogHistory::fields(Fields& f, CatalogHistory& history) {
   f.version(kCatalogHistoryVersion);
   f.until_end(positions);
   f.require(std::ranges::adjacent_find(positions, std::ranges::greater_equal{}, index_of) == positions.end());
-  while (f.is_reading() && positions.size() > kPositionsMax) positions.pop_front();
+  f.require(positions.size() <= kPositionsMax);
 }
 
 Bytes CatalogHistory::encode() const { return encode_record(*this, fields); }

@@ -32,6 +32,11 @@ void HistoryGuard::start(Replicas& replicas) {
 }
 
 Task<void> HistoryGuard::store() {
+  uint64_t seen_by_all = own().progress.applied;
+  for (const RingNode& node : replicas_->ring()->nodes())
+    if (!replicas_->is_self(node))
+      seen_by_all = std::min(seen_by_all, member_.generations.sighting_of(node.id).progress.applied);
+  parts_.catalog.forget_history_before(raft::LogIndex{seen_by_all});
   if (split_ == stored_split_ || std::exchange(is_storing_, true)) co_return;
   const RingSplit split = split_;
   if (co_await store_ring_split(parts_.local, split)) stored_split_ = split;

@@ -32,7 +32,7 @@ class HistoryGuard {
 
   Task<Status> open(const Epoch& epoch);
   void start(Replicas& replicas);
-  Task<void> store();  // what has changed; after a failure the next call tries again
+  Task<void> store();  // what has changed, and trims the catalog's history; after a failure the next call tries again
 
   Sighting own() const;
   MemberStatus status_for(const NodeId& peer) const;

@@ -59,7 +59,7 @@ class Generations {
 
   Sighting sighting_of(const NodeId& peer) const;
   void record(const NodeId& peer, const Sighting& sighting);       // REQUIRES: it has compared sighting_of(peer)
-  void store_sightings_soon();                                     // otherwise they wait for some minutes
+  void store_sightings_soon();                                     // otherwise they wait for some seconds
   Timestamp hear(const NodeId& peer, const GenerationList& list);  // by heartbeat: what the list lacks; 0: nothing
 
   bool is_behind(const Sighting& seen, const Progress& now) const;  // what a peer has seen of this node
