@@ -125,17 +125,26 @@ Bytes without_first_column(BytesView row) {
   return hide_columns(row, {&hidden, 1}, rest) ? rest : Bytes(row);
 }
 
+// A merge writes the shortest encoding of a row, and a longer one of the same row needs no repair. A large row is not worth another copy.
+bool is_same_row(BytesView merged, BytesView own) {
+  if (own.size() <= merged.size() || own.size() >= kLargeRowBytes) return merged == own;
+  const BytesView twice[] = {own, own};
+  Bytes shortest;
+  merge_rows(twice, shortest);
+  return merged == shortest;
+}
+
 // Rows go whole: half of what one write wrote must never be all that a replica has.
 Mutation difference(const Pieces& wanted, const Pieces& there) {
   Mutation mutation;
   if (newer(there.deletion, wanted.deletion) != there.deletion) mutation.partition_deletion = wanted.deletion;
-  if (wanted.static_row != there.static_row) mutation.static_row = wanted.static_row;
+  if (!is_same_row(wanted.static_row, there.static_row)) mutation.static_row = wanted.static_row;
   for (const RangeWrite& range : wanted.ranges)
     if (std::ranges::none_of(there.ranges, [&](const RangeWrite& r) { return same(r, range); }))
       mutation.ranges.push_back(range);
   for (const auto& [position, row] : wanted.rows) {
     const auto found = there.rows.find(position);
-    if (found != there.rows.end() && found->second == row) continue;
+    if (found != there.rows.end() && is_same_row(row, found->second)) continue;
     mutation.rows.push_back({Bytes(position), PLANTED(half_a_row_repaired) ? without_first_column(row) : Bytes(row)});
   }
   return mutation;

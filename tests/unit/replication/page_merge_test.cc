@@ -54,6 +54,23 @@ void add(const Model& more, Model& model) {
 }  // namespace
 
 TEST_SUITE("page_merge") {
+  TEST_CASE("equal replicas lack nothing, also if their rows have another encoding than a merge writes") {
+    Bytes prefix;
+    append_partition_prefix(Token{1}, "key", prefix);
+    // A deletion whose second number is an overlong vint, and a cell that the row's own deletion covers.
+    for (const char* hex : {"0403802c", "040802010004"}) {
+      Bytes row;
+      REQUIRE(from_hex(hex, row));
+      REQUIRE(validate_row(row));
+      FragmentPage page;
+      page.add({.kind = Fragment::Kind::partition, .prefix = prefix});
+      page.add({.kind = Fragment::Kind::static_row, .row = row});
+      page.add({.kind = Fragment::Kind::row, .position = "a", .row = row});
+      const MergedPage merged = merge_pages({{page, std::nullopt}, {page, std::nullopt}}, kTable, false);
+      for (const auto& lacking : merged.lacking) CHECK(lacking.empty());
+    }
+  }
+
   TEST_CASE("replicas that wrote what they lacked hold all that any of them knew, up to the first page's end") {
     size_t repaired = 0;
     for (const uint64_t seed : kSeeds) {
