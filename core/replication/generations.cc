@@ -16,8 +16,8 @@ constexpr const char* kProgressSetting = "progress";
 constexpr uint8_t kVersion = 1;
 constexpr size_t kGenerationsMax = 16;  // a peer that knows none so recent says nothing
 constexpr int64_t kGenerationSeconds = 3600, kSecondMicros = 1'000'000;
-constexpr Duration kStoreAgainAfter = seconds(60);  // an error
-constexpr Duration kStoreSightingsEvery = seconds(300);
+constexpr Duration kStoreAgainAfter = seconds(60);      // an error
+constexpr Duration kStoreSightingsEvery = seconds(30);  // of a peer's log, which grows with every write
 
 Task<Result<StoredProgress>> load_progress(LocalStore& local) {
   CO_TRY(const auto stored, co_await local.setting(kProgressSetting));
@@ -158,8 +158,11 @@ void Generations::record(const NodeId& peer, const Sighting& sighting) {
   Sighting& known = progress_.of_peers[peer];
   if (known.generation != sighting.generation) known = {sighting.generation};
   if (!sighting.progress.is_beyond(known.progress)) return;
+  const bool is_raft_ahead =
+      sighting.progress.term > known.progress.term || sighting.progress.applied > known.progress.applied;
   known.progress.raise_to(sighting.progress);
-  store_progress_at_ = std::min(store_progress_at_, env_.clock.now() + kStoreSightingsEvery);
+  store_progress_at_ =
+      std::min(store_progress_at_, env_.clock.now() + (is_raft_ahead ? Duration{} : kStoreSightingsEvery));
 }
 
 void Generations::store_sightings_soon() {

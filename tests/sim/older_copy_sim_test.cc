@@ -58,7 +58,7 @@ Task<void> expect_no_quorum(SimCluster& cluster, size_t machine) {
 }
 
 // Machine 0 has only the table k.a, and the others only k.b. Nobody who saw machine 1 commit k.a was running when it went back.
-Task<void> split_catalog(StatementScene& scene) {
+Task<void> split_catalog(StatementScene& scene, int later_changes = 0) {
   SimCluster& cluster = scene.cluster;
   co_await cluster.crash(2);
   co_await scene.pass(seconds(5));
@@ -70,6 +70,14 @@ Task<void> split_catalog(StatementScene& scene) {
   co_await cluster.wake(2, 0);
   co_await scene.pass(seconds(6));
   co_await scene.run(1, "CREATE TABLE k.b (k int PRIMARY KEY)");
+  for (int change = 0; change < later_changes; ++change)
+    co_await scene.run(1, "ALTER TABLE k.b WITH comment = '" + std::to_string(change) + "'");
+  if (later_changes > 0) {  // the history must also be on disk
+    co_await scene.pass(seconds(3));
+    for (const size_t machine : {1, 2}) co_await cluster.crash(machine);
+    for (const size_t machine : {1, 2}) co_await cluster.wake(machine, 0);
+    co_await scene.pass(seconds(6));
+  }
   co_await cluster.wake(0, 0);
   co_await scene.pass(seconds(6));
 }
@@ -279,6 +287,31 @@ TEST_CASE("sim: diverged catalogs stop quorums and schema changes on both sides,
       co_await cluster.wake(lost, 0);
       co_await scene.expect(lost, lost == 0 ? "SELECT k FROM k.a" : "SELECT k FROM k.b",
                             lost == 0 ? Numbers{7} : Numbers{}, Consistency::one);
+    });
+}
+
+TEST_CASE("sim: diverged catalogs are detected although one side has made hundreds of changes since") {
+  in_site(1, false, [](StatementScene& scene) -> Task<void> {
+    co_await split_catalog(scene, 300);
+    for (const size_t machine : {0, 1, 2}) CHECK(co_await has_finding(scene.cluster, machine, "catalogs_diverged"));
+    co_await scene.expect(0, "SELECT k FROM k.a", {7}, Consistency::one);
+  });
+}
+
+TEST_CASE("sim: a member remembers how far it has seen another, also through a power cut of both") {
+  for (const bool changes_schema : {false, true})
+    in_site(1, false, [changes_schema](StatementScene& scene) -> Task<void> {
+      SimCluster& cluster = scene.cluster;
+      co_await cluster.crash(2);
+      co_await scene.pass(seconds(40));
+      DiskState copy = snapshot_of(cluster, 1);
+      co_await scene.run(0, changes_schema ? "ALTER TABLE k.t ADD w int" : "UPDATE k.t SET v = 2 WHERE k = 0");
+      co_await scene.pass(seconds(changes_schema ? 3 : 35));
+      co_await cluster.crash(0);
+      co_await start_from_copy(cluster, 1, std::move(copy));
+      co_await cluster.wake(0, 0);
+      co_await scene.pass(seconds(5));
+      CHECK(has_logged(cluster, 1, "older copy"));
     });
 }
 

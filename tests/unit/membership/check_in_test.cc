@@ -91,6 +91,25 @@ TEST_CASE("a catalog's history keeps its bytes, and contradicts another outcome 
   CHECK_FALSE(CatalogHistory::decode(stored.substr(0, 5)));
 }
 
+TEST_CASE("the catalog's history keeps what an absent member may need, within its limit") {
+  const auto at = [](uint64_t index, uint64_t term) {
+    return CatalogPosition{{raft::LogIndex{index}, raft::Term{term}}, SchemaVersion{index}};
+  };
+  constexpr uint64_t kNewest = CatalogHistory::kPositionsMax + 1000;
+  CatalogHistory history;
+  for (uint64_t index = 1; index <= kNewest; ++index) history.move_to(at(index, 1).applied, SchemaVersion{index});
+  history = CatalogHistory::decode(history.encode()).value();
+  for (const uint64_t index : {uint64_t{1}, uint64_t{16'000}, kNewest - 255, kNewest})
+    CHECK(history.contradicts(at(index, 2)));
+  CHECK_FALSE(history.contradicts(at(kNewest - 256, 2)));
+  history.forget_before(raft::LogIndex{500});
+  CHECK_FALSE(history.contradicts(at(499, 2)));
+  CHECK(history.contradicts(at(500, 2)));
+  history.forget_before(raft::LogIndex{kNewest});
+  CHECK_FALSE(history.contradicts(at(500, 2)));
+  CHECK(history.contradicts(at(kNewest - 255, 2)));
+}
+
 TEST_CASE("a witness and a lagging copy are stored in the state byte of their nodes") {
   for (const auto& [copy, node, hex] : {std::tuple{RingNode::Copy::stale, 1, "11"},
                                         {RingNode::Copy::catching_up, 1, "21"},
