@@ -6,6 +6,7 @@
 #include "core/base/error_payload.h"
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
+#include "core/replication/rpc/earlier_releases.h"
 #include "core/time/client_clock.h"
 #include "core/time/time_service.h"
 
@@ -248,7 +249,7 @@ Task<Status> Fence::ask(NodeId id, CheckIn::Kind kind, Instant deadline, bool wi
     if (kind == CheckIn::Kind::probe) co_return Status{};
     if (with_heartbeat) take_heartbeat(id, reply);
     co_await take_reply(id, reply);
-  } else {  // release 0.1.0
+  } else if (may_have_first_release(catalog_.format()) && is_first_release_rejection(*bytes)) {
     peer.run = 0;
     peer.is_open = true;
     history_.compare(id, std::nullopt);

@@ -4,14 +4,13 @@
 #include "core/base/planted.h"
 #include "core/env/run_on.h"
 #include "core/membership/fence.h"
+#include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
 namespace {
 
 constexpr Duration kProbeTimeout = millis(500), kReportLasts = seconds(3600);
 constexpr size_t kReportsMax = 16;
-// Release 0.1.0 believes that it was removed only from a peer with a newer ring.
-constexpr RingVersion kNewerThanAnyRing{uint64_t{1} << 62};
 
 }  // namespace
 
@@ -30,9 +29,7 @@ Task<Bytes> Fence::answer(PeerRequest request) {
 Task<Bytes> Fence::answer_here(const PeerRequest& request) {
   const NodeId& node = request.from;
   const auto asked = decode_check_in(request.bytes);
-  if (!asked && epoch_.lost.contains(node))
-    co_return encode_refusal({kNewerThanAnyRing, {}},
-                             {Errc::unauthorized, "the ring was recovered without the requesting node", {}});
+  if (!asked && epoch_.lost.contains(node)) co_return first_release_removal();
   if (!asked)
     co_return encode_refusal({}, {Errc::unavailable, "the two nodes do not accept each other as members", {}});
 

@@ -1,5 +1,5 @@
 // While a peer's check-ins succeed on time, they are all that an idle ring sends. As soon as one fails or is overdue, its status is no longer
-// current: heartbeats, version polls and Raft's ticks then resume at their own, faster pace, as they do with peers of earlier releases.
+// current: heartbeats and Raft's ticks then resume at their own, faster pace, as they do with peers of earlier releases.
 #include <algorithm>
 
 #include "core/membership/fence.h"

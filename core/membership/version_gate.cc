@@ -8,6 +8,7 @@
 #include "core/base/planted.h"
 #include "core/catalog/data_format.h"
 #include "core/env/run_on.h"
+#include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
 namespace {
@@ -175,8 +176,10 @@ Task<void> VersionGate::update_reports(bool asks_all) {
     if (node.id == info_.host_id) continue;
     if (auto version = asks_all || !status_source_ ? std::nullopt : status_source_(node.id))
       reports_[node.id] = {true, std::move(version)};
-    else
+    else if (asks_all || !all_send_status(catalog_.format()))
       polls.spawn(poll_peer(node.id));
+    else
+      reports_[node.id].responds = false;
   }
   (void)co_await slot_state();
   co_await polls.join();

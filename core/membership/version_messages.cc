@@ -2,7 +2,7 @@
 #include "core/membership/version_messages.h"
 
 #include "core/peer/peer_envelope.h"
-#include "core/replication/rpc/messages.h"
+#include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
 namespace {
@@ -72,10 +72,10 @@ Result<VersionMessage> decode_version_message(BytesView bytes) {
 
 Result<VersionMessage> decode_version_response(BytesView bytes) {
   if (is_version_message(bytes)) return decode_version_message(bytes);
+  if (is_first_release_rejection(bytes)) return NodeVersion{};
   TRY(const PeerMessage message, decode_message(bytes));
   const auto* error = std::get_if<Error>(&message.body);
   if (error == nullptr) return malformed();
-  if (error->code == Errc::corrupt) return NodeVersion{};
   return VersionRejection{error->detail};
 }
 

@@ -3,7 +3,7 @@
 
 #include "core/base/numbers.h"
 #include "core/replication/page_merge.h"
-#include "core/replication/rpc/version4.h"
+#include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
 namespace {

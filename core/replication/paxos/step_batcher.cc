@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
-#include "core/replication/rpc/version4.h"
+#include "core/replication/rpc/earlier_releases.h"
 
 namespace ringlet {
 namespace {

@@ -6,7 +6,7 @@
 //   - a batch is sent under the versions that its steps were made under
 //   - a step that is large, has a large answer or must wait in a line travels alone
 //   - at most kPeerRequestsMax steps are pending in a lane
-//   - before the ring is finalized, every step goes through rpc/version4.h instead
+//   - before the ring is finalized, every step goes through rpc/earlier_releases.h instead
 // Used only on the shard's executor.
 #pragma once
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/catalog/catalog.h"
+#include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
@@ -18,8 +19,6 @@ int64_t shortest_gc_grace_seconds(const Schema& schema) {
         shortest = std::min<int64_t>(shortest, table->options.gc_grace_seconds);
   return shortest;
 }
-
-constexpr FormatVersion kProgressFormat{3};  // every member sends its generation in its check-ins
 
 }  // namespace
 
@@ -41,8 +40,7 @@ Greeting make_greeting(const ShardContext& context, const Ring& ring) {
   Greeting greeting;
   if (index && !ring.node(*index).is_at(self.address, self.peer_port))
     greeting.address = peer_address(self.address, self.peer_port);
-  if (context.home.raw == 0 && context.member.catalog.format() < kProgressFormat)
-    greeting.generations = context.member.generations.own();
+  greeting.generations = generations_for_greeting(context);
   return greeting;
 }
 
@@ -51,14 +49,10 @@ Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId
   RingMember& member = context.member;
   if (!greeting.address.empty() || sender_ring == view.known().ring)
     co_await member.places.heard(sender, std::move(greeting.address));
-  auto compare = [&](Shard&) -> Task<Result<Timestamp>> {
-    co_return member.generations.hear(sender, greeting.generations);
-  };
-  Result<Timestamp> lacking = Timestamp{0};  // if shard 0's mailbox is full, the next heartbeat compares them
-  if (!greeting.generations.empty()) lacking = co_await context.shards.run_on(ShardId{0}, compare);
+  const Timestamp lacking = co_await compare_greeted_generations(context, sender, std::move(greeting.generations));
   co_return encode_welcome(view.known(), {.wall = context.env.clock.wall(),
                                           .newest = newest_local_stamp(context),
-                                          .lacking = lacking.value_or(Timestamp{0}),
+                                          .lacking = lacking,
                                           .thousandths = member.thousandths,
                                           .serves_clients = member.serves_clients,
                                           .is_full = member.space.full(),

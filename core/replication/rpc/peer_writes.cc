@@ -7,8 +7,8 @@
 #include "core/base/ring_limits.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rpc/batcher.h"
+#include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/rpc/row_questions.h"
-#include "core/replication/rpc/version4.h"
 
 namespace ringlet {
 namespace {

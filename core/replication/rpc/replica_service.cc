@@ -12,9 +12,9 @@
 #include "core/replication/remote_read.h"
 #include "core/replication/replica_trace.h"
 #include "core/replication/replicated_count.h"
+#include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/rpc/heartbeat.h"
 #include "core/replication/rpc/row_questions.h"
-#include "core/replication/rpc/version4.h"
 #include "core/replication/stamp_gossip.h"
 
 namespace ringlet {
