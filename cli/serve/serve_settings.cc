@@ -75,7 +75,7 @@ constexpr Setting kSettings[] = {
     {kKept, "log-period-ms", &C::log_period_ms, "MS",
      "in periodic mode, the interval between fsyncs of the commit log"},
     {kKept, "log-window-us", &C::log_window_us, "US",
-     "in group mode, how long to wait for more writes before an fsync"},
+     "in group mode, the minimum time between two fsyncs of the commit log"},
     {kKept, "compaction", &C::compaction, "on|off", "compact sstables in the background"},
     {kKept, "auto-snapshot-hours", &C::auto_snapshot_hours, "HOURS",
      "hours to retain the snapshot that DROP and TRUNCATE take first, while disk space allows; 0 disables these "

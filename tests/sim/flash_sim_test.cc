@@ -171,7 +171,7 @@ TEST_SUITE("flash_sim") {
         require_ok(co_await driver.make(tables));
         constexpr int kClients = 40;
         constexpr int64_t kSeconds = 10;
-        const Instant until = world.clock.now() + seconds(kSeconds);
+        const Instant began = world.clock.now(), until = began + seconds(kSeconds);
         uint64_t acknowledged = 0;
         const auto client = [&](int number) -> Task<void> {
           const auto dice = world.env.rng.stream("client" + std::to_string(number));
@@ -199,7 +199,8 @@ TEST_SUITE("flash_sim") {
         if (window_ms == 0) {
           without = log_syncs;
         } else {
-          const auto most = static_cast<uint64_t>(kSeconds * 1000 / window_ms);
+          // The last writes wait beyond `until`.
+          const auto most = static_cast<uint64_t>((world.clock.now() - began).nanos / millis(window_ms).nanos);
           CHECK_LE(log_syncs, most + 1 + log_bytes / (64 << 10));  // and one where a segment is full
           CHECK_LT(log_syncs, without / 2);
           CHECK_LE(disk_syncs, log_syncs + 30);  // new segments and what metadata.db notes of them
@@ -212,6 +213,27 @@ TEST_SUITE("flash_sim") {
         CHECK_GE(co_await rows_in(driver, table), acknowledged);
         require_ok(co_await driver.stop());
       });
+  }
+
+  TEST_CASE("sim: a write after a quiet moment does not wait for the window, and no write waits for more than one") {
+    run_sim(4, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      driver.options().log.window = seconds(1);
+      const Table table = tiered_table();
+      const std::vector<Table> tables = {table};
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make(tables));
+      const auto dice = world.env.rng.stream("client");
+      int32_t at = 0;
+      for (const auto& [pause_ms, wait_ms] : {std::pair{3000, 0}, {0, 1000}, {700, 300}, {1000, 0}}) {
+        co_await Executor::current()->sleep_until(world.clock.now() + millis(pause_ms));
+        const Instant sent = world.clock.now();
+        Mutation m = reading(table, 1, ++at, 50, *dice);
+        require_ok(co_await driver.write(std::move(m)));
+        CHECK_LE(std::abs((world.clock.now() - sent).nanos - millis(wait_ms).nanos), millis(20).nanos);
+      }
+      require_ok(co_await driver.stop());
+    });
   }
 }
 

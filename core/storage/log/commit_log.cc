@@ -52,6 +52,7 @@ class NodeCommitLog final : public CommitLog {
   const LogOptions options_;
   LogQueue queue_;
   LogRequestList waiting_;  // the leader's: taken from the queue and not yet answered
+  Instant next_sync_at_{};  // the leader's too: one window after the last sync began
   LogLeader leader_;
   std::vector<Pump> pumps_;
   LogPosition found_;
@@ -111,10 +112,13 @@ struct NodeCommitLog::Sleep {
 Task<void> NodeCommitLog::lead(Pump& pump) {
   for (;;) {
     do {
-      if (options_.mode == LogMode::group && options_.window > Duration{})
-        co_await pump.executor->sleep_until(env_.clock.now() + options_.window);
+      const bool has_window = options_.mode == LogMode::group && options_.window > Duration{};
+      if (has_window && env_.clock.now() < next_sync_at_) co_await pump.executor->sleep_until(next_sync_at_);
+      const Instant began = has_window ? env_.clock.now() : Instant{};
+      const uint64_t syncs = leader_.counters.syncs.load();
       queue_.take(waiting_);
       co_await leader_.serve(waiting_);
+      if (has_window && leader_.counters.syncs.load() != syncs) next_sync_at_ = began + options_.window;
       // Callers that were just answered may write again at once. After this yield all of those writes share the next
       // sync, instead of half of them each.
       if (options_.mode == LogMode::group) co_await pump.executor->yield();
