@@ -96,10 +96,9 @@ class AlternativeNames {
     const size_t size = inet_pton(AF_INET, host.c_str(), address.data()) == 1    ? 4
                         : inet_pton(AF_INET6, host.c_str(), address.data()) == 1 ? 16
                                                                                  : 0;
-    if (size == 0)
-      add(MBEDTLS_X509_SAN_DNS_NAME, host);
-    else
-      add(MBEDTLS_X509_SAN_IP_ADDRESS, std::string(reinterpret_cast<const char*>(address.data()), size));
+    // Before version 3.5, mbedTLS on small devices matches only DNS names, so an IPv4 address is one too.
+    if (size != 16) add(MBEDTLS_X509_SAN_DNS_NAME, host);
+    if (size != 0) add(MBEDTLS_X509_SAN_IP_ADDRESS, std::string(reinterpret_cast<const char*>(address.data()), size));
   }
   void add(int type, std::string bytes) {
     std::string& kept = bytes_.emplace_back(std::move(bytes));
@@ -193,10 +192,13 @@ void read_alternative_name(const mbedtls_x509_buf& raw, CertificateFacts& facts)
                                ? std::string()
                                : std::string(reinterpret_cast<const char*>(bytes.p), bytes.len);
   char address[INET6_ADDRSTRLEN] = "";
-  if (name.type == MBEDTLS_X509_SAN_DNS_NAME) facts.hosts.push_back(text);
+  const auto add_host = [&facts](const std::string& host) {
+    if (std::ranges::count(facts.hosts, host) == 0) facts.hosts.push_back(host);
+  };
+  if (name.type == MBEDTLS_X509_SAN_DNS_NAME) add_host(text);
   if (name.type == MBEDTLS_X509_SAN_IP_ADDRESS && (text.size() == 4 || text.size() == 16) &&
       inet_ntop(text.size() == 4 ? AF_INET : AF_INET6, text.data(), address, sizeof address) != nullptr)
-    facts.hosts.emplace_back(address);
+    add_host(address);
   if (name.type == MBEDTLS_X509_SAN_UNIFORM_RESOURCE_IDENTIFIER && facts.identity.empty() &&
       text.starts_with("spiffe://"))
     facts.identity = text;

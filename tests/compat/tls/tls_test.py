@@ -241,6 +241,15 @@ def names():
 
 
 @test
+def addresses_as_names():
+    """a client that matches only DNS names, as mbedTLS 2 does, accepts the node's address"""
+    with Folder() as folder, Node(folder / "data") as node:
+        assert "Verify return code: 0 (ok)" in handshake(node, "-verify_hostname", "127.0.0.1")
+        assert "Verify return code: 0 (ok)" in handshake(node, "-verify_ip", "127.0.0.1")
+        assert "hostname mismatch" in handshake(node, "-verify_hostname", "127.0.0.9").lower()
+
+
+@test
 def keys():
     """no key can be read by others, and none is in the log"""
     with Folder() as folder, Node(folder / "data") as node:
