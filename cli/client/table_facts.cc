@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/words/table_name.h"
 #include "core/data/identifier.h"
 #include "core/data/value.h"
 
@@ -25,9 +26,9 @@ ColumnRole role_named(BytesView kind) {
 }  // namespace
 
 std::optional<TableName> TableName::parse(const std::string& text) {
-  const size_t dot = text.find('.');
-  if (dot == std::string::npos || dot == 0 || dot + 1 == text.size()) return std::nullopt;
-  return TableName{text.substr(0, dot), text.substr(dot + 1)};
+  auto [keyspace, table] = split_name(text);
+  if (keyspace.empty() || table.empty()) return std::nullopt;
+  return TableName{std::move(keyspace), std::move(table)};
 }
 
 std::string TableName::cql() const { return quote_if_needed(keyspace) + "." + quote_if_needed(table); }

@@ -29,12 +29,6 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
   return kDone;
 }
 
-std::pair<std::string, std::string> split_name(const std::string& full) {
-  const size_t dot = full.find('.');
-  if (dot == std::string::npos) return {full, {}};
-  return {full.substr(0, dot), full.substr(dot + 1)};
-}
-
 std::vector<std::string> split_list(const std::string& list, char between) {
   std::vector<std::string> parts;
   for (size_t at = 0; at < list.size();) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/words/table_name.h"
 #include "core/base/result.h"
 
 namespace ringlet::cli {
@@ -20,8 +21,6 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
 bool operator_confirms(const std::string& question);
 bool has_operator();
 
-// "keyspace.table", or "keyspace" (no table then).
-std::pair<std::string, std::string> split_name(const std::string& full);
 std::vector<std::string> split_list(const std::string& list, char between = ',');  // "": nothing
 Status whole_name(const std::string& full);  // Errc::invalid for half of one: "ks." is never all of ks
 

@@ -2,11 +2,13 @@
 #include <sched.h>
 
 #include <cstdio>
+#include <tuple>
 
 #include "cli/client/descriptor_limit.h"
 #include "cli/client/progress.h"
 #include "cli/command.h"
 #include "cli/sizes.h"
+#include "cli/words/table_name.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/features/lake/lake_export.h"
@@ -31,11 +33,9 @@ Result<LakeOptions> options_of(const LakeWork& work) {
                       .codec = work.codec == "none" ? ParquetCodec::none : ParquetCodec::lz4_raw,
                       .full = work.full};
   if (!work.table.empty()) {
-    const size_t dot = work.table.find('.');
-    if (dot == std::string::npos || dot == 0 || dot + 1 == work.table.size())
+    std::tie(options.keyspace, options.table) = split_name(work.table);
+    if (options.keyspace.empty() || options.table.empty())
       return fail(Errc::config, "the table must be given as KEYSPACE.TABLE, not '" + work.table + "'");
-    options.keyspace = work.table.substr(0, dot);
-    options.table = work.table.substr(dot + 1);
   }
   TRY(const PartOf part, parse_part(work.part));
   options.part = part.part;

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from suite import Folder, done, ringlet, test  # noqa: E402
+from suite import Folder, Node, done, ringlet, test  # noqa: E402
 
 
 @test
@@ -42,6 +42,33 @@ def words_that_help():
         bash = subprocess.run(["bash", "-c", f"{scripts[1]}{asked}COMP_WORDS=({line}); COMP_CWORD={len(words)}; _ringlet; echo \"${{COMPREPLY[@]}}\""],
                               capture_output=True, text=True)
         assert bash.stdout == offered + "\n" and not bash.stderr, (typed, bash)
+
+
+@test
+def quoted_names():
+    """Commands take a table's name in quotes, as CQL does."""
+    with Folder() as folder, Node(folder / "data") as node:
+        def admin(*words):
+            return done(ringlet(*words, "--http-port", node.http_port)).out
+
+        def client(*words):
+            return done(ringlet(*words, "--port", node.port)).out
+
+        name = '"Home"."__C_1"'
+        client("cql", "-e", "CREATE KEYSPACE \"Home\" WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
+               f"CREATE TABLE {name} (id int, at timestamp, v double, PRIMARY KEY (id, at))")
+        (folder / "in.csv").write_text("id,at,v\n1,2026-01-05T10:00:00Z,21.5\n")
+        client("import", name, folder / "in.csv")
+        client("export", name, folder / "out.csv")
+        assert "21.5" in (folder / "out.csv").read_text()
+        admin("flush", name)
+        admin("compact", '"Home"')
+        admin("rollup", "add", name, "--every", "1h")
+        assert "__C_1_3600s" in admin("rollup")
+        admin("snapshot", name, "--name", "one")
+        admin("restore", "one", name, "--as", '"Home"."Copy"')
+        assert "21.5" in client("cql", "-e", 'SELECT v FROM "Home"."Copy"')
+        done(ringlet("lake", "export", node.data / "snapshots" / "one", "--out", folder / "lake", "--table", name))
 
 
 @test
