@@ -66,7 +66,7 @@ struct Member {
 };
 // Secrets, members that are not worth a word, and those that what_of() says.
 constexpr std::string_view kUnsaid[] = {"password", "key",   "authority", "wait",  "paused", "copy",
-                                        "change",   "check", "skip",      "noted", "run"};
+                                        "change",   "check", "skip",      "noted", "run",    "goes_on_with"};
 constexpr Member kMembers[] = {{"replace", ", replacing the current data"},
                                {"backups", ", with later backups"},
                                {"undo_losses", ", including dropped data"},

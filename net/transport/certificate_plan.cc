@@ -20,7 +20,7 @@ std::string why_renew(const CertificateFacts& certificate, const CertificateNeed
   const int64_t left = certificate.valid_until.raw - needs.now.raw;
   if (left < kRenewBefore) return "it expires soon";
   // The clock may be put back by a little after it was made.
-  if (needs.clock_trusted && left > kLife + kDay) return "it was created while the clock was not trusted";
+  if (needs.clock_trusted && left > kLife + kDay) return "it is valid for longer than browsers accept";
   return {};
 }
 

@@ -63,7 +63,7 @@ TEST_SUITE("certificates") {
     needs.now = Seconds{kNow.raw + 5 * kDay};  // the clock is set, and nobody vouches for it
     CHECK_EQ(why_renew(facts, needs), "");
     needs.clock_trusted = true;
-    CHECK_EQ(why_renew(facts, needs), "it was created while the clock was not trusted");
+    CHECK_EQ(why_renew(facts, needs), "it is valid for longer than browsers accept");
   }
 }
 
