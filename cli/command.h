@@ -30,6 +30,7 @@ void add_token(CommandLine& line);
 void add_cert(CommandLine& line);
 void add_snapshot(CommandLine& line);
 void add_backup(CommandLine& line);
+void add_job(CommandLine& line);
 void add_dataset(CommandLine& line);
 void add_lake(CommandLine& line);
 void add_restore(CommandLine& line);

@@ -7,6 +7,7 @@
 #include <random>
 
 #include "core/base/json.h"
+#include "core/base/utf8.h"
 
 namespace ringlet::cli {
 namespace {
@@ -37,25 +38,29 @@ RingLock::~RingLock() {
 
 Status RingLock::acquire() {
   MUST(!renewer_.joinable());
-  for (int waited_s = 0; !try_to_hold(); ++waited_s) {
+  for (int waited_s = 0;; ++waited_s) {
+    const Status held = try_to_hold();
+    if (held) break;
     release();
-    if (waited_s == kLockWaitSeconds)
-      return fail(Errc::busy, "another `ringlet ring restart` or `ring update` is running: wait until it has ended");
-    if (waited_s == 0) std::fputs("waiting for the lock of another rolling restart or update\n", stderr);
+    if (waited_s == kLockWaitSeconds) return held;
+    if (waited_s == 0) std::fputs("waiting for a job, or for the lock of another rolling restart or update\n", stderr);
     sleep(1);
   }
   renewer_ = std::thread([this] { keep_renewing(); });
   return {};
 }
 
-bool RingLock::try_to_hold() const {
+Status RingLock::try_to_hold() const {
   const std::string body = nlohmann::json{{"holder", holder_}}.dump();
   for (size_t node = 0; node < ring_.ring()->nodes().size(); ++node) {
     const auto answer = ring_.ask(NodeIndex{static_cast<uint16_t>(node)}, "POST", kLockPath, body);
     const auto json = nlohmann::json::parse(answer.value_or(""), nullptr, false);
-    if (json.is_object() && json.value("held", nlohmann::json()) == false) return false;
+    if (!json.is_object() || json.value("held", nlohmann::json()) != false) continue;
+    const auto reason = json.value("reason", nlohmann::json());
+    return fail(Errc::busy, reason.is_string() ? printable(reason.get<std::string>())
+                                               : "another `ringlet ring restart` or `ring update` is running");
   }
-  return true;
+  return {};
 }
 
 void RingLock::release() const {

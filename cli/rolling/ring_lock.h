@@ -1,4 +1,4 @@
-// RingLock: holds the maintenance lock of every node that responds (net/admin/maintenance_lock.h) while a rolling command runs.
+// RingLock: holds the lock of every node that responds (core/features/jobs/ring_jobs.h) while a rolling command runs.
 //
 // Always holds
 //   - all clients take the locks in the order of the ring's nodes, so of two that start together exactly one gets them
@@ -21,11 +21,11 @@ class RingLock {
   RingLock& operator=(const RingLock&) = delete;
   ~RingLock();
 
-  // Waits as long as the lock of a killed command lasts. Errc::busy if another command still holds it then.
+  // Waits as long as the lock of a killed command lasts. Errc::busy if another command or a job still excludes it then.
   Status acquire();
 
  private:
-  bool try_to_hold() const;
+  Status try_to_hold() const;
   void release() const;
   void keep_renewing();
 

@@ -8,6 +8,7 @@
 #include "core/features/dataset/data_sets.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
+#include "core/features/jobs/ring_jobs.h"
 #include "core/features/retention/retention_feature.h"
 #include "core/features/rollup/rollups.h"
 #include "core/features/uplink/uplink_feature.h"
@@ -83,6 +84,7 @@ Task<Result<std::unique_ptr<Node>>> start_node(Env& env, NodeOptions options) {
 }
 
 void add_services(Node& node, ServiceOptions options) {
+  auto& jobs = node.add_service(std::make_unique<RingJobs>(node));
   if (node.info().is_witness || node.info().is_export_only) return add_passive_services(node, std::move(options));
   node.add_service(make_role_recovery(node.env(), node.local(), node.catalog()));
   if (options.telemetry) node.add_service(std::make_unique<Telemetry>(node, options.probe));
@@ -96,10 +98,13 @@ void add_services(Node& node, ServiceOptions options) {
   rollups->postpone_new_while([&node] { return is_committing_restore(*node.catalog().entries()); });
   add_part(node, std::move(rollups));
 
-  add_part(node, std::make_shared<DataSets>(node, options.open_store));
+  auto data_sets = std::make_shared<DataSets>(node, options.open_store);
+  jobs.add_source(*data_sets);
+  add_part(node, std::move(data_sets));
 
   Executor& transfers = options.transfers != nullptr ? *options.transfers : node.env().asked;
   auto& backups = node.add_service(std::make_unique<RemoteBackups>(node, entry_kinds(), options.open_store, transfers));
+  jobs.add_source(backups);
   health.watch_backups([&backups] { return backups.problems(); });
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));

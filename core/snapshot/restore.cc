@@ -34,12 +34,12 @@ Task<Result<RestoreReport>> Restore::run() {
   Env& env = parts_.env;
   CO_TRY_STATUS(co_await plan());
   all_.work_->told.step = "check";
-  if (is_download()) {
-    CO_TRY(const bool has_committed, co_await has_committed_download());
-    for (Copy& copy : copies_) copy.made = has_committed;
-    if (has_committed) co_return report();
-    CO_TRY_STATUS(co_await complete_download());
+  if (is_download() || control_.job) {
+    CO_TRY(const bool is_repeated, co_await has_committed());
+    for (Copy& copy : copies_) copy.made = is_repeated;
+    if (is_repeated) co_return report();
   }
+  if (is_download()) CO_TRY_STATUS(co_await complete_download());
   const auto check = [&]() -> Task<Status> {
     CO_TRY_STATUS(co_await check_all());
     if (!request_.incomplete) CO_TRY_STATUS(co_await refuse_expired());
@@ -62,10 +62,11 @@ Task<Result<RestoreReport>> Restore::run() {
 
   Status status = co_await refuse_to_empty();
   if (status) status = co_await keep_what_goes();
-  if (status && before_commit_) {
+  if (status && control_.before_commit) {
     all_.work_->told.step = "wait";
-    status = co_await before_commit_();
+    status = co_await control_.before_commit();
   }
+  if (status) status = check_not_cancelled();
   if (!status) {
     co_await give_up_copies();
     co_await forget_kept();
@@ -75,6 +76,16 @@ Task<Result<RestoreReport>> Restore::run() {
   status = request_.replace ? co_await commit() : co_await commit_beside();
   if (!status) co_return fail(std::move(status).error());
   co_return report();
+}
+
+Status Restore::check_not_cancelled() const {
+  if (control_.is_cancelled == nullptr || !*control_.is_cancelled) return {};
+  return fail(Errc::cancelled, "nothing was restored: the restore was cancelled");
+}
+
+Status Restore::going_on() const {
+  TRY_STATUS(all_.going_on());
+  return check_not_cancelled();
 }
 
 Task<Status> Restore::plan() {
@@ -259,7 +270,7 @@ Task<void> Restore::pace(uint64_t bytes) {
   const Clock& clock = parts_.env.clock;
   Executor& executor = *Executor::current();
   const Instant when = parts_.budget.take(bytes, clock.now());
-  for (Instant now = clock.now(); now + millis(1) < when && all_.going_on(); now = clock.now())
+  for (Instant now = clock.now(); now + millis(1) < when && going_on(); now = clock.now())
     co_await executor.sleep_until(std::min(when, now + kLookUpAfter));
   co_await executor.yield_if_due();
 }
@@ -291,8 +302,7 @@ Task<Status> Restore::refuse_expired() {
     uint64_t rows = 0;
     for (const SnapshotFile& file : targets_[i].files) {
       CO_TRY(const auto reader, SstableReader::open_at(parts_.env.disk, path_of(file), file.id));
-      CO_TRY(const uint64_t below,
-             co_await count_rows_below(*reader, horizons_[i], [this] { return all_.going_on(); }));
+      CO_TRY(const uint64_t below, co_await count_rows_below(*reader, horizons_[i], [this] { return going_on(); }));
       rows += below;
     }
     if (rows > 0) co_return fail(expired_rows_error(*targets_[i].to, rows, horizons_[i]));
@@ -312,7 +322,7 @@ Task<Status> Restore::check(Copy& copy) {
   CO_TRY(const auto whole, reader->check());
   uint64_t counted = 0;
   for (bool more = true; more;) {
-    CO_TRY_STATUS(all_.going_on());
+    CO_TRY_STATUS(going_on());
     CO_TRY(more, whole->step());
     const uint64_t done = more ? std::min(whole->bytes_done(), file.bytes) : file.bytes;
     co_await pace(done - std::exchange(counted, done));
@@ -354,7 +364,7 @@ bool Restore::needs_rewrite(const Copy& copy) const {
 Task<Status> Restore::pace_rewrite(uint64_t bytes, uint64_t bytes_max, uint64_t& counted) {
   const uint64_t done = std::clamp(bytes, counted, bytes_max);
   co_await pace(done - std::exchange(counted, done));
-  co_return all_.going_on();
+  co_return going_on();
 }
 
 SstableOptions Restore::output_of(const Copy& copy) const {
@@ -427,7 +437,7 @@ Task<Status> Restore::copy_once(Copy& copy, std::function<void(const Error&)> on
   CO_TRY(const auto adoption, SstableAdoption::begin(parts_.env.disk, {from, copy.target->to, copy.id, parts_.manifest,
                                                                        newest_version, std::move(on_mismatch)}));
   for (bool more = true; more;) {
-    CO_TRY_STATUS(all_.going_on());
+    CO_TRY_STATUS(going_on());
     CO_TRY(more, adoption->step());
     const uint64_t done = more ? std::clamp(adoption->bytes_done(), counted, file.bytes) : file.bytes;
     co_await pace(done - std::exchange(counted, done));

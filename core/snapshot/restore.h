@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "core/snapshot/restore_control.h"
 #include "core/snapshot/restore_plan.h"
 #include "core/snapshot/snapshots.h"
 #include "core/storage/truncation.h"
@@ -13,11 +14,8 @@ namespace ringlet {
 
 class Restore {
  public:
-  Restore(Snapshots& snapshots, RestoreRequest request, Snapshots::BeforeCommit before_commit)
-      : all_(snapshots),
-        parts_(snapshots.parts_),
-        request_(std::move(request)),
-        before_commit_(std::move(before_commit)) {}
+  Restore(Snapshots& snapshots, RestoreRequest request, RestoreControl control)
+      : all_(snapshots), parts_(snapshots.parts_), request_(std::move(request)), control_(std::move(control)) {}
   Task<Result<RestoreReport>> run();
 
  private:
@@ -37,6 +35,8 @@ class Restore {
     Readers files;
   };
 
+  Status check_not_cancelled() const;
+  Status going_on() const;
   Task<Status> plan();
   Status read();  // on the background executor
   Task<Status> flush_for_backups();
@@ -49,11 +49,11 @@ class Restore {
   std::string path_of(const SnapshotFile& file) const;
   // restore_download.cc
   bool is_download() const;
-  Bytes download_mark() const;
-  Task<Result<bool>> has_committed_download();
+  Bytes commit_mark() const;
+  Task<Result<bool>> has_committed();
   Task<Status> complete_download();
   Result<std::string> move_download(const Copy& copy);
-  void note_download_committed(ManifestEdit& edit) const;
+  void note_committed(ManifestEdit& edit) const;
 
   Task<Status> check_all();
   Status refuse_damage() const;
@@ -98,7 +98,7 @@ class Restore {
   Snapshots& all_;
   Snapshots::Parts& parts_;
   const RestoreRequest request_;
-  const Snapshots::BeforeCommit before_commit_;
+  const RestoreControl control_;
   SnapshotManifest snapshot_;  // with the backups since, where they are asked for
   std::string backups_;        // the folder that they lie in
   DroppedTables dropped_;

@@ -273,7 +273,7 @@ Task<Status> Restore::hold_tables() {
 ManifestEdit Restore::edit_of(const std::vector<ManifestFile>& added) const {
   ManifestEdit edit;
   edit.added = added;
-  note_download_committed(edit);
+  note_committed(edit);
   for (const auto& shares : shares_)
     for (const Share& share : shares) {
       if (!share.emptying) continue;

@@ -3,7 +3,7 @@
 // Always holds
 //   - only downloaded files are changed. Those of other snapshots are links to files that are in use
 //   - a file has durably lost its name in the download before it is changed, so what the download still has is intact
-//   - the transaction that commits the files records the download's name, so a repeated restore does not fetch them again
+//   - the transaction that commits the files records the download or the job, so a repeated restore neither fetches nor commits them again
 #include <algorithm>
 
 #include "core/env/run_on.h"
@@ -13,7 +13,7 @@
 
 namespace ringlet {
 
-constexpr const char* kRestoredDownloadSetting = "restored-download";
+constexpr const char* kCommittedSetting = "committed-restore";
 
 bool Restore::is_download() const {
   const auto is_of_part = [](const Copy& copy) { return copy.file->part != 0; };
@@ -21,19 +21,24 @@ bool Restore::is_download() const {
 }
 
 // With the tables, because a ring that repeats a restore with `replace` swaps in new ones.
-Bytes Restore::download_mark() const {
+Bytes Restore::commit_mark() const {
   Bytes mark = request_.snapshot;
+  if (control_.job) mark += control_.job->bytes();
   for (const RestoreTarget& target : targets_) mark += target.to->id.bytes();
   return mark;
 }
 
-Task<Result<bool>> Restore::has_committed_download() {
-  CO_TRY(const auto committed, co_await parts_.local.setting(kRestoredDownloadSetting));
-  co_return committed == download_mark();
+// The mark is followed by the name of the snapshot of what was replaced.
+Task<Result<bool>> Restore::has_committed() {
+  CO_TRY(const auto committed, co_await parts_.local.setting(kCommittedSetting));
+  const Bytes mark = commit_mark();
+  if (!committed || !committed->starts_with(mark)) co_return false;
+  told_.kept = committed->substr(mark.size());
+  co_return true;
 }
 
-void Restore::note_download_committed(ManifestEdit& edit) const {
-  if (consumes_download_) edit.settings.emplace_back(kRestoredDownloadSetting, download_mark());
+void Restore::note_committed(ManifestEdit& edit) const {
+  if (consumes_download_ || control_.job) edit.settings.emplace_back(kCommittedSetting, commit_mark() + told_.kept);
 }
 
 // Files are also absent if the store has lost them and the request is `incomplete`. They are then tried once more.

@@ -39,6 +39,17 @@ struct RestoredRing {
 using SnapshotsByNode = std::vector<std::pair<std::string, Result<std::vector<SnapshotSummary>>>>;
 std::vector<SnapshotOfRing> snapshots_of_ring(const SnapshotsByNode& by_node);
 
+// Adds the counts to those of the same table. `all` is in the order of the names.
+void add_snapshot_table(const SnapshotTable& table, std::vector<SnapshotTable>& all);
+
+// The job that a restore belongs to (core/features/backup). Without one, the coordinator alone decides to commit.
+struct RestoreOwner {
+  Uuid job;
+  const std::atomic<bool>* is_cancelled = nullptr;  // outlives the call of restore()
+  // Awaited when every node has copied its files. It stores the request durably, or ends the restore with its error.
+  std::function<Task<Status>(RestoreRequest)> decide;
+};
+
 class RingSnapshots final : public PeerService {
  public:
   struct Parts {  // all outlive it
@@ -69,11 +80,23 @@ class RingSnapshots final : public PeerService {
   // Which nodes did not answer, and still have it.
   Task<Result<std::vector<std::string>>> remove(std::string name);
   // Errc::unavailable: a node does not answer, and the request is not `incomplete`.
-  Task<Result<RestoredRing>> restore(RestoreRequest request);
+  // A request with `of_ring` is one that its owner has decided to commit, and is continued.
+  Task<Result<RestoredRing>> restore(RestoreRequest request, std::optional<RestoreOwner> owner = {});
+  // Rejects what cannot succeed, and names the snapshot of what is replaced.
+  Task<Status> check_restore(RestoreRequest& request);
+
+  struct Unowned {  // a running restore without a job
+    std::string snapshot;
+    bool is_coordinator = false, is_committing = false;
+  };
+  std::optional<Unowned> unowned_restore() const;
+  void cancel_unowned_restore();  // REQUIRES: this node coordinates it, and it is not committing
+  void give_up_part();            // this node's, unless it was told to commit
 
   struct Progress {
     std::string address, step;
     double done = 0;
+    NodeId node{};
   };
   std::vector<Progress> progress() const;                     // of a restore that this node leads; none: there is none
   bool is_restoring() const { return own_ && !own_->ended; }  // here, whoever leads
@@ -86,6 +109,7 @@ class RingSnapshots final : public PeerService {
   Task<void> join() { return running_.join(); }
 
  private:
+  static constexpr Duration kAnswerWithin = seconds(10);
   using Stage = RestorePart::Stage;
   struct Heard {
     RingNode node;
@@ -98,10 +122,15 @@ class RingSnapshots final : public PeerService {
     bool is_silent = false;
   };
   struct Led {
+    explicit Led(RestoreRequest what) : request(std::move(what)) {}
     RestoreRequest request;
     std::vector<Follower> followers;
     bool refused = false;  // by one of them, before anybody has committed; or another restore has taken its place
     bool ended = false;
+    std::optional<RestoreOwner> owner{};
+    bool is_decided = false;  // to commit
+    std::atomic<bool> is_cancelled = false;
+    const std::atomic<bool>& cancel_flag() const { return owner ? *owner->is_cancelled : is_cancelled; }
   };
   struct OwnPart {  // in a restore that some node leads
     OwnPart(RestorePart what, Instant when) : asked(std::move(what)), heard(when) {}
@@ -110,6 +139,7 @@ class RingSnapshots final : public PeerService {
     PartState state{};
     std::optional<Error> failed{};
     bool ended = false;
+    std::atomic<bool> is_given_up = false;
     Event news{};
   };
 
@@ -121,7 +151,9 @@ class RingSnapshots final : public PeerService {
   Task<RingAnswer> take_here(TakeSnapshot take);
   void note_columns_kept(const TableScope& scope);
 
-  Task<Status> plan(Led& led);
+  Task<Result<RestoredRing>> restore_alone(Led& led);
+  Task<Status> decide(Led& led);
+  Task<void> add_followers(Led& led);
   Task<Status> copy_everywhere(Led& led);
   Task<void> commit_everywhere(std::shared_ptr<Led> led);
   Task<void> bring_to(Stage stage, Led& led, Follower& follower);

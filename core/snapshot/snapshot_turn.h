@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "core/snapshot/snapshots.h"
+#include "core/snapshot/restore_control.h"
 
 namespace ringlet {
 
@@ -35,6 +35,8 @@ class SnapshotTurn {
   // Takes the automatic snapshot of a table that loses a column, with the columns that `before` has; null: the catalog's schema. Waits a few
   // seconds for its turn.
   static Task<Result<SnapshotSummary>> take_columns(Snapshots& snapshots, TableRef table, SchemaRef before);
+  // Snapshots::restore() for a job or a ring.
+  static Task<Result<RestoreReport>> restore(Snapshots& snapshots, RestoreRequest request, RestoreControl control);
   ~SnapshotTurn() {
     snapshots_.work_.reset();
     snapshots_.ended_.notify_all();

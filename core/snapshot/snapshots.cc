@@ -343,19 +343,24 @@ Task<Result<uint64_t>> Snapshots::clear_backups(std::string before) {
 }
 
 Task<Result<RestoreReport>> Snapshots::restore(RestoreRequest request, BeforeCommit before_commit) {
+  return SnapshotTurn::restore(*this, std::move(request), {.before_commit = std::move(before_commit)});
+}
+
+Task<Result<RestoreReport>> SnapshotTurn::restore(Snapshots& snapshots, RestoreRequest request,
+                                                  RestoreControl control) {
   CO_TRY_STATUS(check_snapshot_name(request.snapshot));
-  co_await wait_for_transfer_snapshot(work_, ended_, parts_.env.clock);
+  co_await wait_for_transfer_snapshot(snapshots.work_, snapshots.ended_, snapshots.parts_.env.clock);
   const Instant patience =
-      parts_.env.clock.now() + kPatience;  // right after a TRUNCATE what that took away is still being kept
-  while (work_ && co_await ended_.wait_until(patience)) continue;
-  CO_TRY(const auto turn, SnapshotTurn::begin(*this, "restore", request.snapshot));
+      snapshots.parts_.env.clock.now() + kPatience;  // right after a TRUNCATE what that took away is still being kept
+  while (snapshots.work_ && co_await snapshots.ended_.wait_until(patience)) continue;
+  CO_TRY(const auto turn, begin(snapshots, "restore", request.snapshot));
   const std::string name = request.snapshot;
-  Restore work(*this, std::move(request), std::move(before_commit));
+  Restore work(snapshots, std::move(request), std::move(control));
   auto restored = co_await work.run();
   if (!restored) co_return restored;
   for (const std::string& missing : restored->missing)
-    parts_.env.log.warning("backup", "the restore of the snapshot " + name + " is missing " + missing);
-  for (const SnapshotTable& table : restored->tables) co_await parts_.on_restored(table.id);
+    snapshots.parts_.env.log.warning("backup", "the restore of the snapshot " + name + " is missing " + missing);
+  for (const SnapshotTable& table : restored->tables) co_await snapshots.parts_.on_restored(table.id);
   co_return restored;
 }
 

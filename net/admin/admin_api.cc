@@ -7,6 +7,7 @@
 #include "net/admin/data_set_requests.h"
 #include "net/admin/firmware_requests.h"
 #include "net/admin/health_requests.h"
+#include "net/admin/job_requests.h"
 #include "net/admin/log_requests.h"
 #include "net/admin/mqtt_requests.h"
 #include "net/admin/query_requests.h"
@@ -57,9 +58,10 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
   add_remote_backup_requests(routes_, node);
+  add_job_requests(routes_, node);
   routes_.begin_section("Ring");
-  add_ring_requests(routes_, node, maintenance_);
-  add_maintenance_lock(routes_, maintenance_, node.env().clock);
+  add_ring_requests(routes_, node);
+  add_restart_lock(routes_, node);
   add_restart_requests(routes_, node, health, process_);
   relay_.add_to(routes_);
   routes_.begin_section("Uplinks and roll-ups");
@@ -76,14 +78,14 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_web_page(routes_);
   if (node.info().is_witness || node.info().is_export_only)
     routes_.limit_changes({"/api/v1/query", "/api/v1/session", "/api/v1/clock", "/api/v1/restart", "/api/v1/nodes/",
-                           "/api/v1/firmware", "/api/v1/certificates", std::string(kMaintenanceLockPath)},
+                           "/api/v1/firmware", "/api/v1/certificates", std::string(kRestartLockPath)},
                           node.info().is_witness
                               ? "this node is a witness and stores no rows: send the request to a data node"
                               : "this node runs with --export-only and accepts no changes");
 
   relay_.routes().on_change(audit);
   add_restart_requests(relay_.routes(), node, health, process_);
-  add_maintenance_lock(relay_.routes(), maintenance_, node.env().clock);
+  add_restart_lock(relay_.routes(), node);
   add_firmware_requests(relay_.routes(), node.env());
 }
 

@@ -8,7 +8,6 @@
 #include "core/features/health/health_monitor.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
-#include "net/admin/maintenance_lock.h"
 #include "net/admin/node_report.h"
 #include "net/admin/relay.h"
 #include "net/admin/restart_requests.h"
@@ -37,7 +36,6 @@ class AdminApi {
   FileCommands commands_;
   SnapshotRequests snapshots_;
   const ProcessControl process_;
-  MaintenanceLock maintenance_;
   Relay relay_;
   Routes routes_;
 };

@@ -89,7 +89,7 @@ void add_restored(const BackupOutcome& outcome, Node& node, Json& json) {
 }
 
 Json running_json(const RemoteBackupStatus& status) {
-  if (!status.running) return nullptr;
+  if (!status.running || status.running->restores_snapshot()) return nullptr;
   const BackupJob& job = *status.running;
   Json nodes = Json::array();
   for (const BackupWorker& worker : job.workers)
@@ -100,7 +100,7 @@ Json running_json(const RemoteBackupStatus& status) {
       {"kind", kKindNames[static_cast<size_t>(job.kind)]},
       {"name", job.request.snapshot},
       {"destination", job.target.store.url},
-      {"step", kStageNames[static_cast<size_t>(job.stage)]},
+      {"step", job.is_copying() ? "commit" : kStageNames[static_cast<size_t>(job.stage)]},
       {"bytes_total", status.bytes},
       {"bytes_done", status.bytes_done},
       {"percent",

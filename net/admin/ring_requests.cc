@@ -5,6 +5,7 @@
 
 #include "core/base/json.h"
 #include "core/env/run_on.h"
+#include "core/features/jobs/ring_jobs.h"
 #include "core/features/uplink/uplinks.h"
 #include "core/membership/change_blockers.h"
 #include "core/membership/invitations.h"
@@ -17,7 +18,6 @@
 #include "core/replication/rules/token_allocator.h"
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
-#include "net/admin/maintenance_lock.h"
 #include "net/admin/version_report.h"
 
 namespace ringlet::http {
@@ -123,6 +123,8 @@ Task<Response> rebalance(const Request& request, Node& node) {
   const Json cancels = json.is_object() ? json.value("cancel", Json(false)) : Json();
   if (!cancels.is_boolean() || json.size() > json.count("cancel"))
     co_return refuse(400, R"(the body must be {} or {"cancel": true})");
+  if (const Status free = check_can_start(node, JobKind::topology); !free && cancels == false)
+    co_return refuse(free.error());
   if (const RingRef ring = co_await node.catalog().ring()) {
     const Status done =
         co_await (cancels == true ? cancel_rebalance(node.catalog())
@@ -132,12 +134,8 @@ Task<Response> rebalance(const Request& request, Node& node) {
   co_return co_await show_ring(node);
 }
 
-Task<Response> finalize(Node& node, const MaintenanceLock& maintenance) {
-  if (maintenance.is_held(node.env().clock.now()))
-    co_return refuse(409,
-                     "cannot finalize during a rolling restart or update, which may be taking a node back: try again "
-                     "when that command has ended, or 15 seconds after it was killed");
-  const auto active = co_await node.version_gate().finalize();
+Task<Response> finalize(Node& node) {
+  const auto active = co_await node.service<RingJobs>().finalize();
   if (!active) co_return refuse(active.error());
   co_return co_await show_ring(node);
 }
@@ -181,6 +179,10 @@ Task<Response> let_go(const Request& request, Node& node) {
     co_return refuse(400, R"(the body must be {"leaves": an address or ID, or "" for this node})");
   const Json accepts = json.value("accept_data_loss", Json(false));
   if (!accepts.is_boolean()) co_return refuse(400, "accept_data_loss must be true or false");
+  // A dead node can always be removed, because a job may be waiting for it.
+  const auto& leaves = json["leaves"].get_ref<const std::string&>();
+  if (leaves.empty() || leaves == node.info().address || leaves == to_string(node.info().host_id))
+    if (const Status free = check_can_start(node, JobKind::topology); !free) co_return refuse(free.error());
   if (accepts == false && !node.is_alone())
     if (const Status sent = co_await node.service<Uplinks>().check_can_leave(json["leaves"].get<std::string>()); !sent)
       co_return refuse(sent.error());
@@ -192,7 +194,7 @@ Task<Response> let_go(const Request& request, Node& node) {
 
 }  // namespace
 
-void add_ring_requests(Routes& routes, Node& node, const MaintenanceLock& maintenance) {
+void add_ring_requests(Routes& routes, Node& node) {
   routes.add(
       RouteSpec("GET", "/api/v1/ring", Need::login, "Lists the ring's nodes as this node sees them.")
           .exposed_for(Exposure::monitoring)
@@ -229,7 +231,7 @@ void add_ring_requests(Routes& routes, Node& node, const MaintenanceLock& mainte
                        "Finalizes an [upgrade](upgrade.md) once every node supports the new format version. After "
                        "that, no node can return to the previous release.")
                  .returns("The same as `GET /api/v1/ring`."),
-             [&node, &maintenance](const Request&) { return finalize(node, maintenance); });
+             [&node](const Request&) { return finalize(node); });
   routes.add(
       RouteSpec("POST", "/api/v1/invitations", Need::administrator, "Creates a join token for `ringlet serve --join`.")
           .field("uses", "integer", "Nodes that can join with it, from 1 (the default) to 256.")

@@ -12,9 +12,7 @@
 
 namespace ringlet::http {
 
-class MaintenanceLock;
-
 // All outlive every request.
-void add_ring_requests(Routes& routes, Node& node, const MaintenanceLock& maintenance);
+void add_ring_requests(Routes& routes, Node& node);
 
 }  // namespace ringlet::http

@@ -5,6 +5,7 @@
 
 #include "core/base/json.h"
 #include "core/data/time_text.h"
+#include "core/features/backup/remote_backups.h"
 #include "core/snapshot/auto_snapshots.h"
 #include "core/snapshot/restore_until.h"
 #include "core/snapshot/restore_verdict.h"
@@ -100,19 +101,22 @@ Json backups_json(const BackupReport& report) {
       {"held_files", report.held_files}, {"held_bytes", report.held_bytes}, {"runs", std::move(runs)}};
 }
 
+Json progress_json(const SnapshotProgress& progress) {
+  return {{"kind", progress.kind},
+          {"name", progress.name},
+          {"step", progress.step},
+          {"files", progress.files},
+          {"files_done", progress.files_done},
+          {"bytes_total", progress.bytes_total},
+          {"bytes_done", progress.bytes_done},
+          {"percent", progress.done() * 100}};
+}
+
 Json running_json(Node& node) {
   const auto nodes = node.ring_snapshots().progress();
   const auto own = node.snapshots().progress();
   if (!own && nodes.empty()) return nullptr;
-  const SnapshotProgress told = own ? *own : SnapshotProgress{.kind = "restore", .name = {}, .step = "wait"};
-  Json json = {{"kind", told.kind},
-               {"name", told.name},
-               {"step", told.step},
-               {"files", told.files},
-               {"files_done", told.files_done},
-               {"bytes_total", told.bytes_total},
-               {"bytes_done", told.bytes_done},
-               {"percent", told.done() * 100}};
+  Json json = progress_json(own ? *own : SnapshotProgress{.kind = "restore", .name = {}, .step = "wait"});
   double done = 0;
   for (const RingSnapshots::Progress& one : nodes) {
     json["nodes"].push_back({{"address", one.address}, {"step", one.step}, {"percent", one.done * 100}});
@@ -193,7 +197,9 @@ Task<Result<std::string>> restore_snapshot(std::string body, Node& node) {
     if (request.as_keyspace.empty() || request.as_table.empty())
       co_return fail(Errc::invalid, "\"as\" requires a keyspace and a table");
   }
-  CO_TRY(const RestoredRing ring, co_await node.ring_snapshots().restore(request));
+  RemoteBackups* const jobs = node.find_service<RemoteBackups>();
+  if (jobs == nullptr) co_return fail(Errc::unavailable, "this node stores no rows: send the request to a data node");
+  CO_TRY(const RestoredRing ring, co_await jobs->restore_snapshot(request));
   const RestoreReport& restored = ring.report;
   if (Status whole = check_restored_whole("snapshot", request, restored.missing); !whole) {
     if (!restored.kept.empty()) whole.error().detail += ". The replaced rows are in the snapshot " + restored.kept;
@@ -252,6 +258,9 @@ Task<Response> SnapshotRequests::restore(const Request& request) {
   const Json json = parse_json(request.body);
   if (!json.is_object() || json.value("wait", Json()) != Json(false))
     co_return co_await carry_out(restore_snapshot, request.body, node_);
+  const bool is_incomplete = json.value("incomplete", Json()) == Json(true);  // it may run without a majority
+  if (const Status free = check_can_start(node_, JobKind::restore); !free && !is_incomplete)
+    co_return refuse(free.error());
   if (node_.snapshots().progress() || behind_.running() > 0)
     co_return refuse(409, "another snapshot operation is in progress; retry when it has finished");
   last_ = "null";
@@ -273,7 +282,10 @@ Task<void> SnapshotRequests::restore_behind(std::string body) {
 }
 
 Task<Response> SnapshotRequests::show_restore() const {
-  co_return Response{.body = dump(Json{{"running", running_json(node_)}, {"last", Json::parse(last_)}})};
+  Json running = running_json(node_);
+  if (running.is_null() && behind_.running() > 0)
+    running = progress_json({.kind = "restore", .name = {}, .step = "wait"});
+  co_return Response{.body = dump(Json{{"running", std::move(running)}, {"last", Json::parse(last_)}})};
 }
 
 void SnapshotRequests::add_to(Routes& routes) {

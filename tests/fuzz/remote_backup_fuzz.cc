@@ -1,4 +1,4 @@
-// Any bytes as the records of remote backups and followed data sets. They are also wrapped as the head and body of a record with valid
+// Any bytes as the records of remote backups, jobs and followed data sets. They are also wrapped as the head and body of a record with valid
 // checksums, or nothing behind those would be reached.
 #include <cstdint>
 
@@ -8,6 +8,7 @@
 #include "core/features/backup/sealed_object.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/features.h"
+#include "core/features/jobs/ring_job.h"
 
 using namespace ringlet;
 
@@ -41,5 +42,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = decode_backup_outcome(bytes);
   std::ignore = decode_schedule_ages(bytes);
   std::ignore = decode_follow(bytes);
+  Bytes message = begin_envelope(kJobsTag).append(bytes);
+  seal_envelope(message);
+  if (const auto jobs = decode_jobs(message)) MUST(decode_jobs(encode_jobs(*jobs)));
   return 0;
 }

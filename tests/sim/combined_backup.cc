@@ -55,6 +55,17 @@ class BackupFeature final : public Feature {
   std::string next_name() { return "b" + std::to_string(++names_); }
 
   // A job outlasts a power cut and ends only when its node stops, so it is not one of the clients that the cut waits for.
+  Task<Status> restore_snapshot(RestoreRequest request) {
+    const size_t m = co_await scene_.pick();
+    Executor& caller = *Executor::current();
+    co_await scene_.cluster.world(m).shards.front()->hop();
+    Result<RestoredRing> restored = fail(Errc::unavailable, "the machine has no power");
+    if (scene_.cluster.is_up(m))
+      restored = co_await scene_.cluster.node(m).node().service<RemoteBackups>().restore_snapshot(std::move(request));
+    co_await caller.hop();
+    co_return restored ? Status{} : fail(restored.error());
+  }
+
   Task<Status> run_job(BackupKind kind, RestoreRequest request) {
     const BackupTarget target{{.url = "/usb"}, Bytes(plan_["backup"].contains("encrypted") ? kBackupKeyBytes : 0, 'k')};
     const size_t m = co_await scene_.pick();
@@ -117,13 +128,9 @@ class BackupFeature final : public Feature {
     request.incomplete = (!request.backups || request.until) &&
                          (backup.limits.max_age_seconds != 0 || backup.has_horizon || scene_.highest_horizon > 0);
     scene_.trace("restore " + backup.name + " as " + (request.as_table.empty() ? "t" : request.as_table));
-    const auto restore_here = [&request](Node& node) -> Task<Status> {
-      CO_TRY_STATUS(co_await node.ring_snapshots().restore(request));
-      co_return Status{};
-    };
     Status restored;
     for (int tries = 0; tries < kBackupTriesMax; ++tries) {
-      restored = is_remote() ? co_await run_job(BackupKind::restore, request) : co_await scene_.ask(restore_here);
+      restored = is_remote() ? co_await run_job(BackupKind::restore, request) : co_await restore_snapshot(request);
       if (restored || (restored.error().code != Errc::busy && restored.error().code != Errc::unavailable)) break;
       co_await scene_.sleep(seconds(1));
     }

@@ -6,6 +6,7 @@
 #include "core/data/keys.h"
 #include "core/features/dataset/data_set_writer.h"
 #include "core/features/dataset/data_sets.h"
+#include "tests/sim/job_scene.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/snapshot_scene.h"
 
@@ -184,9 +185,74 @@ Task<void> keep_reading(RingReader& reader, size_t machine) {
   }
 }
 
+// A ring whose nodes run all services, and a set "a" that is ready to be loaded.
+struct LoadingRing {
+  Task<void> begin() {
+    places.build(cluster.world(0).disk, table, 'a');
+    for (size_t machine = 0; machine < 3; ++machine)
+      cluster.node(machine).enable_services().open_store = places.opener();
+    cluster.wish({.factor = 2, .level = Consistency::one, .patience = seconds(5)});
+    co_await cluster.found({table});
+    for (const size_t machine : {1, 2}) co_await cluster.join(machine);
+    co_await settle(cluster, 3);
+  }
+  JobCommand load_at(uint64_t bytes_per_second) const {
+    return [this, bytes_per_second](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.service<DataSets>().load({table.keyspace, table.name, "a", {}, bytes_per_second}));
+      co_return Status{};
+    };
+  }
+  bool has_set() const {
+    return !sets_beside(*cluster.node(2).node().catalog().schema(), table.keyspace, table.name).empty();
+  }
+  Task<void> switch_and_check() {
+    const JobCommand exchange = [this](Node& node) { return use(node.service<DataSets>(), table); };
+    require_ok(co_await cluster.ask(2, exchange));
+    for (size_t machine = 0; machine < 3; ++machine) CHECK_EQ(co_await letter_at(cluster, machine, table), "a");
+  }
+
+  SimCluster& cluster;
+  const Table table = model_table(1, "ks", true);
+  Places places{};
+};
+
+Task<bool> interrupt_load(SimCluster& cluster, size_t victim, uint64_t cut) {
+  LoadingRing ring{cluster};
+  co_await ring.begin();
+  const bool was_cut = co_await interrupt_job(cluster, ring.load_at(0), victim, cut, seconds(3));
+  CHECK((ring.has_set() || victim == 0));
+  if (ring.has_set()) co_await ring.switch_and_check();
+  co_await cluster.stop();
+  co_return was_cut;
+}
+
 }  // namespace
 
 TEST_SUITE("data_set_sim") {
+  TEST_CASE("sim: a ring's load ends by itself, whichever node loses power at whichever step") {
+    interrupt_at_many_steps({.factor = 2}, 4 * cut_stride() + 3, interrupt_load);
+  }
+
+  TEST_CASE("sim: a load shows every node's progress and excludes a restore, and any node cancels it") {
+    run_cluster(1, {.factor = 2}, [](SimCluster& cluster) -> Task<void> {
+      LoadingRing ring{cluster};
+      co_await ring.begin();
+      require_ok(co_await cluster.ask(0, ring.load_at(100)));
+      co_await wait_in(cluster, seconds(3));
+      const std::vector<RingJob> jobs = co_await jobs_at(cluster, 1);
+      MUST(jobs.size() == 1 && jobs.front().nodes.size() == 3);
+      for (const JobNode& node : jobs.front().nodes) CHECK((node.step == "download" && node.per_mille > 0));
+      CHECK_EQ(code_of(check_can_start(cluster.node(2).node(), JobKind::restore)), Errc::busy);
+      require_ok(co_await cancel_at(cluster, 2, jobs.front().id));
+      CHECK((!has_jobs(cluster) && !ring.has_set()));
+      co_await wait_in(cluster, seconds(15));
+      require_ok(co_await cluster.ask(1, ring.load_at(0)));
+      co_await wait_for_jobs(cluster);
+      co_await ring.switch_and_check();
+      co_await cluster.stop();
+    });
+  }
+
   TEST_CASE("sim: a table has one data set or the next, whole, wherever in load, switch and rollback the power fails") {
     for (const uint64_t seed : seeds(12)) {
       run_sim(seed, {.shards = 2}, [seed](SimWorld& world) -> Task<void> {

@@ -44,8 +44,7 @@ Task<void> move_full_cards(SimCluster& cluster, int& rows, std::optional<DiskSta
   const auto job = [&] { return job_in(*cluster.node(last).node().catalog().entries()); };
   uint64_t changes = 0;
   disk.on_operation = [&](DiskOp op) {
-    if (cut == 0 || !changes_the_medium(op) || !job() || job()->stage != BackupJob::Stage::commit || ++changes != cut)
-      return;
+    if (cut == 0 || !changes_the_medium(op) || !job() || job()->has_workers_left() || ++changes != cut) return;
     disk.crash();
     cluster.world(last).net.lose_power();
   };
@@ -65,8 +64,10 @@ Task<void> move_full_cards(SimCluster& cluster, int& rows, std::optional<DiskSta
   const BackupOutcome outcome = outcome_in(*cluster.node(last).node().catalog().entries()).value();
   CHECK_EQ(outcome.error, "");
   CHECK(outcome.missing.empty());
+  // The write that found a card full may have reached another replica.
+  const std::string count_rows = "SELECT count(*) FROM k.r WHERE c < " + std::to_string(rows) + " ALLOW FILTERING";
   for (size_t m = 0; m < cluster.size(); ++m) {
-    const auto counted = co_await cluster.query(m, "SELECT count(*) FROM k.r", Consistency::one);
+    const auto counted = co_await cluster.query(m, count_rows, Consistency::one);
     CHECK_EQ(counted ? std::to_string(numbers_in(*counted).front()) : counted.error().detail, std::to_string(rows));
   }
   co_await cluster.stop();
@@ -79,14 +80,16 @@ TEST_CASE("sim: a backup of full cards restores onto as many empty ones of that 
     uint32_t machines;
     int rows;
     std::vector<uint64_t> cuts;
+    uint32_t factor = machines;
   };
-  for (Case one : {Case{1, INT_MAX, {0}}, Case{1, 640, {8, 30, 60, 90, 120}}, Case{3, 640, {0, 40}}}) {
-    const ClusterOptions options{.machines = one.machines, .factor = one.machines};
+  for (Case one : {Case{1, INT_MAX, {0}}, Case{1, 640, {8, 30, 60, 90, 120}}, Case{3, 640, {0, 40}},
+                   Case{3, INT_MAX, {40}, 2}, Case{3, INT_MAX, {0}, 1}}) {
+    const ClusterOptions options{.machines = one.machines, .factor = one.factor};
     std::optional<DiskState> image;
     run_cluster(1, options, [&](SimCluster& cluster) { return move_full_cards(cluster, one.rows, image, 0); });
     REQUIRE_GE(static_cast<uint64_t>(one.rows) * kCardRowBytes, kCardBytes / 2);
     for (const uint64_t cut : one.cuts) {
-      INFO(one.machines << " machines, " << one.rows << " rows, cut " << cut);
+      INFO(one.machines << " machines, factor " << one.factor << ", " << one.rows << " rows, cut " << cut);
       run_cluster(2, options, [&](SimCluster& cluster) { return move_full_cards(cluster, one.rows, image, cut); });
     }
   }

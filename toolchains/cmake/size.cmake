@@ -2,7 +2,7 @@
 # command, schema change, start or background job. They are built for size, which compiles sooner and leaves less to flash and to page in.
 set(RINGLET_COLD_FOLDERS
     cli/client cli/commands cli/gateway cli/rolling cli/shell cli/words net/admin core/catalog/raft core/features/backup
-    core/features/dataset core/features/health core/features/lake core/features/retention core/features/stores core/formats/cassandra
+    core/features/dataset core/features/health core/features/jobs core/features/lake core/features/retention core/features/stores core/formats/cassandra
     core/legacy core/membership core/node/offline core/node/startup core/query/ddl core/query/system core/snapshot core/storage/metadata)
 # Requests do enter through two of them: writes and queries over HTTP, and the messages of peers. A start sums every byte of SQLite's log.
 set(RINGLET_ENTRANCES "/net/admin/(gate|write_|query_)|/core/membership/peers|/core/storage/metadata/sqlite_log")

@@ -35,19 +35,27 @@ static void fields_of(Fields& f, ScheduleAges& a) {
 
 namespace {
 
-constexpr uint8_t kVersion = 1;
+constexpr uint8_t kVersion = 1, kTwoPhaseVersion = 2;
 constexpr uint64_t kRetrySecondsMin = 300, kOverdueMarginSeconds = 600;
 constexpr std::string_view kRecordName = "a stored record of remote backups";
 
 void job_fields(Fields& f, BackupJob& j) {
   RestoreRequest& r = j.request;
-  f.version(kVersion);
+  const uint8_t version = f.version(j.is_two_phase ? kTwoPhaseVersion : kVersion, kVersion, kTwoPhaseVersion);
   f(j.id);
   f.choice(j.kind, BackupKind::remove);
   f.choice(j.stage, BackupJob::Stage::clean);
   f(j.coordinator, j.target, r.snapshot, r.keyspace, r.table, r.as_keyspace, r.as_table, r.incomplete, r.replace);
   f(j.with_roles, j.with_uplinks, j.backup, j.schedule, j.sequence, j.workers, j.outcome);
-  f.trailing(r.until);
+  if (version != kTwoPhaseVersion) return f.trailing(r.until);
+  if (f.is_reading()) j.is_two_phase = true;
+  f.require(j.kind == BackupKind::restore);
+  bool has_id = r.of_ring.has_value(), has_until = r.until.has_value();
+  f.flags({&r.backups, &r.undo_losses, &r.to_all_replicas, &j.workers_match_parts, &has_id, &has_until});
+  f(r.kept_as);
+  f.optional(r.of_ring, has_id);
+  f.optional(r.until, has_until);
+  f.require(!r.of_ring || r.of_ring->version() == 1);
 }
 
 void outcome_fields(Fields& f, BackupOutcome& outcome) {
@@ -111,6 +119,14 @@ bool BackupJob::has_workers_left() const {
 }
 
 std::string BackupJob::snapshot_name() const { return transfer_snapshot_name(id); }
+
+std::string short_job_id(const Uuid& job) { return to_hex(job.bytes().substr(0, 6)); }
+
+std::string describe(const BackupOutcome& outcome) {
+  constexpr const char* kKinds[] = {"the backup ", "the restore of ", "the verification of ", "the deletion of "};
+  if (outcome.destination.empty()) return "the restore of the snapshot " + outcome.name;
+  return kKinds[static_cast<size_t>(outcome.kind)] + outcome.name + " at " + outcome.destination;
+}
 
 std::string BackupSchedule::name_of(uint64_t sequence) const {
   const std::string number = std::to_string(sequence);
@@ -184,8 +200,8 @@ bool is_committing_restore(const CatalogEntries& entries) {
   return job && job->kind == BackupKind::restore && job->stage == BackupJob::Stage::commit;
 }
 
-std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries) {
-  return entry_in(entries, kBackupOutcomeEntry, decode_backup_outcome);
+std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries, std::string_view entry) {
+  return entry_in(entries, entry, decode_backup_outcome);
 }
 
 std::vector<BackupSchedule> schedules_in(const CatalogEntries& entries) {

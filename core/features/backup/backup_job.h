@@ -1,15 +1,18 @@
-// What the catalog stores for remote backups, and the decisions that follow from it. Pure.
+// What the catalog stores for backups and restores, and the decisions that follow from it. Pure.
 //
 //   backup/job            the job that is running, with each node's state
-//   backup/last           the outcome of the job before it
+//   backup/last           the outcome of the last job at a destination
+//   backup/last-restore   the outcome of the last restore of a snapshot, from format version 3 on
 //   backup/schedule/ID    a schedule
 //
-//   transfer   every worker uploads, downloads or verifies, and reports
+//   transfer   every worker uploads, downloads or verifies, and reports. In a two-phase restore, all nodes then copy their files
 //   commit     the coordinator writes the manifest and prunes, restores what was downloaded, or deletes a manifest
 //   clean      after a manifest was deleted: every worker deletes what no backup needs
 //
 // Encodings, version 1: u8 version, then the fields in their order. Numbers are vints, texts are sized, IDs have 16 bytes.
 // A job with `until`, from format version 3 on, ends with that time as a signed vint.
+// A two-phase restore has version 2, from format version 3 on. After the outcome it has u8 flags, `kept_as`, and those of `of_ring` and
+// `until` that the flags announce.
 #pragma once
 
 #include <optional>
@@ -24,6 +27,7 @@
 namespace ringlet {
 
 inline constexpr std::string_view kBackupJobEntry = "backup/job", kBackupOutcomeEntry = "backup/last",
+                                  kRestoreOutcomeEntry = "backup/last-restore",
                                   kBackupSchedulePrefix = "backup/schedule/";
 inline constexpr size_t kBackupSchedulesMax = 4;
 inline constexpr uint64_t kBackupsKeptMax = 1000, kBackupEverySecondsMax = uint64_t{366} * 86400;
@@ -81,10 +85,17 @@ struct BackupJob {
   uint64_t sequence = 0;
   std::vector<BackupWorker> workers;
   BackupOutcome outcome;  // of the commit, while the workers clean
+  // The restore enters the stage `commit` only when every node has copied its files, so it can be cancelled until then. Its request then
+  // has what a new coordinator needs to continue.
+  bool is_two_phase = false;
+  bool workers_match_parts = false;  // of a restore: the first worker downloads the first part, and so on
 
   std::vector<NodeId> nodes() const;  // of the workers
   bool is_waiting_for(const NodeId& node) const;
   bool has_workers_left() const;
+  bool restores_snapshot() const { return is_two_phase && target.store.url.empty(); }  // from the nodes' own disks
+  bool is_copying() const { return is_two_phase && stage == Stage::transfer && !has_workers_left(); }
+  std::string_view outcome_entry() const { return restores_snapshot() ? kRestoreOutcomeEntry : kBackupOutcomeEntry; }
   std::string snapshot_name() const;  // of the local snapshot that the job uploads or downloads
 };
 
@@ -124,6 +135,9 @@ bool is_overdue(const BackupSchedule& schedule, const ScheduleAges& ages, Timest
 // The names to delete: the schedule keeps its newest `keep` complete backups, and as many incomplete ones that are newer than those.
 std::vector<std::string> backups_to_prune(std::vector<BackupHead> heads, const BackupSchedule& schedule);
 
+std::string short_job_id(const Uuid& job);
+std::string describe(const BackupOutcome& outcome);  // such as "the backup monday at /mnt/usb"
+
 EntryKind backup_job_entries();
 EntryKind backup_schedule_entries();
 Bytes encode_backup_job(const BackupJob& job);
@@ -137,7 +151,7 @@ Result<AgesBySchedule> decode_schedule_ages(BytesView bytes);
 
 std::optional<BackupJob> job_in(const CatalogEntries& entries);
 bool is_committing_restore(const CatalogEntries& entries);  // the restored tables may lack rows until it ends
-std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries);
+std::optional<BackupOutcome> outcome_in(const CatalogEntries& entries, std::string_view entry = kBackupOutcomeEntry);
 std::vector<BackupSchedule> schedules_in(const CatalogEntries& entries);
 
 }  // namespace ringlet

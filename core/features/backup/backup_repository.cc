@@ -464,7 +464,8 @@ Task<Result<BackupCounts>> BackupRepository::download(const BackupJob& job, Node
   CO_TRY(const BackupManifest manifest, co_await manifest_of(job));
   const BackupHead& head = manifest.head;
   const std::vector<NodeId> ring = job.nodes();
-  const std::vector<NodeId> assigned = assign_parts(head.nodes, ring);
+  const std::vector<NodeId> assigned =
+      job.workers_match_parts && ring.size() == head.nodes.size() ? ring : assign_parts(head.nodes, ring);
 
   // Every node reads every part, so that all of them restore the same schema.
   BackupCounts counts;

@@ -33,11 +33,13 @@ SetEntry entry_of(const BackupSchedule& schedule) {
   return {std::string(kBackupSchedulePrefix) + schedule.id, encode_backup_schedule(schedule)};
 }
 
-Status check_idle(const CatalogEntries& entries) {
-  const auto running = job_in(entries);
-  if (!running) return {};
-  return fail(Errc::busy, "a job for the backup " + running->request.snapshot +
-                              " is in progress: see `ringlet backup status`, and wait or run `ringlet backup cancel`");
+void order_workers(BackupJob& job, const std::vector<NodeId>& nodes) {
+  std::vector<BackupWorker> ordered;
+  for (const NodeId& node : nodes)
+    if (const auto worker = std::ranges::find(job.workers, node, &BackupWorker::node); worker != job.workers.end())
+      ordered.push_back(*worker);
+  job.workers_match_parts = ordered.size() == nodes.size() && ordered.size() == job.workers.size();
+  if (job.workers_match_parts) job.workers = std::move(ordered);
 }
 
 // Every node must be able to use a target that the catalog stores.
@@ -76,13 +78,6 @@ Task<Status> list_in(BackupRepository& repository, std::vector<NodeId> nodes, Ba
   for (const ListedBackup& backup : listing.backups) listing.unfinished.erase(backup.head.name);
   co_return Status{};
 }
-
-struct Entered {  // a request, which join() waits for
-  explicit Entered(TaskGroup& its_group) : group(its_group) { group.enter(); }
-  Entered(const Entered&) = delete;
-  ~Entered() { group.leave(); }
-  TaskGroup& group;
-};
 
 }  // namespace
 
@@ -130,6 +125,15 @@ Task<Status> RemoteBackups::join() {
   co_await requests_.join();
   if (!ages_.empty()) (void)co_await node_.local().set_setting(kAgesSetting, encode_schedule_ages(ages_));
   co_return Status{};
+}
+
+// The coordinator of a cancelled restore may be down, so each node gives up its own copies.
+Task<void> RemoteBackups::on_catalog_change(const CatalogState& before, const CatalogState& after) {
+  if (before.entries == after.entries) co_return;
+  const auto was = job_in(*before.entries), is = job_in(*after.entries);
+  if (!was || (is && is->id == was->id)) co_return;
+  if (was->id == working_on_) is_abandoned_ = true;
+  if (was->is_copying()) node_.ring_snapshots().give_up_part();
 }
 
 Timestamp RemoteBackups::trusted_now() const { return node_.time().is_trusted() ? node_.time().now() : Timestamp{0}; }
@@ -200,7 +204,8 @@ Task<Status> RemoteBackups::edit_job(const BackupJob& seen, const JobEdit& edit)
     auto job = job_in(entries);
     if (!job || job->id != seen.id || job->stage != seen.stage) return std::vector<CatalogChange>{};
     edit(*job);
-    if (job->stage == BackupJob::Stage::transfer && !job->has_workers_left()) job->stage = BackupJob::Stage::commit;
+    if (job->stage == BackupJob::Stage::transfer && !job->has_workers_left() && !job->is_two_phase)
+      job->stage = BackupJob::Stage::commit;
     for (BackupWorker& worker : job->workers) worker.error = worker.error.substr(0, kErrorBytesMax / 4);
     shorten(job->outcome);
     return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(*job)}};
@@ -215,7 +220,7 @@ Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome)
     const auto job = job_in(entries);
     if (!job || job->id != seen.id || job->stage != seen.stage) return changes;
     changes.emplace_back(SetEntry{std::string(kBackupJobEntry), std::nullopt});
-    changes.emplace_back(SetEntry{std::string(kBackupOutcomeEntry), encode_backup_outcome(outcome)});
+    changes.emplace_back(SetEntry{std::string(job->outcome_entry()), encode_backup_outcome(outcome)});
     for (BackupSchedule& schedule : schedules_in(entries)) {
       if (schedule.id != job->schedule) continue;
       schedule.problem = outcome.error;
@@ -225,8 +230,8 @@ Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome)
     return changes;
   };
   CO_TRY_STATUS(co_await propose(plan));
-  constexpr const char* kKinds[] = {"the backup ", "the restore of ", "the verification of ", "the deletion of "};
-  const std::string what = kKinds[static_cast<size_t>(seen.kind)] + outcome.name + " at " + outcome.destination;
+  if (const auto job = job_in(*node_.catalog().entries()); job && job->id == seen.id) co_return Status{};
+  const std::string what = describe(outcome);
   if (outcome.error.empty())
     node_.env().log.info("backup", what + " has finished");
   else
@@ -242,31 +247,35 @@ Task<Status> RemoteBackups::prepare(BackupJob& job) {
   job.coordinator = node_.info().host_id;
   if (job.kind == BackupKind::remove) job.stage = BackupJob::Stage::commit;  // it has nothing to transfer
   const RingRef ring = co_await node_.catalog().ring();
+  // A snapshot needs no download.
+  const auto state = job.restores_snapshot() ? BackupWorker::State::done : BackupWorker::State::working;
   if (!ring || job.kind == BackupKind::verify) {
-    job.workers = {{.node = job.coordinator, .address = node_.info().address}};
+    job.workers = {{.node = job.coordinator, .address = node_.info().address, .state = state}};
     co_return Status{};
   }
   for (const RingNode& node : ring->nodes()) {
     if (node.tokens.empty()) continue;
-    BackupWorker& worker = job.workers.emplace_back(BackupWorker{.node = node.id, .address = node.address});
-    if (!is_down(node.id)) continue;
+    BackupWorker& worker =
+        job.workers.emplace_back(BackupWorker{.node = node.id, .address = node.address, .state = state});
+    if (job.restores_snapshot() || !is_down(node.id)) continue;
     if (job.kind == BackupKind::restore)
       co_return fail(Errc::unavailable,
                      "nothing was restored: node " + node.address + " is down. Start it, or remove it from the ring");
     worker.state = BackupWorker::State::failed;
     worker.error = "it is down";
   }
-  if (!job.has_workers_left()) job.stage = BackupJob::Stage::commit;
+  if (!job.has_workers_left() && !job.is_two_phase) job.stage = BackupJob::Stage::commit;
   co_return Status{};
 }
 
 // Rejects at once what cannot succeed.
-Task<Status> RemoteBackups::check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository) {
+Task<Status> RemoteBackups::check_wish(BackupJob& job, SchemaRef schema, RingRef ring, BackupRepository& repository) {
   const std::string& name = job.request.snapshot;
   if (job.kind == BackupKind::restore || job.kind == BackupKind::verify) {
     CO_TRY(const BackupManifest manifest, co_await repository.manifest(name));
     const BackupHead& head = manifest.head;
     job.backup = head.id;
+    if (job.is_two_phase && ring) order_workers(job, match_nodes(manifest, *ring));
     if (head.is_complete() || job.request.incomplete)
       co_return job.kind == BackupKind::restore ? co_await check_restore(job, head, *schema, repository) : Status{};
     co_return fail(Errc::invalid, "the backup " + name + " is incomplete: it lacks the files of " +
@@ -304,41 +313,70 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
         Errc::invalid,
         "names that begin with auto- or end with .unfinished are reserved: choose a name other than " + name);
   if (is_backup) CO_TRY_STATUS(node_.snapshots().tables_in({wish.request.keyspace, wish.request.table}));
-  CO_TRY_STATUS(check_idle(*node_.catalog().entries()));
+  CO_TRY_STATUS(check_can_start(wish));
+  wish.is_two_phase = wish.kind == BackupKind::restore && node_.catalog().format() >= kRingJobFormat;
   CO_TRY_STATUS(co_await prepare(wish));
+  const RingRef ring = co_await node_.catalog().ring();
   const SchemaRef schema = node_.catalog().schema();
-  const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, repository); };
+  const RepositoryWork check = [&](BackupRepository& repository) { return check_wish(wish, schema, ring, repository); };
   std::vector<std::string> warnings;
   CO_TRY_STATUS(co_await with_repository(wish.target, is_backup ? Use::write : Use::read, check, &warnings));
-  const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
-    TRY_STATUS(check_idle(entries));
-    return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(wish)}};
+  CO_TRY_STATUS(co_await start_job(wish));
+  CO_TRY(BackupOutcome outcome, co_await wait_for_outcome(wish));
+  outcome.notes.insert(outcome.notes.end(), warnings.begin(), warnings.end());
+  co_return outcome;
+}
+
+Task<Status> RemoteBackups::start_job(const BackupJob& job) {
+  const Plan plan = [&](const Schema&, const CatalogEntries&) -> Result<std::vector<CatalogChange>> {
+    TRY_STATUS(check_can_start(job));
+    return std::vector<CatalogChange>{SetEntry{std::string(kBackupJobEntry), encode_backup_job(job)}};
   };
-  CO_TRY_STATUS(co_await propose(plan));
+  co_return co_await propose(plan);
+}
+
+Task<Result<BackupOutcome>> RemoteBackups::wait_for_outcome(const BackupJob& job) {
   while (co_await supervisor_.sleep_until(node_.env().clock.now() + kOutcomeCheckEvery)) {
     const CatalogEntriesRef entries = node_.catalog().entries();
-    if (auto last = outcome_in(*entries); last && last->job == wish.id) {
-      last->notes.insert(last->notes.end(), warnings.begin(), warnings.end());
-      co_return *last;
-    }
-    if (const auto job = job_in(*entries); !job || job->id != wish.id)
+    if (const auto last = outcome_in(*entries, job.outcome_entry()); last && last->job == job.id) co_return *last;
+    if (const auto running = job_in(*entries); !running || running->id != job.id)
       co_return fail(Errc::unavailable,
                      "the job has ended, and a later one has replaced its outcome: see the nodes' logs");
   }
-  co_return fail(Errc::cancelled,
-                 "the node is shutting down; the job continues when it is back: see `ringlet backup status`");
+  co_return fail(Errc::cancelled, "the node is shutting down; the job continues when it is back: see `ringlet job`");
 }
 
-Task<Status> RemoteBackups::cancel() {
+// Proposes a change without an effect. A job whose own proposal timed out could still start much later.
+Task<bool> RemoteBackups::has_majority() {
+  if (node_.is_alone() || node_.catalog().format() < kCatalogEntriesFormat) co_return true;
+  const Plan probe = [](const Schema&, const CatalogEntries&) -> Result<std::vector<CatalogChange>> {
+    return std::vector<CatalogChange>{SetEntry{"backup/probe", std::nullopt}};
+  };
+  co_return (co_await propose(probe)).has_value();
+}
+
+Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest request) {
   const Entered entered(requests_);
-  const auto job = job_in(*node_.catalog().entries());
-  if (!job) co_return fail(Errc::not_found, "no backup, restore or verification is in progress");
-  if (job->stage == BackupJob::Stage::commit)
-    co_return fail(Errc::busy,
-                   "the job for the backup " + job->request.snapshot + " is committing and cannot be cancelled");
-  BackupOutcome outcome = job->stage == BackupJob::Stage::clean ? job->outcome : outcome_of(*job);
-  if (job->stage == BackupJob::Stage::transfer) outcome.error = "it was cancelled";
-  co_return co_await finish(*job, std::move(outcome));
+  RingSnapshots& ring = node_.ring_snapshots();
+  BackupJob job{.kind = BackupKind::restore, .request = request, .is_two_phase = true};
+  if (!request.incomplete) CO_TRY_STATUS(check_can_start(job));
+  CO_TRY_STATUS(co_await ring.check_restore(job.request));
+  // Without a majority no other job can proceed or be cancelled, so none excludes this one.
+  if (!co_await has_majority()) co_return co_await ring.restore(std::move(request));
+  CO_TRY_STATUS(check_can_start(job));
+  if (node_.catalog().format() < kRingJobFormat) co_return co_await ring.restore(std::move(request));
+  CO_TRY_STATUS(co_await prepare(job));
+  CO_TRY_STATUS(co_await start_job(job));
+  CO_TRY(const BackupOutcome outcome, co_await wait_for_outcome(job));
+  if (snapshot_result_ && snapshot_result_->first == job.id) co_return std::exchange(snapshot_result_, {})->second;
+  if (!outcome.error.empty()) co_return fail(Errc::cancelled, describe(outcome) + " failed: " + outcome.error);
+  RestoredRing restored{{.kept = outcome.kept, .missing = outcome.missing, .notes = outcome.notes}, {}};
+  for (const RestoredTable& table : outcome.tables) {  // another node has taken the job over
+    const TableRef now = node_.catalog().schema()->table(table.keyspace, table.table);
+    restored.report.tables.push_back(
+        {table.keyspace, table.table, now ? now->id : TableId{}, table.files, table.bytes, 0, table.hidden_rows});
+  }
+  co_return restored;
 }
 
 Task<Result<BackupListing>> RemoteBackups::list(BackupTarget target) {
@@ -506,7 +544,7 @@ Task<void> RemoteBackups::start_due_backup() {
   job.request.snapshot = due->name_of(job.sequence);
   if (!co_await prepare(job)) co_return;
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
-    TRY_STATUS(check_idle(entries));
+    TRY_STATUS(check_can_start(job));
     for (BackupSchedule& schedule : schedules_in(entries)) {
       if (schedule.id != job.schedule || schedule.attempt.sequence + 1 != job.sequence) continue;
       job.target = schedule.target;

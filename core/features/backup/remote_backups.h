@@ -1,12 +1,13 @@
-// RemoteBackups: backups of the whole ring to a directory or an S3 bucket, restores from there, and schedules.
+// RemoteBackups: backups of the whole ring to a directory or an S3 bucket, restores from there or from a snapshot, and schedules.
 //
-// The nodes exchange no messages for this. A job is a catalog entry (backup_job.h); each node watches it, does its share and proposes
-// the result. So a job needs a majority, and it continues by itself when a node restarts.
+// A job is a catalog entry (backup_job.h); each node watches it, does its share and proposes the result. So a job needs a majority, and it
+// continues by itself when a node restarts. A restore's coordinator has the nodes copy and commit their files (core/snapshot/ring_snapshots.h).
 //
 // Always holds
 //   - a backup has every write that was acknowledged before it was started, or is marked incomplete
 //   - an incomplete backup never displaces a complete one
 //   - a restore changes nothing before every node has downloaded its share
+//   - a two-phase restore commits only after the catalog has stored that decision, so a cancelled one has restored nothing
 //   - no status, error or log line contains a credential or a key
 // On shard 0's executor.
 #pragma once
@@ -14,6 +15,8 @@
 #include "core/catalog/catalog_command.h"
 #include "core/env/periodic_task.h"
 #include "core/features/backup/backup_repository.h"
+#include "core/features/jobs/ring_jobs.h"
+#include "core/snapshot/ring_snapshots.h"
 
 namespace ringlet {
 
@@ -32,18 +35,24 @@ struct RemoteBackupStatus {
   std::vector<ScheduleStatus> schedules;
 };
 
-class RemoteBackups final : public Service {
+class RemoteBackups final : public NodeService, public JobSource {
  public:
   // `transfers` may block for minutes. It and the node outlive this.
   RemoteBackups(Node& node, EntryKinds kinds, OpenStore open, Executor& transfers);
   Task<Status> start() override;
   Task<void> stop() override;
   Task<Status> join() override;
+  Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override;
 
   // Checks the destination, starts a job and waits for its end. `wish` has its kind, target, request and flags. An error means that
   // the job did not start, or that this node is stopping; Errc::busy: another one is running.
   Task<Result<BackupOutcome>> run(BackupJob wish);
+  // The same for a snapshot, with the errors of RingSnapshots::restore(). Before format version 3 or without a majority the catalog stores
+  // no job: the restore then continues after a restart only if it was committing, and only its coordinator can cancel it.
+  Task<Result<RestoredRing>> restore_snapshot(RestoreRequest request);
   Task<Status> cancel();
+  void add_jobs(const RingRef& ring, std::vector<RingJob>& jobs) const override;
+  Task<Status> cancel_job(RingJob job) override;
   Task<Result<BackupListing>> list(BackupTarget target);
 
   // Creates the destination's schedule or changes it. A new schedule's first backup starts immediately.
@@ -55,6 +64,13 @@ class RemoteBackups final : public Service {
   std::vector<std::string> problems() const;  // of schedules that fail or are overdue
 
  private:
+  struct Entered {  // a request, which join() waits for
+    explicit Entered(TaskGroup& its_group) : group(its_group) { group.enter(); }
+    Entered(const Entered&) = delete;
+    ~Entered() { group.leave(); }
+    TaskGroup& group;
+  };
+
   enum class Use : uint8_t { read, write, job, repeated_download };
   using RepositoryWork = std::function<Task<Status>(BackupRepository&)>;
   using Plan = std::function<Result<std::vector<CatalogChange>>(const Schema&, const CatalogEntries&)>;
@@ -66,7 +82,12 @@ class RemoteBackups final : public Service {
   Task<Status> edit_job(const BackupJob& seen, const JobEdit& edit);
   Task<Status> finish(const BackupJob& seen, BackupOutcome outcome);
   Task<Status> prepare(BackupJob& job);
-  static Task<Status> check_wish(BackupJob& job, SchemaRef schema, BackupRepository& repository);
+  static Task<Status> check_wish(BackupJob& job, SchemaRef schema, RingRef ring, BackupRepository& repository);
+  Status check_can_start(const BackupJob& job) const;
+  Task<Status> start_job(const BackupJob& job);
+  Task<Result<BackupOutcome>> wait_for_outcome(const BackupJob& job);
+  Task<bool> has_majority();
+  JobNode progress_of(const BackupJob& job, const BackupWorker& worker) const;
   Timestamp trusted_now() const;
   bool is_down(const NodeId& node) const;
   bool leads() const;
@@ -87,6 +108,12 @@ class RemoteBackups final : public Service {
   Task<Status> conclude(const BackupJob& job);
   Task<Result<bool>> commit_backup(const BackupJob& job, BackupOutcome& outcome);  // true: it deleted a manifest
   Task<Result<bool>> prune(const BackupJob& job, BackupOutcome& outcome);
+  std::optional<BackupJob> coordinated(
+      const Uuid& job) const;  // unless it has ended, or another node has taken it over
+  Task<Status> decide_restore(BackupJob job, RestoreRequest request);
+  Task<Result<RestoredRing>> restore_on_ring(const BackupJob& job, RestoreRequest request);
+  Task<Status> commit_snapshot_restore(const BackupJob& job, BackupOutcome& outcome);
+  Task<bool> take_saved_tokens(const BackupJob& job, const BackupManifest& manifest);  // true: the nodes have them
   Task<Status> commit_restore(const BackupJob& job, BackupOutcome& outcome);
   Task<Result<bool>> commit_removal(const BackupJob& job, BackupOutcome& outcome);
 
@@ -101,6 +128,8 @@ class RemoteBackups final : public Service {
   std::atomic<bool> is_abandoned_{false};  // the node is stopping, or the job no longer needs what the worker does
   TransferProgress progress_;
   std::optional<std::string> snapshots_checked_for_;
+  // The full result of the last restore of a snapshot that this node has coordinated, for the request that waits for it.
+  std::optional<std::pair<Uuid, Result<RestoredRing>>> snapshot_result_;
 
   AgesBySchedule ages_;
   Instant aged_at_, ages_stored_at_;

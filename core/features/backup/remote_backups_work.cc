@@ -17,6 +17,7 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kBusyPause = seconds(1);
+constexpr int kTokenTriesMax = 60;
 constexpr int kBusyTriesMax = 600;  // while another snapshot or restore runs
 
 // Adapters that keep a repository's result, since with_repository() returns only a status.
@@ -60,6 +61,21 @@ size_t foreign_nodes(const BackupHead& head, const BackupJob& job) {
   return static_cast<size_t>(std::ranges::count_if(head.nodes, [&job](const NodeId& node) {
     return std::ranges::count(job.workers, node, &BackupWorker::node) == 0;
   }));
+}
+
+// A node that is restarting or busy causes these.
+bool is_worth_repeating(const Error& error) {
+  return is_conflict(error.code) || error.code == Errc::unavailable || error.code == Errc::cancelled ||
+         error.code == Errc::timeout;
+}
+
+void copy_report(const RestoreReport& report, BackupOutcome& outcome) {
+  outcome.kept = report.kept;
+  outcome.missing = report.missing;
+  outcome.notes = report.notes;
+  outcome.notes.insert(outcome.notes.end(), report.left_out.begin(), report.left_out.end());
+  for (const SnapshotTable& table : report.tables)
+    outcome.tables.push_back({table.keyspace, table.table, table.files, table.bytes, table.hidden_rows});
 }
 
 }  // namespace
@@ -146,7 +162,9 @@ Task<Status> RemoteBackups::conclude(const BackupJob& job) {
   if (job.kind == BackupKind::restore && !outcome.error.empty()) {
     outcome.error = "nothing was restored: " + outcome.error;
   } else if (job.kind == BackupKind::restore) {
-    if (const Status restored = co_await commit_restore(job, outcome); !restored) has_deleted = fail(restored.error());
+    const Status restored =
+        co_await (job.restores_snapshot() ? commit_snapshot_restore(job, outcome) : commit_restore(job, outcome));
+    if (!restored) has_deleted = fail(restored.error());
   }
   if (is_abandoned_) co_return Status{};
   if (!has_deleted) outcome.error += (outcome.error.empty() ? "" : "; ") + has_deleted.error().detail;
@@ -158,8 +176,10 @@ Task<Status> RemoteBackups::conclude(const BackupJob& job) {
       if (worker.state == BackupWorker::State::done) worker.state = BackupWorker::State::working;
   };
   while (true) {  // without a majority the outcome waits, so that a restore is not repeated
+    const auto current = coordinated(job.id);  // a restore may have reached its commit
+    if (!current) co_return Status{};
     const Status stored =
-        has_deleted.value_or(false) ? co_await edit_job(job, begin_cleaning) : co_await finish(job, outcome);
+        has_deleted.value_or(false) ? co_await edit_job(job, begin_cleaning) : co_await finish(*current, outcome);
     if (stored || !co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause)) co_return stored;
   }
 }
@@ -183,6 +203,8 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
     manifest.access = node_.catalog().schema()->access;
     manifest.entries = entries_to_back_up(kinds_, *node_.catalog().entries());
   }
+  if (const RingRef ring = co_await node_.catalog().ring(); ring && node_.catalog().format() >= kRingJobFormat)
+    save_ring(*ring, manifest);
   const RepositoryWork commit = [&](BackupRepository& repository) { return commit_unless_taken(repository, manifest); };
   CO_TRY_STATUS(co_await with_repository(job.target, Use::job, commit));
   if (head.corrupt_files > 0)
@@ -257,6 +279,79 @@ Task<Result<bool>> RemoteBackups::can_repair_instead(const BackupJob& job, const
   co_return true;
 }
 
+// A ring without tables has no rows to move, and the command applies only to the schema that it was planned with.
+Task<bool> RemoteBackups::take_saved_tokens(const BackupJob& job, const BackupManifest& manifest) {
+  for (int tries = 0; job.workers_match_parts && tries < kTokenTriesMax; ++tries) {
+    const SchemaRef schema = node_.catalog().schema();
+    const RingRef ring = co_await node_.catalog().ring();
+    auto changes = ring ? token_changes(manifest, job.nodes(), *ring) : std::nullopt;
+    if (changes && changes->empty()) co_return true;
+    if (!changes || !job.is_copying() || is_abandoned_ || has_user_tables(*schema)) break;
+    CatalogCommand command{schema->version, {}};
+    for (RingNode& node : *changes) command.changes.emplace_back(PutNode{std::move(node)});
+    if (co_await node_.catalog().propose(std::move(command)))
+      node_.env().log.info("backup", "the nodes have taken the tokens of those that wrote " + manifest.head.name);
+    else if (!co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause))
+      break;
+  }
+  co_return false;
+}
+
+std::optional<BackupJob> RemoteBackups::coordinated(const Uuid& job) const {
+  auto current = job_in(*node_.catalog().entries());
+  return current && current->id == job && current->coordinator == node_.info().host_id ? current : std::nullopt;
+}
+
+// This and a cancellation are commands of the catalog, so only one of them takes effect.
+Task<Status> RemoteBackups::decide_restore(BackupJob job, RestoreRequest request) {
+  const JobEdit commit = [&](BackupJob& current) {
+    if (current.coordinator != node_.info().host_id) return;
+    current.stage = BackupJob::Stage::commit;
+    current.request.of_ring = request.of_ring;
+    current.request.kept_as = request.kept_as;
+    current.request.to_all_replicas = request.to_all_replicas;
+  };
+  for (auto current = coordinated(job.id); current && !is_abandoned_; current = coordinated(job.id)) {
+    if (current->stage == BackupJob::Stage::commit && current->request.of_ring == request.of_ring) co_return Status{};
+    if (current->request.of_ring) break;  // an earlier attempt, whose proposal had timed out, is the one to commit
+    CO_TRY_STATUS(check_topology_allows_restore(node_, request.incomplete));
+    if (!co_await edit_job(*current, commit)) (void)co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause);
+  }
+  co_return fail(Errc::cancelled, "nothing was restored: the restore was cancelled");
+}
+
+// After a restart the ring may still be finishing this same restore, or the other nodes may not have been seen yet.
+Task<Result<RestoredRing>> RemoteBackups::restore_on_ring(const BackupJob& job, RestoreRequest request) {
+  std::optional<RestoreOwner> owner;
+  if (job.is_two_phase)
+    owner = {job.id, &is_abandoned_,
+             [this, job](RestoreRequest copied) { return decide_restore(job, std::move(copied)); }};
+  for (int tries = 1;; ++tries) {
+    Status ready;
+    if (const auto current = coordinated(job.id); current && current->request.of_ring) {
+      request.of_ring = current->request.of_ring;
+      request.kept_as = current->request.kept_as;
+      request.to_all_replicas = current->request.to_all_replicas;
+    } else if (owner) {
+      ready = check_topology_allows_restore(node_, request.incomplete);
+    }
+    Result<RestoredRing> restored = fail(Errc::busy, ready ? "" : ready.error().detail);
+    if (ready) restored = co_await node_.ring_snapshots().restore(request, owner);
+    if (restored || is_abandoned_ || !is_worth_repeating(restored.error()) || tries == kBusyTriesMax ||
+        !co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause))
+      co_return restored;
+  }
+}
+
+// The job ends without the nodes that are down. The coordinator has stored the request, and brings them to commit when they are back.
+Task<Status> RemoteBackups::commit_snapshot_restore(const BackupJob& job, BackupOutcome& outcome) {
+  const auto restored = co_await restore_on_ring(job, job.request);
+  if (!is_abandoned_ && coordinated(job.id)) snapshot_result_.emplace(job.id, restored);
+  if (!restored) co_return fail(restored.error());
+  copy_report(restored->report, outcome);
+  co_return check_restored_whole("snapshot", job.request, outcome.missing);
+}
+
 Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& outcome) {
   BackupManifest manifest;
   const RepositoryWork read = [&](BackupRepository& repository) {
@@ -271,16 +366,10 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
   RestoreRequest request = job.request;
   request.snapshot = job.snapshot_name();
   const bool is_other_ring = head.nodes.size() != job.workers.size() || foreign_nodes(head, job) > 0;
-  const bool repairs = is_other_ring && (co_await can_repair_instead(job, head)).value_or(false);
+  const bool has_same_tokens = is_other_ring && co_await take_saved_tokens(job, manifest);
+  const bool repairs = has_same_tokens || (is_other_ring && (co_await can_repair_instead(job, head)).value_or(false));
   request.to_all_replicas = is_other_ring && !repairs;
-  auto restored = co_await node_.ring_snapshots().restore(request);
-  // After a restart the ring may still be finishing this same restore, or the other nodes may not have been seen yet.
-  for (int tries = 1; !restored && (is_conflict(restored.error().code) || restored.error().code == Errc::unavailable) &&
-                      tries < kBusyTriesMax;
-       ++tries) {
-    if (!co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause)) break;
-    restored = co_await node_.ring_snapshots().restore(request);
-  }
+  auto restored = co_await restore_on_ring(job, request);
   if (!restored) {
     std::string& detail = restored.error().detail;  // the user knows the backup's name, not the local snapshot's
     if (const size_t at = detail.find("snapshot " + request.snapshot); at != std::string::npos)
@@ -292,10 +381,8 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
          co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause))
     continue;
 
-  outcome.kept = restored->report.kept;
-  outcome.missing = restored->report.missing;
+  copy_report(restored->report, outcome);
   outcome.missing.insert(outcome.missing.end(), job.outcome.missing.begin(), job.outcome.missing.end());
-  outcome.notes = restored->report.notes;
   for (const SnapshotTable& restored_table : restored->report.tables) {
     const TableRef table = node_.catalog().schema()->table(restored_table.id);
     if (!repairs || !table || node_.repairs() == nullptr) continue;
@@ -303,11 +390,8 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
       outcome.missing.push_back("rows of " + table->keyspace + "." + table->name +
                                 " on some replicas, until `ringlet repair` succeeds: " + compared.error().detail);
   }
-  for (const std::string& reason : restored->report.left_out) outcome.notes.push_back(reason);
   if (const uint64_t nodes = head.missing_nodes + outcome.counts.corrupt_files; nodes > 0)
     outcome.missing.push_back("the files of " + counted(nodes, "node") + " of the original ring");
-  for (const SnapshotTable& table : restored->report.tables)
-    outcome.tables.push_back({table.keyspace, table.table, table.files, table.bytes, table.hidden_rows});
   if (const size_t nodes = head.nodes.size() + head.missing_nodes;
       nodes != job.workers.size() && node_.catalog().schema()->keyspaces.size() > before->keyspaces.size())
     outcome.notes.push_back("the backup is of " + counted(nodes, "node") + " and this ring has " +

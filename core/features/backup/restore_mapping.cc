@@ -6,11 +6,43 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/data/own_telemetry.h"
 #include "core/replication/rules/placement.h"
 #include "core/snapshot/expired_rows.h"
 
 namespace ringlet {
 namespace {
+
+constexpr const char* kSavedRingEntry = "ring/nodes";  // Ring::encode()
+
+std::vector<RingNode> data_nodes(const Ring& ring) {
+  std::vector<RingNode> nodes(ring.nodes().begin(), ring.nodes().end());
+  std::erase_if(nodes, [](const RingNode& node) { return node.tokens.empty(); });
+  return nodes;
+}
+
+// In the order of the parts. Empty unless each data node of the saved ring has one.
+std::vector<RingNode> part_writers(const BackupManifest& backup) {
+  const auto entry = backup.entries.find(kSavedRingEntry);
+  const RingRef saved = entry == backup.entries.end() ? nullptr : Ring::decode(entry->second).value_or(nullptr);
+  if (!saved) return {};
+  std::vector<RingNode> rest = data_nodes(*saved), writers;
+  for (const NodeId& id : backup.head.nodes) {
+    const auto writer = std::ranges::find(rest, id, &RingNode::id);
+    if (writer == rest.end() || writer->is_moving()) return {};
+    writers.push_back(std::move(*writer));
+    rest.erase(writer);
+  }
+  return rest.empty() ? writers : std::vector<RingNode>{};
+}
+
+constexpr int kLikenessMax = 4;
+int likeness(const RingNode& a, const RingNode& b) {
+  if (a.id == b.id) return kLikenessMax;
+  if (a.tokens == b.tokens) return 3;
+  if (a.data_center != b.data_center) return 0;
+  return a.rack == b.rack ? 2 : 1;
+}
 
 // A grant on something that does not exist would apply to whatever gets that name later.
 bool resource_exists(std::string_view resource, const Schema& schema, const Access& backup) {
@@ -79,6 +111,51 @@ std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::ve
     assigned.push_back(chosen->first);
   }
   return assigned;
+}
+
+void save_ring(const Ring& ring, BackupManifest& backup) {
+  ByteWriter out(backup.entries[kSavedRingEntry]);
+  ring.encode(out);
+}
+
+std::vector<NodeId> match_nodes(const BackupManifest& backup, const Ring& ring) {
+  const std::vector<RingNode> writers = part_writers(backup);
+  std::vector<RingNode> unmatched = data_nodes(ring);
+  if (writers.size() != unmatched.size()) return {};
+  std::vector<NodeId> matched(writers.size());
+  std::vector<bool> is_matched(writers.size());
+  for (int wanted = kLikenessMax; wanted >= 0; --wanted)
+    for (size_t part = 0; part < writers.size(); ++part) {
+      const auto node =
+          std::ranges::find_if(unmatched, [&](const RingNode& one) { return likeness(writers[part], one) >= wanted; });
+      if (is_matched[part] || node == unmatched.end()) continue;
+      matched[part] = node->id;
+      is_matched[part] = true;
+      unmatched.erase(node);
+    }
+  MUST(unmatched.empty());
+  return matched;
+}
+
+std::optional<std::vector<RingNode>> token_changes(const BackupManifest& backup, const std::vector<NodeId>& nodes,
+                                                   const Ring& ring) {
+  const std::vector<RingNode> writers = part_writers(backup);
+  if (writers.size() != nodes.size() || data_nodes(ring).size() != nodes.size()) return std::nullopt;
+  std::vector<RingNode> changed;
+  for (size_t part = 0; part < nodes.size(); ++part) {
+    const auto index = ring.find(nodes[part]);
+    if (!index || ring.node(*index).tokens.empty() || ring.node(*index).is_moving()) return std::nullopt;
+    if (ring.node(*index).tokens != writers[part].tokens)
+      changed.emplace_back(ring.node(*index)).tokens = writers[part].tokens;
+  }
+  return changed;
+}
+
+bool has_user_tables(const Schema& schema) {
+  for (const auto& [keyspace_name, keyspace] : schema.keyspaces)
+    for (const auto& [name, table] : keyspace->tables)
+      if (!is_telemetry_table(*table)) return true;
+  return false;
 }
 
 void merge_schema(Schema& merged, const Schema& part) {

@@ -10,6 +10,17 @@ namespace ringlet {
 // The node that downloads each part: the one that wrote it if it is in the ring, else the one with the fewest parts.
 std::vector<NodeId> assign_parts(const std::vector<NodeId>& parts, const std::vector<NodeId>& ring);
 
+// From format version 3 on, a manifest has the ring among its entries. A ring of the same size that takes those tokens moves no row, so
+// disks of the same size are enough.
+void save_ring(const Ring& ring, BackupManifest& backup);
+// For each part, the data node of `ring` that is most like its writer. Empty unless the backup has its ring and the numbers are equal.
+std::vector<NodeId> match_nodes(const BackupManifest& backup, const Ring& ring);
+// The nodes whose tokens differ from those of their parts' writers, with those tokens. `nodes` is what match_nodes() returned. None if the
+// ring has gained or lost a data node since, or is changing.
+std::optional<std::vector<RingNode>> token_changes(const BackupManifest& backup, const std::vector<NodeId>& nodes,
+                                                   const Ring& ring);
+bool has_user_tables(const Schema& schema);  // otherwise tokens can change without streaming
+
 // Nodes take their snapshots at slightly different moments. Of two definitions of a table the newer one counts.
 void merge_schema(Schema& merged, const Schema& part);
 // Lowers each replication factor to `nodes`, and returns the keyspaces that changed.

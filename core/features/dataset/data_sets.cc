@@ -56,6 +56,7 @@ Task<Result<std::string>> DataSets::load(DataSetWish wish) {
     TRY(CatalogCommand command, plan_load(schema, wish, opened.manifest));
     const TableId set = data_set_id(wish.sha256);
     const TableRef known = schema.table(set);  // one that is in use keeps its source
+    if (!known) TRY_STATUS(check_can_start(node_, JobKind::load));
     if (!known || is_waiting(*known) || note_of(*known).value_or(DataSetNote{}).source == source.url)
       plan_source(*node_.catalog().entries(), set, source, command.changes);
     return command;
@@ -134,6 +135,38 @@ Task<std::vector<DataSetStatus>> DataSets::status() {
   co_return all;
 }
 
+void DataSets::add_jobs(const RingRef& ring, std::vector<RingJob>& jobs) const {
+  const NodeInfo& self = node_.info();
+  const SchemaRef schema = node_.catalog().schema();
+  const auto progress = [&](const Table& set, const NodeId& id, const std::string& address) -> JobNode {
+    if (!is_behind(set, ring, id)) return {id, address, "done", kJobDone};
+    const auto found = fetches_.find(set.id);
+    if (id != self.host_id || found == fetches_.end()) return {id, address};
+    const Fetch& fetch = *found->second;
+    return {id, address, "download", per_mille_of(fetch.bytes_done, fetch.bytes), fetch.problem};
+  };
+  for (const auto& [keyspace_name, keyspace] : schema->keyspaces)
+    for (const auto& [name, set] : keyspace->tables) {
+      if (!is_waiting(*set) || nodes_behind(*set, ring, self.host_id).empty()) continue;
+      RingJob job{set_name(set->id), JobKind::load, "the load of a data set into " + full_name(*set)};
+      if (!ring) job.nodes.push_back(progress(*set, self.host_id, self.address));
+      for (const RingNode& node : ring ? ring->nodes() : std::span<const RingNode>())
+        if (!node.tokens.empty()) job.nodes.push_back(progress(*set, node.id, node.address));
+      jobs.push_back(std::move(job));
+    }
+}
+
+Task<Status> DataSets::cancel_job(RingJob job) {
+  const Plan plan = [&job](const Schema& schema) -> Result<CatalogCommand> {
+    for (const auto& [keyspace_name, keyspace] : schema.keyspaces)
+      for (const auto& [name, set] : keyspace->tables)
+        if (is_waiting(*set) && set_name(set->id) == job.id)
+          return plan_remove(schema, keyspace_name, std::string(name_in_use(name)), job.id);
+    return fail(Errc::not_found, job.description + " has ended in the meantime");
+  };
+  co_return co_await propose(plan);
+}
+
 // --- fetching -----------------------------------------------------------------------------------------------------------
 
 void DataSets::start() {
@@ -176,8 +209,9 @@ Task<void> DataSets::keep() {
       continue;
     }
     Fetch& fetch = *fetches_[wanted->table->id];
+    fetch.is_removed = false;
     const Status brought = co_await bring(*wanted, ring, fetch);
-    if (brought || stopping_) continue;
+    if (brought || stopping_ || fetch.is_removed) continue;
     fetch.problem = brought.error().detail;
     fetch.wait = std::clamp(Duration{2 * fetch.wait.nanos}, kFirstWait, kLongestWait);
     fetch.next_try = node_.env().clock.now() + fetch.wait;
@@ -395,6 +429,7 @@ Task<Result<uint32_t>> DataSets::copy(ObjectStore& source, const DataSetFile& fi
   const std::string name = file.name();
   uint64_t at = 0;
   while (at < file.bytes) {
+    if (fetch.is_removed) co_return fail(Errc::cancelled, "the data set was removed");
     CO_TRY(const Bytes piece, co_await read_resuming(source, name, at, stream));
     if (piece.empty() || at + piece.size() > file.bytes) break;
     CO_TRY_STATUS(to->write_now(at, piece));

@@ -25,6 +25,7 @@
 #include "core/env/task_group.h"
 #include "core/features/dataset/data_set_entries.h"
 #include "core/features/dataset/data_set_plan.h"
+#include "core/features/jobs/ring_jobs.h"
 #include "core/features/stores/object_store.h"
 #include "core/storage/metadata/local_store.h"
 
@@ -41,7 +42,7 @@ struct DataSetStatus {
   std::vector<std::string> behind;                                // nodes that lack some of it
 };
 
-class DataSets {
+class DataSets final : public JobSource {
  public:
   // The node outlives it.
   DataSets(Node& node, OpenStore open) : node_(node), open_(std::move(open)) {}
@@ -64,9 +65,14 @@ class DataSets {
   // Reads all files of a set, and fetches those again that are damaged: returns how many.
   Task<Result<uint64_t>> mend(TableRef set);
 
+  // A load is a job until every node has its part. Cancelling it removes the set.
+  void add_jobs(const RingRef& ring, std::vector<RingJob>& jobs) const override;
+  Task<Status> cancel_job(RingJob job) override;
+
  private:
   struct Fetch {  // of one set
     std::atomic<uint64_t> files = 0, files_done = 0, bytes = 0, bytes_done = 0;
+    std::atomic<bool> is_removed = false;  // the file that is being fetched is no longer needed
     std::string problem;
     Instant next_try{};
     Duration wait{};

@@ -109,6 +109,8 @@ Task<void> DataSets::keep_following() {
   };
   while (!stopping_) {
     co_await changed_.wait_until(node_.env().clock.now() + kFollowStepEvery);
+    for (const auto& [set, fetch] : fetches_)
+      if (!node_.catalog().schema()->table(set)) fetch->is_removed = true;
     if (stopping_ || (!node_.is_alone() && !node_.catalog().leads())) continue;
     (void)co_await propose(clean_up);
     const CatalogEntriesRef entries = node_.catalog().entries();

@@ -7,6 +7,7 @@ import pathlib
 import socket
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from answers import until  # noqa: E402
@@ -131,11 +132,20 @@ def killed_while_loading():
                 loading.start()
                 until("it loads", lambda: "loading" in done(ringlet("dataset", "status", *admin)).out)
                 refused(ringlet("dataset", "switch", "shop.prices", *admin), "still loading")
+                job = json.loads(done(ringlet("job", "--json", *admin)).out)["jobs"][0]
+                assert job["kind"] == "load" and "into shop.prices" in done(ringlet("job", *admin)).out
+                refused(ringlet("restore", "monday", *admin), f"`ringlet job cancel {job['id']}`")
+                refused(ringlet("job", "cancel", "nothing", *admin), "no job nothing is running")
                 node.kill()
                 loading.join()
             with node:
                 name = json.loads(done(ringlet("dataset", "status", "--json", *admin)).out)["sets"][1]["name"]
                 done(ringlet("dataset", "remove", "shop.prices", name, *admin))
+                with ThreadPoolExecutor() as pool:
+                    again = pool.submit(ringlet, "dataset", "load", "shop.prices", source, "--rate", "10K", *admin)
+                    until("it loads again", lambda: name in done(ringlet("job", *admin)).out)
+                    assert "cancelled the load" in done(ringlet("job", "cancel", name, *admin)).out
+                assert again.result().code == 1
                 done(ringlet("dataset", "load", "shop.prices", source, "--switch", *admin))
                 assert "item7" in done(node.cql("SELECT * FROM shop.prices WHERE item = 'item7'")).out
                 done(ringlet("dataset", "rollback", "shop.prices", *admin))

@@ -92,6 +92,16 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(to_hex(encode_backup_job(with_time)), to_hex(encode_backup_job(job)) + "0a");
     CHECK_EQ(decode_backup_job(encode_backup_job(with_time)).value().request.until, Timestamp{5});
     CHECK_FALSE(decode_backup_job(encode_backup_job(job)).value().request.until.has_value());
+    BackupJob decided = with_time;
+    decided.kind = BackupKind::restore;
+    const std::string fields = to_hex(encode_backup_job(decided)).substr(2);
+    decided.is_two_phase = decided.workers_match_parts = decided.request.backups = true;
+    decided.request.kept_as = "k";
+    decided.request.of_ring = Uuid{{0, 0, 0, 0, 0, 0, 0x10}};
+    const Bytes second_version = encode_backup_job(decided);
+    CHECK_EQ(to_hex(second_version),
+             "02" + fields.substr(0, fields.size() - 2) + "39016b000000000000100000000000000000000a");
+    CHECK_EQ(encode_backup_job(decode_backup_job(second_version).value()), second_version);
     CHECK_EQ(to_hex(encode_backup_schedule(schedule)), "0101730000000000000000003c0700020a00000000");
     CHECK_EQ(to_hex(encode_follow(follow)), "01016b0174022f7500000000000178003c00000000000000000000000000000000000000");
     CHECK(decode_backup_part(encode_backup_part(part, test_key(), test_random()), test_key()));
@@ -110,6 +120,25 @@ TEST_SUITE("remote_backup") {
     CHECK_FALSE(decode_backup_manifest(encode_backup_manifest(manifest, {}, test_random()), test_key()));
     manifest.head.name = "../../metadata.db";
     CHECK_FALSE(decode_backup_head(encode_backup_manifest(manifest, {}, test_random())));
+  }
+
+  TEST_CASE("a ring of the same size takes the tokens of the backup's nodes, rack by rack") {
+    const auto node = [](uint8_t id, const char* rack) {
+      return RingNode{.id = NodeId{{id}}, .address = std::to_string(id), .rack = rack, .tokens = {Token{id}}};
+    };
+    const auto ring = [](std::vector<RingNode> nodes) { return Ring::make(RingVersion{1}, std::move(nodes)).value(); };
+    BackupManifest backup{.head = {.nodes = {NodeId{{1}}, NodeId{{2}}, NodeId{{3}}}}};
+    const RingRef spare = ring({node(3, "a"), node(4, "b"), node(5, "a")});
+    CHECK(match_nodes(backup, *spare).empty());  // as in a backup of an earlier release
+    save_ring(*ring({node(1, "a"), node(2, "b"), node(3, "a")}), backup);
+    const std::vector<NodeId> matched = match_nodes(backup, *spare);
+    CHECK((matched == std::vector{NodeId{{5}}, NodeId{{4}}, NodeId{{3}}}));
+    const auto changes = token_changes(backup, matched, *spare).value();
+    REQUIRE_EQ(changes.size(), 2);
+    CHECK((changes.front().id == NodeId{{5}} && changes.front().tokens == std::vector{Token{1}}));
+    const RingRef smaller = ring({node(4, "b"), node(5, "a")});
+    CHECK(match_nodes(backup, *smaller).empty());
+    CHECK_FALSE(token_changes(backup, matched, *smaller));
   }
 
   TEST_CASE("pruning counts only the schedule's own complete backups") {
