@@ -215,7 +215,7 @@ Status Connection::handle(const Packet& packet) {
     encode_ack(PacketType::pubcomp, version_, id, Reason::success, output_);
   } else {
     TRY(const Subscription subscription, decode_subscription(packet, version_));
-    encode_no_subscription(packet.type, version_, subscription, output_);
+    encode_subscription_ack(packet.type, version_, subscription, output_);
   }
   return {};
 }

@@ -252,13 +252,13 @@ void encode_ack(PacketType type, uint8_t version, uint16_t id, Reason reason, By
   encode(type, {body, version == 5 && reason != Reason::success ? size_t{3} : size_t{2}}, out);
 }
 
-void encode_no_subscription(PacketType request, uint8_t version, Subscription subscription, Bytes& out) {
+void encode_subscription_ack(PacketType request, uint8_t version, Subscription subscription, Bytes& out) {
   const bool subscribes = request == PacketType::subscribe;
   Bytes body;
   ByteWriter(body).big(subscription.id);
   if (version == 5) body.push_back('\0');
   if (subscribes || version == 5)
-    body.append(subscription.filters, static_cast<char>(subscribes ? Reason::unspecified : Reason::no_subscription));
+    body.append(subscription.filters, static_cast<char>(subscribes ? Reason::success : Reason::no_subscription));
   encode(subscribes ? PacketType::suback : PacketType::unsuback, body, out);
 }
 

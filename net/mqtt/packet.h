@@ -105,7 +105,8 @@ Result<Subscription> decode_subscription(const Packet& packet, uint8_t version);
 // These append to `out`.
 void encode_connack(uint8_t version, Reason reason, bool has_session, BytesView assigned_id, Bytes& out);
 void encode_ack(PacketType type, uint8_t version, uint16_t id, Reason reason, Bytes& out);  // PUBACK, PUBREC or PUBCOMP
-void encode_no_subscription(PacketType request, uint8_t version, Subscription subscription, Bytes& out);
+// Grants each filter of a SUBSCRIBE at QoS 0, because some clients exit if one is refused.
+void encode_subscription_ack(PacketType request, uint8_t version, Subscription subscription, Bytes& out);
 void encode_pingresp(Bytes& out);
 void encode_disconnect(uint8_t version, Reason reason, Bytes& out);  // nothing before version 5
 

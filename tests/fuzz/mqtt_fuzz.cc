@@ -26,7 +26,7 @@ Status decode(const Packet& packet, uint8_t& version, std::vector<ingest::Messag
     TRY_STATUS(decode_release(packet));
   } else if (packet.type == PacketType::subscribe || packet.type == PacketType::unsubscribe) {
     TRY(const Subscription subscription, decode_subscription(packet, version));
-    encode_no_subscription(packet.type, version, subscription, responses);
+    encode_subscription_ack(packet.type, version, subscription, responses);
   }
   return {};
 }

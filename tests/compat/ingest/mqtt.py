@@ -159,14 +159,14 @@ def rejected_messages():
 
 @test
 def order_of_acknowledgements():
-    """Acknowledgements keep the order of arrival across shards and rejections, and subscriptions are declined."""
+    """Acknowledgements keep the order of arrival across shards and rejections, and subscriptions are granted."""
     with Server("--shards", 2) as node, RawClient(node) as client:
         node.mqtt(*RULE)
         numbers = range(1, 3001)
         client.send(b"".join(mqtt_publish(f"plant/a/{i % 50}", b"1" if i % 7 else b"bad", 1, i) for i in numbers))
         assert [client.receive() for _ in numbers] == [b"\x40\x02" + i.to_bytes(2, "big") for i in numbers]
         client.send(mqtt_packet(0x82, b"\x00\x05" + mqtt_string("#") + b"\x01") + mqtt_packet(0xA2, b"\x00\x06" + mqtt_string("#")) + b"\xc0\x00")
-        assert [client.receive() for _ in range(3)] == [b"\x90\x03\x00\x05\x80", b"\xb0\x02\x00\x06", b"\xd0\x00"]
+        assert [client.receive() for _ in range(3)] == [b"\x90\x03\x00\x05\x00", b"\xb0\x02\x00\x06", b"\xd0\x00"]
         assert count(node, "plant.readings") == sum(1 for i in numbers if i % 7)
 
 

@@ -57,7 +57,7 @@ TEST_SUITE("mqtt packets") {
     out.clear();
     encode_connack(5, Reason::success, true, "i", out);
     encode_ack(PacketType::pubrec, 5, 258, Reason::bad_payload, out);
-    encode_no_subscription(PacketType::unsubscribe, 5, {1, 2}, out);
+    encode_subscription_ack(PacketType::unsubscribe, 5, {1, 2}, out);
     encode_disconnect(5, Reason::taken_over, out);
     CHECK_EQ(to_hex(out), "200f01000c2101002700040000120001695003010299b0050001001111e0018e");
   }
