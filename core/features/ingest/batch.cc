@@ -316,7 +316,7 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   } else if (is_missing_value(value, *column->type)) {
     return {};
   } else {
-    TRY(const Bytes bytes, convert(value, *column, use.layout.is_standard));
+    TRY(const Bytes bytes, convert(value, *column));
     kept = keep(bytes);
   }
   if (column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering) {

@@ -50,13 +50,11 @@ std::string_view without_zero_fraction(std::string_view number) {
   return is_whole ? number.substr(0, point) : number;
 }
 
-bool takes(TypeKind column, const Value& value, bool is_strict) {
+bool takes(TypeKind column, const Value& value) {
   switch (value.kind) {
     case Kind::real:
     case Kind::integer:
     case Kind::unsigned_integer:
-      if (is_strict && (column == TypeKind::double_ || column == TypeKind::bigint || column == TypeKind::varint))
-        return column == natural_type(value);
       return is_number(column) || (column == TypeKind::timestamp && value.kind != Kind::real);
     case Kind::boolean:
       return column == TypeKind::boolean;
@@ -149,10 +147,10 @@ Result<Bytes> from_member(const Type& type, const JsonValue& json) {
   return *std::move(bytes);
 }
 
-Result<Bytes> bytes_of(const Value& value, const Type& type, bool is_strict) {
+Result<Bytes> bytes_of(const Value& value, const Type& type) {
   if (type.is_multi_cell()) return fail(Errc::invalid, "a collection or user type must be frozen to take points");
   if (value.kind == Kind::json) return from_member(type, *value.json);
-  if (!takes(type.kind, value, is_strict))
+  if (!takes(type.kind, value))
     return fail(Errc::invalid, "the value is a " + to_cql(*native_type(natural_type(value))));
   if (type.kind == TypeKind::blob) return Bytes(value.text);
   return from_text(type, value.text);
@@ -207,8 +205,8 @@ TypeKind natural_type(const Value& value) {
   return is_scalar ? type_of_text(value.json->text) : TypeKind::text;
 }
 
-Result<Bytes> convert(const Value& value, const Column& column, bool is_strict) {
-  Result<Bytes> bytes = bytes_of(value, *column.type, is_strict);
+Result<Bytes> convert(const Value& value, const Column& column) {
+  Result<Bytes> bytes = bytes_of(value, *column.type);
   if (bytes)
     if (Status valid = validate(*column.type, *bytes); !valid) bytes = fail(std::move(valid).error());
   if (bytes) return bytes;

@@ -21,7 +21,7 @@ bool is_missing_value(const Value& value, const Type& type);
 // "1.5e3" becomes "1500". Any other text, and a number whose exponent is beyond that of a double, is returned as it is.
 std::string without_exponent(std::string_view text);
 
-// `is_strict`: double, bigint and varint columns each take only their own kind of number, as in InfluxDB. Errc::invalid.
-Result<Bytes> convert(const Value& value, const Column& column, bool is_strict);
+// A number fits any numeric column that can hold it. Errc::invalid.
+Result<Bytes> convert(const Value& value, const Column& column);
 
 }  // namespace ringlet::ingest

@@ -97,7 +97,7 @@ TEST_SUITE("ingest batches") {
   TEST_CASE("one statement creates a table, one adds all new columns, and a rejected line adds none") {
     BatchRun run;
     run.store("m,t=1 v=1 1\nm v=2,w=2 2");
-    run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=1i 5");
+    run.store("m x\"=1 3\nm,u=1 v=1 4\nm y=1,v=true 5");
     const std::vector<std::string> expected = {
         R"(CREATE TABLE IF NOT EXISTS k.m (series text, time timestamp, nanos int, t text STATIC, )"
         R"(v double, w double, PRIMARY KEY ((series), time, nanos)) )"
@@ -105,6 +105,16 @@ TEST_SUITE("ingest batches") {
         R"(ALTER TABLE k.m ADD IF NOT EXISTS ("x""" double, u text STATIC))"};
     CHECK_EQ(run.statements, expected);
     CHECK_EQ(run.rejected, 1);
+  }
+  TEST_CASE("a number fits a numeric column that another kind of number created, if that can hold it") {
+    BatchRun run;
+    run.store("m v=1.5 1\nn count=1i 1");
+    run.store("m v=2i 2\nm v=3u 3\nn count=4 2\nn count=5.0 3\nn count=6u 4");
+    CHECK_EQ(run.rejected, 0);
+    CHECK_EQ(run.cells.at("-/2/v"), 2);
+    CHECK_EQ(std::bit_cast<int64_t>(run.cells.at("-/3/count")), 5);
+    run.store("m v=9007199254740993i 4\nn count=1.5 5\nn count=18446744073709551615u 6");
+    CHECK_EQ(run.rejected, 3);
   }
   TEST_CASE("a refused change of the schema rejects only the lines that need it") {
     BatchRun run;

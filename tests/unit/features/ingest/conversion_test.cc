@@ -14,7 +14,7 @@ std::string stored_as(const std::string& type, const Value& value) {
   const SchemaRef schema = with_statement(*with_type, "CREATE TABLE k.t (p int PRIMARY KEY, v " + type + ")");
   const Column& column = *schema->table("k", "t")->find("v");
   if (is_missing_value(value, *column.type)) return "null";
-  const Result<Bytes> bytes = convert(value, column, false);
+  const Result<Bytes> bytes = convert(value, column);
   return bytes ? to_json(*column.type, *bytes) : "rejected";
 }
 
