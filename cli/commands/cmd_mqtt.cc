@@ -15,28 +15,60 @@ namespace {
 struct MqttWork {
   AdminOptions admin;
   std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
-              consistency;
+              consistency, time_zone;
+  bool flatten = false, no_flatten = false;
 };
 
-Result<std::string> ask(const MqttWork& work) {
-  const std::string path = "/api/v1/mqtt";
-  if (work.action == "list") return ask_admin(work.admin.address, "GET", path);
-  if (work.action == "rejected") return ask_admin(work.admin.address, "GET", path + "/rejected");
+Json settings_of(const MqttWork& work) {
   const auto [keyspace, table] = split_name(work.table.empty() ? work.keyspace : work.table);
   using Member = std::pair<const char*, const std::string*>;
   Json body = Json::object();
   for (const auto& [name, value] :
        {Member{"filter", &work.filter}, Member{"keyspace", &keyspace}, Member{"table", &table},
         Member{"format", &work.format}, Member{"column", &work.column}, Member{"time_member", &work.time_member},
-        Member{"time_unit", &work.time_unit}, Member{"unknown_members", &work.unknown_members},
-        Member{"consistency", &work.consistency}})
+        Member{"time_unit", &work.time_unit}, Member{"time_zone", &work.time_zone},
+        Member{"unknown_members", &work.unknown_members}, Member{"consistency", &work.consistency}})
     if (!value->empty()) body[name] = *value;
-  return ask_admin(work.admin.address, work.action == "add" ? "POST" : "DELETE", path,
-                   body.dump(-1, ' ', false, Json::error_handler_t::replace));
+  if (work.flatten || work.no_flatten) body["flatten"] = work.flatten;
+  return body;
+}
+
+Result<std::string> ask(const MqttWork& work) {
+  const std::string path = "/api/v1/mqtt";
+  if (work.action == "list") return ask_admin(work.admin.address, "GET", path);
+  if (work.action == "rejected") return ask_admin(work.admin.address, "GET", path + "/rejected");
+  // An older node would ignore the settings that it does not know, and store other columns.
+  if (work.action == "add" && (work.flatten || !work.time_zone.empty())) {
+    TRY(const std::string rules, ask_admin(work.admin.address, "GET", path));
+    if (!Json::parse(rules, nullptr, false).contains("skipped_members"))
+      return fail(Errc::invalid, "the node's release has neither --flatten nor --time-zone: upgrade it first");
+  }
+  return ask_admin(work.admin.address, work.action == "remove" ? "DELETE" : "POST",
+                   work.action == "set" ? path + "/change" : path,
+                   settings_of(work).dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
 std::string text_of(const Json& json, const char* name) { return printable(json.at(name).get<std::string>()); }
 uint64_t count_of(const Json& json, const char* name) { return json.at(name).get<uint64_t>(); }
+
+std::string shell_quoted(std::string_view text) {
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? "'\\''" : std::string(1, c);
+  return quoted + "'";
+}
+
+std::string notes_on(const Json& rule) {
+  const std::string filter = text_of(rule, "filter");
+  std::string text;
+  if (rule.value("stores_objects_as_text", false))
+    text += filter + " stores nested objects as text. For a column per value, run: ringlet mqtt set " +
+            shell_quoted(filter) + " --flatten\n";
+  if (const auto skipped = rule.value("skipped_members", uint64_t{0}); skipped > 0)
+    text += filter + " skipped " + counted(skipped, "member") + ": `ringlet mqtt rejected` shows why\n";
+  if (const auto repeats = rule.value("repeats", uint64_t{0}); repeats > 0)
+    text += filter + " skipped " + counted(repeats, "retained message") + " that a bridge repeated\n";
+  return text;
+}
 
 void print_rules(const Json& json) {
   std::vector<std::vector<std::string>> rows;
@@ -44,11 +76,12 @@ void print_rules(const Json& json) {
     rows.push_back(
         {text_of(rule, "filter"),
          text_of(rule, "keyspace") + "." + (rule.at("table").is_null() ? "MEASUREMENT" : text_of(rule, "table")),
-         text_of(rule, "format"), grouped(count_of(rule, "stored")), grouped(count_of(rule, "rejected")),
-         text_of(rule, "consistency")});
+         text_of(rule, "format") + (rule.value("flatten", false) ? ", flattened" : ""),
+         grouped(count_of(rule, "stored")), grouped(count_of(rule, "rejected")), text_of(rule, "consistency")});
   std::string text = json.value("created", false) ? "created the table\n" : "";
   text += rows.empty() ? "there are no MQTT rules\n"
                        : text_table({"filter", "table", "format", "stored", "rejected", "consistency"}, rows);
+  for (const Json& rule : json.at("rules")) text += notes_on(rule);
   if (json.at("port").is_null())
     text += "this node does not listen for MQTT: start it with --mqtt-port 1883\n";
   else
@@ -69,9 +102,11 @@ void print_rejected(const Json& json) {
 }
 
 Status check(const MqttWork& work) {
-  if ((work.action == "add" || work.action == "remove") && work.filter.empty())
+  if ((work.action == "add" || work.action == "set" || work.action == "remove") && work.filter.empty())
     return fail(Errc::config, "a topic filter is required, such as 'plant/{site}/{sensor}'");
-  if (work.action != "add") return {};
+  if (work.action == "set" && settings_of(work).size() == 1)
+    return fail(Errc::config, "specify what to change, such as --flatten");
+  if (work.action != "add" && (work.action != "set" || (work.table.empty() && work.keyspace.empty()))) return {};
   const auto [keyspace, table] = split_name(work.table);
   if (work.keyspace.empty() ? keyspace.empty() || table.empty() : !work.table.empty() || work.keyspace.contains('.'))
     return fail(Errc::config, "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE");
@@ -86,48 +121,56 @@ void add_mqtt(CommandLine& line) {
   command
       ->add_option("action", &work->action,
                    "list: list the rules; add: add a rule for the whole ring, creating its table if it is missing; "
+                   "set: change the given settings of a rule; "
                    "remove: remove a rule, leaving its table; rejected: show the last messages that this node rejected")
       ->preset("list")
-      ->one_of({"list", "add", "remove", "rejected"});
+      ->one_of({"list", "add", "set", "remove", "rejected"});
   command
       ->add_option("filter", &work->filter,
-                   "for add and remove: the topics; a level is literal, {column}, + or a final #")
+                   "for add, set and remove: the topics; a level is literal, {column}, + or a final #")
       ->type_name("FILTER");
-  command->add_option("--table", &work->table, "for add: the table for the messages")->type_name("KEYSPACE.TABLE");
+  command->add_option("--table", &work->table, "the table for the messages")->type_name("KEYSPACE.TABLE");
   command
       ->add_option("--keyspace", &work->keyspace,
-                   "for add, instead of --table: payloads are line protocol, and each measurement is a table here")
+                   "instead of --table: payloads are line protocol, and each measurement is a table here")
       ->type_name("KEYSPACE");
-  command->add_option("--format", &work->format, "for add: what payloads are (default: auto)")
+  command->add_option("--format", &work->format, "what payloads are (default: auto)")
       ->type_name("FORMAT")
       ->one_of({"auto", "value", "json", "line"});
   command
       ->add_option("--column", &work->column,
-                   "for add: the column for a bare value (default: the only regular column, or value)")
+                   "the column for a bare value (default: the only regular column, or value)")
       ->type_name("COLUMN");
+  const Argument* flatten = command->add_flag(
+      "--flatten", work->flatten, "give each leaf of nested JSON a column, named by its path joined with _");
+  command->add_flag("--no-flatten", work->no_flatten, "for set: store nested JSON as text again")->excludes(flatten);
   command
-      ->add_option("--time-member", &work->time_member, "for add: the JSON member that holds the time (default: time)")
+      ->add_option("--time-zone", &work->time_zone,
+                   "the zone of times that name none, such as Europe/Berlin (default: UTC)")
+      ->type_name("ZONE");
+  command->add_option("--time-member", &work->time_member, "the JSON member that holds the time (default: time)")
       ->type_name("NAME");
   command
-      ->add_option("--time-unit", &work->time_unit,
-                   "for add: what a time counts since 1970 (default: auto, by its magnitude)")
+      ->add_option("--time-unit", &work->time_unit, "what a time counts since 1970 (default: auto, by its magnitude)")
       ->type_name("UNIT")
       ->one_of({"auto", "s", "ms", "us", "ns"});
   command
-      ->add_option(
-          "--unknown-members", &work->unknown_members,
-          "for add: what to do with JSON members that have no column (default: add for a new table, otherwise reject)")
+      ->add_option("--unknown-members", &work->unknown_members,
+                   "what to do with JSON members that have no column (default: add for a new table or with --flatten, "
+                   "otherwise reject)")
       ->type_name("WHAT")
       ->one_of({"reject", "ignore", "add"});
   command
       ->add_option("--consistency", &work->consistency,
-                   "for add: replicas that store a message before it is acknowledged (default: one)")
+                   "replicas that store a message before it is acknowledged (default: one)")
       ->type_name("LEVEL")
       ->one_of({"one", "quorum", "all"});
   add_admin_options(*command, work->admin);
-  command->add_examples({{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",
-                          "store what is published to topics such as plant/north/temperature"},
-                         {"ringlet mqtt rejected", "show why messages were not stored"}});
+  command->add_examples(
+      {{"ringlet mqtt add 'plant/{site}/{sensor}' --table plant.readings",
+        "store what is published to topics such as plant/north/temperature"},
+       {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
+       {"ringlet mqtt rejected", "show why messages were not stored"}});
   command->checks([work] { return check(*work); });
   command->runs([work] {
     return print_answer(ask(*work), work->admin.json, work->action == "rejected" ? print_rejected : print_rules);

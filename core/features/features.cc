@@ -42,6 +42,15 @@ std::vector<std::pair<std::string, std::string>> rollup_gaps(const Rollups& roll
   return gaps;
 }
 
+HealthFacts::Rejections recent_rejections(ingest::Ingest& points, Instant now) {
+  HealthFacts::Rejections rejections;
+  for (ingest::RejectionCause& cause : points.recent_rejections().causes(now)) {
+    rejections.causes.emplace_back(std::move(cause.what), std::move(cause.fix));
+    rejections.are_all_unwanted &= cause.is_unwanted;
+  }
+  return rejections;
+}
+
 Task<Status> start_uplinks(Node& node, UplinkDialer dialer) {
   if (dialer) co_await node.service<Uplinks>().begin(std::move(dialer));
   co_return Status{};
@@ -109,6 +118,7 @@ void add_services(Node& node, ServiceOptions options) {
 
   auto& points = node.add_service(std::make_unique<ingest::Ingest>(node));
   node.add_service(std::make_unique<ingest::MqttIngest>(node, points));
+  health.watch_rejections([&node, &points] { return recent_rejections(points, node.env().clock.now()); });
 
   node.services().add_steps(
       {.start = [&node, dialer = std::move(options.dial_uplink)] { return start_uplinks(node, dialer); }});

@@ -52,6 +52,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"POST", "/api/v1/tokens", "create the API token"},
                             {"DELETE", "/api/v1/tokens", "revoke the API token"},
                             {"POST", "/api/v1/mqtt", "add an MQTT rule"},
+                            {"POST", "/api/v1/mqtt/change", "change an MQTT rule"},
                             {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
                             {"POST", "/api/v1/uplinks", "add the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};

@@ -72,6 +72,9 @@ constexpr Metric kIngest[] = {
     {"ringlet_mqtt_rejected_messages_total", "counter", "",
      "MQTT messages that were not stored. `ringlet mqtt rejected` shows the last ones.",
      [](Samples& m) { m.add(m.node.service<ingest::MqttIngest>().counts().rejected); }},
+    {"ringlet_mqtt_skipped_members_total", "counter", "",
+     "JSON members that were skipped, while the rest of their message was stored.",
+     [](Samples& m) { m.add(m.node.service<ingest::MqttIngest>().counts().skipped_members); }},
 };
 
 constexpr Metric kProcess[] = {

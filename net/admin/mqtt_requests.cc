@@ -43,39 +43,40 @@ Result<std::optional<int64_t>> choice_of(const Json& json, const char* member, C
   return fail(Errc::invalid, std::string("\"") + member + "\" must be one of " + names);
 }
 
-struct NewRule {
-  MqttRule rule;
-  std::optional<ingest::UnknownNames> unknown;
-};
+constexpr const char* kChangePath = "/api/v1/mqtt/change";
 
-Result<NewRule> rule_in(const std::string& body) {
+Result<ingest::RuleChange> change_in(const std::string& body) {
   TRY(const Json json, parse_body(body));
-  NewRule wanted;
-  MqttRule& rule = wanted.rule;
+  ingest::RuleChange change;
   using Text = std::pair<const char*, std::string*>;
-  for (const auto& [member, text] :
-       {Text{"filter", &rule.filter}, Text{"keyspace", &rule.keyspace}, Text{"table", &rule.table},
-        Text{"column", &rule.column}, Text{"time_member", &rule.time_member}}) {
-    TRY(std::string given, string_of(json, member));
-    if (!given.empty()) *text = std::move(given);
+  for (const auto& [member, text] : {Text{"filter", &change.filter}, Text{"keyspace", &change.keyspace},
+                                     Text{"table", &change.table}, Text{"column", &change.column},
+                                     Text{"time_member", &change.time_member}, Text{"time_zone", &change.time_zone}}) {
+    TRY(*text, string_of(json, member));
   }
   TRY(const auto format, choice_of(json, "format", kFormats));
   TRY(const auto unknown, choice_of(json, "unknown_members", kUnknownMembers));
-  TRY(const auto unit, choice_of(json, "time_unit", kTimeUnits));
+  TRY(change.time_unit_ns, choice_of(json, "time_unit", kTimeUnits));
   TRY(const auto level, choice_of(json, "consistency", kLevels));
-  if (format) rule.format = static_cast<ingest::PayloadFormat>(*format);
-  if (unknown) wanted.unknown = static_cast<ingest::UnknownNames>(*unknown);
-  if (unit) rule.time_unit_ns = *unit;
-  if (level) rule.level = static_cast<Consistency>(*level);
-  return wanted;
+  TRY(change.flatten, flag_of(json, "flatten"));
+  if (format) change.format = static_cast<ingest::PayloadFormat>(*format);
+  if (unknown) change.unknown = static_cast<ingest::UnknownNames>(*unknown);
+  if (level) change.level = static_cast<Consistency>(*level);
+  return change;
+}
+
+void add_counts(const ingest::MessageCounts& counts, Json& json) {
+  json["stored"] = counts.stored;
+  json["rejected"] = counts.rejected;
+  json["skipped_members"] = counts.skipped_members;
+  json["repeats"] = counts.repeats;
 }
 
 std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
   Json json = Json::object();
   json["port"] = mqtt.listener().port ? Json(*mqtt.listener().port) : Json();
   json["connections"] = mqtt.listener().connections;
-  json["stored"] = mqtt.counts().stored;
-  json["rejected"] = mqtt.counts().rejected;
+  add_counts(mqtt.counts(), json);
   Json& list = json["rules"] = Json::array();
   const ingest::MqttIngest::Rules rules = mqtt.rules();
   for (const MqttRule& rule : *rules) {
@@ -89,25 +90,30 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
     one["time_unit"] = name_of(kTimeUnits, rule.time_unit_ns);
     one["unknown_members"] = name_of(kUnknownMembers, static_cast<int64_t>(rule.unknown));
     one["consistency"] = name_of(kLevels, static_cast<int64_t>(rule.level));
-    one["stored"] = mqtt.counts_of(rule).stored;
-    one["rejected"] = mqtt.counts_of(rule).rejected;
+    one["flatten"] = rule.flatten;
+    one["time_zone"] = rule.time_zone.empty() ? "UTC" : rule.time_zone;
+    add_counts(mqtt.counts_of(rule), one);
+    one["stores_objects_as_text"] = !rule.flatten && mqtt.counts_of(rule).has_objects_as_text;
   }
   if (created) json["created"] = *created;
   return dump(json);
 }
 
 Task<Response> change_rules(const Request& request, const Identity& who, ingest::MqttIngest& mqtt) {
-  auto wanted = rule_in(request.body);
+  auto wanted = change_in(request.body);
   if (!wanted) co_return refuse(wanted.error());
   std::optional<bool> created;
   if (request.method == "POST") {
     const ingest::Writer administrator{who, host_of(request.peer)};
-    const auto added = co_await mqtt.add_rule(std::move(wanted->rule), wanted->unknown, administrator);
-    if (!added) co_return refuse(added.error());
-    created = *added;
+    Result<bool> done;
+    if (request.path == kChangePath)
+      done = co_await mqtt.change_rule(*wanted, administrator);
+    else
+      done = co_await mqtt.add_rule(wanted->applied_to({}), wanted->unknown, administrator);
+    if (!done) co_return refuse(done.error());
+    created = *done;
   } else if (request.method == "DELETE") {
-    if (const Status removed = co_await mqtt.remove_rule(wanted->rule.filter); !removed)
-      co_return refuse(removed.error());
+    if (const Status removed = co_await mqtt.remove_rule(wanted->filter); !removed) co_return refuse(removed.error());
   }
   co_return Response{.body = rules_json(mqtt, created)};
 }
@@ -126,8 +132,23 @@ Task<Response> show_rejected(const ingest::MqttIngest& mqtt) {
     one["payload"] = message.payload;
     one["payload_bytes"] = message.payload_bytes;
     one["reason"] = message.reason;
+    one["skipped_members"] = message.skipped_members;
   }
   co_return Response{.body = dump(json)};
+}
+
+RouteSpec with_settings(RouteSpec spec) {
+  return spec.field("table", "string", "Without it, payloads are line protocol and each measurement is a table.")
+      .field("format", "string", "Of payloads: `auto` (the default), `value`, `json` or `line`.")
+      .field("column", "string", "Column for a bare value. Default: the only regular column, or `value`.")
+      .field("flatten", "boolean", "Each leaf of nested JSON gets a column, named by its path joined with `_`.")
+      .field("time_member", "string", "JSON member that holds the time. Default: `time`.")
+      .field("time_unit", "string", "`auto` (the default), `s`, `ms`, `us` or `ns`.")
+      .field("time_zone", "string", "Of times that name none, such as `Europe/Berlin`. Default: `UTC`.")
+      .field("unknown_members", "string",
+             "JSON members without a column: `reject`, `ignore` or `add`. Default: `add` for a new table or with "
+             "`flatten`, else `reject`.")
+      .field("consistency", "string", "`one` (the default), `quorum` or `all`.");
 }
 
 }  // namespace
@@ -138,26 +159,27 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
   };
   routes.add_for_caller(
       RouteSpec("GET", "/api/v1/mqtt", Need::login, "Lists the MQTT rules, in the order in which they are tried.")
-          .returns("`port` (null without a listener), `connections`, the messages `stored` and `rejected` by this node "
-                   "since its start, and `rules`, each with the fields of POST and its own `stored` and `rejected`."),
+          .returns("`port` (null without a listener), `connections`, and `rules`, each with the fields of POST and "
+                   "`stores_objects_as_text`. The node and each rule have counts since this node's start: the messages "
+                   "`stored` and `rejected`, `skipped_members`, and `repeats` of retained messages."),
       handler);
   routes.add_for_caller(
-      RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
-                "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
-          .field("filter", "string", "The topics. A level is literal, `{column}`, `+` or a final `#`. Required.")
-          .field("keyspace", "string", "Required.")
-          .field("table", "string", "Without it, payloads are line protocol and each measurement is a table.")
-          .field("format", "string", "Of payloads: `auto` (the default), `value`, `json` or `line`.")
-          .field("column", "string", "Column for a bare value. Default: the only regular column, or `value`.")
-          .field("time_member", "string", "JSON member that holds the time. Default: `time`.")
-          .field("time_unit", "string", "`auto` (the default), `s`, `ms`, `us` or `ns`.")
-          .field("unknown_members", "string",
-                 "JSON members without a column: `reject`, `ignore` or `add`. Default: `add` for a new table, else "
-                 "`reject`.")
-          .field("consistency", "string", "`one` (the default), `quorum` or `all`.")
+      with_settings(
+          RouteSpec("POST", "/api/v1/mqtt", Need::administrator,
+                    "Adds an MQTT rule for the whole ring, and creates its keyspace and table if they are missing.")
+              .field("filter", "string", "The topics. A level is literal, `{column}`, `+` or a final `#`. Required.")
+              .field("keyspace", "string", "Required."))
           .example(R"({"filter": "plant/{site}/{sensor}", "keyspace": "plant", "table": "readings"})")
           .returns("The same as GET, and `created`: whether the table is new."),
       handler);
+  routes.add_for_caller(with_settings(RouteSpec("POST", kChangePath, Need::administrator,
+                                                "Changes an MQTT rule in place. Fields that are left out keep their "
+                                                "values, instead of taking the defaults.")
+                                          .field("filter", "string", "The rule's filter. Required.")
+                                          .field("keyspace", "string", "Replaces the rule's keyspace and table."))
+                            .example(R"({"filter": "plant/{site}/{sensor}", "flatten": true})")
+                            .returns("The same as GET, and `created`: whether the table is new."),
+                        handler);
   routes.add_for_caller(
       RouteSpec("DELETE", "/api/v1/mqtt", Need::administrator, "Removes an MQTT rule. Its table remains.")
           .field("filter", "string", "The rule's filter. Required.")
@@ -165,10 +187,10 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
           .returns("The same as GET."),
       handler);
   routes.add(RouteSpec("GET", "/api/v1/mqtt/rejected", Need::administrator,
-                       "Shows the last 100 MQTT messages that this node rejected, newest first.")
+                       "Shows the last 100 MQTT messages that this node rejected or skipped members of, newest first.")
                  .returns("`rejected` (the count since the start) and `messages`, each with `time` (milliseconds since "
                           "1970), `client`, `role`, `address`, `topic`, `payload` (its first 256 bytes), "
-                          "`payload_bytes` and `reason`."),
+                          "`payload_bytes`, `reason` and `skipped_members`. If that is not 0, the rest was stored."),
              [&mqtt](const Request&) { return show_rejected(mqtt); });
 }
 

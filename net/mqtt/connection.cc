@@ -157,6 +157,8 @@ Task<Result<Reason>> Connection::connect(const Packet& packet) {
   encode_connack(version_, reason, is_resumed,
                  needs_id && is_logged_in() ? BytesView(publisher_.client_id) : BytesView(), output_);
   silence_max_ = millis(int64_t{request.keep_alive_s} * 1500);
+  idle_since_ = now();
+  if (request.is_bridge) catch_up_.begin(now());
   co_return reason;
 }
 
@@ -224,7 +226,10 @@ Status Connection::enqueue(const Packet& packet) {
   Result<Publish> decoded = decode_publish(packet, version_);
   if (!decoded && packet.skipped_bytes > 0) decoded = decode_publish(packet, 4);  // its properties may be cut off
   TRY(const Publish publish, std::move(decoded));
+  const Instant arrived = now();
+  const Duration waited = is_storing_ || !queued_.messages.empty() ? Duration{} : arrived - idle_since_;
   ingest::Message& message = queued_.messages.emplace_back();
+  message.may_repeat = catch_up_.includes_next(waited, arrived) && publish.is_retained;
   message.topic = publish.topic;
   message.payload =
       publish.payload.substr(0, packet.skipped_bytes > 0 ? ingest::kRejectedTextBytesKept : BytesView::npos);
@@ -249,6 +254,7 @@ Task<void> Connection::store_queued() {
     co_await send();
   }
   is_storing_ = false;
+  idle_since_ = now();
   progress_.notify_all();
 }
 
@@ -275,7 +281,7 @@ void Connection::give_up(size_t acknowledged, const Error& error) {
   for (const Queue* queue : {&taken_, &queued_})
     for (size_t i = queue == &taken_ ? acknowledged : 0; i < queue->messages.size(); ++i) {
       const auto [qos, id] = queue->receipts[i];
-      if (qos == 0) host_.messages.count_rejected(queue->messages[i], publisher_, "lost at QoS 0: " + error.detail);
+      if (qos == 0) host_.messages.count_lost(queue->messages[i], publisher_, error);
       if (qos == 2 && !queue->messages[i].is_skipped) session_->release(id);
     }
   queued_ = {};

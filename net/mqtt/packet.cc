@@ -169,7 +169,8 @@ Result<Connect> decode_connect(const Packet& packet) {
   constexpr uint8_t kReserved = 1, kClean = 2, kWill = 4, kWillOptions = 0x38, kPassword = 0x40, kUser = 0x80;
   ByteReader in(packet.body);
   const BytesView protocol = read_string(in);
-  Connect connect{.version = static_cast<uint8_t>(in.u8() & ~kBridgeBit)};
+  const uint8_t level = in.u8();
+  Connect connect{.version = static_cast<uint8_t>(level & ~kBridgeBit), .is_bridge = (level & kBridgeBit) != 0};
   if (in.bad() || (protocol != "MQTT" && protocol != "MQIsdp")) return malformed("the protocol is not MQTT");
   if (connect.version < 3 || connect.version > 5) return connect;
   const uint8_t flags = in.u8();
@@ -183,7 +184,7 @@ Result<Connect> decode_connect(const Packet& packet) {
   connect.client_id = read_string(in);
   if ((flags & kWill) != 0) {
     TRY_STATUS(read_properties(in, connect.version));
-    read_string(in);
+    connect.is_bridge |= read_string(in).starts_with("$SYS/broker/connection/");  // version 5 has no bridge bit
     read_string(in);
   }
   if ((flags & kUser) != 0) connect.user = read_string(in);
@@ -195,7 +196,9 @@ Result<Connect> decode_connect(const Packet& packet) {
 
 Result<Publish> decode_publish(const Packet& packet, uint8_t version) {
   ByteReader in(packet.body);
-  Publish publish{.qos = static_cast<uint8_t>(packet.flags >> 1 & 3), .topic = read_string(in)};
+  Publish publish{.qos = static_cast<uint8_t>(packet.flags >> 1 & 3),
+                  .topic = read_string(in),
+                  .is_retained = (packet.flags & 1) != 0};
   if (publish.qos > 0) publish.id = in.big<uint16_t>();
   TRY_STATUS(read_properties(in, version));
   if (in.bad() || (publish.qos > 0 && publish.id == 0)) return malformed("PUBLISH is malformed");

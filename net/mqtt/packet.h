@@ -84,12 +84,14 @@ struct Connect {
   bool is_clean = true, keeps_session = false, has_authentication_method = false;
   uint16_t keep_alive_s = 0;
   BytesView client_id, user, password;
+  bool is_bridge = false;
 };
 
 struct Publish {
   uint8_t qos = 0;
   uint16_t id = 0;
   BytesView topic, payload;
+  bool is_retained = false;
 };
 
 struct Subscription {

@@ -56,6 +56,10 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
         MUST(changed->star().size() == needs.table->star().size() + needs.columns.size());
         for (const ingest::NeededColumn& column : needs.columns) MUST(changed->find(column.name) != nullptr);
       }
+    for (size_t i = 0; i < batch.possible_repeats(); ++i)
+      if (const auto rows = batch.check_repeat(i))
+        MUST(rows->range.slices.front().start <= rows->range.slices.front().end);
+    batch.drop_repeats();
     for (const ingest::Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
     for (Mutation mutation; batch.next(Timestamp{1}, Seconds{1}, mutation);) check_mutation(batch.schema(), mutation);
     source.commit(batch);

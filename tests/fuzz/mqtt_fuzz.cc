@@ -21,6 +21,7 @@ Status decode(const Packet& packet, uint8_t& version, std::vector<ingest::Messag
   } else if (packet.type == PacketType::publish) {
     TRY(const Publish publish, decode_publish(packet, version));
     messages.push_back({Bytes(publish.topic), Bytes(publish.payload), publish.payload.size() + packet.skipped_bytes});
+    messages.back().may_repeat = publish.is_retained;
     encode_ack(PacketType::puback, version, publish.id, Reason::success, responses);
   } else if (packet.type == PacketType::pubrel) {
     TRY_STATUS(decode_release(packet));
@@ -63,6 +64,19 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        .column = "value",
        .unknown = ingest::UnknownNames::ignore},
       {.filter = "l/{a}", .keyspace = "k", .table = "latest", .column = "value", .time_unit_ns = 1'000'000'000},
+      {.filter = "f/{t}",
+       .keyspace = "k",
+       .table = "m",
+       .column = "f",
+       .unknown = ingest::UnknownNames::add,
+       .flatten = true,
+       .time_zone = "Europe/Berlin"},
+      {.filter = "g/{a}",
+       .keyspace = "k",
+       .table = "own",
+       .column = "value",
+       .unknown = ingest::UnknownNames::ignore,
+       .flatten = true},
       {.filter = "#", .keyspace = "k"}};
   ingest::MessageSource source(messages, rules);
   fuzz::store_all(source, size_t{1} << (data[0] / 16 + 6));

@@ -104,6 +104,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "index", {kUnset, "plain", "sai"}},
 
       {kScene, "writers", {"cql", "line protocol", "mqtt", "all", "all"}},
+      {kScene, "payloads", {"plain", "as devices send them"}},
       {kScene, "series", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},
       {kScene, "values", {"steady", "walk", "random"}},

@@ -88,7 +88,7 @@ class TableFeature final : public Feature {
     if (plan_.has("index")) co_await change_index();
   }
 
-  std::string next_name() { return "c" + std::to_string(columns_made_++); }
+  std::string next_name() { return (plan_["payloads"] == "plain" ? "c" : "c_") + std::to_string(columns_made_++); }
 
   Task<void> change_option() {
     co_await scene_.join_background();

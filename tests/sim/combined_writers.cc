@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/data/time_text.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "tests/sim/figures.h"
 
@@ -14,6 +15,9 @@ using std::to_string;
 constexpr size_t kLongSeries = 3, kShortSeries = 40, kLongRowsMax = 400, kLargeRowsMax = 24, kCqlRowsMax = 150;
 constexpr size_t kPaddingBytesMax = 5000;
 constexpr int64_t kLevelMax = 30000, kLateMillisMax = 1'500'000, kFirstMillis = 60'000;
+constexpr const char* kZone = "Asia/Kolkata";
+constexpr int64_t kZoneMillis = 19'800'000;
+constexpr size_t kArrayPoints = 20;
 
 ingest::Writer writer_for(ingest::Protocol protocol) { return {.protocol = protocol, .level = Consistency::quorum}; }
 
@@ -51,8 +55,13 @@ Task<Status> run_statement(Node& node, Select statement) {
 }  // namespace
 
 Task<void> Writers::add_mqtt_rule(std::string filter) {
-  const auto add = [&filter](Node& node) -> Task<Status> {
-    const ingest::MqttRule rule{.filter = filter, .keyspace = "k", .table = "t", .level = Consistency::quorum};
+  const auto add = [this, &filter](Node& node) -> Task<Status> {
+    const ingest::MqttRule rule{.filter = filter,
+                                .keyspace = "k",
+                                .table = "t",
+                                .level = Consistency::quorum,
+                                .flatten = imitates_devices(),
+                                .time_zone = imitates_devices() ? kZone : ""};
     auto& service = node.service<ingest::MqttIngest>();
     CO_TRY_STATUS(co_await service.add_rule(rule, ingest::UnknownNames::add, writer_for(ingest::Protocol::mqtt)));
     co_return Status{};
@@ -261,6 +270,24 @@ Work Writers::by_cql(const std::string& series, const std::vector<Point>& points
   return [statement](Node& node) { return run_statement(node, statement); };
 }
 
+// With a local time, a member that fits no column, and the column c_7 as the member 7 of an object c.
+std::string Writers::device_json(const Point& point, bool names_states) {
+  std::string time = timestamp_text(point.time_ms + kZoneMillis, 'T');
+  time.pop_back();
+  std::string json = R"({"": 1, "time": ")" + time + '"';
+  for (const auto& [name, sample] : point.cells) {
+    if (name == "host") continue;
+    std::string value = sample.json;
+    if (names_states && value == "true") value = R"("ON")";
+    if (names_states && value == "false") value = R"("closed")";
+    if (name.starts_with("c_"))
+      json.append(R"(, "c": {")").append(name.substr(2)).append("\": ").append(value).append("}");
+    else
+      json.append(", \"").append(name).append("\": ").append(value);
+  }
+  return json + "}";
+}
+
 Work Writers::by_ingest(const std::string& series, const std::vector<Point>& points, Way way) const {
   const std::string tags = scene_.has_tags() ? series : "device=" + series;
   std::string lines;
@@ -276,6 +303,15 @@ Work Writers::by_ingest(const std::string& series, const std::vector<Point>& poi
     const std::string line = ("t," + tags + " ").append(fields).append(" " + to_string(point.time_ms) + "000000\n");
     lines += line;
     messages.push_back({.topic = "d/" + host_of(series), .payload = way == Way::mqtt_json ? json + "}" : line});
+  }
+  if (way == Way::mqtt_json && imitates_devices()) {
+    messages.clear();
+    for (size_t i = 0; i < points.size(); ++i) {
+      if (i % kArrayPoints == 0) messages.push_back({.topic = "d/" + host_of(series), .may_repeat = true});
+      // The first point may add a column, which a state would give another type.
+      messages.back().payload.append(i % kArrayPoints == 0 ? "[" : ",").append(device_json(points[i], i > 0));
+    }
+    for (ingest::Message& message : messages) message.payload += "]";
   }
   if (way == Way::line_protocol) return [lines](Node& node) { return store_lines(node, lines); };
   return [messages](Node& node) { return publish(node, messages); };

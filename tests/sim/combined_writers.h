@@ -40,6 +40,8 @@ class Writers {
   Task<bool> send(size_t machine, std::string series, std::string what, Work work);
   Work by_cql(const std::string& series, const std::vector<Point>& points, int64_t ttl_seconds);
   Work by_ingest(const std::string& series, const std::vector<Point>& points, Way way) const;
+  static std::string device_json(const Point& point, bool names_states);
+  bool imitates_devices() const { return scene_.plan["payloads"] != "plain"; }
   bool has_nanos() const { return !scene_.plan["created by"].contains("without nanos"); }
 
   Scene& scene_;

@@ -29,8 +29,9 @@ class IngestNode {
     require_ok(co_await points().store(lines, {}));
     CHECK_EQ(lines.rejected(), 0);
   }
-  Task<void> add_rule(std::string filter, std::string table) {
-    const auto added = co_await mqtt().add_rule({.filter = filter, .keyspace = "k", .table = table}, {}, {});
+  Task<void> add_rule(std::string filter, std::string table, std::string column = "") {
+    const auto added =
+        co_await mqtt().add_rule({.filter = filter, .keyspace = "k", .table = table, .column = column}, {}, {});
     require_ok(added ? Status{} : fail(added.error()));
   }
   Task<void> publish(std::string topic, std::string payload) {
@@ -38,6 +39,15 @@ class IngestNode {
     size_t done = 0;
     require_ok(co_await mqtt().store({&message, 1}, {}, done));
     if (message.rejection) rejections.push_back(message.rejection->detail);
+  }
+  // As one batch of retained messages from a bridge that is catching up.
+  Task<void> catch_up(std::string topic, Lines payloads) {
+    std::vector<ingest::Message> messages;
+    for (const std::string& payload : payloads)
+      messages.push_back({topic, payload, payload.size(), points().arrival_ns(), false, true});
+    size_t done = 0;
+    require_ok(co_await mqtt().store(messages, {}, done));
+    for (const ingest::Message& message : messages) CHECK_FALSE(message.rejection);
   }
 
   // The rows of a SELECT JSON.
@@ -120,6 +130,43 @@ TEST_SUITE("ingest") {
       co_await node.publish("r/crowd", crowd);
       co_await node.expect("count(*) FROM k.t WHERE dev = 'crowd'", "{count:1000}");
       CHECK_EQ(node.rejections.size(), 1);
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE(
+      "sim: a repeated retained message is no new reading after a power cut, but a return to an earlier value is") {
+    run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "t");
+      co_await node.run(
+          "CREATE TABLE k.own (site text, dev text, at timestamp, a int, b int, PRIMARY KEY (site, dev, at)) "
+          "WITH CLUSTERING ORDER BY (dev ASC, at DESC)");
+      co_await node.add_rule("a/{site}/{dev}", "own", "a");
+      co_await node.add_rule("b/{site}/{dev}", "own", "b");
+      for (int round = 0; round < 3; ++round) {
+        co_await node.catch_up("r/dead", {"4.2", "4.2"});
+        co_await node.catch_up("r/json", {R"({"value": 1, "unit": "mm"})"});
+        for (const char* topic : {"a/s/1", "b/s/1", "a/s/2"}) co_await node.catch_up(topic, {"7"});
+        co_await node.wait(1);
+        co_await node.restart();
+      }
+      co_await node.expect("dev, a, b FROM k.own", "{dev:1,a:null,b:7}{dev:1,a:7,b:null}{dev:2,a:7,b:null}");
+      co_await node.catch_up("r/json", {R"({"value": 1, "unit": "in"})"});
+      co_await node.expect("unit FROM k.t WHERE dev = 'json'", "{unit:mm}{unit:in}");
+      co_await node.expect("value FROM k.t WHERE dev = 'dead'", "{value:4.2}");
+
+      co_await node.publish("r/door", "open");
+      co_await node.publish("r/door", "closed");
+      co_await node.wait(1);
+      co_await node.restart();
+      co_await node.catch_up("r/door", {"open", "open", "closed", "open", "open"});
+      co_await node.publish("r/door", "open");
+      co_await node.expect("value FROM k.t WHERE dev = 'door'",
+                           "{value:1.0}{value:0.0}{value:1.0}{value:0.0}{value:1.0}{value:1.0}");
+      co_await node.catch_up("r/timed", {R"({"time": 5, "value": 1})", R"({"time": 6, "value": 1})"});
+      co_await node.expect("count(*) FROM k.t WHERE dev = 'timed'", "{count:2}");
       require_ok(co_await node.driver.stop());
     });
   }

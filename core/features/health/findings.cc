@@ -400,6 +400,18 @@ Found rollups_lack_columns(Facts facts) {
                  means + "Their history ends when the source's rows are removed.", advice);
 }
 
+Found points_rejected(Facts facts) {
+  if (facts.rejections.causes.empty()) return {};
+  std::string means, advice;
+  for (const auto& [cause, fix] : facts.rejections.causes) {
+    means += (means.empty() ? "" : " ") + cause + ".";
+    if (!advice.contains(fix)) advice += fix + " ";
+  }
+  return finding(facts.rejections.are_all_unwanted ? HealthLevel::note : HealthLevel::warn,
+                 "Data from devices was rejected in the last hour.", means,
+                 advice + "For details, see `ringlet mqtt rejected`, or the response to a line protocol request.");
+}
+
 Found backups_failing(Facts facts) {
   if (facts.backup_problems.empty()) return {};
   return finding(
@@ -461,6 +473,7 @@ constinit const std::array<FindingKind, kFindingKinds> kFindings = {
      {"uplink_losses", uplink_losses},
      {"rollups_stopped", rollups_stopped},
      {"rollups_lack_columns", rollups_lack_columns},
+     {"points_rejected", points_rejected},
      {"flash_over_budget", flash_over_budget, true},
      {"card_worn", card_worn, true},
      {"memory_near_cap", memory_near_cap, true},

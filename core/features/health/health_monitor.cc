@@ -378,6 +378,7 @@ void HealthMonitor::ask_node(HealthFacts& facts) {
   ask_losses(facts);
   if (stopped_rollups_) facts.stopped_rollups = stopped_rollups_();
   if (rollup_gaps_) facts.rollup_gaps = rollup_gaps_();
+  if (rejections_) facts.rejections = rejections_();
   if (backup_problems_) facts.backup_problems = backup_problems_();
   for (const KeyList& keys = node_.membership().keys().list(); const auto& [id, key] : keys.nodes) {
     if (!keys.is_removed(id)) continue;

@@ -33,6 +33,8 @@ class HealthMonitor final : public PeriodicService {
   void watch_rollup_gaps(RollupGaps gaps) { rollup_gaps_ = std::move(gaps); }
   // The same for backup schedules that fail or are overdue.
   void watch_backups(std::function<std::vector<std::string>()> problems) { backup_problems_ = std::move(problems); }
+  // The same for the causes of rejected points.
+  void watch_rejections(std::function<HealthFacts::Rejections()> recent) { rejections_ = std::move(recent); }
 
   // The same for the names of the secrets that the catalog stores.
   void watch_secrets(std::function<std::vector<std::string>()> stored) { stored_secrets_ = std::move(stored); }
@@ -65,6 +67,7 @@ class HealthMonitor final : public PeriodicService {
   const CertificateTeller certificate_;
   std::function<std::vector<std::string>()> stopped_rollups_;
   RollupGaps rollup_gaps_;
+  std::function<HealthFacts::Rejections()> rejections_;
   std::function<std::vector<std::string>()> backup_problems_, stored_secrets_;
   History history_;
   std::optional<DiskSpace> disk_space_;

@@ -96,6 +96,11 @@ struct HealthFacts {
   std::vector<std::string> uplink_columns;   // the same, with the columns that its target lacks and the command
   std::vector<std::string> stopped_rollups;  // each with its error
   std::vector<std::pair<std::string, std::string>> rollup_gaps;  // which columns a roll-up lacks, and what to do
+  // Points and JSON members that were not stored in the last hour: how many and why, and what to do.
+  struct Rejections {
+    std::vector<std::pair<std::string, std::string>> causes;
+    bool are_all_unwanted = true;  // no MQTT rule asks for them
+  } rejections;
 
   // In the last kRefusalSeconds.
   uint64_t timeouts = 0, refusals = 0;

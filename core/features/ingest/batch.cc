@@ -5,9 +5,11 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/base/error_payload.h"
 #include "core/base/murmur3.h"
 #include "core/base/must.h"
 #include "core/data/keys.h"
+#include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/schema/conversion.h"
 #include "core/features/ingest/schema/names.h"
@@ -38,6 +40,14 @@ uint64_t hash_of(std::string_view name, std::string_view value) { return hash64(
 bool is_hidden_by_topic(const Destination& to, std::string_view name, std::string_view value) {
   const auto level = std::ranges::find(to.tags, name, &Tag::name);
   return level != to.tags.end() && level->value != value;
+}
+
+// A rule that rejects unknown members rejects their whole message.
+[[gnu::cold]] bool may_skip(const Layout& layout, const Destination& to, const Field& field) {
+  if (field.value.kind != Value::Kind::json) return false;
+  const Column* const column = layout.table->find(layout.column_name(field.name, false));
+  if (column == nullptr) return to.unknown != UnknownNames::reject;
+  return column->kind == ColumnKind::regular || column->kind == ColumnKind::static_;
 }
 
 [[gnu::cold]] std::unexpected<Error> missing_key(const Table& table, const Column& column) {
@@ -108,6 +118,9 @@ void Batch::begin(Context context) {
   keys_.clear();
   bytes_.clear();
   rejections_.clear();
+  skipped_members_.clear();
+  possible_repeats_.clear();
+  repeats_.clear();
   order_.clear();
   other_bytes_ = next_partition_ = next_row_ = 0;
   points_ = 0;
@@ -122,7 +135,8 @@ size_t Batch::bytes() const {
 bool Batch::is_full() const {
   if (bytes() >= context_.bytes_max) return true;
   return needs_reads() &&
-         (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax);
+         (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax ||
+          possible_repeats_.size() >= std::min(kPossibleRepeatsMax, context_.read_partitions_max));
 }
 
 Batch::Slice Batch::keep(BytesView bytes) {
@@ -138,23 +152,35 @@ Batch::Cells Batch::keep(std::vector<Cell>& cells) {
   return kept;
 }
 
-void Batch::reject(uint32_t source, Error error) {
+void Batch::reject(uint32_t source, Error error, const Table* table) {
   other_bytes_ += kRejectionBytes + error.detail.size();
-  rejections_.push_back({source, std::move(error)});
+  rejections_.push_back({source, std::move(error), table});
 }
 
-void Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
-  if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]]
-    reject(source, std::move(added).error());
+void Batch::skip_member(uint32_t source, Error error) {
+  other_bytes_ += kRejectionBytes + error.detail.size();
+  skipped_members_.push_back({source, std::move(error), table_});
+}
+
+bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
+  if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]] {
+    reject(source, std::move(added).error(), table_);
+    return false;
+  }
+  for (Error& misfit : misfits_) skip_member(source, std::move(misfit));
+  return true;
 }
 
 Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source) {
   regulars_.clear();
   statics_.clear();
   missing_.clear();
+  misfits_.clear();
+  table_ = nullptr;
   TRY(const uint32_t index, series_of(to, point));
   const Series& series = series_[index];
   TableUse& use = *series.table;
+  table_ = use.layout.table.get();
   key_.assign(keys_.begin() + series.first_key, keys_.begin() + series.first_key + std::ssize(use.layout.keys));
   for (uint32_t i = 0; i < series.regulars.count; ++i) {
     regulars_.push_back(cells_[series.regulars.first + i]);
@@ -162,16 +188,17 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   fields_name_key_ = false;
   const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
-  unstored_ = 0;
-  for (size_t i = 0; i < point.fields.size(); ++i) {
-    const Field& field = point.fields[i];
-    if (!is_set_by_topic(to, field))
-      TRY_STATUS(take(use, to, field, i, false));
-    else if (is_hidden_by_topic(to, field.name, field.value.text))
-      unstored_ += hash_of(field.name, field.value.text);
+  TRY_STATUS(take_fields(use, to, point));
+  if (!missing_.empty()) [[unlikely]] {
+    Status needed = record_needs(use);
+    const bool lacks_only_members = series.is_complete && point.fields.front().value.kind == Value::Kind::json;
+    if (needed || !lacks_only_members) return needed;
+    misfits_.insert(misfits_.end(), missing_.size(), needed.error());
+    for (const Field& field : point.fields)
+      if (std::ranges::find(missing_, field.name, &NeededColumn::name) != missing_.end()) note_unstored(field);
   }
-  if (!missing_.empty()) [[unlikely]]
-    return record_needs(use);
+  if (regulars_.size() == cells_before && statics_.empty() && !misfits_.empty()) [[unlikely]]
+    return fail(std::move(misfits_.front()));
   if (regulars_.size() == cells_before && statics_.empty() && bytes_.size() == bytes_before) [[unlikely]]
     return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
   if (!point.time_ns && use.layout.merges_milliseconds) {
@@ -182,7 +209,29 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   }
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
+  if (to.may_repeat && to.is_only_point && !point.time_ns) note_possible_repeat(series);
   return {};
+}
+
+Status Batch::take_fields(TableUse& use, const Destination& to, const Point& point) {
+  unstored_ = 0;
+  for (size_t i = 0; i < point.fields.size(); ++i) {
+    const Field& field = point.fields[i];
+    if (is_set_by_topic(to, field)) {
+      if (is_hidden_by_topic(to, field.name, field.value.text)) unstored_ += hash_of(field.name, field.value.text);
+    } else if (Status taken = take(use, to, field, i, false); !taken) [[unlikely]] {
+      if (!may_skip(use.layout, to, field)) return taken;
+      misfits_.push_back(std::move(taken).error());
+      note_unstored(field);
+    }
+  }
+  return {};
+}
+
+// A label that no column stores still tells series apart.
+[[gnu::cold]] void Batch::note_unstored(const Field& field) {
+  const Column unstored{.name = std::string(field.name), .type = native_type(natural_type(field.value))};
+  if (field.value.kind == Value::Kind::json && is_label(unstored)) unstored_ += hash_of(field.name, field.value.text);
 }
 
 // For the point that was just added. A text column that it leaves empty may hold a tag of another series.
@@ -247,6 +296,7 @@ Status Batch::fill_series(const Destination& to, Series& series) {
   }
   TRY_STATUS(series_parser_.finish(to.tags));
   TableUse& use = table_of(to, series_parser_.measurement());
+  table_ = use.layout.table.get();
   if (!use.usable) return use.usable;
   const Layout& layout = use.layout;
   key_.assign(layout.keys.size(), Slice{});
@@ -334,17 +384,16 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
 
 [[gnu::cold]] Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag) {
   if (to.unknown == UnknownNames::ignore) {
-    const Column unstored{.name = std::string(field.name), .type = native_type(natural_type(field.value))};
-    if (field.value.kind == Value::Kind::json && is_label(unstored)) unstored_ += hash_of(field.name, field.value.text);
+    note_unstored(field);
     return {};
   }
   const Layout& layout = use.layout;
   if (to.unknown == UnknownNames::reject)
-    return fail(Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(field.name) +
-                                   ": add it, or add the rule with --unknown-members ignore or add");
+    return fail(with_advice(Errc::invalid, full_name(*layout.table) + " has no column " + excerpt(field.name),
+                            kUnknownMemberAdvice));
   const bool is_per_series = layout.keys.front().source == KeySource::series && layout.table->has_clustering();
-  missing_.push_back({layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : natural_type(field.value),
-                      is_tag && is_per_series});
+  const TypeKind type = to.charts_states ? natural_type_with_states(field.value) : natural_type(field.value);
+  missing_.push_back({layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series});
   return {};
 }
 
@@ -353,7 +402,7 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   if (const auto refused = context_.refusals->find(name); refused != context_.refusals->end()) {
     const std::string what = use.needs.is_missing ? "cannot create the table "
                                                   : "cannot add the column " + excerpt(missing_.front().name) + " to ";
-    return fail(refused->second.code, what + name + ": " + refused->second.detail);
+    return fail(refused->second.code, what + name + ": " + refused->second.detail, refused->second.payload);
   }
   const size_t before = use.needs.columns.size();
   TRY_STATUS(use.needs.add(missing_));
@@ -532,7 +581,7 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
 
 [[gnu::cold]] void Batch::reject_last_mutation(const Error& error) {
   for (size_t i = last_first_row_; i < next_row_; ++i) {
-    reject(rows_[order_[i]].source, error);
+    reject(rows_[order_[i]].source, error, &table_of_last_mutation());
     --points_;
   }
 }

@@ -1,10 +1,12 @@
 // Batch: points in, mutations out, without CQL text in between. Pure.
 //
-//   begin -> add until is_full() -> needs() is empty: separate() for each of lookups(), then next() until it returns false
+//   begin -> add until is_full() -> needs() is empty: check_repeat() for each of possible_repeats(), drop_repeats(),
+//                                   separate() for each of lookups(), then next() until it returns false
 //                                -> otherwise change the schema, and begin again with the same points
 //
 // Always holds
-//   - a point is accepted whole or not at all, and a rejected point changes nothing for the others
+//   - a point is accepted whole or not at all, except that a JSON member outside the key is skipped if it does not fit
+//   - a rejected point changes nothing for the others
 //   - points of the same series and time are one row, in which the later value of each column wins
 //   - points of different series are different rows, if the table's key holds the series or ends with `nanos`
 //   - each partition's first mutation carries its tags, so they outlive its rows under TTLs, retention and deletions
@@ -12,6 +14,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <vector>
 
 #include "core/data/mutation.h"
@@ -35,11 +38,14 @@ struct Destination {
   std::span<const Tag> tags = {};  // besides the point's own
   UnknownNames unknown = UnknownNames::add;
   bool is_only_point = false;  // no other point has its time of arrival
+  bool may_repeat = false;     // an only point without a time is dropped if it equals the newest one of its series
+  bool charts_states = false;  // new columns get natural_type_with_states()
 };
 
 struct Rejection {
   uint32_t source;  // a line's number, or a message's index
   Error error;
+  const Table* table = nullptr;  // valid until the batch begins again; null: it is not known
 };
 
 class Batch {
@@ -64,6 +70,10 @@ class Batch {
     std::vector<uint64_t> keys =
         {};  // hashes of the slices: batches that share one must not read and write concurrently
   };
+  struct EarlierRows {  // of a point's series, newest first
+    TableRef table;
+    ReadRange range = {};
+  };
   struct TableUse {
     explicit TableUse(TableRef table) : layout(std::move(table)) {}
 
@@ -84,21 +94,33 @@ class Batch {
   };
 
   void begin(Context context);
-  void add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
-  void reject(uint32_t source, Error error);
+  // False: it is rejected.
+  bool add(const Destination& to, const Point& point, int64_t arrival_ns, uint32_t source);
+  void reject(uint32_t source, Error error, const Table* table = nullptr);
+  void skip_member(uint32_t source, Error error);  // of the point that was just added
   // Including what its mutations will take while they are written.
   bool is_full() const;
-  bool needs_reads() const { return !contested_.empty() || context_.reads_all_partitions; }
+  bool needs_reads() const {
+    return !contested_.empty() || !possible_repeats_.empty() || context_.reads_all_partitions;
+  }
   const Schema& schema() const { return *context_.schema; }
 
   std::vector<TableNeeds> needs() const;
   const std::deque<TableUse>& tables() const { return tables_; }
   const std::vector<Rejection>& rejections() const { return rejections_; }
+  const std::vector<Rejection>& skipped_members() const { return skipped_members_; }
+  const std::vector<uint32_t>& repeats() const { return repeats_; }  // the sources of the points that were dropped
   uint32_t points() const { return points_; }
   template <class Visit>
   void visit_partitions(Visit visit) const {
     for (const Partition& one : partitions_) visit(one.table->layout.table->id, Token{static_cast<int64_t>(one.hash)});
   }
+
+  size_t possible_repeats() const { return possible_repeats_.size(); }
+  // nullopt: an earlier point of this batch has decided it. Otherwise pass these rows to compare_repeat() until that returns true.
+  std::optional<EarlierRows> check_repeat(size_t index);
+  bool compare_repeat(size_t index, BytesView stored_row);
+  void drop_repeats();
 
   std::vector<Lookup> lookups() const;
   void separate(const Lookup& lookup, const FragmentPage& stored, RecentOrigins& origins);
@@ -161,6 +183,13 @@ class Batch {
     Labels labels;
     uint64_t origin;
   };
+  enum class Likeness : uint8_t { unrelated, different, same };
+  struct PossibleRepeat {
+    uint32_t row, partition;
+    uint32_t tags;  // so many of the row's cells, which come first
+    Slice series;   // the part of its position before the time
+    Likeness found = Likeness::unrelated;
+  };
   // An open-addressing table of indexes into a vector whose elements have a `hash`.
   class Index {
    public:
@@ -186,6 +215,8 @@ class Batch {
   TableUse& open_table(std::string_view keyspace, std::string_view name, bool is_measured);
   Status take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag);
   Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
+  Status take_fields(TableUse& use, const Destination& to, const Point& point);
+  void note_unstored(const Field& field);
   Status record_needs(TableUse& use);
   Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);
@@ -195,6 +226,9 @@ class Batch {
   void note_contested(const Destination& to, const Point& point, const Series& series);
   static uint64_t key_of(const Partition& partition, BytesView millisecond);
   PointValues values_of(const Contested& point, BytesView stored_statics) const;
+  void note_possible_repeat(const Series& series);
+  Likeness likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const;
+  void remove_row(Partition& partition, uint32_t row);
   void reject_row(Partition& partition, uint32_t row, Error error);
   void link(RowList& list, Row row);
   void list_rows(RowList list);
@@ -213,10 +247,14 @@ class Batch {
   Bytes bytes_;
   size_t other_bytes_ = 0;
   uint32_t points_ = 0;
-  std::vector<Rejection> rejections_;
+  std::vector<Rejection> rejections_, skipped_members_;
+  std::vector<PossibleRepeat> possible_repeats_;
+  std::vector<uint32_t> repeats_;
 
   // Of the point that is being added.
   SeriesParser series_parser_;
+  const Table* table_ = nullptr;
+  std::vector<Error> misfits_;  // why members are skipped
   std::vector<Cell> regulars_, statics_;
   std::vector<Slice> key_;
   bool fields_name_key_ = false;

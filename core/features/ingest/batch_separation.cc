@@ -136,6 +136,11 @@ void Batch::reject_lookup(const Lookup& lookup, const Error& error) {
 }
 
 void Batch::reject_row(Partition& partition, uint32_t row, Error error) {
+  remove_row(partition, row);
+  reject(rows_[row].source, std::move(error), partition.table->layout.table.get());
+}
+
+void Batch::remove_row(Partition& partition, uint32_t row) {
   uint32_t before = kNone;
   for (uint32_t at = partition.rows.first; at != row; at = rows_[at].next) {
     MUST(at != kNone);
@@ -143,7 +148,6 @@ void Batch::reject_row(Partition& partition, uint32_t row, Error error) {
   }
   (before == kNone ? partition.rows.first : rows_[before].next) = rows_[row].next;
   if (partition.rows.last == row) partition.rows.last = before;
-  reject(rows_[row].source, std::move(error));
   --partition.table->points;
   --points_;
 }

@@ -53,7 +53,7 @@ void LineSource::commit(const Batch& batch) {
   for (const Rejection& rejection : batch.rejections())
     if (!first_rejection_ ||
         (rejection.error.code == Errc::unauthorized && first_rejection_->error.code != Errc::unauthorized))
-      first_rejection_ = rejection;
+      first_rejection_ = {rejection.source, rejection.error};
 }
 
 }  // namespace ringlet::ingest

@@ -1,7 +1,7 @@
 // A sensor is connected from the console: a token, line protocol, and an MQTT rule.
 import { connect } from "node:net";
 import { open, same, test } from "./browser.mjs";
-import { freePort, inspect, until, withNodes } from "./nodes.mjs";
+import { call, freePort, inspect, until, withNodes } from "./nodes.mjs";
 
 // Publishes over MQTT 3.1.1 at QoS 1, and waits for the acknowledgement.
 function publish(port, topic, payload) {
@@ -33,6 +33,11 @@ test("An MQTT rule from the form stores messages and shows rejected ones; a toke
     await press("Show 1 rejected message");
     await page.getByRole("dialog").locator("code", { hasText: "<b>warm</b>" }).waitFor();
     await page.keyboard.press("Escape");
+    await call(url, "/api/v1/mqtt", { filter: "tele/{device}", keyspace: "plant", table: "tele" });
+    await publish(port, "tele/plug", '{"energy": {"power": 1}}');
+    await press("Flatten nested JSON…");
+    await press("Flatten");
+    await until("both rules flatten", async () => (await call(url, "/api/v1/mqtt")).rules.every((rule) => rule.flatten));
     await page.getByRole("link", { name: "plant.readings" }).click();
     await page.getByRole("row", { name: /north \/ kiln 71\.5/ }).waitFor();
 

@@ -125,13 +125,15 @@ class Server:
 class Publisher:
     """A paho client. `connack` is the outcome of its login, and `reasons` has the code of each acknowledgement by message ID."""
 
-    def __init__(self, node, version=paho.MQTTv311, login=None, tls=None, client_id="", **options):
+    def __init__(self, node, version=paho.MQTTv311, login=None, tls=None, client_id="", is_bridge=False, **options):
         self.client = paho.Client(paho.CallbackAPIVersion.VERSION2, client_id, protocol=version, **options)
         self.connack, self.reasons, self.closed = None, {}, threading.Event()
         self.client.on_connect = lambda client, data, flags, reason, properties: setattr(self, "connack", reason)
         self.client.on_publish = lambda client, data, mid, reason, properties: self.reasons.__setitem__(mid, reason.value)
         self.client.on_disconnect = lambda *_: self.closed.set()
         self.client.reconnect_delay_set(0.05, 0.2)
+        if is_bridge:
+            self.client.enable_bridge_mode()
         if login:
             self.client.username_pw_set(*login)
         if tls:
@@ -147,9 +149,9 @@ class Publisher:
         self.client.disconnect()
         self.client.loop_stop()
 
-    def publish(self, topic, payload, qos=1):
+    def publish(self, topic, payload, qos=1, retain=False):
         """Returns the acknowledgement's reason code."""
-        message = self.client.publish(topic, json.dumps(payload) if isinstance(payload, dict) else payload, qos)
+        message = self.client.publish(topic, json.dumps(payload) if isinstance(payload, dict) else payload, qos, retain)
         message.wait_for_publish(PATIENCE)
         return self.reasons[message.mid]
 

@@ -30,7 +30,8 @@ def start_ring(stack, *flags):
 
 @test
 def overwrites_in_a_ring():
-    """An overwrite wins while future data is repaired node by node, and series that arrive at different nodes stay apart."""
+    """An overwrite wins while future data is repaired node by node, and series that arrive at different nodes stay apart.
+    A retained message that a bridge repeats at another node is no new reading."""
     with contextlib.ExitStack() as stack:
         first, second, third = start_ring(stack, "--clock-trusted")
         first.write("m v=1 1000000", "db=plant&consistency=all").has(204)
@@ -53,7 +54,16 @@ def overwrites_in_a_ring():
             with Publisher(node, login=ADMIN) as publisher:
                 publisher.publish("r/x", {"time": 5, "room": room, "value": 1})
         assert first.values("CONSISTENCY ALL; SELECT nanos, room FROM plant.r") == [(0, "a"), (1_000_000, "b")]
+
+        def repeat_through(node: Server) -> None:
+            with Publisher(node, login=ADMIN, is_bridge=True) as bridge:
+                bridge.publish("r/retained", "4.2", retain=True)
+
+        repeat_through(first)
+        repeat_through(second)
         third.kill()
+        repeat_through(first)
+        assert first.values("CONSISTENCY QUORUM; SELECT value FROM plant.r WHERE dev = 'retained'") == [(4.2,)]
         first.write("m v=3 1000000").has(204)
         assert first.values("SELECT v FROM plant.m") == [(3.0,)]
 

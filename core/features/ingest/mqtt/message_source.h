@@ -1,6 +1,7 @@
 // MessageSource: the points in MQTT messages, by the first rule that matches each topic. Pure.
 //
-// A payload is a bare value, a JSON object or line protocol. Of line protocol, the valid lines are stored even if the message is rejected.
+// A payload is a bare value, a JSON object, an array of objects or line protocol. Of several lines or objects, the valid ones are stored even
+// if the message is rejected.
 #pragma once
 
 #include "core/features/ingest/mqtt/mqtt_rule.h"
@@ -13,10 +14,15 @@ struct Message {
   size_t payload_bytes = 0;  // as sent: more than `payload` has if the packet was too large
   int64_t arrival_ns = 0;
   bool is_skipped = false;  // it is acknowledged, but neither stored nor counted
+  bool may_repeat = false;  // it is retained, and from a bridge that is catching up
 
   // The outcome. Errc::not_found: no rule matches.
   std::optional<Error> rejection;
   size_t rule = SIZE_MAX;  // index of the matching one
+  size_t skipped_members = 0;
+  std::string skip_reason = {};  // of the first of them
+  bool is_repeat = false;        // so it was not stored
+  bool has_object_as_text = false;
 };
 
 class MessageSource final : public PointSource {
@@ -35,9 +41,12 @@ class MessageSource final : public PointSource {
   struct Position {
     size_t message = 0;
     std::optional<LinePosition> lines;  // set if a batch ended within the message
+    size_t objects = 0;                 // likewise: so many of its array are done
   };
-  bool add_message(const Message& message, Batch& batch);  // false: the batch is full before its end
-  Status add_json(const Message& message, const Destination& to, Batch& batch);
+  // These two return false if the batch is full before the message's end.
+  bool add_message(Message& message, Batch& batch);
+  Result<bool> add_json(Message& message, Destination to, Batch& batch);
+  Status add_object(Message& message, const JsonValue& object, const Destination& to, Batch& batch);
   void open_table(const MqttRule& rule, const Schema& schema);
 
   const std::span<Message> messages_;

@@ -5,13 +5,14 @@
 #include <map>
 
 #include "core/base/utf8.h"
+#include "core/data/time_zone.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/schema/names.h"
 
 namespace ringlet::ingest {
 namespace {
 
-constexpr uint8_t kRuleVersion = 1;
+constexpr FormatVersion kSecondVersionFormat{3};
 constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
 
 class Levels {
@@ -44,8 +45,10 @@ std::string precedence_of(std::string_view filter) {
   return key;
 }
 
+bool needs_second_version(const MqttRule& rule) { return rule.flatten || !rule.time_zone.empty(); }
+
 void rule_fields(Fields& f, MqttRule& rule) {
-  f.version(kRuleVersion);
+  const uint8_t version = f.version(needs_second_version(rule) ? 2 : 1, 1, 2);
   f(rule.keyspace, rule.table, rule.column, rule.time_member);
   f.choice(rule.format, PayloadFormat::line);
   f.choice(rule.unknown, UnknownNames::add);
@@ -53,12 +56,16 @@ void rule_fields(Fields& f, MqttRule& rule) {
   f.choice(rule.level, Consistency::all);
   f.require(rule.time_unit_ns >= 0);
   f.require(rule.level == Consistency::one || rule.level == Consistency::quorum || rule.level == Consistency::all);
+  if (version < 2) return;
+  f.flags({&rule.flatten});
+  f(rule.time_zone);
 }
 
 void restore_rules(const EntryRestore& restore) {
   CatalogEntries entries = restore.existing;
   for (const MqttRule& rule : rules_in(restore.backup)) {
     auto entry = plan_new_rule(entries, rule);
+    if (Status readable = check_rule_format(rule, restore.active); !readable) entry = fail(std::move(readable).error());
     restore.notes.push_back(entry ? "restored the MQTT rule " + rule.filter
                                   : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
     if (!entry) continue;
@@ -68,6 +75,21 @@ void restore_rules(const EntryRestore& restore) {
 }
 
 }  // namespace
+
+MqttRule RuleChange::applied_to(MqttRule rule) const {
+  rule.filter = filter;
+  if (!keyspace.empty()) rule.keyspace = keyspace;
+  if (!keyspace.empty() || !table.empty()) rule.table = table;
+  if (!column.empty()) rule.column = column;
+  if (!time_member.empty()) rule.time_member = time_member;
+  if (!time_zone.empty()) rule.time_zone = time_zone == "UTC" ? "" : time_zone;
+  rule.format = format.value_or(rule.format);
+  rule.unknown = unknown.value_or(rule.unknown);
+  rule.time_unit_ns = time_unit_ns.value_or(rule.time_unit_ns);
+  rule.level = level.value_or(rule.level);
+  rule.flatten = flatten.value_or(rule.flatten);
+  return rule;
+}
 
 EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules}; }
 
@@ -150,7 +172,7 @@ Result<TableNeeds> table_for(const MqttRule& rule) {
         {{}, std::string(name), native_type(TypeKind::text), ColumnKind::partition_key, position});
   }
   TableNeeds needs{std::move(table), true};
-  if (rule.format == PayloadFormat::automatic || rule.format == PayloadFormat::value)
+  if ((rule.format == PayloadFormat::automatic && !rule.flatten) || rule.format == PayloadFormat::value)
     needs.columns.push_back({rule.column, TypeKind::double_});
   return needs;
 }
@@ -166,6 +188,11 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
     return fail(Errc::invalid, rule.keyspace + " is a system keyspace, which takes no writes");
   if (rule.table.empty() && (rule.format == PayloadFormat::value || rule.format == PayloadFormat::json))
     return fail(Errc::invalid, "only line protocol names its own tables: specify a table for this format");
+  if (rule.flatten && (rule.table.empty() || rule.format == PayloadFormat::value || rule.format == PayloadFormat::line))
+    return fail(Errc::invalid, "only JSON can be flattened: specify a table, and the format auto or json");
+  if (!rule.time_zone.empty() && !zone_offset_seconds(rule.time_zone, 0))
+    return fail(Errc::invalid,
+                "the time zone " + excerpt(rule.time_zone) + " is unknown: write a name such as Europe/Berlin");
   if (!table) return {};
   TRY_STATUS(check_takes_points(*table));
   const Layout layout(table);
@@ -187,16 +214,30 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
   return {};
 }
 
+Status check_rule_format(const MqttRule& rule, FormatVersion active) {
+  if (!needs_second_version(rule)) return {};
+  return require_format(active, kSecondVersionFormat, "an MQTT rule that flattens or has a time zone");
+}
+
+Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter) {
+  TRY(const SetEntry entry, plan_rule_removal(entries, filter));
+  return decode_rule(filter, entries.at(entry.name));
+}
+
+SetEntry entry_of(const MqttRule& rule) { return {std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)}; }
+
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule) {
   TRY_STATUS(check_filter(rule.filter));
   const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
   for (const auto& entry : stored)
     if (precedence_of(entry.first) == precedence_of(rule.filter))
-      return fail(Errc::exists, "the rule " + entry.first + " already matches these topics: remove it first");
+      return fail(Errc::exists,
+                  "the rule " + entry.first +
+                      " already matches these topics: change it with `ringlet mqtt set`, or remove it first");
   if (stored.size() >= kRulesMax)
     return fail(Errc::invalid,
                 "the ring has " + std::to_string(kRulesMax) + " MQTT rules, which is the limit: remove one");
-  return SetEntry{std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)};
+  return entry_of(rule);
 }
 
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter) {

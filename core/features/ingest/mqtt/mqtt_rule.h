@@ -1,12 +1,14 @@
 // MqttRule: which table the messages of some topics go to, and how their payloads are read. Pure.
 //
 // The catalog entry "mqtt/FILTER", version 1: u8 version; keyspace, table, column and time member, each sized; u8 format; u8 policy for
-// unknown members; vint nanoseconds per unit of time, or 0; u8 consistency level.
+// unknown members; vint nanoseconds per unit of time, or 0; u8 consistency level. Version 2 appends a byte of flags (1: flatten) and the sized
+// time zone. It needs format version 3, and is written only for a rule that has one of these.
 #pragma once
 
 #include <vector>
 
 #include "core/catalog/entry_kind.h"
+#include "core/catalog/format_version.h"
 #include "core/features/ingest/batch.h"
 #include "core/replication/rules/consistency.h"
 
@@ -26,8 +28,23 @@ struct MqttRule {
   UnknownNames unknown = UnknownNames::reject;
   int64_t time_unit_ns = 0;  // 0: a time's magnitude decides
   Consistency level = Consistency::one;
+  bool flatten = false;
+  std::string time_zone = {};  // of times that name none; empty: UTC
 
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
+};
+
+// The settings that an administrator has given.
+struct RuleChange {
+  MqttRule applied_to(MqttRule rule) const;
+
+  std::string filter;
+  std::string keyspace, table, column, time_member, time_zone;  // empty: not given. A keyspace replaces the table too
+  std::optional<PayloadFormat> format;
+  std::optional<UnknownNames> unknown;
+  std::optional<int64_t> time_unit_ns;
+  std::optional<Consistency> level;
+  std::optional<bool> flatten;
 };
 
 EntryKind rule_entries();
@@ -48,6 +65,11 @@ Result<TableNeeds> table_for(const MqttRule& rule);
 // Errc::invalid if the rule could store no message. `table` is null if it does not exist yet.
 Status check_rule(const MqttRule& rule, const TableRef& table);
 
+Status check_rule_format(const MqttRule& rule,
+                         FormatVersion active);  // Errc::invalid: an older release could not read it
+
+Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
+SetEntry entry_of(const MqttRule& rule);
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule);  // Errc::exists, Errc::invalid
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
 

@@ -5,11 +5,14 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/base/ascii.h"
+#include "core/base/error_payload.h"
 #include "core/base/must.h"
 #include "core/data/json_value.h"
 #include "core/data/text_value.h"
 #include "core/data/time_text.h"
 #include "core/data/value.h"
+#include "core/features/ingest/advice.h"
 #include "core/features/ingest/line_protocol.h"
 
 namespace ringlet::ingest {
@@ -156,6 +159,18 @@ Result<Bytes> bytes_of(const Value& value, const Type& type) {
   return from_text(type, value.text);
 }
 
+std::optional<bool> state_of(const Value& value) {
+  constexpr std::string_view kOn[] = {"on", "open", "opened", "true", "yes", "online", "1"};
+  constexpr std::string_view kOff[] = {"off", "close", "closed", "false", "no", "offline", "0"};
+  constexpr size_t kWordBytesMax = 7;
+  if ((value.kind != Kind::json && value.kind != Kind::untyped) || value.text.size() > kWordBytesMax)
+    return std::nullopt;
+  const std::string word = lower_case(value.text);
+  if (std::ranges::find(kOn, word) != std::end(kOn)) return true;
+  if (std::ranges::find(kOff, word) != std::end(kOff)) return false;
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool is_missing_value(const Value& value, const Type& type) {
@@ -205,15 +220,28 @@ TypeKind natural_type(const Value& value) {
   return is_scalar ? type_of_text(value.json->text) : TypeKind::text;
 }
 
+TypeKind natural_type_with_states(const Value& value) {
+  const bool is_state = value.kind == Kind::json && (value.text == "ON" || value.text == "OFF");
+  return is_state || value.kind == Kind::untyped ? TypeKind::double_ : natural_type(value);
+}
+
 Result<Bytes> convert(const Value& value, const Column& column) {
   Result<Bytes> bytes = bytes_of(value, *column.type);
   if (bytes)
     if (Status valid = validate(*column.type, *bytes); !valid) bytes = fail(std::move(valid).error());
   if (bytes) return bytes;
+  const TypeKind type = column.type->kind;
+  if (const auto state = state_of(value);
+      state && (column.kind == ColumnKind::regular || column.kind == ColumnKind::static_)) {
+    if (type == TypeKind::boolean) return parse_text(type, *state ? "true" : "false");
+    if (is_number(type)) return parse_text(type, *state ? "1" : "0");
+  }
   constexpr size_t kReasonBytesMax = 160;  // a parser's message may repeat the whole value
-  return fail(Errc::invalid, "field type conflict: the column " + excerpt(column.name) + " has the type " +
-                                 to_cql(*column.type) + " and cannot take " + excerpt(value.text) + ": " +
-                                 bytes.error().detail.substr(0, kReasonBytesMax));
+  return fail(with_advice(Errc::invalid,
+                          "field type conflict: the column " + excerpt(column.name) + " has the type " +
+                              to_cql(*column.type) + " and cannot take " + excerpt(value.text) + ": " +
+                              bytes.error().detail.substr(0, kReasonBytesMax),
+                          kTypeAdvice + excerpt(column.name)));
 }
 
 }  // namespace ringlet::ingest

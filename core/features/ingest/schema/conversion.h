@@ -15,13 +15,18 @@ namespace ringlet::ingest {
 
 TypeKind natural_type(const Value& value);  // of a column that is created for this value
 
+// The same for a rule that flattens: a bare value and the JSON members "ON" and "OFF" get a double, which can be charted. Devices use the
+// other words for states as one choice among many, so those get text.
+TypeKind natural_type_with_states(const Value& value);
+
 // True for the JSON member "" in a column that is not text. Devices send it when they have no reading, so it counts as null.
 bool is_missing_value(const Value& value, const Type& type);
 
 // "1.5e3" becomes "1500". Any other text, and a number whose exponent is beyond that of a double, is returned as it is.
 std::string without_exponent(std::string_view text);
 
-// A number fits any numeric column that can hold it. Errc::invalid.
+// A number fits any numeric column that can hold it. Outside the key, a JSON member or a bare value that names one of two states, such as
+// ON or closed, fits a boolean or a numeric column. Errc::invalid.
 Result<Bytes> convert(const Value& value, const Column& column);
 
 }  // namespace ringlet::ingest

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "core/base/error_payload.h"
 #include "core/data/identifier.h"
+#include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
 #include "core/query/authorization.h"
 
@@ -27,8 +29,8 @@ size_t column_count(const Table& table) {
 
 Status check_limit(size_t count, size_t limit, const char* what) {
   if (count <= limit) return {};
-  return fail(Errc::invalid,
-              "writes create at most " + std::to_string(limit) + what + ": drop some, or create further ones with CQL");
+  return fail(
+      with_advice(Errc::invalid, "writes create at most " + std::to_string(limit) + what, kCreationLimitAdvice));
 }
 
 Status check_totals(const Schema& schema, const TableNeeds& needs, size_t memory_bytes) {
@@ -61,8 +63,10 @@ Result<std::string> SchemaPlanner::create_keyspace(const std::string& name) cons
   if (allowed) allowed = check_limit(schema.keyspaces.size() + 1, kCreatedKeyspacesMax, " keyspaces");
   // Telegraf recognizes the first words, and keeps its batch.
   if (!allowed)
-    return fail(allowed.error().code, "database not found: " + quote_if_needed(name) +
-                                          ", and it cannot be created: " + allowed.error().detail);
+    return fail(
+        allowed.error().code,
+        "database not found: " + quote_if_needed(name) + ", and it cannot be created: " + allowed.error().detail,
+        allowed.error().payload);
   return "CREATE KEYSPACE IF NOT EXISTS " + quote_if_needed(name) +
          " WITH replication = {'class': 'SimpleStrategy', 'replication_factor': " +
          std::to_string(std::clamp<size_t>(data_nodes, 1, kReplicasMax)) + "}";

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/utf8.h"
 #include "core/data/keys.h"
 #include "core/features/ingest/limits.h"
 #include "core/membership/missed_node.h"
@@ -145,15 +146,64 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     }
   }
   const Instant begun = clock.now();
+  if (batch->possible_repeats() > 0) co_await drop_repeats(*batch, writer.level, context);
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
   CO_TRY_STATUS(std::move(written));
   source.commit(*batch);
-  IngestCounts& counts = counts_[static_cast<size_t>(writer.protocol)];
-  counts.stored += batch->points();
-  counts.rejected += batch->rejections().size();
+  count(*batch, writer.protocol);
   spare_batch_ = std::move(batch);
   co_return Status{};
+}
+
+// MqttIngest notes the causes of rejected messages, some of which never reach a batch.
+void Ingest::count(const Batch& batch, Protocol protocol) {
+  IngestCounts& counts = counts_[static_cast<size_t>(protocol)];
+  counts.stored += batch.points();
+  counts.rejected += batch.rejections().size();
+  const bool has_lines = protocol == Protocol::http;
+  for (const Rejection& one : has_lines ? batch.rejections() : batch.skipped_members())
+    recent_rejections_.note(has_lines ? Rejected::line : Rejected::json_member,
+                            one.table == nullptr ? "" : printable(one.table->keyspace + "." + one.table->name),
+                            one.error, node_.env().clock.now());
+}
+
+// One replica may lack the newest row, so all are asked while they answer quickly. A point that cannot be compared is stored.
+Task<void> Ingest::drop_repeats(Batch& batch, Consistency level, const RequestContext& context) {
+  const RequestContext briefly{
+      .clock = context.clock, .deadline = context.clock.now() + kForAllReplicas, .cancelled = &stopping_};
+  bool asks_all = true;
+  for (size_t i = 0; i < batch.possible_repeats() && context.check(); ++i) {
+    const std::optional<Batch::EarlierRows> rows = batch.check_repeat(i);
+    if (!rows) continue;
+    if (asks_all) asks_all = (co_await compare_repeat(batch, i, *rows, Consistency::all, briefly)).has_value();
+    if (!asks_all) std::ignore = co_await compare_repeat(batch, i, *rows, level, context);
+  }
+  batch.drop_repeats();
+}
+
+Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
+                                    const RequestContext& context) {
+  constexpr uint32_t kRowsExpected = 4;
+  const uint32_t factor = replication_factor(batch.schema().keyspace(rows.table->keyspace)->replication);
+  CO_TRY(const auto read,
+         co_await node_.coordinator(kHome).read(*rows.table, rows.range, factor, level, kRowsExpected, context));
+  Status compared;
+  Fragment fragment;
+  for (uint32_t seen = 0; compared && seen < kRepeatRowsReadMax;) {
+    const Result<Step> step = read->stream().next(fragment);
+    if (!step) {
+      compared = fail(step.error());
+    } else if (*step == Step::blocked) {
+      compared = co_await read->stream().load(context);
+    } else {
+      if (*step == Step::end || (fragment.kind == Fragment::Kind::row && batch.compare_repeat(index, fragment.row)))
+        break;
+      ++seen;
+    }
+  }
+  co_await read->close();
+  co_return compared;
 }
 
 // A batch claims all its keys at once, so two batches never wait for each other.

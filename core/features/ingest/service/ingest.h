@@ -17,6 +17,7 @@
 #include "core/features/ingest/future_data.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
+#include "core/features/ingest/recent_rejections.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
 
@@ -54,12 +55,17 @@ class Ingest final : public Service {
   Task<bool> reserve(MemoryShare& of_buffers, size_t bytes);  // waits for at most kWriteSecondsMax
   Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
+  RecentRejections& recent_rejections() { return recent_rejections_; }
 
   Task<void> stop() override;
   Task<Status> join() override;
 
  private:
   Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals);
+  Task<void> drop_repeats(Batch& batch, Consistency level, const RequestContext& context);
+  Task<Status> compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
+                              const RequestContext& context);
+  void count(const Batch& batch, Protocol protocol);
   Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
@@ -88,6 +94,7 @@ class Ingest final : public Service {
   size_t read_partitions_max_ = kReadPartitionsMax;
   Timestamp last_timestamp_{0};
   std::array<IngestCounts, 2> counts_;
+  RecentRejections recent_rejections_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;
 };

@@ -20,6 +20,20 @@ std::string default_column(const TableRef& table) {
                                                                                         : "value";
 }
 
+void count(const Message& message, MessageCounts& counts) {
+  if (message.is_repeat) {
+    ++counts.repeats;
+    return;
+  }
+  ++(message.rejection ? counts.rejected : counts.stored);
+  counts.skipped_members += message.skipped_members;
+  counts.has_objects_as_text |= message.has_object_as_text;
+}
+
+std::string target_of(const MqttRule& rule) {
+  return rule.table.empty() ? rule.keyspace : rule.keyspace + "." + rule.table;
+}
+
 }  // namespace
 
 MqttIngest::Rules MqttIngest::rules() {
@@ -45,31 +59,44 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   done = source.committed();
   for (const Message& message : messages.first(done)) {
     if (message.is_skipped) continue;
-    if (message.rule < current->size()) {
-      MessageCounts& of_rule = by_filter_[(*current)[message.rule].filter];
-      ++(message.rejection ? of_rule.rejected : of_rule.stored);
+    const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
+    count(message, counts_);
+    if (rule != nullptr) count(message, by_filter_[rule->filter]);
+    if (message.rejection) {
+      ingest_.recent_rejections().note(Rejected::mqtt_message, rule == nullptr ? "" : target_of(*rule),
+                                       *message.rejection, node_.env().clock.now());
+      keep(message, publisher, message.rejection->detail, 0);
+    } else if (message.skipped_members > 0 && !message.is_repeat) {
+      keep(message, publisher,
+           "stored without " + counted(message.skipped_members, "member") + ": " + message.skip_reason,
+           message.skipped_members);
     }
-    if (message.rejection)
-      count_rejected(message, publisher, message.rejection->detail);
-    else
-      ++counts_.stored;
   }
   co_return stored;
 }
 
-void MqttIngest::count_rejected(const Message& message, const Publisher& publisher, const std::string& reason) {
+void MqttIngest::count_lost(const Message& message, const Publisher& publisher, const Error& error) {
   ++counts_.rejected;
+  const Error lost(error.code == Errc::unauthorized ? error.code : Errc::unavailable, "lost at QoS 0: " + error.detail);
+  ingest_.recent_rejections().note(Rejected::mqtt_message, "", lost, node_.env().clock.now());
+  keep(message, publisher, lost.detail, 0);
+}
+
+void MqttIngest::keep(const Message& message, const Publisher& publisher, const std::string& reason,
+                      size_t skipped_members) {
   const auto shortened = [](const std::string& text) { return text.substr(0, kRejectedTextBytesKept); };
   const Clock& clock = node_.env().clock;
   rejected_.push_front({clock.wall(), shortened(publisher.client_id), publisher.writer.identity.name,
                         publisher.writer.address, shortened(message.topic), shortened(message.payload),
-                        reason.substr(0, kReasonBytesKept), message.payload_bytes});
+                        reason.substr(0, kReasonBytesKept), message.payload_bytes, skipped_members});
   if (rejected_.size() > kRejectedMessagesKept) rejected_.pop_back();
   if (clock.now() < next_warning_) return;
   next_warning_ = clock.now() + kBetweenWarnings;
   // The reason may quote the payload, and the log holds no values.
-  node_.env().log.warning("mqtt", "rejected a message to " + excerpt(message.topic) + " from " +
-                                      publisher.writer.address + " (" + grouped(counts_.rejected) +
+  const bool is_stored = skipped_members > 0;
+  node_.env().log.warning("mqtt", std::string(is_stored ? "skipped members of" : "rejected") + " a message to " +
+                                      excerpt(message.topic) + " from " + publisher.writer.address + " (" +
+                                      grouped(is_stored ? counts_.skipped_members : counts_.rejected) +
                                       " since the start): `ringlet mqtt rejected` shows why");
 }
 
@@ -77,21 +104,46 @@ Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownName
                                         const Writer& administrator) {
   Catalog& catalog = node_.catalog();
   const TableRef table = catalog.schema()->table(rule.keyspace, rule.table);
-  const bool creates_table = !rule.table.empty() && !table;
   if (rule.column.empty()) rule.column = default_column(table);
-  rule.unknown = unknown.value_or(table ? UnknownNames::reject : UnknownNames::add);
+  rule.unknown = unknown.value_or(table && !rule.flatten ? UnknownNames::reject : UnknownNames::add);
   CO_TRY_STATUS(require_format(catalog.format(), kCatalogEntriesFormat, kFeature));
   CO_TRY_STATUS(plan_new_rule(*catalog.entries(), rule));
-  CO_TRY_STATUS(check_rule(rule, table));
-  if (creates_table) {
-    CO_TRY(const TableNeeds needs, table_for(rule));
-    CO_TRY_STATUS(co_await ingest_.create_or_alter(needs, administrator));
-  } else {
-    CO_TRY_STATUS(co_await ingest_.create_keyspace(rule.keyspace, administrator));
-  }
+  CO_TRY(const bool created, co_await prepare_table(rule, administrator));
   EntryPlan plan = [&rule](const Schema&, const CatalogEntries& entries) { return plan_new_rule(entries, rule); };
   CO_TRY_STATUS(co_await change_entry(catalog, kFeature, std::move(plan)));
-  co_return creates_table;
+  co_return created;
+}
+
+// The change is applied again to the rule as it is at the commit, so that it does not undo a concurrent one.
+Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& administrator) {
+  Catalog& catalog = node_.catalog();
+  CO_TRY(const MqttRule before, find_rule(*catalog.entries(), change.filter));
+  const MqttRule wanted = change.applied_to(before);
+  CO_TRY(const bool created, co_await prepare_table(wanted, administrator));
+  if (!change.unknown && (created || (wanted.flatten && !before.flatten && before.unknown == UnknownNames::reject)))
+    change.unknown = UnknownNames::add;
+  EntryPlan plan = [&change](const Schema& schema, const CatalogEntries& entries) -> Result<SetEntry> {
+    TRY(MqttRule rule, find_rule(entries, change.filter));
+    rule = change.applied_to(std::move(rule));
+    TRY_STATUS(check_rule(rule, schema.table(rule.keyspace, rule.table)));
+    return entry_of(rule);
+  };
+  CO_TRY_STATUS(co_await change_entry(catalog, kFeature, std::move(plan)));
+  co_return created;
+}
+
+// Checks the rule, and returns whether it created the table.
+Task<Result<bool>> MqttIngest::prepare_table(const MqttRule& rule, const Writer& administrator) {
+  const TableRef table = node_.catalog().schema()->table(rule.keyspace, rule.table);
+  CO_TRY_STATUS(check_rule_format(rule, node_.catalog().format()));
+  CO_TRY_STATUS(check_rule(rule, table));
+  if (rule.table.empty() || table) {
+    CO_TRY_STATUS(co_await ingest_.create_keyspace(rule.keyspace, administrator));
+    co_return false;
+  }
+  CO_TRY(const TableNeeds needs, table_for(rule));
+  CO_TRY_STATUS(co_await ingest_.create_or_alter(needs, administrator));
+  co_return true;
 }
 
 Task<Status> MqttIngest::remove_rule(std::string filter) {

@@ -1,8 +1,8 @@
 // MqttIngest: the ring's MQTT rules, and what became of the messages that this node has received. On shard 0's executor.
 //
 // Always holds
-//   - a message that is not skipped is counted once, as stored or as rejected
-//   - the newest kRejectedMessagesKept rejected messages are kept in memory, shortened
+//   - a message that is not skipped is counted once, as stored, as rejected or as a repeat
+//   - the newest kRejectedMessagesKept messages that were rejected or had members skipped are kept in memory, shortened
 #pragma once
 
 #include <deque>
@@ -19,13 +19,16 @@ struct Publisher {
 };
 
 struct MessageCounts {
-  uint64_t stored = 0, rejected = 0;
+  uint64_t stored = 0, rejected = 0, repeats = 0;
+  uint64_t skipped_members = 0;
+  bool has_objects_as_text = false;
 };
 
 struct RejectedMessage {
   Timestamp at;
   std::string client_id, role, address, topic, payload, reason;
   size_t payload_bytes = 0;
+  size_t skipped_members = 0;  // if there are any, the rest of the message was stored
 };
 
 struct ListenerState {
@@ -41,12 +44,13 @@ class MqttIngest final : public Service {
 
   // Sets each message's outcome. After an error, which is temporary, only the first `done` messages have one.
   Task<Status> store(std::span<Message> messages, const Publisher& publisher, size_t& done);
-  void count_rejected(const Message& message, const Publisher& publisher, const std::string& reason);
+  void count_lost(const Message& message, const Publisher& publisher, const Error& error);  // at QoS 0
 
   Rules rules();
   // Creates the keyspace and the table if they are missing, and returns whether it created the table. `unknown` and an empty `column`
   // get defaults that depend on the table.
   Task<Result<bool>> add_rule(MqttRule rule, std::optional<UnknownNames> unknown, const Writer& administrator);
+  Task<Result<bool>> change_rule(RuleChange change, const Writer& administrator);  // likewise
   Task<Status> remove_rule(std::string filter);
 
   ListenerState& listener() { return listener_; }
@@ -55,6 +59,9 @@ class MqttIngest final : public Service {
   const std::deque<RejectedMessage>& rejected() const { return rejected_; }  // newest first
 
  private:
+  void keep(const Message& message, const Publisher& publisher, const std::string& reason, size_t skipped_members);
+  Task<Result<bool>> prepare_table(const MqttRule& rule, const Writer& administrator);
+
   Node& node_;
   Ingest& ingest_;
   CatalogEntriesRef entries_;  // that rules_ was read from

@@ -170,6 +170,17 @@ TEST_SUITE("health verdict") {
     }
   }
 
+  TEST_CASE("rejected points are a warning with cause and fix, and topics without a rule only a note") {
+    HealthFacts facts = well();
+    facts.rejections.causes = {{"2 lines: a", "Fix it."}, {"1 line: b", "Fix it."}};
+    CHECK(judge(facts).findings.at(0).level == HealthLevel::note);
+    facts.rejections.are_all_unwanted = false;
+    const Finding found = judge(facts).findings.at(0);
+    CHECK((found.code == "points_rejected" && found.level == HealthLevel::warn));
+    CHECK_EQ(found.means, "2 lines: a. 1 line: b.");
+    CHECK(found.todo.starts_with("Fix it. For details"));
+  }
+
   TEST_CASE("what scrub could not save is told by table and number of rows") {
     HealthFacts facts = well();
     facts.scrub_losses = {{"iot.a", "4 of 9 rows could not be read"}, {"iot.b", "what it held is lost"}};

@@ -142,6 +142,36 @@ TEST_SUITE("ingest batches") {
     CHECK(messages[0].rejection.value().detail.contains("'x'"));
     CHECK_FALSE(messages[1].rejection);
   }
+  TEST_CASE("an array of objects continues in the next batch, and a bad object costs no other") {
+    std::vector<Message> messages(
+        1, {"t/a", R"([{"time": 1, "v": 1}, 7, {"time": 2, "v": 2, "w": "x"}, {"time": 3, "w": 3}])"});
+    const MqttRule rules[] = {
+        {.filter = "t/{d}", .keyspace = "k", .table = "t", .column = "v", .time_unit_ns = kNanosPerMilli}};
+    MessageSource source(messages, rules);
+    BatchRun run;
+    run.schema = schema_of({"CREATE TABLE k.t (d text, time timestamp, v double, w double, PRIMARY KEY (d, time))"});
+    run.store(source, 1);
+    CHECK(run.cells == std::map<std::string, double>{{"a/1/v", 1}, {"a/2/v", 2}, {"a/3/w", 3}});
+    CHECK_EQ(run.batches, 4);
+    CHECK(messages[0].rejection.value().detail.contains("not a JSON object"));
+    CHECK_EQ(messages[0].skipped_members, 1);
+  }
+  TEST_CASE("a member whose column may not be added is skipped, and the rest of its message is stored") {
+    std::vector<Message> messages{{"t/a", R"({"time": 1, "v": 1, "new": 2})"}, {"t/a", R"({"time": 2, "new": 2})"}};
+    const MqttRule rules[] = {{.filter = "t/{d}",
+                               .keyspace = "k",
+                               .table = "t",
+                               .unknown = UnknownNames::add,
+                               .time_unit_ns = kNanosPerMilli}};
+    MessageSource source(messages, rules);
+    BatchRun run;
+    run.schema = schema_of({"CREATE TABLE k.t (d text, time timestamp, v double, PRIMARY KEY (d, time))"});
+    run.refusals.emplace("k.t", Error(Errc::unauthorized, "no"));
+    run.store(source, kBatchBytesMax);
+    CHECK(run.cells == std::map<std::string, double>{{"a/1/v", 1}});
+    CHECK((!messages[0].rejection && messages[0].skip_reason.contains("cannot add the column 'new'")));
+    CHECK(messages[1].rejection.value().code == Errc::unauthorized);
+  }
   TEST_CASE("arrivals get different times, which follow a clock that is set back") {
     ArrivalTimes times;
     CHECK_EQ(times.next(Timestamp{5'000'100}), 5'000'000'000);

@@ -62,6 +62,21 @@ TEST_SUITE("ingest conversions") {
     CHECK_EQ(member_as("int", "1500e-2"), "15");
     CHECK_EQ(member_as("date", R"("2026-01-05")"), R"("2026-01-05")");
   }
+  TEST_CASE("the words for two states fit boolean and numeric columns, and stay words in text") {
+    for (const auto& [on, off] :
+         {std::pair{"ON", "OFF"}, {"open", "closed"}, {"Online", "Offline"}, {"true", "false"}, {"1", "0"}}) {
+      CAPTURE(on);
+      CHECK_EQ(stored_as("boolean", {.text = on}), "true");
+      CHECK_EQ(stored_as("double", {.text = off}), "0.0");
+      CHECK_EQ(member_as("boolean", json_quoted(off)), "false");
+      CHECK_EQ(member_as("tinyint", json_quoted(on)), "1");
+      CHECK_EQ(member_as("text", json_quoted(on)), json_quoted(on));
+    }
+    CHECK_EQ(member_as("decimal", "true"), "1");
+    CHECK_EQ(member_as("boolean", "0"), "false");
+    CHECK_EQ(member_as("boolean", "2"), "rejected");
+    CHECK_EQ(member_as("double", R"("high")"), "rejected");
+  }
   TEST_CASE("a new column holds its first integer exactly") {
     CHECK(natural_type({.text = "999999999999999"}) == TypeKind::double_);
     CHECK(natural_type({.text = "9223372036854775807"}) == TypeKind::bigint);

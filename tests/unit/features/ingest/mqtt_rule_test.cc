@@ -14,6 +14,27 @@ TEST_SUITE("mqtt rules") {
     CHECK(decode_rule("a/{b}", bytes) == rule);
     for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a/{b}", bytes.substr(0, size)));
   }
+  TEST_CASE("a rule that flattens or has a time zone has version 2, which waits for format version 3") {
+    MqttRule rule{"a/{b}", "k",  "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum,
+                  true,    "CET"};
+    const Bytes bytes = encode_rule(rule);
+    CHECK_EQ(to_hex(bytes), "02016b01740176027473020183e8040103434554");
+    CHECK(decode_rule("a/{b}", bytes) == rule);
+    for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a/{b}", bytes.substr(0, size)));
+    CHECK(check_rule_format(rule, FormatVersion{3}));
+    rule.flatten = false;
+    CHECK_FALSE(check_rule_format(rule, FormatVersion{2}));
+    CHECK(check_rule_format(RuleChange{.time_zone = "UTC"}.applied_to(rule), FormatVersion{2}));
+
+    const CatalogEntries backup{{"mqtt/a/{b}", bytes}}, existing;
+    for (const uint32_t active : {2U, 3U}) {
+      std::vector<CatalogChange> changes;
+      std::vector<std::string> notes;
+      rule_entries().restore({backup, existing, FormatVersion{active}, {}, changes, notes});
+      CHECK_EQ(changes.size(), active - 2);
+      CHECK_EQ(notes.at(0).contains("was not restored"), active == 2);
+    }
+  }
   TEST_CASE("filters match as subscriptions do, and named levels become tags") {
     std::vector<Tag> tags;
     REQUIRE(match_topic("plant/{site}/+/{sensor}/#", "plant/a/b/c", tags));

@@ -1,0 +1,12 @@
+// The advice with which some rejections end. It is their Advice payload too, by which recent_rejections.cc recognizes the cause.
+#pragma once
+
+namespace ringlet::ingest {
+
+inline constexpr const char* kTypeAdvice = "; send such values under another name than ";  // the column follows
+inline constexpr const char* kUnknownMemberAdvice =
+    ": add it, or run `ringlet mqtt set` with --unknown-members ignore or add";
+inline constexpr const char* kCreationLimitAdvice = ": drop some, or create further ones with CQL";
+inline constexpr const char* kCollisionAdvice = ": rename one on the device";
+
+}  // namespace ringlet::ingest

@@ -1,0 +1,86 @@
+// The part of Batch that drops a point if it only repeats the newest one of its series. The stored rows are the only memory of that, so it
+// survives a power cut and holds on every node.
+#include <algorithm>
+
+#include "core/data/keys.h"
+#include "core/features/ingest/batch.h"
+
+namespace ringlet::ingest {
+
+// For the point that was just added. Only in a key that ends with the time are the rows of a series neighbours.
+void Batch::note_possible_repeat(const Series& series) {
+  const Layout& layout = series.table->layout;
+  if (layout.time == nullptr || layout.time->kind != ColumnKind::clustering) return;
+  const Table& table = *layout.table;
+  if (layout.key_index(*layout.time) + (layout.ends_with_nanos ? 2 : 1) != layout.keys.size()) return;
+  const uint32_t row = partitions_[last_partition_].rows.last;
+  if (static_fields_.count > 0 || rows_[row].cells.count == series.regulars.count) return;
+  components_.clear();
+  for (size_t i = table.partition_key.size(); i < layout.key_index(*layout.time); ++i) {
+    if (key_[i].at == kNone) return;
+    components_.push_back(view(key_[i]));
+  }
+  possible_repeats_.push_back({row, last_partition_, series.regulars.count, keep(make_position(table, components_))});
+}
+
+// Another row is about the same thing if it has the point's tags and any of its fields. Several topics may fill one partition.
+Batch::Likeness Batch::likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const {
+  const Cells cells = rows_[point.row].cells;
+  bool shares_field = false, is_same = true;
+  for (uint32_t i = 0; i < cells.count; ++i) {
+    const Cell& cell = cells_[cells.first + i];
+    const auto found = other.find(cell.column);
+    const bool is_equal = found != other.end() && found->second == view(cell.value);
+    if (i < point.tags && !is_equal) return Likeness::unrelated;
+    shares_field |= i >= point.tags && found != other.end();
+    is_same &= is_equal;
+  }
+  if (!shares_field) return Likeness::unrelated;
+  return is_same ? Likeness::same : Likeness::different;
+}
+
+std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
+  PossibleRepeat& point = possible_repeats_[index];
+  const Partition& partition = partitions_[point.partition];
+  std::vector<uint32_t> earlier;
+  for (uint32_t row = partition.rows.first; row != point.row; row = rows_[row].next)
+    if (view(rows_[row].position).starts_with(view(point.series))) earlier.push_back(row);
+  for (; !earlier.empty(); earlier.pop_back()) {
+    std::map<ColumnId, BytesView> values;
+    const Cells cells = rows_[earlier.back()].cells;
+    for (const Cell& cell : std::span(cells_).subspan(cells.first, cells.count)) values[cell.column] = view(cell.value);
+    point.found = likeness(point, values);
+    if (point.found != Likeness::unrelated) return std::nullopt;
+  }
+  const Layout& layout = partition.table->layout;
+  const Bytes series(view(point.series)), position(view(rows_[point.row].position));
+  EarlierRows rows{layout.table};
+  append_partition_prefix(Token{static_cast<int64_t>(partition.hash)}, view(partition.key), rows.range.first_prefix);
+  rows.range.one_partition = true;
+  rows.range.static_row = false;
+  rows.range.reversed = !layout.time->descending;
+  rows.range.slices.front().start = rows.range.reversed ? series : position + kPositionEnd;
+  rows.range.slices.front().end = rows.range.reversed ? position : series + kPositionEnd;
+  return rows;
+}
+
+// A reading that has expired or was deleted still shows that its repetition is not new.
+bool Batch::compare_repeat(size_t index, BytesView stored_row) {
+  std::map<ColumnId, BytesView> values;
+  RowReader reader(stored_row);
+  for (CellView cell; reader.next(cell);)
+    if (cell.kind != CellKind::tombstone && !cell.is_stripped()) values[cell.column] = cell.value;
+  PossibleRepeat& point = possible_repeats_[index];
+  point.found = likeness(point, values);
+  return point.found != Likeness::unrelated;
+}
+
+void Batch::drop_repeats() {
+  for (const PossibleRepeat& point : possible_repeats_) {
+    if (point.found != Likeness::same) continue;
+    remove_row(partitions_[point.partition], point.row);
+    repeats_.push_back(rows_[point.row].source);
+  }
+}
+
+}  // namespace ringlet::ingest
