@@ -132,3 +132,17 @@ def bridge_through_an_outage() -> None:
             until("equal values are stored again", steady_sensor_is_recorded)
             sensors = [sensor for sensor, in node.values("SELECT sensor FROM plant.readings")]
             assert [sensors.count(name) for name in ("dead", "queued", "direct")] == [1, 3, 2], sensors
+
+
+@test
+def bridge_with_mixed_qos() -> None:
+    """With the manual's settings, a long queue in which QoS 0 and 1 alternate arrives whole and in order."""
+    with Server() as node, Bridge(node) as bridge:
+        node.mqtt(*RULE)
+        node.kill()
+        with Publisher(bridge) as publisher:
+            for number in range(1000):
+                publisher.publish("plant/a/x", str(number), qos=number // 100 % 2)
+        node.start()
+        until("the queue has arrived", lambda: node.mqtt()["stored"] == 1000)
+        assert node.values("SELECT value FROM plant.readings") == [(number,) for number in range(1000)]

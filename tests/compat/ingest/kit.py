@@ -221,7 +221,7 @@ class Bridge:
         self.host, self.mqtt_port = "127.0.0.1", free_port()
         settings = node.folder / f"mosquitto-{self.mqtt_port}.conf"
         settings.write_text(f"listener {self.mqtt_port} 127.0.0.1\nallow_anonymous true\nmax_queued_messages 1000000\n"
-                            "queue_qos0_messages true\n"
+                            "queue_qos0_messages true\nmax_inflight_messages 0\n"
                             f"connection ringlet{self.mqtt_port}\naddress {node.host}:{node.mqtt_port}\ntopic plant/# out 1\n"
                             f"cleansession false\nrestart_timeout 1\nbridge_protocol_version {protocol}\n")
         self.process = running("mosquitto", "-c", settings, log=node.folder / "mosquitto.log")
