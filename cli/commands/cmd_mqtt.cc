@@ -60,6 +60,8 @@ std::string shell_quoted(std::string_view text) {
 std::string notes_on(const Json& rule) {
   const std::string filter = text_of(rule, "filter");
   std::string text;
+  if (const Json zone = rule.value("time_zone", Json()); zone.is_string() && zone != "" && zone != "UTC")
+    text += filter + " reads the member " + text_of(rule, "time_member") + " in " + text_of(rule, "time_zone") + "\n";
   if (rule.value("stores_objects_as_text", false))
     text += filter + " stores nested objects as text. For a column per value, run: ringlet mqtt set " +
             shell_quoted(filter) + " --flatten\n";

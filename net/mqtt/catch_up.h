@@ -1,7 +1,7 @@
 // CatchUp: whether a bridge is still sending what it queued before it connected. Pure.
 //
-// Mosquitto queues all retained messages again at each attempt to connect, and sets the same flags on them as on live ones. Only the pace
-// tells them apart: a queue comes in bursts, as fast as it is acknowledged.
+// Mosquitto queues all retained messages again at each attempt to connect, and sets the same flags on them as on live ones. The pace
+// helps to tell them apart: a queue comes in bursts, as fast as it is acknowledged.
 //
 // Always holds
 //   - it ends once the node has waited kWaitMax in all since the last burst, or after kLongest, and never begins again

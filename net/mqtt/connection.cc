@@ -158,7 +158,7 @@ Task<Result<Reason>> Connection::connect(const Packet& packet) {
                  needs_id && is_logged_in() ? BytesView(publisher_.client_id) : BytesView(), output_);
   silence_max_ = millis(int64_t{request.keep_alive_s} * 1500);
   idle_since_ = now();
-  if (request.is_bridge) catch_up_.begin(now());
+  repeats_.connect(request, now());
   co_return reason;
 }
 
@@ -229,7 +229,8 @@ Status Connection::enqueue(const Packet& packet) {
   const Instant arrived = now();
   const Duration waited = is_storing_ || !queued_.messages.empty() ? Duration{} : arrived - idle_since_;
   ingest::Message& message = queued_.messages.emplace_back();
-  message.may_repeat = catch_up_.includes_next(waited, arrived) && publish.is_retained;
+  message.may_repeat = repeats_.may_repeat(publish, waited, arrived);
+  message.has_marked_rounds = repeats_.has_marked_rounds();
   message.topic = publish.topic;
   message.payload =
       publish.payload.substr(0, packet.skipped_bytes > 0 ? ingest::kRejectedTextBytesKept : BytesView::npos);

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/features/ingest/service/mqtt_ingest.h"
-#include "net/mqtt/catch_up.h"
+#include "net/mqtt/bridge_repeats.h"
 #include "net/mqtt/packet.h"
 #include "net/mqtt/sessions.h"
 #include "net/transport/seldom.h"
@@ -80,7 +80,7 @@ class Connection {
   std::optional<Reason> ending_;
   Duration silence_max_{};  // 0: no limit
   Instant read_deadline_ = kNever, packet_deadline_ = kNever, send_deadline_ = kNever, end_deadline_ = kNever;
-  CatchUp catch_up_;
+  BridgeRepeats repeats_;
   Instant idle_since_ = {};  // when it last ran out of messages to store
   Event progress_;
   TaskGroup storing_;

@@ -184,7 +184,9 @@ Result<Connect> decode_connect(const Packet& packet) {
   connect.client_id = read_string(in);
   if ((flags & kWill) != 0) {
     TRY_STATUS(read_properties(in, connect.version));
-    connect.is_bridge |= read_string(in).starts_with("$SYS/broker/connection/");  // version 5 has no bridge bit
+    const BytesView will_topic = read_string(in);
+    connect.is_bridge |= will_topic.starts_with("$SYS/broker/connection/");  // version 5 has no bridge bit
+    connect.marks_rounds = will_topic == "$SYS/ringlet/marked-rounds";
     read_string(in);
   }
   if ((flags & kUser) != 0) connect.user = read_string(in);

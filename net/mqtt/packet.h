@@ -85,6 +85,7 @@ struct Connect {
   uint16_t keep_alive_s = 0;
   BytesView client_id, user, password;
   bool is_bridge = false;
+  bool marks_rounds = false;  // of retained messages (bridge_repeats.h)
 };
 
 struct Publish {

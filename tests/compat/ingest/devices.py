@@ -23,6 +23,7 @@ MESSAGES = [
     ("esphome/garage/switch/relay/state", "ON"),
     ("shelly/pump/status/switch:0", {"id": 0, "source": "init", "output": True, "apower": 8.9,
                                      "aenergy": {"total": 6.5, "by_minute": [45.1, 47.2, 0.0], "minute_ts": 1767614400}}),
+    ("shelly/pump/status/sys", {"time": "10:53", "unixtime": 1767610380, "uptime": 5}),
 ]
 
 
@@ -48,7 +49,8 @@ def recipes() -> None:
         assert node.values("SELECT state, color_x, contact, power_on_behavior FROM home.zigbee WHERE device IN ('door', 'lamp')") == [
             (None, None, True, "previous"), (0.0, 0.3, None, "off")]
         assert sorted(node.values("SELECT name, value FROM home.esphome")) == [("relay", 1.0), ("temperature", 19.5)]
-        assert node.values("SELECT component, apower, aenergy_total FROM home.shelly") == [("switch:0", 8.9, 6.5)]
+        assert sorted(node.values("SELECT component, apower, aenergy_total, uptime FROM home.shelly")) == [
+            ("switch:0", 8.9, 6.5, None), ("sys", None, None, 5.0)]
         assert "value" not in node.rows("SELECT * FROM home.zigbee")[0]
 
 
@@ -111,7 +113,7 @@ def arrays_and_misfits() -> None:
 def bridge_through_an_outage() -> None:
     """After an outage, a bridge's QoS 0 messages arrive, its retained ones are no new readings, and a steady sensor is recorded."""
     for protocol in ("mqttv311", "mqttv50"):
-        with Server() as node, Bridge(node, protocol) as bridge:
+        with Server() as node, Bridge(node, protocol, marks_rounds=False) as bridge:
             node.mqtt(*RULE)
             mosquitto_pub(bridge, "-r", "-q", 1, "-t", "plant/a/dead", "-m", 4.2)
             mosquitto_pub(bridge, "-r", "-q", 1, "-t", "plant/a/steady", "-m", 1)
@@ -132,6 +134,44 @@ def bridge_through_an_outage() -> None:
             until("equal values are stored again", steady_sensor_is_recorded)
             sensors = [sensor for sensor, in node.values("SELECT sensor FROM plant.readings")]
             assert [sensors.count(name) for name in ("dead", "queued", "direct")] == [1, 3, 2], sensors
+
+
+@test
+def bridge_with_marked_rounds() -> None:
+    """With the manual's settings, every equal retained reading of an outage is stored, and no repeat is."""
+    for protocol in ("mqttv311", "mqttv50"):
+        with Server() as node, Bridge(node, protocol) as bridge:
+            node.mqtt(*RULE)
+            for sensor in ("dead", "steady"):
+                mosquitto_pub(bridge, "-r", "-q", 1, "-t", f"plant/a/{sensor}", "-m", 7)
+            until("both arrive", lambda: node.mqtt()["stored"] == 2)
+            node.kill()
+            log = node.folder / "mosquitto.log"
+            for values in ("7\n7\n", "7\n8\n8\n"):
+                mosquitto_pub(bridge, "-r", "-q", 1, "-t", "plant/a/steady", "-l", stdin=values)
+                attempts = log.read_text().count("Connecting bridge")
+                until("the bridge tries again", lambda log=log, before=attempts: log.read_text().count("Connecting bridge") > before)
+            node.start()
+            until("the bridge connects", lambda: node.mqtt()["connections"] > 0 and node.mqtt()["stored"] >= 5)
+            mosquitto_pub(bridge, "-q", 1, "-t", "plant/a/last", "-m", 0)
+            until("the queue has arrived", lambda: count(node, "plant.readings WHERE site = 'a' AND sensor = 'last'") == 1)
+            for sensor, values in (("dead", [7]), ("steady", [7, 7, 7, 7, 8, 8])):
+                stored = node.values(f"SELECT value FROM plant.readings WHERE site = 'a' AND sensor = '{sensor}'")
+                assert stored == [(value,) for value in values], (protocol, sensor, stored)
+
+
+@test
+def time_member_with_a_column() -> None:
+    """A member that was stored as text becomes the time of a flattening rule, and other rules say why it cannot."""
+    with Server() as node, Publisher(node, paho.MQTTv5) as publisher:
+        node.mqtt(*RULE)
+        assert publisher.publish("plant/a/x", {"Time": "2026-01-05T10:00:00", "v": 1}) == 0
+        refused(node.command("mqtt", "set", RULE[1], "--time-member", "Time"), "--flatten")
+        refused(node.command("mqtt", "set", RULE[1], "--column", "site"), "part of the key")
+        changed = done(node.command("mqtt", "set", RULE[1], "--time-member", "Time", "--flatten", "--time-zone", "Europe/Berlin"))
+        assert "reads the member Time in Europe/Berlin" in changed.out
+        assert publisher.publish("plant/a/y", {"Time": "2026-01-05T12:00:00", "v": 2}) == 0
+        assert node.values("SELECT toUnixTimestamp(time) FROM plant.readings WHERE site = 'a' AND sensor = 'y'") == [(1767610800000,)]
 
 
 @test

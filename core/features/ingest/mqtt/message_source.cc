@@ -52,8 +52,8 @@ PayloadFormat format_of(const MqttRule& rule, const Table* table, std::string_vi
 }
 
 bool is_time(const MqttRule& rule, const Layout& layout, const std::string& name) {
-  return layout.time != nullptr &&
-         (name == layout.time->name || (name == rule.time_member && layout.table->find(name) == nullptr));
+  if (layout.time == nullptr) return false;
+  return name == layout.time->name || (name == rule.time_member && takes_time_member(rule, *layout.table));
 }
 
 Error collision_of(const JsonMember& member) {

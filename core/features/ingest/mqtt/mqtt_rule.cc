@@ -177,6 +177,26 @@ Result<TableNeeds> table_for(const MqttRule& rule) {
   return needs;
 }
 
+bool takes_time_member(const MqttRule& rule, const Table& table) {
+  const Column* const column = table.find(rule.time_member);
+  return column == nullptr ||
+         (rule.flatten && column->kind == ColumnKind::regular && rule.time_member != MqttRule().time_member);
+}
+
+Status RuleChange::check(const MqttRule& changed, const TableRef& target) const {
+  if (!target) return {};
+  const Layout layout(target);
+  const Column* const value = column.empty() ? nullptr : target->find(column);
+  if (value != nullptr && (value->kind == ColumnKind::partition_key || value->kind == ColumnKind::clustering))
+    return fail(Errc::invalid, "the column " + excerpt(column) + " is part of the key: name a regular column");
+  if (time_member.empty() || layout.time == nullptr || layout.time->name == time_member ||
+      takes_time_member(changed, *target))
+    return {};
+  return fail(Errc::invalid, "the member " + excerpt(time_member) +
+                                 " fills the column of its name, so it cannot be the time: add --flatten, or drop "
+                                 "that column");
+}
+
 Status check_rule(const MqttRule& rule, const TableRef& table) {
   TRY_STATUS(check_name(rule.keyspace, "keyspace"));
   TRY_STATUS(check_name(rule.column, "column"));

@@ -37,6 +37,7 @@ struct MqttRule {
 // The settings that an administrator has given.
 struct RuleChange {
   MqttRule applied_to(MqttRule rule) const;
+  Status check(const MqttRule& changed, const TableRef& target) const;  // Errc::invalid if it could not work there
 
   std::string filter;
   std::string keyspace, table, column, time_member, time_zone;  // empty: not given. A keyspace replaces the table too
@@ -62,6 +63,8 @@ bool match_topic(std::string_view filter, std::string_view topic, std::vector<Ta
 
 // The table that a rule creates: its named levels are the partition key, followed by `topic` unless they identify the topic.
 Result<TableNeeds> table_for(const MqttRule& rule);
+// A column of the member's name takes it as a value instead, unless the rule flattens and that column is outside the key.
+bool takes_time_member(const MqttRule& rule, const Table& table);
 // Errc::invalid if the rule could store no message. `table` is null if it does not exist yet.
 Status check_rule(const MqttRule& rule, const TableRef& table);
 

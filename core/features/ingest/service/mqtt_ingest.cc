@@ -62,6 +62,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     const MqttRule* const rule = message.rule < current->size() ? &(*current)[message.rule] : nullptr;
     count(message, counts_);
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
+    if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {
       ingest_.recent_rejections().note(Rejected::mqtt_message, rule == nullptr ? "" : target_of(*rule),
                                        *message.rejection, node_.env().clock.now());
@@ -73,6 +74,15 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     }
   }
   co_return stored;
+}
+
+void MqttIngest::warn_of_unmarked_bridge(const Publisher& publisher) {
+  const Instant now = node_.env().clock.now();
+  if (now < next_bridge_warning_) return;
+  next_bridge_warning_ = now + kBetweenWarnings;
+  node_.env().log.warning("mqtt", "skipped retained messages that the bridge at " + publisher.writer.address +
+                                      " seems to have repeated. Equal readings that it had queued look the same: "
+                                      "use the settings in `ringlet manual mqtt`, which tell them apart");
 }
 
 void MqttIngest::count_lost(const Message& message, const Publisher& publisher, const Error& error) {
@@ -119,6 +129,7 @@ Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& admi
   Catalog& catalog = node_.catalog();
   CO_TRY(const MqttRule before, find_rule(*catalog.entries(), change.filter));
   const MqttRule wanted = change.applied_to(before);
+  CO_TRY_STATUS(change.check(wanted, catalog.schema()->table(wanted.keyspace, wanted.table)));
   CO_TRY(const bool created, co_await prepare_table(wanted, administrator));
   if (!change.unknown && (created || (wanted.flatten && !before.flatten && before.unknown == UnknownNames::reject)))
     change.unknown = UnknownNames::add;

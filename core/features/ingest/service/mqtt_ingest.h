@@ -60,6 +60,7 @@ class MqttIngest final : public Service {
 
  private:
   void keep(const Message& message, const Publisher& publisher, const std::string& reason, size_t skipped_members);
+  void warn_of_unmarked_bridge(const Publisher& publisher);
   Task<Result<bool>> prepare_table(const MqttRule& rule, const Writer& administrator);
 
   Node& node_;
@@ -70,7 +71,7 @@ class MqttIngest final : public Service {
   MessageCounts counts_;
   std::map<std::string, MessageCounts> by_filter_;
   std::deque<RejectedMessage> rejected_;
-  Instant next_warning_{};
+  Instant next_warning_{}, next_bridge_warning_{};
 };
 
 }  // namespace ringlet::ingest
