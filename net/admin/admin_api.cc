@@ -7,6 +7,7 @@
 #include "net/admin/data_set_requests.h"
 #include "net/admin/firmware_requests.h"
 #include "net/admin/health_requests.h"
+#include "net/admin/influx_startup_requests.h"
 #include "net/admin/job_requests.h"
 #include "net/admin/log_requests.h"
 #include "net/admin/mqtt_requests.h"
@@ -44,7 +45,8 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
   routes_.begin_section("Line protocol and MQTT");
-  add_write_requests(routes_, node.service<ingest::Ingest>());
+  add_write_requests(routes_, node);
+  add_influx_startup_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");
   add_status_requests(routes_, reporter_, commands_);

@@ -74,9 +74,13 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
   if (open || need == Need::nothing) co_return Identity{};
   const auto credentials = request.header("authorization");
   auto password = request.path == "/write" || request.path == "/query" ? request.parameter("p") : std::nullopt;
-  Judged who = credentials ? co_await by_header(request, *credentials)
-               : password  ? co_await by_password(request, request.parameter("u").value_or(""), *std::move(password))
-                           : by_cookie(request);
+  std::string name = password ? request.parameter("u").value_or("") : "";
+  // InfluxDB takes a name with a password before the header, and Tasmota sends a header that is of no use beside them.
+  const bool by_parameters = password && (!credentials || (!name.empty() && !password->empty()));
+  Judged who;
+  if (by_parameters) who = co_await by_password(request, std::move(name), *std::move(password));
+  if (credentials && (!by_parameters || !who)) who = co_await by_header(request, *credentials);
+  if (!credentials && !by_parameters) who = by_cookie(request);
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
     co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
   co_return who;

@@ -2,18 +2,19 @@
 #include "net/admin/write_requests.h"
 
 #include "core/base/ascii.h"
-#include "core/base/json.h"
 #include "core/base/numbers.h"
+#include "core/catalog/catalog.h"
 #include "core/compression/gzip_stream.h"
-#include "core/features/ingest/schema/names.h"
+#include "core/features/ingest/service/ingest.h"
+#include "core/node/node.h"
 #include "net/admin/answers.h"
+#include "net/admin/influx_answers.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
 
 namespace ringlet::http {
 namespace {
 
-using Json = nlohmann::ordered_json;
 using ingest::excerpt;
 
 constexpr size_t kSliceBytesMax = 384u << 10;  // of text that is stored at a time, if there is memory for it
@@ -63,17 +64,15 @@ struct WriteParameters {
   Consistency level = Consistency::one;
 };
 
-Result<WriteParameters> parameters_of(const Request& request) {
+Result<WriteParameters> parameters_of(const Schema& schema, const Request& request) {
   const bool is_bucket = request.path == "/api/v2/write";
-  std::string database = request.parameter(is_bucket ? "bucket" : "db").value_or("");
-  for (const std::string_view policy :
-       {"/autogen", "/"})  // version 1's default retention policy, as version 2 names it
-    if (is_bucket && database.ends_with(policy)) database.resize(database.size() - policy.size());
+  const std::string database = request.parameter(is_bucket ? "bucket" : "db").value_or("");
   if (database.empty())
     return fail(Errc::invalid,
                 is_bucket ? "bucket is required: add ?bucket=KEYSPACE" : "database is required: add ?db=KEYSPACE");
-  TRY_STATUS(ingest::check_name(database, "database"));
-  WriteParameters parameters{ingest::keyspace_name(database)};
+  WriteParameters parameters;
+  TRY(parameters.keyspace, is_bucket ? keyspace_of_bucket(schema, database)
+                                     : keyspace_of_policy(schema, database, request.parameter("rp").value_or("")));
 
   std::string precision = request.parameter("precision").value_or("");
   if (precision.empty()) precision = request.path == "/api/v3/write_lp" ? "auto" : "ns";
@@ -99,8 +98,6 @@ Response outcome_of(const ingest::LineSource& lines) {
                     grouped(lines.stored()) + " stored)");
 }
 
-Response retry_later(const std::string& why) { return refuse(503, why + "; send the request again"); }
-
 // Gzip's checksum comes last, so stored lines may be damaged. Clients drop a batch after 400, but after 503 they overwrite those lines
 // and add the missing ones.
 Response broken_body(const Refusal& refusal, uint64_t stored) {
@@ -110,9 +107,10 @@ Response broken_body(const Refusal& refusal, uint64_t stored) {
                                : refuse(refusal.status, why);
 }
 
-Task<Response> write(const Request& request, const Identity& who, ingest::Ingest& ingest) {
+Task<Response> write(const Request& request, const Identity& who, Node& node) {
   MUST(request.streamed != nullptr);
-  const auto parameters = parameters_of(request);
+  auto& ingest = node.service<ingest::Ingest>();
+  const auto parameters = parameters_of(*node.catalog().schema(), request);
   if (!parameters) co_return refuse(parameters.error());
   const std::string encoding = lower_case(request.header("content-encoding").value_or("identity"));
   if (encoding != "identity" && encoding != "gzip")
@@ -146,72 +144,6 @@ Task<Response> write(const Request& request, const Identity& who, ingest::Ingest
   co_return outcome_of(lines);
 }
 
-// The name in `CREATE DATABASE name` or `CREATE DATABASE "name"`, with nothing after it.
-std::optional<std::string> created_database(std::string_view query) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const auto skip = [&query](std::string_view these) {
-    query.remove_prefix(std::min(query.size(), query.find_first_not_of(these)));
-  };
-  for (const std::string_view word : {"create", "database"}) {
-    skip(kBlanks);
-    if (!equal_ignoring_case(query.substr(0, query.find_first_of(kBlanks)), word)) return std::nullopt;
-    query.remove_prefix(word.size());
-  }
-  skip(kBlanks);
-  const bool is_quoted = query.starts_with('"');
-  const std::string_view ends = is_quoted ? "\"" : " \t\r\n;";
-  std::string name;
-  size_t at = is_quoted ? 1 : 0;
-  for (; at < query.size() && !ends.contains(query[at]); ++at) {
-    if (is_quoted && query[at] == '\\' && at + 1 < query.size()) ++at;
-    name += query[at];
-  }
-  if (is_quoted && at++ == query.size()) return std::nullopt;
-  query.remove_prefix(at);
-  skip(" \t\r\n;");
-  return query.empty() ? std::optional(name) : std::nullopt;
-}
-
-Task<Response> query(const Request& request, const Identity& who, ingest::Ingest& ingest) {
-  const auto text = request.parameter("q");
-  const auto database = created_database(text ? *text : form_value(request.body, "q").value_or(""));
-  if (!database)
-    co_return refuse(
-        400, "the only InfluxQL statement is CREATE DATABASE \"name\": read with CQL, for example at /api/v1/query");
-  Status created = ingest::check_name(*database, "database");
-  const ingest::Writer writer{who, host_of(request.peer)};
-  if (created) created = co_await ingest.create_keyspace(ingest::keyspace_name(*database), writer);
-  if (created)
-    co_return Response{.body = R"({"results":[{"statement_id":0}]})"
-                               "\n"};
-  co_return ingest::is_permanent(created.error()) ? refuse(created.error()) : retry_later(created.error().detail);
-}
-
-Task<Response> ping() { co_return Response{.status = 204}; }
-
-void as_version_1(Response& response) {
-  response.headers.emplace_back("X-Influxdb-Version", "1.8.10");  // the last version 1 that also has /api/v2/write
-  response.headers.emplace_back("X-Influxdb-Build", "Ringlet");
-  if (response.status < 500) return;
-  response.status = 503;
-  response.headers.emplace_back("Retry-After", "1");
-}
-
-void as_version_2(Response& response) {
-  as_version_1(response);
-  if (response.status < 400) return;
-  const char* code = response.status == 401   ? "unauthorized"
-                     : response.status == 403 ? "forbidden"
-                     : response.status == 413 ? "request too large"
-                     : response.status == 415 ? "unsupported media type"
-                     : response.status == 503 ? "unavailable"
-                                              : "invalid";
-  Json body = Json::object();
-  body["code"] = code;
-  body["message"] = parse_json(response.body)["error"];
-  response.body = dump(body);
-}
-
 RouteSpec write_spec(std::string_view path, std::string_view help, std::string_view database,
                      void (*adapt)(Response&)) {
   return RouteSpec("POST", path, Need::login, help)
@@ -225,26 +157,18 @@ RouteSpec write_spec(std::string_view path, std::string_view help, std::string_v
 
 }  // namespace
 
-void add_write_requests(Routes& routes, ingest::Ingest& ingest) {
-  const auto writes = [&ingest](const Request& request, const Identity& who) { return write(request, who, ingest); };
-  routes.add_for_caller(write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
-                            .parameter("u", "string", "A role, instead of the `Authorization` header.")
-                            .parameter("p", "string", "Its password, or an API token."),
-                        writes);
+void add_write_requests(Routes& routes, Node& node) {
+  const auto writes = [&node](const Request& request, const Identity& who) { return write(request, who, node); };
+  routes.add_for_caller(
+      write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
+          .parameter("rp", "string", "A retention policy. It counts only if an import has created it.")
+          .parameter("u", "string", "A role, instead of the `Authorization` header.")
+          .parameter("p", "string", "Its password, or an API token."),
+      writes);
   routes.add_for_caller(
       write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2), writes);
   routes.add_for_caller(write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1),
                         writes);
-  routes.add_for_caller(
-      RouteSpec("POST", "/query", Need::login, "Creates a keyspace for a client of InfluxDB 1, unless it exists.")
-          .parameter("q", "string", "`CREATE DATABASE \"name\"`. It may also be a field of a form in the body.")
-          .returns("`results`, with one entry.")
-          .adapted_by(as_version_1),
-      [&ingest](const Request& request, const Identity& who) { return query(request, who, ingest); });
-  routes.add(RouteSpec("GET", "/ping", Need::nothing, "Tells a client of InfluxDB that the node is up.")
-                 .returns("Status 204.")
-                 .adapted_by(as_version_1),
-             [](const Request&) { return ping(); });
 }
 
 }  // namespace ringlet::http

@@ -1,4 +1,4 @@
-// The write API of InfluxDB 1, 2 and 3: line protocol at /write, /api/v2/write and /api/v3/write_lp, with /ping and CREATE DATABASE.
+// The write API of InfluxDB 1, 2 and 3: line protocol at /write, /api/v2/write and /api/v3/write_lp.
 //
 // Always holds
 //   - 204 means that every point is durable. 400 and 403 name a rejected line, and the other lines are durable
@@ -6,11 +6,10 @@
 //   - a body is stored in slices as it arrives, so its size does not matter for memory. A line that is cut short is never stored
 #pragma once
 
-#include "core/features/ingest/service/ingest.h"
 #include "net/admin/routes.h"
 
 namespace ringlet::http {
 
-void add_write_requests(Routes& routes, ingest::Ingest& ingest);  // which outlives every request
+void add_write_requests(Routes& routes, Node& node);  // which outlives every request
 
 }  // namespace ringlet::http

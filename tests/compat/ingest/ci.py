@@ -1,12 +1,13 @@
 """The tests of this folder that run in CI."""
 
 import devices
+import influx_clients
 import kills
 import line_protocol
 import mqtt
 import ring
 from suite import run_all
 
-MODULES = (line_protocol, mqtt, devices, ring, kills)  # importing them registers their tests
+MODULES = (line_protocol, influx_clients, mqtt, devices, ring, kills)  # importing them registers their tests
 
 run_all()

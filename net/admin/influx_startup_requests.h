@@ -1,0 +1,15 @@
+// What InfluxDB's clients ask before they write: whether the server is up, which databases or buckets it has, and for a new one.
+//
+// Always holds
+//   - a GET changes nothing
+//   - a caller sees only the keyspaces in which it has a permission, and the requests without a login reveal only a version
+//   - a request for a retention period is refused and not ignored, and every refusal says what to do instead
+#pragma once
+
+#include "net/admin/routes.h"
+
+namespace ringlet::http {
+
+void add_influx_startup_requests(Routes& routes, Node& node);  // which outlives every request
+
+}  // namespace ringlet::http
