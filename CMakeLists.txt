@@ -131,6 +131,7 @@ target_sources(settings_fuzz PRIVATE cli/serve/serve_settings.cc cli/serve/sampl
 target_link_libraries(settings_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(http_client_fuzz PRIVATE ringlet_net_client)
 target_link_libraries(csv_fuzz PRIVATE ringlet_cli_parts)
+target_link_libraries(line_protocol_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(text_file_fuzz PRIVATE ringlet_cli_parts)
 ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
 

@@ -56,7 +56,9 @@ Result<std::string> ask_admin(const AdminAddress& address, const std::string& me
   if (status == 404 && error == "there is nothing at this path")
     return fail(Errc::not_found, "the node at " + where + " runs an older release that does not support " + method +
                                      " " + path + ": upgrade it to use this command");
-  return fail(status == 404 ? Errc::not_found : Errc::io,
+  return fail(status == 404   ? Errc::not_found
+              : status == 503 ? Errc::overloaded
+                              : Errc::io,
               error.empty() ? "the node at " + where + " responded with HTTP status " + std::to_string(status) : error);
 }
 

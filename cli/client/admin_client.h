@@ -18,7 +18,7 @@ struct AdminAddress {
   bool is_unverified = false;            // TLS that accepts any certificate; only without a user
 };
 
-// The answer's body. An answer that is no 200 is an error with what the node says in it.
+// The answer's body. An answer that is no 200 is an error with what the node says in it; Errc::overloaded for a 503.
 Result<std::string> ask_admin(const AdminAddress& address, const std::string& method, const std::string& path,
                               const std::string& body = {});
 

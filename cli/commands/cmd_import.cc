@@ -1,4 +1,4 @@
-// ringlet import: a CSV file, or what another program writes, into a table.
+// ringlet import: a CSV file, or what another program writes, into a table; or line protocol into a keyspace.
 #include <cstdio>
 
 #include "cli/command.h"
@@ -6,16 +6,21 @@
 #include "cli/commands/file_options.h"
 #include "cli/transfer/copy_request.h"
 #include "cli/transfer/importer.h"
+#include "cli/transfer/line_importer.h"
 #include "core/base/numbers.h"
+#include "core/features/ingest/line_protocol.h"
 
 namespace ringlet::cli {
 namespace {
+
+constexpr int kResponseSecondsMax = 300;  // for one request of line protocol
 
 struct ImportCommand {
   ImportOptions options;
   CqlFlags flags;
   std::vector<std::string> constants;
-  std::string key;
+  std::string key, precision, default_policy;
+  std::optional<uint32_t> http_port;
   bool json = false;
 };
 
@@ -25,9 +30,61 @@ void print_json(const ImportSummary& summary) {
               static_cast<unsigned long long>(summary.resumed_at_row), summary.seconds);
 }
 
+int report(const ImportSummary& summary, const char* unit, const std::string& into, bool json) {
+  if (json) {
+    print_json(summary);
+    return kDone;
+  }
+  const double rate = static_cast<double>(summary.rows) / std::max(0.001, summary.seconds);
+  std::printf("imported %s into %s in %s (%s %ss/s)", counted(summary.rows, unit).c_str(), into.c_str(),
+              time_span(summary.seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str(), unit);
+  if (summary.resumed_at_row > 0)
+    std::printf(", after %s in an earlier run", counted(summary.resumed_at_row, unit).c_str());
+  if (summary.refused > 0)
+    std::printf("; %s %s rejected", counted(summary.refused, unit).c_str(), summary.refused == 1 ? "was" : "were");
+  std::printf("\n");
+  return kDone;
+}
+
+bool has_csv_flags(const ImportCommand& command) {
+  const ImportOptions& options = command.options;
+  const FileOptions plain{.encoding = options.file.encoding, .lines_skipped = options.file.lines_skipped};
+  return options.file.as_text() != plain.as_text() || !command.key.empty() || !command.constants.empty() ||
+         options.ttl_seconds;
+}
+
+int run_line_import(const ImportCommand& command) {
+  const ImportOptions& options = command.options;
+  if (has_csv_flags(command))
+    return wrong_usage("--key, --set, --ttl and the flags that describe CSV need a table, given as KEYSPACE.TABLE");
+  if (const Status named = ingest::check_name(options.table, "keyspace"); !named)
+    return wrong_usage(named.error().detail);
+  const auto target = target_of(command.flags);
+  if (!target) return fail_with(target.error());
+  AdminAddress node{
+      .host = join_host_port(target->host, static_cast<uint16_t>(command.http_port.value_or(AdminAddress{}.port))),
+      .tls = target->tls,
+      .user = target->user,
+      .password = target->password,
+      .timeout_s = kResponseSecondsMax};
+  // The default HTTP port could be that of another node.
+  if (!command.http_port && target->port != CqlFlags{}.port)
+    return wrong_usage("for line protocol, add --http-port; for CSV, give the table as KEYSPACE.TABLE, not '" +
+                       options.table + "'");
+  const auto summary = import_lines({std::move(node), options.table, command.default_policy, command.precision,
+                                     options.file, options.errors_max, options.errors_file, command.json});
+  if (!summary) return fail_with(summary.error());
+  return report(summary->points, "point", summary->keyspaces.empty() ? options.table : summary->keyspaces,
+                command.json);
+}
+
 int run_import(ImportCommand command) {
   ImportOptions& options = command.options;
   options.quiet = command.json;
+  if (!options.table.contains('.')) return run_line_import(command);
+  if (!command.precision.empty() || !command.default_policy.empty())
+    return wrong_usage(
+        "--precision and --default-policy are for line protocol, which takes a KEYSPACE without a table");
   if (!TableName::parse(options.table))
     return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   options.proposes_table = options.file.reads_annotations = true;
@@ -43,30 +100,23 @@ int run_import(ImportCommand command) {
   options.target = *std::move(target);
   const auto summary = Importer::run(options);
   if (!summary) return fail_with(summary.error());
-  if (command.json) {
-    print_json(*summary);
-    return kDone;
-  }
-  const double rate = static_cast<double>(summary->rows) / std::max(0.001, summary->seconds);
-  std::printf("imported %s into %s in %s (%s rows/s)", counted(summary->rows, "row").c_str(), options.table.c_str(),
-              time_span(summary->seconds).c_str(), grouped(static_cast<uint64_t>(rate)).c_str());
-  if (summary->resumed_at_row > 0)
-    std::printf(", after %s in an earlier run", counted(summary->resumed_at_row, "row").c_str());
-  if (summary->refused > 0)
-    std::printf("; %s %s rejected", counted(summary->refused, "row").c_str(), summary->refused == 1 ? "was" : "were");
-  std::printf("\n");
-  return kDone;
+  return report(*summary, "row", options.table, command.json);
 }
 
 }  // namespace
 
 void add_import(CommandLine& line) {
-  Verb* command = line.add_verb("import", "load a CSV file into a table; an interrupted import resumes when run again");
+  Verb* command = line.add_verb(
+      "import",
+      "load CSV into a table, or line protocol into a keyspace; an interrupted import resumes when run again");
   auto import = std::make_shared<ImportCommand>();
-  command->add_option("table", &import->options.table, "KEYSPACE.TABLE")->required()->type_name("TABLE");
+  command->add_option("table", &import->options.table, "KEYSPACE.TABLE, or only KEYSPACE for line protocol")
+      ->required()
+      ->type_name("TABLE");
   command
-      ->add_option("file", &import->options.file.path,
-                   "CSV file, which may be gzipped, or - for stdin; an empty field is null and \"\" is an empty string")
+      ->add_option(
+          "file", &import->options.file.path,
+          "the file, which may be gzipped, or - for stdin; in CSV, an empty field is null and \"\" is an empty string")
       ->required()
       ->type_name("FILE");
   command->add_flag("--create", import->options.creates_table,
@@ -93,13 +143,24 @@ void add_import(CommandLine& line) {
   command->add_option("--in-flight", &import->options.window, "rows in flight per connection")->between(1, 1000);
   command->add_flag("--restart", import->options.restart, "start from the first row instead of resuming");
   command->add_flag("--json", import->json, "print the summary as JSON");
+  command->add_option("--precision", &import->precision, "unit of the times in line protocol (default: ns)")
+      ->one_of({"ns", "us", "ms", "s", "m", "h"});
+  command
+      ->add_option("--default-policy", &import->default_policy,
+                   "retention policy of an InfluxDB export that gets the database's keyspace (default: the only one, "
+                   "or autogen)")
+      ->type_name("NAME");
+  command->add_option("--http-port", &import->http_port, "HTTP port of the node, for line protocol (default: 8080)")
+      ->between(1, 65535)
+      ->type_name("PORT");
   add_cql_flags(*command, import->flags);
   command->add_examples(
       {{"ringlet import shop.orders orders.csv", "import a file whose header names the columns"},
        {"ringlet import plant.readings readings.csv --create", "create the table from the file first"},
        {"ringlet import shop.orders sales.csv --columns id,total --skip-header",
         "import a file whose header has other names"},
-       {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"}});
+       {"ringlet import shop.orders - --columns id,total < rows.csv", "import a stream that has no header"},
+       {"ringlet import home export.lp.gz", "import line protocol, or an export of InfluxDB"}});
   command->runs([import] { return run_import(*import); });
 }
 

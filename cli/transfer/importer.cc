@@ -2,7 +2,6 @@
 #include "cli/transfer/importer.h"
 
 #include <poll.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 
@@ -30,12 +29,6 @@ constexpr std::string_view kHeaderAdvice = "; if this line is a header, add --sk
 // The guardrail for disk usage rejects good rows as invalid too.
 bool is_fault_of_row(const CqlError& error) {
   return error.code == kCqlInvalid && !error.message.contains("disk usage exceeds");
-}
-
-bool is_same_file(const std::string& one, const std::string& other) {
-  struct stat first{}, second{};
-  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
-         first.st_ino == second.st_ino;
 }
 
 // The column `nanos` and the one before it, if the table sorts by both.

@@ -1,7 +1,8 @@
 // The node's own parser decides whether the first line is a point.
 #include "cli/transfer/line_protocol_file.h"
 
-#include "core/features/ingest/line_protocol.h"
+#include "cli/transfer/annotated_csv.h"
+#include "cli/transfer/line_protocol_reader.h"
 
 namespace ringlet::cli {
 namespace {
@@ -17,20 +18,34 @@ bool begins_with_point(BytesView text, bool expects_header) {
          (expects_header || point.time_ns);
 }
 
+bool is_export(BytesView text) {
+  for (const BytesView mark : {"# INFLUXDB EXPORT", "# DDL\n", "# DDL\r", "# DML\n", "# DML\r", "# CONTEXT-DATABASE:"})
+    if (text.starts_with(mark)) return true;
+  return false;
+}
+
 }  // namespace
 
 Status refuse_line_protocol(BytesView text, bool expects_header) {
-  const std::string how =
-      " with curl 'http://HOST:8080/write?db=KEYSPACE' --data-binary @FILE, in uncompressed parts of up to 32 MiB (see "
-      "`ringlet manual line-protocol`)";
-  for (const BytesView mark : {"# INFLUXDB EXPORT", "# DDL\n", "# DDL\r", "# DML\n", "# DML\r", "# CONTEXT-DATABASE:"})
-    if (text.starts_with(mark))
-      return fail(Errc::invalid,
-                  "this is an InfluxDB export in line protocol, not CSV; remove its CREATE DATABASE lines, and send "
-                  "each database and retention policy to its own keyspace" +
-                      how);
-  if (!begins_with_point(text, expects_header)) return {};
-  return fail(Errc::invalid, "this is InfluxDB's line protocol, not CSV; send it" + how);
+  if (!is_export(text) && !begins_with_point(text, expects_header)) return {};
+  return fail(Errc::invalid,
+              std::string(is_export(text) ? "this is an InfluxDB export in" : "this is InfluxDB's") +
+                  " line protocol, not CSV; load it with `ringlet import KEYSPACE FILE`, without a table");
+}
+
+bool may_be_line_protocol(BytesView text) {
+  constexpr int kBadLinesMax = 100;
+  if (is_export(text)) return true;
+  if (is_annotated(text)) return false;
+  LineProtocolReader reader(1);
+  reader.feed(text);
+  reader.finish();
+  for (int bad_lines = 0; bad_lines < kBadLinesMax; ++bad_lines) {
+    const auto next = reader.next();
+    if (next == LineProtocolReader::Next::end) return bad_lines == 0;
+    if (next != LineProtocolReader::Next::bad || begins_with_point(reader.text(), true)) return true;
+  }
+  return false;
 }
 
 }  // namespace ringlet::cli

@@ -8,5 +8,7 @@ namespace ringlet::cli {
 
 // `text` is the beginning of a file. The error says how to load it instead.
 Status refuse_line_protocol(BytesView text, bool expects_header);
+// Also if it is empty, or begins with some bad lines.
+bool may_be_line_protocol(BytesView text);
 
 }  // namespace ringlet::cli

@@ -24,6 +24,12 @@ Status RefusedRows::finish() {
   return fail(Errc::io, "cannot write the rejected rows to " + path_ + ": " + std::strerror(error_));
 }
 
+bool is_same_file(const std::string& one, const std::string& other) {
+  struct stat first{}, second{};
+  return ::stat(one.c_str(), &first) == 0 && ::stat(other.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
+         first.st_ino == second.st_ino;
+}
+
 Result<std::string> set_aside(const std::string& path) {
   struct stat info{};
   if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) return std::string();  // /dev/null stays where it is

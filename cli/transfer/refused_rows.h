@@ -26,6 +26,8 @@ class RefusedRows {
   int error_ = 0;  // errno of the first that could not be kept
 };
 
+bool is_same_file(const std::string& one, const std::string& other);
+
 // A file at `path` gets the time into its name, as cqlsh does with rows that were refused earlier. Its new path; "" where there is none.
 Result<std::string> set_aside(const std::string& path);
 

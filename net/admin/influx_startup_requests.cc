@@ -249,15 +249,20 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
           .returns("`status`: `pass`."),
       health);
   add(RouteSpec("GET", "/ready", Need::nothing, "Like `/ping`.").returns("`status`: `ready`."), ready);
-  add(RouteSpec("GET", "/api/v2/orgs", Need::login, "Confirms any organization.").returns("`orgs`, with one entry."),
+  add(RouteSpec("GET", "/api/v2/orgs", Need::login, "Confirms any organization.")
+          .parameter("org", "string", "Its name.")
+          .returns("`orgs`, with one entry."),
       organizations);
   add(RouteSpec("GET", "/api/v2/buckets", Need::login, "Lists keyspaces for a client of InfluxDB 2.")
           .parameter("name", "string", "Only this one.")
+          .parameter("offset", "integer",
+                     "Unless it is 0, the list is empty: there is one page. So it is with `after`.")
           .returns("`buckets`."),
       buckets);
   routes.add_for_caller(
       RouteSpec("POST", "/api/v2/buckets", Need::login, "Creates a keyspace unless it exists.")
           .field("name", "string", "Required.")
+          .field("retentionRules", "array", "Refused unless `everySeconds` is 0.")
           .example(R"({"name": "plant"})")
           .returns("Status 201 and the bucket.")
           .adapted_by(as_version_2),
@@ -266,6 +271,8 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
   add(RouteSpec("PATCH", kBucketPath, Need::login, "Explains how to set retention.").returns("Status 400."),
       change_bucket);
   add(RouteSpec("POST", "/api/v2/query", Need::login, "Runs only Flux's `schema.tagKeys` and `schema.fieldKeys`.")
+          .field("query", "string", "The Flux text, which may also be the whole body.")
+          .example(R"json({"query": "import \"influxdata/influxdb/schema\" schema.tagKeys(bucket: \"plant\")"})json")
           .returns("Annotated CSV."),
       flux);
 }

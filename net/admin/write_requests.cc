@@ -8,6 +8,7 @@
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
+#include "net/admin/import_report.h"
 #include "net/admin/influx_answers.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
@@ -19,6 +20,8 @@ using ingest::excerpt;
 
 constexpr size_t kSliceBytesMax = 384u << 10;  // of text that is stored at a time, if there is memory for it
 constexpr size_t kUnchargedBytes = kStreamedPieceBytes;
+constexpr uint64_t kFirstRepeatMax = uint64_t{1} << 60;  // which cannot overflow a timestamp
+constexpr std::string_view kImportPath = "/api/v1/import";
 
 // The body without its Content-Encoding, in pieces of at most kStreamedPieceBytes.
 class DecodedBody {
@@ -62,6 +65,7 @@ struct WriteParameters {
   std::string keyspace;
   int64_t unit_ns = 1;
   Consistency level = Consistency::one;
+  std::optional<ingest::History> history;
 };
 
 Result<WriteParameters> parameters_of(const Schema& schema, const Request& request) {
@@ -73,6 +77,10 @@ Result<WriteParameters> parameters_of(const Schema& schema, const Request& reque
   WriteParameters parameters;
   TRY(parameters.keyspace, is_bucket ? keyspace_of_bucket(schema, database)
                                      : keyspace_of_policy(schema, database, request.parameter("rp").value_or("")));
+  if (request.path == kImportPath) {
+    TRY(const uint64_t first_repeat, number_of(request, "first_repeat", 0));
+    parameters.history = {static_cast<int64_t>(std::min(first_repeat, kFirstRepeatMax))};
+  }
 
   std::string precision = request.parameter("precision").value_or("");
   if (precision.empty()) precision = request.path == "/api/v3/write_lp" ? "auto" : "ns";
@@ -115,8 +123,11 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
   const std::string encoding = lower_case(request.header("content-encoding").value_or("identity"));
   if (encoding != "identity" && encoding != "gzip")
     co_return refuse(415, "the Content-Encoding " + excerpt(encoding) + " is not supported: use gzip or none");
-  const ingest::Writer writer{who, host_of(request.peer), ingest::Protocol::http, parameters->level};
+  const ingest::Writer writer{who, host_of(request.peer), ingest::Protocol::http, parameters->level,
+                              parameters->history};
   ingest::LineSource lines(parameters->keyspace, parameters->unit_ns, ingest.arrival_ns());
+  ImportReport report(lines);
+  ingest::PointSource& source = writer.history ? static_cast<ingest::PointSource&>(report) : lines;
   DecodedBody body(*request.streamed, encoding == "gzip");
   MemoryShare memory(&ingest.buffers());
   Bytes text = std::exchange(ingest.spare_text(), {});
@@ -134,14 +145,16 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
       co_await Executor::current()->yield_if_due();
     } while (!is_last && text.size() < kSliceBytesMax && (text.size() < kUnchargedBytes || memory.grow_to(charge())));
     lines.feed(text, is_last);
-    if (const Status stored = co_await ingest.store(lines, writer); !stored)
+    if (const Status stored = co_await ingest.store(source, writer); !stored)
       co_return retry_later(stored.error().detail);
     text.erase(0, text.size() - lines.rest().size());
   }
   text.clear();
   if (text.capacity() <= 2 * kSliceBytesMax && text.capacity() > ingest.spare_text().capacity())
     ingest.spare_text() = std::move(text);
-  co_return outcome_of(lines);
+  Response outcome = outcome_of(lines);
+  if (writer.history && outcome.status != 403) co_return report.response(node, parameters->keyspace, who);
+  co_return outcome;
 }
 
 RouteSpec write_spec(std::string_view path, std::string_view help, std::string_view database,
@@ -169,6 +182,15 @@ void add_write_requests(Routes& routes, Node& node) {
       write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2), writes);
   routes.add_for_caller(write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1),
                         writes);
+  routes.add_for_caller(
+      write_spec(kImportPath, "Stores line protocol with each point's time as its write timestamp.", "db", nullptr)
+          .parameter(
+              "first_repeat", "integer",
+              "For points that may replace earlier ones: the microseconds to add for the first line, and one more "
+              "for each further line.")
+          .returns(
+              "`stored`, `rejected`, the first 10,000 `rejections`, and each table's retention horizon in `horizons`."),
+      writes);
 }
 
 }  // namespace ringlet::http

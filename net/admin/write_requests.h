@@ -1,4 +1,5 @@
 // The write API of InfluxDB 1, 2 and 3: line protocol at /write, /api/v2/write and /api/v3/write_lp.
+// /api/v1/import takes the same lines as history, and responds as import_report.h says.
 //
 // Always holds
 //   - 204 means that every point is durable. 400 and 403 name a rejected line, and the other lines are durable

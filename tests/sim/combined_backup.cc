@@ -227,6 +227,7 @@ class BackupFeature final : public Feature {
       if (request.backups) backup = backup_since(backup.name, flushed);
     }
     if (plan_.has("restore until")) request.until = co_await time_between_writes();
+    if (request.until) writers_.imports_after = request.until->raw;
     co_await writers_.write_round();
     const std::string& mistake = plan_["mistake"];
     const int64_t began = scene_.now();

@@ -32,9 +32,10 @@ Interval Write::expiry() const {
   return {time.from + ((ttl_seconds - 1) * kSecond), time.to + ((ttl_seconds + 1) * kSecond)};
 }
 
-size_t Model::begin_write(int64_t now, int64_t ttl_seconds) {
+size_t Model::begin_write(int64_t now, int64_t ttl_seconds, bool is_import) {
   // Line protocol and MQTT round their timestamps down to a millisecond.
   writes_.push_back({.time = {now - (now % 1000), kEndOfTime}, .ttl_seconds = ttl_seconds, .running_time = kEndOfTime});
+  writes_.back().is_import = is_import;
   return writes_.size() - 1;
 }
 

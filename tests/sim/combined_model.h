@@ -40,6 +40,7 @@ struct Write {
   int64_t running_time = 0;  // at its end, without the idle time that the simulation has skipped
   uint64_t bytes = 0;        // more than it can take in a file
   bool is_acknowledged = false;
+  bool is_import = false;            // `time` begins at its oldest point
   int64_t unsynced_at = kEndOfTime;  // a power cut at that time may have lost it
   bool is_sure() const { return is_acknowledged && unsynced_at == kEndOfTime; }
   Interval expiry() const;
@@ -72,7 +73,7 @@ struct Reading {
 
 class Model {
  public:
-  size_t begin_write(int64_t now, int64_t ttl_seconds);
+  size_t begin_write(int64_t now, int64_t ttl_seconds, bool is_import = false);
   void put(const RowKey& key, const std::string& column, const Sample& sample);
   void erase(const std::string& series, Interval times_ms, const std::string& column = "");  // "": every column
   void end_write(int64_t now, int64_t running_time, bool is_acknowledged);

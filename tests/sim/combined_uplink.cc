@@ -164,7 +164,7 @@ class UplinkFeature final : public Feature {
   bool limits_days() const { return plan_.has("uplink keep seconds") && !plan_.has("uplink append-only"); }
 
   bool has_waited_too_long(const Write& write) const {
-    const int64_t since = std::max(write.time.from, added_at_);
+    const int64_t since = std::max(write.is_import ? write.time.to : write.time.from, added_at_);
     return limits_days() &&
            *std::ranges::lower_bound(drained_at_, since) - since >= plan_.number("uplink keep seconds") * kSecond;
   }

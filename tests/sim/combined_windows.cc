@@ -60,7 +60,7 @@ class Window {
     lower(write.time.from < facts_.added_at ? removals_.uncounted : removals_.counted, write.expiry().from);
     if (version.retired_at < facts_.added_at + kTakesEffectWithin)
       lower(removals_.uncounted, version.retired_at);
-    else if (version.is_retired_by_size)
+    else if (version.is_retired_by_size || write.is_import)
       lower(removals_.counted, version.retired_at);
     else
       lower(removals_.by_age.try_emplace(write.time.from, kEndOfTime).first->second, version.retired_at);

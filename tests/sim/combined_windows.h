@@ -2,7 +2,7 @@
 //
 // An acknowledged value must be in its window, unless a value of its window and column went away before the roll-up had to be done:
 //   - by a deletion, by the operator, or by a power cut with a periodic log. Nothing need be counted then
-//   - by a TTL or max_bytes, or by max_age before a late value arrived. The window must then be counted as incomplete
+//   - by a TTL or max_bytes, or by max_age before a late value arrived or after an import. The window must then be counted as incomplete
 #pragma once
 
 #include <set>

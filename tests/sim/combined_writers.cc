@@ -24,11 +24,13 @@ ingest::Writer writer_for(ingest::Protocol protocol) { return {.protocol = proto
 std::string host_of(const std::string& series) { return series.substr(series.find('=') + 1); }
 
 // Errc::invalid stands for a permanent rejection.
-Task<Status> store_lines(Node& node, std::string text) {
+Task<Status> store_lines(Node& node, std::string text, bool is_history) {
   auto& service = node.service<ingest::Ingest>();
   ingest::LineSource lines("k", 1, service.arrival_ns());
   lines.feed(text, true);
-  const Status stored = co_await service.store(lines, writer_for(ingest::Protocol::http));
+  ingest::Writer writer = writer_for(ingest::Protocol::http);
+  if (is_history) writer.history.emplace();
+  const Status stored = co_await service.store(lines, writer);
   if (!stored) co_return fail(Errc::unavailable, stored.error().detail);
   co_return lines.first_rejection() ? fail(Errc::invalid, lines.first_rejection()->error.detail) : Status{};
 }
@@ -150,6 +152,17 @@ Writers::Point Writers::draw_point(const std::string& series, int64_t time_ms, W
   return point;
 }
 
+// The model orders writes as they were sent. An import keeps that order if its points are later than every write to their series.
+bool Writers::can_import(const std::string& series, const std::vector<Point>& points) const {
+  const int64_t oldest = points.front().time_ms * 1000;
+  const auto& rows = scene_.model.rows();
+  for (auto row = rows.lower_bound({series, kStaticRow}); row != rows.end() && row->first.series == series; ++row)
+    for (const auto& [name, history] : row->second)
+      if (!history.empty() && scene_.model.write_of(history.back()).time.to >= oldest) return false;
+  const int64_t max_age = scene_.limits.max_age_seconds * kSecond;  // the command sends nothing below a horizon
+  return oldest > std::max({imports_after, scene_.highest_horizon, max_age == 0 ? 0 : scene_.now() - max_age});
+}
+
 Task<void> Writers::write_round() {
   const std::string& shape = scene_.plan["series"];
   const size_t requests = (shape == "long" ? 1 : 3) + scene_.below(3);
@@ -176,15 +189,18 @@ Task<bool> Writers::write(std::string series, size_t count, Way way, std::string
   if (columns.contains("host") && (way != Way::cql || scene_.chance(50)))
     first["host"] = {.bytes = host, .cql = "'" + host + "'"};
 
+  if (way == Way::line_protocol && points.size() % 2 == 0 && can_import(series, points)) way = Way::import;
   const int64_t own_ttl = way == Way::cql && scene_.chance(30) ? scene_.plan.number("write ttl") : 0;
   Work work = way == Way::cql ? by_cql(series, points, own_ttl) : by_ingest(series, points, way);
   scene_.follow_horizon(series);
-  scene_.model.begin_write(scene_.now(), own_ttl != 0        ? own_ttl
-                                         : scene_.table("t") ? scene_.plan.number("default_time_to_live")
-                                                             : 0);
+  scene_.model.begin_write(way == Way::import ? points.front().time_ms * 1000 : scene_.now(),
+                           own_ttl != 0        ? own_ttl
+                           : scene_.table("t") ? scene_.plan.number("default_time_to_live")
+                                               : 0,
+                           way == Way::import);
   for (const Point& point : points)
     for (const auto& [name, sample] : point.cells) scene_.model.put({series, point.time_ms}, name, sample);
-  constexpr const char* kWays[] = {"CQL", "line protocol", "MQTT JSON", "MQTT lines"};
+  constexpr const char* kWays[] = {"CQL", "line protocol", "MQTT JSON", "MQTT lines", "import"};
   const std::string by = kWays[static_cast<size_t>(way)];
   const bool is_stored =
       co_await send(machine, series,
@@ -220,6 +236,7 @@ Task<void> Writers::delete_where(std::string series, Interval times_ms, std::str
   scene_.model.erase(series, times_ms, column);
   std::ignore =
       co_await send(machine, series, statement.text, [&](Node& node) { return run_statement(node, statement); });
+  imports_after = scene_.now();
 }
 
 // --- how it is sent -----------------------------------------------------------------------------------------------------
@@ -313,7 +330,8 @@ Work Writers::by_ingest(const std::string& series, const std::vector<Point>& poi
     }
     for (ingest::Message& message : messages) message.payload += "]";
   }
-  if (way == Way::line_protocol) return [lines](Node& node) { return store_lines(node, lines); };
+  if (way == Way::line_protocol || way == Way::import)
+    return [lines, way](Node& node) { return store_lines(node, lines, way == Way::import); };
   return [messages](Node& node) { return publish(node, messages); };
 }
 

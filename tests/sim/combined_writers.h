@@ -1,4 +1,4 @@
-// Writers: the sensors of the combined simulation. They write by CQL, line protocol and MQTT, one request at a time, and enter each
+// Writers: the sensors of the combined simulation. They write by CQL, line protocol, imports and MQTT, one request at a time, and enter each
 // request in the model before they send it.
 #pragma once
 
@@ -18,9 +18,10 @@ class Writers {
   Task<void> add_column(std::string name, const ColumnType& type);
 
   uint64_t acknowledged = 0, unacknowledged = 0;  // requests
+  int64_t imports_after = 0;  // older points would fall under a deletion, or before the time of a restore
 
  private:
-  enum class Way : uint8_t { cql, line_protocol, mqtt_json, mqtt_lines };
+  enum class Way : uint8_t { cql, line_protocol, mqtt_json, mqtt_lines, import };
   struct Point {
     int64_t time_ms = 0;
     std::map<std::string, Sample> cells;
@@ -34,6 +35,7 @@ class Writers {
   std::set<int64_t> draw_times(const std::string& series, size_t count);
   std::set<int64_t> free_times(const std::string& series, std::set<int64_t> times, Way way) const;
   Point draw_point(const std::string& series, int64_t time_ms, Way way);
+  bool can_import(const std::string& series, const std::vector<Point>& points) const;
   Task<bool> write(std::string series, size_t count, Way way, std::string required_column = "");
   Task<void> delete_some();
   Task<void> delete_where(std::string series, Interval times_ms, std::string column, std::string condition);

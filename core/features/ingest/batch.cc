@@ -463,7 +463,7 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
   TRY_STATUS(gather_key(layout, table.partition_key.size(), layout.keys.size(), time));
   scratch_.clear();
   append_position(table, components_, scratch_);
-  Row row{.source = source};
+  Row row{.source = source, .time_ns = time_ns};
   if (layout.has_named_clustering) row.as_written = keep(clustering_as_written(table, components_));
   row.position = keep(scratch_);
 
@@ -532,7 +532,7 @@ void Batch::write_row(std::span<const uint32_t> rows, const Liveness& liveness, 
   builder.finish();
 }
 
-bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
+bool Batch::next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history) {
   const bool begins_partition = next_row_ == order_.size();
   while (begins_partition && next_partition_ < partitions_.size() && partitions_[next_partition_].rows.first == kNone)
     ++next_partition_;  // all its points were rejected
@@ -547,12 +547,21 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
   mutation.schema = table.version;
   mutation.token = Token{static_cast<int64_t>(partition.hash)};
   mutation.partition_key = view(partition.key);
-  mutation.stamp = {.at = liveness.at, .by = StampedBy::node};
+  mutation.stamp = {.at = liveness.at, .by = history ? StampedBy::statement : StampedBy::node};
+  const auto liveness_of = [&](std::span<const uint32_t> rows) {
+    if (!history) return liveness;
+    Liveness own{kNoTimestamp, liveness.ttl, liveness.expires};
+    for (const uint32_t row : rows)
+      own.at = std::max(own.at, history->timestamp_of(table, rows_[row].time_ns, rows_[row].source, liveness.at));
+    return own;
+  };
   mutation.marks = {};
   mutation.static_row.clear();
   if (begins_partition) {
+    if (history) list_rows(partition.rows);
+    const Liveness of_statics = liveness_of(order_);  // that of the newest row
     list_rows(partition.statics);
-    if (!order_.empty()) write_row(order_, liveness, false, mutation.static_row);
+    if (!order_.empty()) write_row(order_, of_statics, false, mutation.static_row);
     list_rows(partition.rows);
     next_row_ = 0;
     if (!partition.is_sorted)
@@ -570,7 +579,8 @@ bool Batch::next(Timestamp at, Seconds now, Mutation& mutation) {
     if (count == mutation.rows.size()) mutation.rows.emplace_back();
     RowWrite& row = mutation.rows[count];
     row.position = position;
-    write_row(std::span(order_).subspan(next_row_, end - next_row_), liveness, true, row.row);
+    const auto merged = std::span(order_).subspan(next_row_, end - next_row_);
+    write_row(merged, liveness_of(merged), true, row.row);
     bytes += position.size() + row.row.size() + (table.options.cdc ? partition.key.size : 0);
     next_row_ = end;
   }

@@ -19,6 +19,7 @@
 
 #include "core/data/mutation.h"
 #include "core/features/ingest/arrival_times.h"
+#include "core/features/ingest/history.h"
 #include "core/features/ingest/line_protocol.h"
 #include "core/features/ingest/schema/layout.h"
 #include "core/features/ingest/schema/schema_needs.h"
@@ -127,7 +128,7 @@ class Batch {
   void reject_lookup(const Lookup& lookup, const Error& error);
 
   // Overwrites `mutation`, reusing its buffers. `now` is when TTLs start.
-  bool next(Timestamp at, Seconds now, Mutation& mutation);
+  bool next(Timestamp at, Seconds now, Mutation& mutation, const std::optional<History>& history = {});
   void reject_last_mutation(const Error& error);
   const Table& table_of_last_mutation() const { return *partitions_[next_partition_ - 1].table->layout.table; }
 
@@ -147,6 +148,7 @@ class Batch {
     Slice position, as_written;
     Cells cells;
     uint32_t source = 0, next = kNone;
+    int64_t time_ns = 0;
   };
   struct RowList {
     uint32_t first = kNone, last = kNone;

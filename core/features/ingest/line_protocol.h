@@ -23,6 +23,7 @@ class LineSplitter {
   // of a line: pass it again, followed by more input. `is_last`: no more input follows.
   Next next(std::string_view& text, bool is_last, std::string_view& line);
   uint32_t line_number() const { return line_number_; }  // from 1, of the line that next() last returned
+  bool is_skipping() const { return is_skipping_; }      // the rest of a line that is too long
 
  private:
   enum class Part : uint8_t { indent, series, fields, string, comment };

@@ -73,8 +73,8 @@ def create_leaves_no_wrong_table():
             ("," * (20 << 20), ["32,768 fields"], []),
             (",".join(f"c{i}" for i in range(5000)) + "\n", ["at most 4,096"], []),
             ("a\u009bb,a\u009bb\n1,2\n", ["a\\xc2\\x9bb"], []),
-            ("air,room=a temp=20,humidity=35.09 1767571200000000000\n", ["line protocol", "/write?db="], []),
-            ("# DDL\nCREATE DATABASE home WITH NAME autogen\n# DML\nair temp=20 1\n", ["InfluxDB export", "/write?db="], [])):
+            ("air,room=a temp=20,humidity=35.09 1767571200000000000\n", ["line protocol", "ringlet import KEYSPACE FILE"], []),
+            ("# DDL\nCREATE DATABASE home WITH NAME autogen\n# DML\nair temp=20 1\n", ["InfluxDB export", "ringlet import KEYSPACE FILE"], [])):
         refused(load("cli_nothing.t", content, *flags), *words)
     refused(cql("USE cli_nothing"), "does not exist")
 

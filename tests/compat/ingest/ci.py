@@ -1,6 +1,7 @@
 """The tests of this folder that run in CI."""
 
 import devices
+import history
 import influx_clients
 import kills
 import line_protocol
@@ -8,6 +9,6 @@ import mqtt
 import ring
 from suite import run_all
 
-MODULES = (line_protocol, influx_clients, mqtt, devices, ring, kills)  # importing them registers their tests
+MODULES = (line_protocol, influx_clients, history, mqtt, devices, ring, kills)  # importing them registers their tests
 
 run_all()

@@ -5,6 +5,7 @@ import json
 import os
 import random
 import socket
+import subprocess
 import time
 import urllib.parse
 
@@ -143,6 +144,25 @@ def comparable(point):
     return json.dumps(sorted((name, float(value) if name[0] == "f" else value) for name, value in point.items() if value is not None))
 
 
+def points_of_influxdb(port: int, database: str, policy: str = "autogen") -> dict[str, list[str]]:
+    points = {}
+    for table in ("m0", "m1", "m2"):
+        query = urllib.parse.urlencode({"db": database, "epoch": "ns", "q": f"SELECT * FROM {policy}.{table}"})
+        series = json.loads(influx(port, f"/query?{query}")[1])["results"][0]["series"][0]
+        points[table] = sorted(comparable(dict(zip(series["columns"], row, strict=True))) for row in series["values"])
+    return points
+
+
+def assert_same_points(node: Server, keyspace: str, points: dict[str, list[str]]) -> None:
+    for table, theirs in points.items():
+        names = [name for name, in node.values(
+            f"SELECT column_name FROM system_schema.columns WHERE keyspace_name = '{keyspace}' AND table_name = '{table}'")]
+        names = [name for name in names if name not in ("series", "time", "nanos")]
+        rows = node.values("SELECT toUnixTimestamp(time), nanos, " + ", ".join(f'"{name}"' for name in names) + f" FROM {keyspace}.{table}")
+        ours = sorted(comparable({"time": ms * 10**6 + nanos, **dict(zip(names, values, strict=True))}) for ms, nanos, *values in rows)
+        assert ours == theirs, (sorted(set(ours) - set(theirs))[:3], sorted(set(theirs) - set(ours))[:3])
+
+
 @test
 def same_points_as_influxdb():
     """Random line protocol, with some bad lines, gets the same statuses and gives the same points as in Debian's InfluxDB."""
@@ -159,19 +179,34 @@ def same_points_as_influxdb():
                 body = "\n".join(random_line(rng) for _ in range(rng.randrange(1, 10)))
                 theirs, ours = influx(port, "/write?db=plant", body), node.write(body)
                 assert theirs[0] == ours.status, (body, theirs, ours.text)
-            compared = 0
-            for table in ("m0", "m1", "m2"):
-                query = urllib.parse.urlencode({"db": "plant", "epoch": "ns", "q": f"SELECT * FROM {table}"})
-                series = json.loads(influx(port, f"/query?{query}")[1])["results"][0]["series"][0]
-                theirs = sorted(comparable(dict(zip(series["columns"], row, strict=True))) for row in series["values"])
-                names = [name for name, in node.values(
-                    f"SELECT column_name FROM system_schema.columns WHERE keyspace_name = 'plant' AND table_name = '{table}'")]
-                names = [name for name in names if name not in ("series", "time", "nanos")]
-                rows = node.values("SELECT toUnixTimestamp(time), nanos, " + ", ".join(f'"{name}"' for name in names) + f" FROM plant.{table}")
-                ours = sorted(comparable({"time": ms * 10**6 + nanos, **dict(zip(names, values, strict=True))}) for ms, nanos, *values in rows)
-                assert ours == theirs, (sorted(set(ours) - set(theirs))[:3], sorted(set(theirs) - set(ours))[:3])
-                compared += len(ours)
-            print(f"{compared} points are the same", flush=True)
+            theirs = points_of_influxdb(port, "plant")
+            assert_same_points(node, "plant", theirs)
+            print(f"{sum(map(len, theirs.values()))} points are the same", flush=True)
+
+
+@test
+def move_from_influxdb() -> None:
+    """The manual's export of Debian's InfluxDB gives the same points in each database and policy, with corrections of earlier ones."""
+    rng, port = random.Random(1), free_port()
+    with Server() as node:
+        folder, settings, export = node.folder / "influxdb", node.folder / "influxdb.conf", node.folder / "export.gz"
+        text = INFLUXDB.format(folder=folder, port=port, rpc_port=free_port())
+        settings.write_text(text.replace("[data]", '[data]\n  cache-snapshot-memory-size = "64k"'))
+        with running("influxd", "run", "-config", settings, log=node.folder / "influxdb.log"):
+            until("InfluxDB listens", lambda: listens(port))
+            statements = "CREATE DATABASE home; CREATE DATABASE garden; CREATE RETENTION POLICY yearly ON home DURATION INF REPLICATION 1"
+            assert influx(port, "/query?" + urllib.parse.urlencode({"q": statements}))[0] == 200
+            for count in (3000, 100):  # the first go to data files, and the others stay in the log
+                for target in ("db=home", "db=home&rp=yearly", "db=garden"):
+                    influx(port, f"/write?{target}", "\n".join(random_line(rng) for _ in range(count)))
+                until("InfluxDB writes its data files", lambda: len(list(folder.rglob("*.tsm"))) >= 3)
+            home, yearly, garden = (points_of_influxdb(port, *origin) for origin in (("home",), ("home", "yearly"), ("garden",)))
+        subprocess.run(["influx_inspect", "export", "-datadir", folder / "data", "-waldir", folder / "wal", "-compress", "-out", export],
+                       check=True, capture_output=True)
+        imported = done(node.command("import", "home", export))
+        assert_same_points(node, "home", home)
+        assert_same_points(node, "garden", garden)
+        assert_same_points(node, imported.err.partition("policy yearly: keyspace ")[2].split()[0], yearly)
 
 
 run_all()

@@ -15,6 +15,11 @@ export PATH=$PWD:$PATH PYTHONPATH=$here/..
 
 if [ "${1:-}" != long ]; then exec "$python" -B -W ignore "$here/ci.py" "$@"; fi
 unpack influxdb usr/bin/influxd
+if [ ! -x influx_inspect ]; then
+  need go golang-go ca-certificates
+  say "building influx_inspect"
+  GOBIN=$PWD go install github.com/influxdata/influxdb/cmd/influx_inspect@v1.8.10
+fi
 if [ ! -x telegraf ]; then
   go version 2>/dev/null | grep -qE 'go1\.(2[5-9]|[3-9][0-9])' || die "building Telegraf needs Go 1.25 or later, which Debian 12 lacks: install it"
   say "building Telegraf"

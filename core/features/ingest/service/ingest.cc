@@ -342,13 +342,13 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     pending.running.enter();
     coordinator.start_write(mutation, writer.level, {.context = &context}, pending);
   };
-  for (Mutation mutation; pending.outcome && batch.next(at, now, mutation);) {
+  for (Mutation mutation; pending.outcome && batch.next(at, now, mutation, writer.history);) {
     Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation);
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
     const bool reads_first = reads_all || std::ranges::find(rivals, mutation.table, &HeldWrites::table) != rivals.end();
-    if (admitted && reads_first) [[unlikely]] {
+    if (admitted && reads_first && !writer.history) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
       if (!outranked)
         admitted = fail(std::move(outranked).error());

@@ -35,6 +35,7 @@ struct Writer {
   std::string address;  // without the port
   Protocol protocol = Protocol::http;
   Consistency level = Consistency::one;
+  std::optional<History> history = {};  // of an import, whose points do not win over later writes
 };
 
 struct IngestCounts {

@@ -1,0 +1,120 @@
+// The splitter would skip comments, so it gets the text only where a point begins.
+#include "cli/transfer/line_protocol_reader.h"
+
+#include <algorithm>
+
+#include "core/base/numbers.h"
+#include "core/features/ingest/influxql.h"
+#include "core/features/ingest/limits.h"
+#include "core/features/ingest/point_source.h"
+
+namespace ringlet::cli {
+namespace {
+
+constexpr std::string_view kDatabaseComment = "# CONTEXT-DATABASE:", kPolicyComment = "# CONTEXT-RETENTION-POLICY:";
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";  // files that were joined have one each
+
+std::string_view trimmed(std::string_view text) {
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r")));
+  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
+}
+
+const char* unit_name(int64_t unit_ns) { return unit_ns == 1000 ? "us" : unit_ns == 1'000'000 ? "ms" : "s"; }
+
+}  // namespace
+
+std::string InfluxOrigin::comments() const {
+  return std::string(kDatabaseComment) + database + '\n' + std::string(kPolicyComment) + policy + '\n';
+}
+
+void LineProtocolReader::feed(BytesView bytes) {
+  buffer_.erase(0, std::exchange(begin_, 0));
+  buffer_.append(bytes);
+}
+
+void LineProtocolReader::consume(size_t bytes) {
+  next_line_ += static_cast<uint64_t>(std::ranges::count(std::string_view(buffer_).substr(begin_, bytes), '\n'));
+  begin_ += bytes;
+}
+
+Status LineProtocolReader::add_origin(InfluxOrigin origin) {
+  if (origin.database.empty()) return {};
+  Status valid = ingest::check_name(origin.database, "database");
+  if (valid) valid = ingest::check_name(origin.policy, "retention policy");
+  if (valid && origins_.insert(std::move(origin)).second && origins_.size() > kOriginsMax)
+    valid = fail(Errc::invalid, "there are more than 1,024 retention policies; export one database at a time");
+  return valid ? valid : fail(Errc::invalid, "line " + std::to_string(line_) + ": " + valid.error().detail);
+}
+
+// Whether the line is empty, a comment or a statement.
+Result<bool> LineProtocolReader::take_remark(std::string_view line) {
+  const auto policy_or_default = [](std::string_view policy) {
+    return std::string(policy.empty() ? ingest::kDefaultPolicy : policy);
+  };
+  if (line.starts_with(kDatabaseComment)) {
+    origin_ = {std::string(trimmed(line.substr(kDatabaseComment.size()))), policy_or_default({})};
+  } else if (line.starts_with(kPolicyComment)) {
+    origin_.policy = policy_or_default(trimmed(line.substr(kPolicyComment.size())));
+    TRY_STATUS(add_origin(origin_));
+  }
+  if (line.empty() || line.starts_with('#')) return true;
+  const auto statement = line.front() == 'C' || line.front() == 'c' ? ingest::parse_influxql(line) : std::nullopt;
+  if (!statement) return false;
+  TRY_STATUS(add_origin({statement->database, policy_or_default(statement->policy)}));
+  return true;
+}
+
+Result<LineProtocolReader::Next> LineProtocolReader::parse() {
+  if (!origins_.contains(origin_)) TRY_STATUS(add_origin(origin_));
+  Status valid = parser_.parse(text_, std::max<int64_t>(unit_ns_, 1), point_);
+  if (valid) valid = series_.parse(point_.series);
+  if (valid && !point_.time_ns) valid = fail(Errc::invalid, "the point has no time: add one after its fields");
+  if (!valid) {
+    problem_ = std::move(valid).error().detail;
+    return Next::bad;
+  }
+  if (unit_ns_ != 0) return Next::point;
+  if (const int64_t unit_ns = ingest::unit_by_magnitude(*point_.time_ns); unit_ns != 1 && origin_.database.empty())
+    return fail(Errc::invalid, "line " + std::to_string(line_) + ": the time " + std::to_string(*point_.time_ns) +
+                                   " is near 1970 in nanoseconds; state its unit, such as --precision " +
+                                   unit_name(unit_ns) + " or --precision ns");
+  unit_ns_ = 1;
+  return Next::point;
+}
+
+Result<LineProtocolReader::Next> LineProtocolReader::next() {
+  using Split = ingest::LineSplitter::Next;
+  while (begin_ < buffer_.size()) {
+    std::string_view rest = std::string_view(buffer_).substr(begin_);
+    const size_t size = rest.size(), end = std::min(rest.find('\n'), size), with_end = std::min(end + 1, size);
+    if (splitter_.is_skipping()) {
+      rest = rest.substr(0, with_end);
+      splitter_.next(rest, false, text_);
+      consume(with_end);
+      continue;
+    }
+    if (rest.starts_with(kByteOrderMark)) {
+      consume(kByteOrderMark.size());
+      continue;
+    }
+    line_ = next_line_;
+    if (end <= ingest::kLineBytesMax) {
+      if (end == size && !is_finished_) return Next::more_bytes;
+      TRY(const bool is_remark, take_remark(trimmed(rest.substr(0, end))));
+      if (is_remark) {
+        consume(with_end);
+        continue;
+      }
+    }
+    const Split split = splitter_.next(rest, is_finished_, text_);
+    consume(size - rest.size());
+    if (split == Split::end_of_text) break;
+    if (split == Split::line) return parse();
+    text_ = {};
+    problem_ = "the line is longer than " + byte_size(ingest::kLineBytesMax) + ", or a string has no closing quote";
+    return Next::bad;
+  }
+  return is_finished_ ? Next::end : Next::more_bytes;
+}
+
+}  // namespace ringlet::cli
