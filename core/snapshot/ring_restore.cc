@@ -120,7 +120,9 @@ Task<Result<RestoredRing>> RingSnapshots::restore(RestoreRequest request, std::o
 }
 
 bool RingSnapshots::is_at_work(const Led& led) {
-  return std::ranges::any_of(led.followers, [](const Follower& one) { return !one.state.done && !one.is_silent; });
+  return std::ranges::any_of(led.followers, [](const Follower& one) {
+    return !one.state.done && !one.is_silent && (!one.problem || comes_back(*one.problem));
+  });
 }
 
 // Is the restore worth something without this one's part? A node without the snapshot came later, or has lost its disk since.

@@ -285,6 +285,57 @@ TEST_SUITE("ring_job_sim") {
     });
   }
 
+  TEST_CASE("sim: a backup's restore fails if a node is removed or replaced with its download, and works again") {
+    for (const bool is_replaced : {false, true})
+      run_cluster(1, {}, [is_replaced](SimCluster& cluster) -> Task<void> {
+        JobRing ring(cluster);
+        co_await ring.begin(back_up_monday);
+        BackgroundCommand request;
+        std::ignore = co_await ring.start_slow_restore(request, replace_from_backup);
+        co_await cluster.crash(2);
+        co_await wait_in(cluster, seconds(10));
+        if (is_replaced)
+          co_await cluster.replace(2);
+        else
+          require_ok(co_await cluster.let_go(0, "node 2"));
+        for (const size_t machine : {0, 1}) cluster.node(machine).node().compaction_budget().set(0);
+        co_await settle(cluster, is_replaced ? 3 : 2);
+        co_await wait_for_jobs(cluster);
+        co_await wait_in(cluster, seconds(1));
+        CHECK_MESSAGE(request.error().contains("removed or replaced"), request.error());
+        CHECK_EQ(numbers_in((co_await cluster.query(0, kCountRows)).value()).front(), kLaterRows);
+        CHECK_EQ(error_of(co_await cluster.ask(0, replace_from_backup)), "");
+        CHECK_EQ(numbers_in((co_await cluster.query(0, kCountRows)).value()).front(), kBackupRows);
+        co_await cluster.stop();
+      });
+  }
+
+  TEST_CASE("sim: a restore that replaces ends without a dead node in a grown ring, and needs a majority") {
+    run_cluster(1, {.machines = 3, .factor = 1}, [](SimCluster& cluster) -> Task<void> {
+      SimDisk store(cluster.scheduler, cluster.rng, {});
+      for (size_t machine = 0; machine < 3; ++machine) plug_in(cluster.node(machine), store);
+      co_await cluster.found({backed_up_table()});
+      co_await cluster.join(1);
+      co_await settle(cluster, 2);
+      for (int64_t k = 0; k < kBackupRows; ++k) MUST(co_await cluster.query(0, insert_row(k), Consistency::one));
+      require_ok(co_await cluster.ask(0, take_monday));
+      co_await cluster.join(2);
+      co_await settle(cluster, 3);
+      const JobCommand replace = [](Node& node) { return restore_snapshot_with(node, true, true); };
+      for (const size_t dead : {1, 2}) {
+        co_await cluster.crash(dead);
+        co_await wait_in(cluster, seconds(10));
+        BackgroundCommand request;
+        co_await request.start(cluster, 0, replace);
+        co_await wait_in(cluster, seconds(90));
+        CHECK_FALSE(request.is_running());
+        CHECK_FALSE(has_jobs(cluster));
+        CHECK_EQ(request.error().contains("needs a majority"), dead == 2);
+      }
+      co_await cluster.stop();
+    });
+  }
+
   TEST_CASE("sim: a snapshot is taken and restored with --incomplete, with or without a majority") {
     for (const size_t down : {1, 2})
       run_cluster(1, {}, [down](SimCluster& cluster) -> Task<void> {

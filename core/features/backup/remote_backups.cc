@@ -362,7 +362,12 @@ Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest reques
   if (!request.incomplete) CO_TRY_STATUS(check_can_start(job));
   CO_TRY_STATUS(co_await ring.check_restore(job.request));
   // Without a majority no other job can proceed or be cancelled, so none excludes this one.
-  if (!co_await has_majority()) co_return co_await ring.restore(std::move(request));
+  if (!co_await has_majority()) {
+    if (!request.replace) co_return co_await ring.restore(std::move(request));
+    co_return fail(Errc::unavailable,
+                   "nothing was restored: --replace changes the schema, which needs a majority of the nodes. Start "
+                   "them, or restore without --replace");
+  }
   CO_TRY_STATUS(check_can_start(job));
   if (node_.catalog().format() < kRingJobFormat) co_return co_await ring.restore(std::move(request));
   CO_TRY_STATUS(co_await prepare(job));

@@ -69,6 +69,26 @@ bool is_worth_repeating(const Error& error) {
          error.code == Errc::timeout;
 }
 
+// The nodes whose downloaded files are gone, because they have left the ring or were replaced.
+Task<std::vector<std::string>> nodes_without_download(Node& node, const BackupJob& job) {
+  std::vector<std::string> addresses;
+  const RingRef ring = co_await node.catalog().ring();
+  if (!ring || job.restores_snapshot()) co_return addresses;
+  std::vector<SnapshotOnNode> holders;
+  for (SnapshotOfRing& snapshot : (co_await node.ring_snapshots().list()).value_or(std::vector<SnapshotOfRing>{}))
+    if (snapshot.all.name == job.snapshot_name()) holders = std::move(snapshot.nodes);
+  for (const BackupWorker& worker : job.workers) {
+    const auto index = ring->find(worker.node);
+    const auto holder =
+        index ? std::ranges::find(holders, ring->node(*index).address, &SnapshotOnNode::address) : holders.end();
+    const bool has_left = !index || ring->has_left(worker.node) || ring->node(*index).state == RingNode::State::dead;
+    if (worker.counts.files > 0 &&
+        (has_left || (holder != holders.end() && holder->state == SnapshotOnNode::State::missing)))
+      addresses.push_back(worker.address);
+  }
+  co_return addresses;
+}
+
 void copy_report(const RestoreReport& report, BackupOutcome& outcome) {
   outcome.kept = report.kept;
   outcome.missing = report.missing;
@@ -315,6 +335,10 @@ Task<Status> RemoteBackups::decide_restore(BackupJob job, RestoreRequest request
     if (current->stage == BackupJob::Stage::commit && current->request.of_ring == request.of_ring) co_return Status{};
     if (current->request.of_ring) break;  // an earlier attempt, whose proposal had timed out, is the one to commit
     CO_TRY_STATUS(check_topology_allows_restore(node_, request.incomplete));
+    if (const auto gone = co_await nodes_without_download(node_, job); !gone.empty() && !request.incomplete)
+      co_return fail(Errc::invalid, "nothing was restored: node " + gone.front() +
+                                        " had downloaded a part, and has since been removed or replaced. Repeat the "
+                                        "restore");
     if (!co_await edit_job(*current, commit)) (void)co_await worker_.sleep_until(node_.env().clock.now() + kBusyPause);
   }
   co_return fail(Errc::cancelled, "nothing was restored: the restore was cancelled");
@@ -383,6 +407,9 @@ Task<Status> RemoteBackups::commit_restore(const BackupJob& job, BackupOutcome& 
 
   copy_report(restored->report, outcome);
   outcome.missing.insert(outcome.missing.end(), job.outcome.missing.begin(), job.outcome.missing.end());
+  for (const std::string& address : co_await nodes_without_download(node_, job))
+    outcome.missing.push_back("the files that node " + address +
+                              " had downloaded before it was removed or replaced; repeat the restore");
   for (const SnapshotTable& restored_table : restored->report.tables) {
     const TableRef table = node_.catalog().schema()->table(restored_table.id);
     if (!repairs || !table || node_.repairs() == nullptr) continue;
