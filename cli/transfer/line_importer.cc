@@ -124,7 +124,7 @@ class LineImporter {
     return fail(error.code,
                 error.detail + (!has_sent_ ? ". Nothing was imported"
                                            : ". The import stopped after " + counted(summary_.points.rows, "point") +
-                                                 ", and can be repeated"));
+                                                 ", and can be repeated once that is fixed"));
   }
 
   void tell(const std::string& text) {

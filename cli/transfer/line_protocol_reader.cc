@@ -67,6 +67,7 @@ Result<bool> LineProtocolReader::take_remark(std::string_view line) {
 Result<LineProtocolReader::Next> LineProtocolReader::parse() {
   if (!origins_.contains(origin_)) TRY_STATUS(add_origin(origin_));
   Status valid = parser_.parse(text_, std::max<int64_t>(unit_ns_, 1), point_);
+  has_lost_lines_ = !valid && text_.contains('\n');
   if (valid) valid = series_.parse(point_.series);
   if (valid && !point_.time_ns) valid = fail(Errc::invalid, "the point has no time: add one after its fields");
   if (!valid) {
@@ -84,12 +85,13 @@ Result<LineProtocolReader::Next> LineProtocolReader::parse() {
 
 Result<LineProtocolReader::Next> LineProtocolReader::next() {
   using Split = ingest::LineSplitter::Next;
-  while (begin_ < buffer_.size()) {
+  while (!has_lost_lines_ && begin_ < buffer_.size()) {
     std::string_view rest = std::string_view(buffer_).substr(begin_);
     const size_t size = rest.size(), end = std::min(rest.find('\n'), size), with_end = std::min(end + 1, size);
     if (splitter_.is_skipping()) {
       rest = rest.substr(0, with_end);
       splitter_.next(rest, false, text_);
+      has_lost_lines_ = end < size && splitter_.is_skipping();
       consume(with_end);
       continue;
     }
@@ -110,10 +112,15 @@ Result<LineProtocolReader::Next> LineProtocolReader::next() {
     consume(size - rest.size());
     if (split == Split::end_of_text) break;
     if (split == Split::line) return parse();
+    has_lost_lines_ = next_line_ - line_ > (splitter_.is_skipping() ? 0 : 1);
     text_ = {};
     problem_ = "the line is longer than " + byte_size(ingest::kLineBytesMax) + ", or a string has no closing quote";
     return Next::bad;
   }
+  if (has_lost_lines_)
+    return fail(Errc::invalid, "line " + std::to_string(line_) +
+                                   " has a string that runs on into the following lines, so the next point cannot be "
+                                   "found: close its quote, or remove that point");
   return is_finished_ ? Next::end : Next::more_bytes;
 }
 

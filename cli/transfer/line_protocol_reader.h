@@ -4,6 +4,7 @@
 //   - the node's own splitter and parsers decide what a point is, so text inside a string is never taken for a comment or a statement
 //   - the result does not depend on how the input is cut into pieces, and the buffer holds one piece and one line
 //   - every point has a time: without one, the points of a series would replace each other
+//   - a malformed point that spans lines ends the input, because a missing quote may have swallowed any number of good ones
 #pragma once
 
 #include <set>
@@ -51,6 +52,7 @@ class LineProtocolReader {
   size_t begin_ = 0;
   uint64_t next_line_, line_ = 0;
   bool is_finished_ = false;
+  bool has_lost_lines_ = false;  // the last bad point has taken up further lines
   ingest::LineSplitter splitter_;
   ingest::LineParser parser_;
   ingest::SeriesParser series_;

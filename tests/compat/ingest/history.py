@@ -121,6 +121,16 @@ def history_stops_at_the_horizon() -> None:
 
 
 @test
+def unclosed_quote() -> None:
+    """A string without its closing quote fails the import whatever --max-errors allows, instead of swallowing the following lines."""
+    with Server() as node:
+        for lines, later_string in ((1000, ""), (1000, 'm s="x" 7\n'), (100_000, "")):
+            content = 'm v=1 1\nm s="open 2\n' + "".join(f"m v=1 {second}\n" for second in range(10, lines)) + later_string
+            outcome = load(node, "old", content, "--precision", "s", "--max-errors", 5)
+            assert outcome.code == 1 and "line 2 has a string" in outcome.err and "Nothing was imported" in outcome.err, outcome
+
+
+@test
 def rejected_history() -> None:
     """Rejected lines have their numbers in the file, and once corrected they reach the keyspace of their policy."""
     with Server() as node:

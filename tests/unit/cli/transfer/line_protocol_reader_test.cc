@@ -50,8 +50,10 @@ TEST_SUITE("line protocol files") {
     const std::string other = "\n# CONTEXT-DATABASE:other\n";
     CHECK_EQ(read("m s=\"" + other + "\" 1\nm v=1 2"), "1:k 4:k");
     const std::string too_long = "m s=\"" + std::string(ingest::kLineBytesMax, 'x') + other + "\" 1\n";
-    CHECK_EQ(read(export_of({{"a", "autogen"}}) + too_long + "m v=1 2\n# CONTEXT-DATABASE:b\nm v=1 2"),
-             "5:k 6:bad 9:k 11:k_b");
+    CHECK(read(export_of({{"a", "autogen"}}) + too_long + "m v=1 2").starts_with("line 6 has a string that runs on"));
+    const std::string one_long_line = "m s=\"" + std::string(ingest::kLineBytesMax, 'x') + "\" 1\n";
+    CHECK_EQ(read(export_of({{"a", "autogen"}}) + one_long_line + "m v=1 2\n# CONTEXT-DATABASE:b\nm v=1 2"),
+             "5:k 6:bad 7:k 9:k_b");
   }
 
   TEST_CASE("a point needs a time, whose unit is not guessed") {
