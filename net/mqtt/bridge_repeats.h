@@ -1,7 +1,8 @@
 // BridgeRepeats: which retained messages of a connection may be repetitions. Ingest then compares those with the newest stored row. Pure.
 //
 // At each attempt to connect, Mosquitto queues a round of all its retained messages, which look like live ones. With the manual's settings
-// the bridge announces in its will that each round begins with a marker. For other bridges only the pace is left (catch_up.h).
+// the bridge announces in its will that each round begins with a marker at QoS 1, and ends with one at QoS 2.
+// For other bridges only the pace is left (catch_up.h).
 //
 // Always holds
 //   - if rounds are marked, a round has each topic at most once, so a sensor's equal readings are all stored
@@ -39,7 +40,7 @@ class BridgeRepeats {
       return true;
     round_.clear();
     catch_up_ = {};
-    if (is_marker) catch_up_.begin(now);
+    if (is_marker && message.qos == 1) catch_up_.begin(now);
     return false;
   }
 

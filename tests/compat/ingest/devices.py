@@ -161,6 +161,19 @@ def bridge_with_marked_rounds() -> None:
 
 
 @test
+def bridge_without_its_retained_messages() -> None:
+    """A broker that has lost its retained messages repeats nothing, so a sensor's first reading is stored although it equals the last."""
+    with Server() as node:
+        node.mqtt(*RULE)
+        for readings in (1, 2):
+            with Bridge(node) as bridge:
+                mosquitto_pub(bridge, "-r", "-q", 1, "-t", "plant/a/x", "-m", 5)
+                until("it arrives", lambda readings=readings: node.mqtt()["stored"] + node.mqtt()["repeats"] >= readings)
+            until("the bridge is gone", lambda: node.mqtt()["connections"] == 0)
+        assert count(node, "plant.readings") == 2
+
+
+@test
 def time_member_with_a_column() -> None:
     """A member that was stored as text becomes the time of a flattening rule, and other rules say why it cannot."""
     with Server() as node, Publisher(node, paho.MQTTv5) as publisher:

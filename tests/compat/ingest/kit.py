@@ -219,11 +219,13 @@ class Bridge:
 
     def __init__(self, node, protocol="mqttv311", marks_rounds=True):
         self.host, self.mqtt_port = "127.0.0.1", free_port()
-        marks = "notification_topic $SYS/ringlet/marked-rounds\ntopic $SYS/broker/version out 1\n" if marks_rounds else ""
+        topics = "topic plant/# out 1\n"
+        if marks_rounds:
+            topics = f"notification_topic $SYS/ringlet/marked-rounds\ntopic $SYS/broker/version out 1\n{topics}topic $SYS/+/version out 2\n"
         settings = node.folder / f"mosquitto-{self.mqtt_port}.conf"
         settings.write_text(f"listener {self.mqtt_port} 127.0.0.1\nallow_anonymous true\nmax_queued_messages 1000000\n"
                             "queue_qos0_messages true\nmax_inflight_messages 0\n"
-                            f"connection ringlet{self.mqtt_port}\naddress {node.host}:{node.mqtt_port}\n{marks}topic plant/# out 1\n"
+                            f"connection ringlet{self.mqtt_port}\naddress {node.host}:{node.mqtt_port}\n{topics}"
                             f"cleansession false\nrestart_timeout 1\nbridge_protocol_version {protocol}\n")
         self.process = running("mosquitto", "-c", settings, log=node.folder / "mosquitto.log")
         self.node = node

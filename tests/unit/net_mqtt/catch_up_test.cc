@@ -20,19 +20,20 @@ int64_t seconds_of_catching_up(int burst, Duration pause) {
 }
 
 TEST_SUITE("mqtt bridges") {
-  TEST_CASE("a marked round has each topic once, and ends with any live message or after a pause") {
-    // A capital letter is a retained message, * the marker, and _ a pause. The result has ^ below each possible repeat.
-    const std::string_view script = "AA*ABAB*AcB*A_B";
+  TEST_CASE("a marked round has each topic once, and ends with a marker, a live message or a pause") {
+    // A capital letter is a retained message, * and . are the markers, and _ a pause. The result has ^ below each possible repeat.
+    const std::string_view script = "AA*ABAB*AcB*A_B*A.B";
     BridgeRepeats repeats;
     repeats.connect({.is_bridge = true, .marks_rounds = true}, {});
     std::string found;
     for (size_t i = 0; i < script.size(); ++i) {
-      const Publish message{.topic = script[i] == '*' ? kRoundMarkerTopic : script.substr(i, 1),
+      const Publish message{.qos = static_cast<uint8_t>(script[i] == '.' ? 2 : 1),
+                            .topic = script[i] == '*' || script[i] == '.' ? kRoundMarkerTopic : script.substr(i, 1),
                             .is_retained = script[i] != 'c'};
       const Duration waited = i > 0 && script[i - 1] == '_' ? seconds(3) : Duration{};
       found += script[i] != '_' && repeats.may_repeat(message, waited, {}) ? '^' : ' ';
     }
-    CHECK_EQ(found, "   ^^   ^   ^  ");
+    CHECK_EQ(found, "   ^^   ^   ^   ^  ");
   }
 
   TEST_CASE("live messages end the catching up within seconds, and a queue over a slow link does not") {
