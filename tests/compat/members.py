@@ -181,6 +181,7 @@ class Ring:
                 member.launch()
         for member in self.members:
             until(f"{member.address} serves", member.serves)
+        for member in self.members:              # only now, because a peer may notice an outage just before it ends
             until(f"{member.address} sees all others", lambda: set(states(member).values()) == {"up"})
 
     def connect(self, *members, level=ConsistencyLevel.QUORUM, retry_policy=None, only=False, **options):
