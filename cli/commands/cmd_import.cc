@@ -57,6 +57,8 @@ int run_line_import(const ImportCommand& command) {
   const ImportOptions& options = command.options;
   if (has_csv_flags(command))
     return wrong_usage("--key, --set, --ttl and the flags that describe CSV need a table, given as KEYSPACE.TABLE");
+  if (options.file.path.ends_with(".csv"))
+    return wrong_usage("the table must be given as KEYSPACE.TABLE, not '" + options.table + "'");
   if (const Status named = ingest::check_name(options.table, "keyspace"); !named)
     return wrong_usage(named.error().detail);
   const auto target = target_of(command.flags);
