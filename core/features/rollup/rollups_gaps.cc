@@ -73,8 +73,13 @@ Task<Result<bool>> Rollups::note_dropped_expiry(const Rollup& rollup, Work& work
   for (const ExpirySpan& span : spans) {
     const int64_t expires_us = std::clamp<int64_t>(span.earliest.raw, 0, INT64_MAX / 1'000'000) * 1'000'000;
     if (!is_new || expires_us >= work.new_since.raw) note_unwatched(work, expires_us);
-    if (!is_new && work.unread_from == kNoTimestamp)
-      work.dropped_from = std::min(work.dropped_from, std::max(span.oldest, work.record.accounted_at));
+    // An import's timestamps are older than its arrival. After a restart, a span's oldest write may be one that was read before.
+    const auto cursor = work.accounted.find(span.stream);
+    const bool was_begun =
+        work.unread_from == kNoTimestamp && (cursor == work.accounted.end() || span.first <= cursor->second);
+    if (!is_new)
+      work.dropped_from =
+          std::min(work.dropped_from, was_begun ? std::max(span.oldest, work.record.accounted_at) : span.oldest);
     account_for(work, {{span.stream, span.last}});
   }
   co_return !spans.empty();
