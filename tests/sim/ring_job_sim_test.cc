@@ -336,6 +336,23 @@ TEST_SUITE("ring_job_sim") {
     });
   }
 
+  TEST_CASE("sim: a snapshot's restore waits for a scheduled backup instead of failing") {
+    run_cluster(1, {}, [](SimCluster& cluster) -> Task<void> {
+      JobRing ring(cluster);
+      co_await ring.begin(take_monday);
+      const JobCommand schedule = [](Node& node) -> Task<Status> {
+        CO_TRY_STATUS(co_await node.service<RemoteBackups>().schedule(usb_stick(), 86400, 1));
+        co_return Status{};
+      };
+      require_ok(co_await cluster.ask(0, schedule));
+      while (!job_in(*cluster.node(0).node().catalog().entries())) co_await wait_in(cluster, millis(1));
+      CHECK_EQ(error_of(co_await cluster.ask(0, replace_from_snapshot)), "");
+      co_await wait_in(cluster, seconds(2));
+      co_await ring.check_rows(kBackupRows);
+      co_await cluster.stop();
+    });
+  }
+
   TEST_CASE("sim: a snapshot is taken and restored with --incomplete, with or without a majority") {
     for (const size_t down : {1, 2})
       run_cluster(1, {}, [down](SimCluster& cluster) -> Task<void> {

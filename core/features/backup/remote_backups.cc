@@ -24,7 +24,8 @@ constexpr const char* kAgesSetting = "backup-schedule-ages";
 constexpr const char* kFeature = "a backup to another disk or store";
 constexpr Duration kSuperviseEvery = seconds(1), kOutcomeCheckEvery = millis(50);
 constexpr Duration kAbsentNodePatience = seconds(300);  // long enough for a gateway to reboot
-constexpr Duration kStoreAgesEvery = seconds(600);      // the running time that a power cut can lose
+constexpr Duration kScheduledBackupPatience = seconds(300);
+constexpr Duration kStoreAgesEvery = seconds(600);  // the running time that a power cut can lose
 constexpr int kRequestSilentSecondsMax = 10, kJobRetrySeconds = 60;
 constexpr FormatVersion kBucketHostFormat{3};
 constexpr size_t kErrorBytesMax = 2000, kNotesMax = 32, kTablesReportedMax = 1000;
@@ -359,6 +360,12 @@ Task<Result<RestoredRing>> RemoteBackups::restore_snapshot(RestoreRequest reques
   const Entered entered(requests_);
   RingSnapshots& ring = node_.ring_snapshots();
   BackupJob job{.kind = BackupKind::restore, .request = request, .is_two_phase = true};
+  // The operator did not start a scheduled backup, so a script must not fail whenever the two happen to meet.
+  const Instant patience = node_.env().clock.now() + kScheduledBackupPatience;
+  for (auto running = job_in(*node_.catalog().entries());
+       running && !running->schedule.empty() && !request.incomplete && node_.env().clock.now() < patience &&
+       co_await supervisor_.sleep_until(node_.env().clock.now() + kOutcomeCheckEvery);)
+    running = job_in(*node_.catalog().entries());
   if (!request.incomplete) CO_TRY_STATUS(check_can_start(job));
   CO_TRY_STATUS(co_await ring.check_restore(job.request));
   // Without a majority no other job can proceed or be cancelled, so none excludes this one.
