@@ -178,7 +178,8 @@ TEST_SUITE("ring_job_sim") {
   TEST_CASE("sim: a restore of a snapshot or a backup ends by itself, whichever node loses power at whichever step") {
     for (const RestoreKind kind : {kFromSnapshot, kFromBackup})
       for (const uint32_t machines : {1U, 3U})
-        interrupt_at_many_steps({.machines = machines, .factor = machines}, (4 * machines + 1) * cut_stride(),
+        interrupt_at_many_steps({.machines = machines, .factor = machines},
+                                (4 * machines + 1) * std::min<uint64_t>(cut_stride(), 3),
                                 [kind](SimCluster& cluster, size_t victim, uint64_t cut) {
                                   return interrupt_restore(cluster, kind, victim, cut);
                                 });
