@@ -98,7 +98,9 @@ def history_leaves_current_readings() -> None:
     """More history than max_bytes holds pushes out only history."""
     rng = random.Random(1)
     with Server() as node:
-        node.write("".join(f"m,s=a v={i} {time.time_ns() - i * 1000}\n" for i in range(100))).has(204)
+        now = time.time_ns()
+        node.write("".join(f"m,s=a v={i} {now - i * 1000}\n" for i in range(100))).has(204)
+        assert node.values("SELECT count(v) FROM plant.m") == [(100,)]
         node.rows("ALTER TABLE plant.m WITH retention = {'max_bytes': '1M'}")
         done(load(node, "plant", "".join(f'm,s=a note="{rng.randbytes(500).hex()}" {TIME + i * 10**9}\n' for i in range(4000))))
         done(node.command("flush"))
