@@ -407,11 +407,9 @@ TEST_CASE("sim: a repair that a power cut has ended goes on by itself after the 
 TEST_CASE("sim: a node that hears nothing of the others begins no logged batch that it alone would know of") {
   in_ring({}, [](Scene& scene) -> Task<void> {
     scene.cut_off(0);
-    scene.be_patient(millis(400));                   // so that both attempts end before the others count as down
-    for (int attempt = 0; attempt < 2; ++attempt) {  // the first one finds out that the others are silent
-      const auto batch = co_await scene.cluster.query(0, kBatch);
+    scene.be_patient(millis(400));  // the first attempt finds the others silent, and the second not yet down
+    for (const auto& batch : {co_await scene.cluster.query(0, kBatch), co_await scene.cluster.query(0, kBatch)})
       CHECK((!batch && payload_of<Timeout>(batch.error()).write_type == WriteType::batch_log));
-    }
   });
 }
 
