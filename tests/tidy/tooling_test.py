@@ -204,8 +204,28 @@ def units_that_do_not_fit():
                   "S::S() : a{1}, b(2) {}\nstatic int f(int) { return 0; }", "static bool operator<(S, S) { return true; }"):
         assert not share_a_unit(first, calls_f, headers), first
         assert not share_a_unit(calls_f, first, headers), first
+    assert not share_a_unit("#include <iomanip>\n", "static int quoted(View);\nint b(std::string s) { return quoted(s); }")
     assert not share_a_unit("constexpr int kLimit = 1;", "constexpr int kLimit = 2;")
     assert not share_a_unit("namespace n { int timezone = 1; }", "namespace n { long b() { return timezone; } }")
+
+
+@test
+def units_with_harmless_declarations():
+    """files share a unit if a declaration of the same name cannot win any lookup of the other file"""
+    member = "struct S { int f(); int b() { return f(); } };"
+    assert share_a_unit("static int f() { return 0; }", member)
+    assert share_a_unit("namespace { struct A {}; int f(A); }", "namespace { struct B {}; int f(B); }\nint b() { return f(B{}); }")
+    assert share_a_unit("namespace x { struct T {}; }", "namespace y { struct T {}; T t; }")
+
+
+@test
+def units_with_an_overload_that_matters():
+    """an overload for an unknown class still keeps files apart if it hides a function or makes its address ambiguous"""
+    headers = {"long.h": "int f(long);\n"}
+    for scope in ("namespace n", "namespace"):
+        assert not share_a_unit(scope + " { struct A {}; int f(A); }", '#include "long.h"\n' + scope + " { int b() { return f(1); } }", headers)
+    assert not share_a_unit("struct A {}; int f(A);", '#include "long.h"\nauto b = &f;', headers)
+    assert not share_a_unit("struct A {}; int f(int, A = {});", '#include "long.h"\nint b() { return f(1); }', headers)
 
 
 @test

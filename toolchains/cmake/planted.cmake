@@ -1,8 +1,8 @@
 # planted_tests: sim_tests whose product has mistakes that can be switched on (core/base/planted.h). The files that hold one are compiled a
 # second time for it; as their objects define all that the libraries' ones do, the linker takes none of those.
 #
-# In a library's unit (unity.cmake), the other files would call or inline the copy without the mistake. So these files stay out of the
-# libraries' units, and only the native presets without a sanitizer pay for that and have planted_tests.
+# In a library's unit (unity.cmake), the other files would call or inline the copy without the mistake. So these files share units only
+# with each other, and only the native presets without a sanitizer pay for that and have planted_tests.
 function(ringlet_planted_tests)
   if(RINGLET_SANITIZE OR NOT RINGLET_ARCH STREQUAL "amd64")
     return()
@@ -16,7 +16,7 @@ function(ringlet_planted_tests)
       list(APPEND planted ${source})
     endif()
   endforeach()
-  set_source_files_properties(${planted} PROPERTIES RINGLET_UNITS_ONLY_IN ringlet_planted)
+  set_source_files_properties(${planted} PROPERTIES RINGLET_UNIT_KIND planted)
   add_library(ringlet_planted OBJECT EXCLUDE_FROM_ALL ${planted})
   target_compile_definitions(ringlet_planted PRIVATE RINGLET_PLANTED)
   target_link_libraries(ringlet_planted PRIVATE ${links})

@@ -24,6 +24,8 @@ NOT_NAMES = {"__attribute__", "alignas", "const", "decltype", "final", "noexcept
 NOT_NAMES |= TYPE_KEYWORDS | BUILT_IN_TYPES
 # These macros declare only unique names. The body of a TEST_SUITE is a namespace of its own.
 UNIQUE_MACROS = {"TEST_CASE", "TEST_CASE_FIXTURE", "TEST_CASE_TEMPLATE", "TEST_SUITE"}
+# These declare std::quoted, which a call of the project's `quoted` would find through its argument.
+WITH_QUOTED = {"<filesystem>", "<iomanip>", "<nlohmann/json.hpp>"}
 
 
 class Entity(NamedTuple):
@@ -34,13 +36,18 @@ class Entity(NamedTuple):
     signature: str  # a function's parameter types, an alias's text, "type" or "macro"
     owner: str  # the declaring file, if no other file can declare the same thing
 
+    @property
+    def is_function(self) -> bool:
+        return self.signature.startswith("(")
+
 
 @dataclass
 class Names:
     includes: list[str] = field(default_factory=list)  # with their quotes or angle brackets
     declared: set[Entity] = field(default_factory=set)
-    used: set[str] = field(default_factory=set)  # looked up by scope: not after `.`, `->` or `std::`
-    called: set[str] = field(default_factory=set)  # those of `used` that are called or have the position of a type
+    used: set[str] = field(default_factory=set)  # looked up by scope: not after `.`, `->`, `std::` or `Class::`
+    not_called: set[str] = field(default_factory=set)  # those of `used` that also appear without `(` after them
+    words: set[str] = field(default_factory=set)  # every token
     directives: set[str] = field(default_factory=set)  # each `using namespace`, with the namespace that it stands in
     alone: bool = False
 
@@ -122,7 +129,7 @@ def declared_by(parts: list[list[str]]) -> Iterator[tuple[str, str]]:
             in_initializer = True
         elif parts[at][:2] in (["(", "*"], ["(", "&"]):  # a pointer to a function or to an array
             yield from ((name, "") for name in parts[at] if is_name(name))
-        elif is_name(token) and before != "::" and following in ("(", "=", "{", "[", ";", ",", ":", "final"):
+        elif is_name(token) and before not in ("::", "~") and following in ("(", "=", "{", "[", ";", ",", ":", "final"):
             is_function = following == "("
             yield token, "type" if before in TYPE_KEYWORDS else signature_of(parts[at + 1]) if is_function else ""
 
@@ -131,6 +138,8 @@ def add_directive(names: Names, path: str, line: str, is_late: bool) -> None:
     if include := INCLUDE.match(line):
         names.includes.append(include.group(1))
         names.alone |= is_late
+        if include.group(1) in WITH_QUOTED:
+            names.declared.add(Entity("quoted", "std", "( std :: string", ""))
     elif define := DEFINE.match(line):
         names.declared.add(Entity(define.group(1), "", "macro", path))
         names.alone = True
@@ -172,8 +181,11 @@ def read_names(path: str, text: str) -> Names:
         add_declaration(names, path, namespaces, parts)
     padded = ["", "", *tokens, ";"]
     for at, token in enumerate(tokens):
-        if is_name(token) and padded[at + 1] not in (".", "->") and padded[at : at + 2] != ["std", "::"]:
+        scope, before = padded[at : at + 2]
+        is_member = before in (".", "->") or (before == "::" and (scope == "std" or scope[:1].isupper()))
+        if is_name(token) and not is_member:
             names.used.add(token)
-            if padded[at + 3] in ("(", "{") or padded[at + 3].isidentifier():
-                names.called.add(token)
+            if padded[at + 3] != "(":
+                names.not_called.add(token)
+    names.words = set(tokens)
     return names

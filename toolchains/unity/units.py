@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Groups C++ source files into units, each of which is compiled as one file.
 
-Two files share a unit only if neither of them, with its headers, adds a declaration of a name that the other one looks up
-at namespace scope. Every name therefore means in a unit what it means when its file is compiled alone. A file that fits
+Two files share a unit only if neither of them, with its headers, adds a declaration that could win a lookup of the other
+one. Every name therefore means in a unit what it means when its file is compiled alone. A file that fits
 no unit is compiled alone, so a new file or name needs no entry anywhere. The grouping depends only on the files' contents.
 
 units.py ROOT SYSROOT LIST FOLDER: each line of LIST is "target|flags|file". Writes the units and units.cmake to FOLDER.
@@ -16,7 +16,9 @@ from pathlib import Path
 
 from names import Entity, Names, read_names
 
-FILES_MAX = 24  # larger units save little more, and a change of one file compiles its whole unit
+FILES_MAX = 32  # larger units save little more, and a change of one file compiles its whole unit
+# The standard library's functions that code may call without `std::`, through their arguments.
+FOUND_BY_ARGUMENT = {"begin", "end", "get", "swap"}
 
 
 @dataclass
@@ -26,7 +28,13 @@ class Source:
     path: str
     own: Names
     visible: set[Entity]
-    sensitive: set[str]  # names whose meaning one more declaration could change
+    # For each name that the file looks up, its declarations at namespace scope. Any other name is found in a block or a class, which
+    # no other file can change.
+    found: dict[str, list[Entity]]
+    types: set[str]
+    macros: set[Entity]
+    by_name: dict[str, list[Entity]]
+    directives: set[str]
 
 
 class Sources:
@@ -47,26 +55,30 @@ class Sources:
         return found
 
     def source(self, path: str) -> Source:
-        own = self.names(path)
-        visible = {entity for file in self.with_headers(path) for entity in self.names(file).declared}
-        at_namespace_scope = {entity.name for entity in visible} | self.c_library
-        return Source(path, own, visible, own.called | (own.used & at_namespace_scope))
-
-    def directives(self, path: str) -> set[str]:
-        return {directive for file in self.with_headers(path) for directive in self.names(file).directives}
+        own, files = self.names(path), [self.names(file) for file in self.with_headers(path)]
+        visible = {entity for file in files for entity in file.declared}
+        by_name: dict[str, list[Entity]] = {}
+        for entity in visible:
+            by_name.setdefault(entity.name, []).append(entity)
+        found = {name: by_name[name] for name in own.used & by_name.keys()}
+        for name in own.used & (self.c_library | FOUND_BY_ARGUMENT):
+            found[name] = [*found.get(name, []), Entity(name, "", "library", "")]
+        return Source(path, own, visible, found, by_name=by_name,
+                      types={entity.name for entity in visible if entity.signature == "type" or " = Strong < " in entity.signature},
+                      macros={entity for entity in visible if entity.signature == "macro"},
+                      directives={directive for file in files for directive in file.directives})
 
     def units(self, paths: list[str], files_max: int = FILES_MAX) -> list[list[str]]:
         """Each file joins the first unit whose files it does not disturb."""
-        units: list[tuple[set[str], list[Source]]] = []
+        units: list[list[Source]] = []
         for source in map(self.source, sorted(paths)):
-            directives = self.directives(source.path)
-            for theirs, unit in units:
-                if theirs == directives and len(unit) < files_max and all(fit(source, other) for other in unit):
+            for unit in units:
+                if len(unit) < files_max and all(fit(source, other) for other in unit):
                     unit.append(source)
                     break
             else:
-                units.append((directives, [source]))
-        return [[source.path for source in unit] for _, unit in units]
+                units.append([source])
+        return [[source.path for source in unit] for unit in units]
 
     def text_of(self, unit: list[str]) -> str:
         """The headers come first, so that none of them sees a file's local names."""
@@ -74,14 +86,41 @@ class Sources:
         return "".join(f"#include {each}\n" for each in dict.fromkeys([*includes, *(f'"{path}"' for path in unit)]))
 
 
+def encloses(outer: str, inner: str) -> bool:
+    return not outer or f"{inner}::".startswith(f"{outer}::")
+
+
+def searches(source: Source, namespace: str) -> bool:
+    """Whether a lookup of the file can reach the namespace other than through a function's arguments."""
+    last = namespace.split("::")[-1]
+    return not last or last in source.own.words or any(last in directive for directive in source.directives)
+
+
+def could_win(added: Entity, first: Source, second: Source) -> bool:
+    """Whether a declaration that only `first` sees could win a lookup of `second`, or make one ambiguous."""
+    rivals = second.found[added.name]
+    if not added.is_function:
+        is_same_alias = added.signature.startswith("alias") and all(rival.signature == added.signature for rival in rivals)
+        is_hidden = not second.directives and all(rival.namespace.startswith(f"{added.namespace}::") for rival in rivals)
+        return searches(second, added.namespace) and not is_same_alias and not is_hidden
+    # No argument has a class that its file does not know. Such an overload is harmless unless it hides the others.
+    required = added.signature.split(",")[0].split()
+    if not any(word in first.types and word not in second.by_name for word in required):
+        return True
+    hides_none = all(rival.is_function and encloses(added.namespace, rival.namespace) and (rival.owner or not added.owner) for rival in rivals)
+    return searches(second, added.namespace) and (added.name in second.own.not_called or not hides_none)
+
+
 def disturbs(first: Source, second: Source) -> bool:
-    added = first.visible - second.visible
-    return any(e.name in second.sensitive or (e.signature == "macro" and e.name in second.own.used) for e in added)
+    if any(macro.name in second.own.words for macro in first.macros - second.macros):
+        return True
+    added = (entity for name in second.found for entity in first.by_name.get(name, []) if entity not in second.visible)
+    return any(could_win(entity, first, second) for entity in added)
 
 
 def fit(first: Source, second: Source) -> bool:
-    defined_twice = [e for e in first.own.declared & second.own.declared if not e.signature.startswith("alias")]
-    if first.own.alone or second.own.alone or defined_twice:
+    defined_twice = [e for e in first.own.declared & second.own.declared if not e.signature.startswith("alias") and e.namespace != "std"]
+    if first.own.alone or second.own.alone or defined_twice or first.directives != second.directives:
         return False
     return not disturbs(first, second) and not disturbs(second, first)
 
