@@ -19,5 +19,7 @@ std::unexpected<Error> fail(Errc code, std::string detail, ErrorPayload payload)
   return fail(Error(code, std::move(detail), std::move(payload)));
 }
 std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+std::unexpected<Error> invalid(const char* detail) { return fail(Errc::invalid, detail); }
+std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 
 }  // namespace ringlet

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/concatenation.h"
+
 namespace ringlet {
 
 // For the program; Error::detail is for people. Where a client sees the error, net/cql maps the code to the protocol's.
@@ -98,23 +100,33 @@ using Status = Result<void>;
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail);
 [[gnu::cold]] std::unexpected<Error> fail(Errc code, std::string detail, ErrorPayload payload);
 [[gnu::cold]] std::unexpected<Error> fail(Error error);
+[[gnu::cold]] std::unexpected<Error> invalid(const char* detail);  // short for fail(Errc::invalid, detail)
+[[gnu::cold]] std::unexpected<Error> invalid(std::string detail);
+
+// What CO_TRY returns. The coroutine's promise moves the error out of line (core/env/task.h).
+struct PropagatedError {
+  Error&& error;
+};
 
 }  // namespace ringlet
 
 #define RINGLET_JOIN2(a, b) a##b
 #define RINGLET_JOIN(a, b) RINGLET_JOIN2(a, b)
-#define RINGLET_TRY(temporary, leave, declaration, ...)                        \
-  auto temporary = (__VA_ARGS__);                                              \
-  if (!temporary) [[unlikely]]                                                 \
-    leave ::std::unexpected<::ringlet::Error>(::std::move(temporary).error()); \
+#define RINGLET_LEAVE(result) return ::std::unexpected<::ringlet::Error>(::std::move(result).error())
+#define RINGLET_CO_LEAVE(result) co_return (::ringlet::PropagatedError{::std::move(result).error()})
+#define RINGLET_TRY(temporary, leave, declaration, ...) \
+  auto temporary = (__VA_ARGS__);                       \
+  if (!temporary) [[unlikely]]                          \
+    leave(temporary);                                   \
   declaration = *::std::move(temporary)
-#define TRY(declaration, ...) RINGLET_TRY(RINGLET_JOIN(try_result_, __COUNTER__), return, declaration, __VA_ARGS__)
+#define TRY(declaration, ...) \
+  RINGLET_TRY(RINGLET_JOIN(try_result_, __COUNTER__), RINGLET_LEAVE, declaration, __VA_ARGS__)
 #define CO_TRY(declaration, ...) \
-  RINGLET_TRY(RINGLET_JOIN(try_result_, __COUNTER__), co_return, declaration, __VA_ARGS__)
-#define RINGLET_TRY_STATUS(leave, ...)                                             \
-  do {                                                                             \
-    if (auto try_status_ = (__VA_ARGS__); !try_status_) [[unlikely]]               \
-      leave ::std::unexpected<::ringlet::Error>(::std::move(try_status_).error()); \
+  RINGLET_TRY(RINGLET_JOIN(try_result_, __COUNTER__), RINGLET_CO_LEAVE, declaration, __VA_ARGS__)
+#define RINGLET_TRY_STATUS(leave, ...)                               \
+  do {                                                               \
+    if (auto try_status_ = (__VA_ARGS__); !try_status_) [[unlikely]] \
+      leave(try_status_);                                            \
   } while (0)
-#define TRY_STATUS(...) RINGLET_TRY_STATUS(return, __VA_ARGS__)
-#define CO_TRY_STATUS(...) RINGLET_TRY_STATUS(co_return, __VA_ARGS__)
+#define TRY_STATUS(...) RINGLET_TRY_STATUS(RINGLET_LEAVE, __VA_ARGS__)
+#define CO_TRY_STATUS(...) RINGLET_TRY_STATUS(RINGLET_CO_LEAVE, __VA_ARGS__)

@@ -11,10 +11,12 @@
 
 #include <coroutine>
 #include <cstddef>
+#include <new>
 #include <optional>
 #include <utility>
 
 #include "core/base/must.h"
+#include "core/base/result.h"
 #include "core/env/frame_pool.h"
 
 namespace ringlet {
@@ -24,34 +26,46 @@ class Task;
 
 namespace task_detail {
 
+// The parts that do not depend on T are not templates, so a translation unit compiles them once.
 struct PromiseBase {
   std::coroutine_handle<> continuation = std::noop_coroutine();
 
   struct FinalAwaiter {
+    std::coroutine_handle<> continuation;
     bool await_ready() noexcept { return false; }
-    template <class Promise>
-    std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> done) noexcept {
-      return done.promise().continuation;
-    }
+    std::coroutine_handle<> await_suspend(std::coroutine_handle<>) noexcept { return continuation; }
     void await_resume() noexcept {}
   };
   std::suspend_always initial_suspend() noexcept { return {}; }
-  FinalAwaiter final_suspend() noexcept { return {}; }
+  FinalAwaiter final_suspend() noexcept { return {continuation}; }
   [[noreturn]] void unhandled_exception() noexcept { must_failed("no exception leaves a Task", __FILE__, __LINE__); }
 
   static void* operator new(size_t bytes) { return frame_allocate(bytes); }
   static void operator delete(void* frame, size_t bytes) { frame_release(frame, bytes); }
 };
 
+// A coroutine returns at most once. With std::optional, every co_return would also hold code to destroy an earlier value.
 template <class T>
 struct Promise : PromiseBase {
-  std::optional<T> value;
+  union {
+    T value;
+  };
+  bool has_value = false;
+
+  Promise() {}
+  Promise(const Promise&) = delete;
+  ~Promise() {
+    if (has_value) value.~T();
+  }
+
   Task<T> get_return_object();
   template <class U>
   void return_value(U&& v) {
-    value.emplace(std::forward<U>(v));
+    ::new (static_cast<void*>(&value)) T(std::forward<U>(v));
+    has_value = true;
   }
-  T take() { return std::move(*value); }
+  [[gnu::cold, gnu::noinline]] void return_value(PropagatedError from) { return_value(fail(std::move(from.error))); }
+  T take() { return std::move(value); }
 };
 
 template <>

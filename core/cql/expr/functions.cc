@@ -11,8 +11,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 // Older names of functions that are still written everywhere.
 constexpr std::pair<std::string_view, std::string_view> kLegacyNames[] = {
     {"currenttimeuuid", "current_timeuuid"},

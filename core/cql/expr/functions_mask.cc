@@ -13,8 +13,6 @@ namespace {
 
 using Body = std::function<Result<FunctionValue>(FunctionArguments, EvaluationContext&)>;
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 struct Shape {
   std::string_view name, parameters;  // as Cassandra shows them
   size_t least, most;                 // arguments

@@ -13,8 +13,6 @@ namespace {
 
 constexpr uint64_t kNearestMax = 1000;  // rows that one query may ask for
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 std::unexpected<Error> needs_limit() {
   return invalid("Top-K queries must have a limit specified and the limit must be less than the query page size");
 }

@@ -10,8 +10,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 // A value joined from its parts' values. Fixed shapes (tuples, user types) may have null parts; collections may not.
 class CompositeTerm : public PreparedTerm {
  public:

@@ -9,8 +9,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 class CallTerm : public PreparedTerm {
  public:
   CallTerm(FunctionRef function, std::vector<TermRef> arguments)

@@ -24,8 +24,6 @@ constexpr NativeName kNativeNames[] = {
 };
 constexpr uint32_t kVectorDimensionMax = 1u << 20;  // more than a mutation can carry
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 class Resolver {
  public:
   Resolver(const Schema& schema, std::string_view keyspace) : schema_(schema), keyspace_(keyspace) {}

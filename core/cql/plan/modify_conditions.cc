@@ -11,8 +11,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 const char* kind_name(const Type& collection) {
   return collection.kind == TypeKind::list ? "list" : collection.kind == TypeKind::set ? "set" : "map";
 }

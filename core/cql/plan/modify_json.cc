@@ -9,8 +9,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 Status take_value(const Column& column, const JsonValue& node, BoundValue& value, Bytes& bytes) {
   auto decoded = from_json(*column.type, node);
   if (!decoded) return invalid("Error decoding JSON value for " + column.name + ": " + decoded.error().detail);

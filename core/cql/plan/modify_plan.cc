@@ -15,8 +15,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 bool is_key(const Column& column) {
   return column.kind == ColumnKind::partition_key || column.kind == ColumnKind::clustering;
 }

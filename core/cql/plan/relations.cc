@@ -12,8 +12,6 @@ namespace {
 using Kind = Restriction::Kind;
 using Op = RelationOperator;
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 bool is_slice(Op op) {
   return op == Op::less || op == Op::less_equal || op == Op::greater || op == Op::greater_equal || op == Op::between;
 }

@@ -9,8 +9,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 std::string common_names(const Restriction& a, const Restriction& b) {
   std::string names;
   for (const Column* column : a.columns)

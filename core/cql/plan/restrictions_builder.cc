@@ -18,8 +18,6 @@ static std::unexpected<Error> needs_filtering() {
 
 using Kind = Restriction::Kind;
 
-static std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 class RestrictionsBuilder {
  public:
   RestrictionsBuilder(Restrictions& out, const RestrictionRules& rules, const Table& table, TermContext& context)

@@ -6,8 +6,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 std::vector<const Column*> primary_key(const Table& table) {
   std::vector<const Column*> columns;
   for (const Column& column : table.partition_key) columns.push_back(&column);

@@ -11,8 +11,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 // At least one static column, and nothing of single rows.
 bool only_statics(const Select& select, const Selection& selection) {
   if (select.items.empty()) return false;

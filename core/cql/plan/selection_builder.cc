@@ -16,8 +16,6 @@ struct Overloaded : F... {
   using F::operator()...;
 };
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 // A term in brackets, or a list of terms, is still a term: its type is its receiver's. None where the selector is more.
 std::optional<Term> term_of(const Selector& selector) {
   if (const auto* term = std::get_if<TermSelector>(&selector.node)) return term->term;

@@ -7,8 +7,6 @@
 namespace ringlet::cql {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 const char* name_of(CellSelector::What what) {
   switch (what) {
     case CellSelector::What::writetime:

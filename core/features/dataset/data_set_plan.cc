@@ -9,8 +9,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 std::string full_name(const std::string& keyspace, const std::string& table) { return keyspace + "." + table; }
 
 Result<TableRef> table_in_use(const Schema& schema, const std::string& keyspace, const std::string& name) {

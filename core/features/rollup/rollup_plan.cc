@@ -14,7 +14,6 @@ namespace {
 constexpr uint8_t kCursorsVersion = 1;
 constexpr int64_t kTimeMsMax = int64_t{1} << 62;  // rows further from 1970 have no window
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 std::string full_name(const Table& table) { return table.keyspace + "." + table.name; }
 std::string cql_name(const std::string& keyspace, const std::string& table) {
   return quote_if_needed(keyspace) + "." + quote_if_needed(table);

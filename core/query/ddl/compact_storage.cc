@@ -6,8 +6,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 std::string free_name(const Table& table, const std::string& base, int number) {
   std::string name = number == 0 ? base : base + std::to_string(number);
   while (table.find(name) != nullptr) name = base + std::to_string(++number);

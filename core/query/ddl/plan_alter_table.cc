@@ -12,8 +12,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 const char* name_of(ColumnKind kind) {
   switch (kind) {
     case ColumnKind::partition_key:

@@ -14,8 +14,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 bool contains(const Type& type, bool (*wanted)(const Type&)) {
   return wanted(type) ||
          std::ranges::any_of(type.parameters, [wanted](const TypeRef& part) { return contains(*part, wanted); });

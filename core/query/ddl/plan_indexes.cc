@@ -21,7 +21,6 @@ constexpr const char* kBlooming = "BloomingIndex";
 constexpr const char* kDelimiterAnalyzer = "org.apache.cassandra.index.sasi.analyzer.DelimiterAnalyzer";
 constexpr const char* kPlainAnalyzer = "org.apache.cassandra.index.sasi.analyzer.NonTokenizingAnalyzer";
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 std::unexpected<Error> config(std::string detail) { return fail(Errc::config, std::move(detail)); }
 
 bool is_word_character(char c) {

@@ -7,7 +7,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
 std::unexpected<Error> unauthorized(std::string detail) { return fail(Errc::unauthorized, std::move(detail)); }
 
 // The right over a role, told without saying over which.

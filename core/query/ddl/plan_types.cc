@@ -10,8 +10,6 @@
 namespace ringlet {
 namespace {
 
-std::unexpected<Error> invalid(std::string detail) { return fail(Errc::invalid, std::move(detail)); }
-
 bool uses(const Type& type, const Type& user) {
   if (type.kind == TypeKind::user && type.keyspace == user.keyspace && type.name == user.name) return true;
   return std::ranges::any_of(type.parameters, [&](const TypeRef& part) { return uses(*part, user); });
