@@ -205,6 +205,7 @@ def units_that_do_not_fit():
         assert not share_a_unit(first, calls_f, headers), first
         assert not share_a_unit(calls_f, first, headers), first
     assert not share_a_unit("#include <iomanip>\n", "static int quoted(View);\nint b(std::string s) { return quoted(s); }")
+    assert not share_a_unit("namespace n { using T = int; }", "namespace n { namespace { using T = long; } T t; }")
     assert not share_a_unit("constexpr int kLimit = 1;", "constexpr int kLimit = 2;")
     assert not share_a_unit("namespace n { int timezone = 1; }", "namespace n { long b() { return timezone; } }")
 
@@ -225,6 +226,7 @@ def units_with_an_overload_that_matters():
     for scope in ("namespace n", "namespace"):
         assert not share_a_unit(scope + " { struct A {}; int f(A); }", '#include "long.h"\n' + scope + " { int b() { return f(1); } }", headers)
     assert not share_a_unit("struct A {}; int f(A);", '#include "long.h"\nauto b = &f;', headers)
+    assert not share_a_unit("struct A {}; int f(A);", "struct B {}; int f(B);\nint b() { return f({}); }")
     assert not share_a_unit("struct A {}; int f(int, A = {});", '#include "long.h"\nint b() { return f(1); }', headers)
 
 

@@ -46,7 +46,7 @@ class Names:
     includes: list[str] = field(default_factory=list)  # with their quotes or angle brackets
     declared: set[Entity] = field(default_factory=set)
     used: set[str] = field(default_factory=set)  # looked up by scope: not after `.`, `->`, `std::` or `Class::`
-    not_called: set[str] = field(default_factory=set)  # those of `used` that also appear without `(` after them
+    untyped: set[str] = field(default_factory=set)  # those of `used` that appear without a call, or with a braced first argument
     words: set[str] = field(default_factory=set)  # every token
     directives: set[str] = field(default_factory=set)  # each `using namespace`, with the namespace that it stands in
     alone: bool = False
@@ -185,7 +185,7 @@ def read_names(path: str, text: str) -> Names:
         is_member = before in (".", "->") or (before == "::" and (scope == "std" or scope[:1].isupper()))
         if is_name(token) and not is_member:
             names.used.add(token)
-            if padded[at + 3] != "(":
-                names.not_called.add(token)
+            if padded[at + 3] != "(" or padded[at + 4] == "{":
+                names.untyped.add(token)
     names.words = set(tokens)
     return names

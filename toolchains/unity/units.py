@@ -101,14 +101,14 @@ def could_win(added: Entity, first: Source, second: Source) -> bool:
     rivals = second.found[added.name]
     if not added.is_function:
         is_same_alias = added.signature.startswith("alias") and all(rival.signature == added.signature for rival in rivals)
-        is_hidden = not second.directives and all(rival.namespace.startswith(f"{added.namespace}::") for rival in rivals)
+        is_hidden = not second.directives and all(rival.namespace.rstrip(":").startswith(f"{added.namespace}::") for rival in rivals)
         return searches(second, added.namespace) and not is_same_alias and not is_hidden
     # No argument has a class that its file does not know. Such an overload is harmless unless it hides the others.
     required = added.signature.split(",")[0].split()
     if not any(word in first.types and word not in second.by_name for word in required):
         return True
     hides_none = all(rival.is_function and encloses(added.namespace, rival.namespace) and (rival.owner or not added.owner) for rival in rivals)
-    return searches(second, added.namespace) and (added.name in second.own.not_called or not hides_none)
+    return searches(second, added.namespace) and (added.name in second.own.untyped or not hides_none)
 
 
 def disturbs(first: Source, second: Source) -> bool:
