@@ -13,6 +13,7 @@
 #include "net/admin/mqtt_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
+#include "net/admin/rejection_requests.h"
 #include "net/admin/remote_backup_requests.h"
 #include "net/admin/ring_requests.h"
 #include "net/admin/rollup_requests.h"
@@ -48,6 +49,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_write_requests(routes_, node);
   add_influx_startup_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
+  add_rejection_requests(routes_, node.service<ingest::Ingest>().kept_rejections(), node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");
   add_status_requests(routes_, reporter_, commands_);
   add_health_requests(routes_, node, health);

@@ -19,6 +19,7 @@ class ImportReport final : public ingest::PointSource {
   size_t bytes_left() const override { return lines_.bytes_left(); }
   void fill(ingest::Batch& batch) override { lines_.fill(batch); }
   void commit(const ingest::Batch& batch) override;
+  ingest::LinePosition position() const override { return lines_.position(); }
 
   Response response(Node& node, const std::string& keyspace, const Identity& who) const;
 

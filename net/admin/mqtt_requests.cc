@@ -118,25 +118,6 @@ Task<Response> change_rules(const Request& request, const Identity& who, ingest:
   co_return Response{.body = rules_json(mqtt, created)};
 }
 
-Task<Response> show_rejected(const ingest::MqttIngest& mqtt) {
-  Json json = Json::object();
-  json["rejected"] = mqtt.counts().rejected;
-  Json& list = json["messages"] = Json::array();
-  for (const ingest::RejectedMessage& message : mqtt.rejected()) {
-    Json& one = list.emplace_back();
-    one["time"] = message.at.raw / 1000;
-    one["client"] = message.client_id;
-    one["role"] = message.role;
-    one["address"] = message.address;
-    one["topic"] = message.topic;
-    one["payload"] = message.payload;
-    one["payload_bytes"] = message.payload_bytes;
-    one["reason"] = message.reason;
-    one["skipped_members"] = message.skipped_members;
-  }
-  co_return Response{.body = dump(json)};
-}
-
 RouteSpec with_settings(RouteSpec spec) {
   return spec.field("table", "string", "Without it, payloads are line protocol and each measurement is a table.")
       .field("format", "string", "Of payloads: `auto` (the default), `value`, `json` or `line`.")
@@ -186,12 +167,6 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
           .example(R"({"filter": "plant/{site}/{sensor}"})")
           .returns("The same as GET."),
       handler);
-  routes.add(RouteSpec("GET", "/api/v1/mqtt/rejected", Need::administrator,
-                       "Shows the last 100 MQTT messages that this node rejected or skipped members of, newest first.")
-                 .returns("`rejected` (the count since the start) and `messages`, each with `time` (milliseconds since "
-                          "1970), `client`, `role`, `address`, `topic`, `payload` (its first 256 bytes), "
-                          "`payload_bytes`, `reason` and `skipped_members`. If that is not 0, the rest was stored."),
-             [&mqtt](const Request&) { return show_rejected(mqtt); });
 }
 
 }  // namespace ringlet::http

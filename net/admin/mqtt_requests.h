@@ -1,4 +1,4 @@
-// The ring's MQTT rules at /api/v1/mqtt, and this node's rejected messages at /api/v1/mqtt/rejected.
+// The ring's MQTT rules at /api/v1/mqtt.
 #pragma once
 
 #include "core/features/ingest/service/mqtt_ingest.h"

@@ -5,6 +5,7 @@
 #include "core/base/must.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/features/ingest/mqtt/message_source.h"
+#include "core/features/ingest/rejection_log.h"
 #include "net/mqtt/packet.h"
 #include "tests/fuzz/ingest_tables.h"
 
@@ -82,6 +83,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   fuzz::store_all(source, size_t{1} << (data[0] / 16 + 6));
   MUST(source.committed() == messages.size());
 
+  if (const auto log = ingest::RejectionLog::decode(bytes))
+    MUST(ingest::RejectionLog::decode(log->encode())->encode() == log->encode());
   std::vector<ingest::Tag> tags;
   if (ingest::check_filter(bytes)) (void)ingest::match_topic(bytes, "a/b/c", tags);
   if (const auto rule = ingest::decode_rule("a", bytes)) MUST(ingest::decode_rule("a", encode_rule(*rule)) == *rule);

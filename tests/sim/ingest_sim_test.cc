@@ -23,11 +23,11 @@ class IngestNode {
   }
   Task<void> wait(int64_t secs) { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(secs)); }
 
-  Task<void> write(std::string text) {
+  Task<void> write(std::string text, uint64_t bad_lines = 0) {
     ingest::LineSource lines("k", 1'000'000'000, points().arrival_ns());
     lines.feed(text, true);
     require_ok(co_await points().store(lines, {}));
-    CHECK_EQ(lines.rejected(), 0);
+    CHECK_EQ(lines.rejected(), bad_lines);
   }
   Task<void> add_rule(std::string filter, std::string table, std::string column = "") {
     const auto added =
@@ -69,11 +69,19 @@ class IngestNode {
     CHECK_EQ(found, expected);
   }
 
+  Task<Lines> rejected_payloads() {
+    co_await points().kept_rejections().load();
+    Lines payloads;
+    for (const ingest::RejectedInput& input : points().kept_rejections().log().entries())
+      payloads.push_back(input.payload);
+    co_return payloads;
+  }
+  ingest::Ingest& points() { return driver.node().service<ingest::Ingest>(); }
+
   NodeDriver driver;
   Lines rejections;
 
  private:
-  ingest::Ingest& points() { return driver.node().service<ingest::Ingest>(); }
   ingest::MqttIngest& mqtt() { return driver.node().service<ingest::MqttIngest>(); }
 
   SimWorld& world_;
@@ -89,6 +97,33 @@ TEST_SUITE("ingest") {
     CHECK(time_for(limit) < seconds(ingest::kWriteSecondsMax));
     for (int batch = 0; batch < 3000; ++batch) limit = ingest::adapted_read_limit(limit, millis(5));
     CHECK_EQ(limit, ingest::kReadPartitionsMax);
+  }
+
+  TEST_CASE("sim: rejections survive power cuts, and a device that keeps failing costs few flash writes") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.write("m v=1 1\nm v=bad 2", 1);
+      co_await node.wait(5);
+      co_await node.restart();
+      co_await node.publish("nowhere", "7");
+      co_await node.wait(5);
+      co_await node.restart();
+      const Lines expected{"m v=bad 2", "7"}, kept = co_await node.rejected_payloads();
+      CHECK(kept == expected);
+
+      const uint64_t before = node.driver.node().local().written_bytes();
+      for (int second = 1; second <= 1800; ++second) {
+        co_await node.publish("nowhere", std::to_string(second));
+        co_await node.wait(1);
+      }
+      CHECK_LT(node.driver.node().local().written_bytes() - before, 300'000);
+      require_ok(co_await node.driver.stop());
+      co_await node.start();
+      const Lines last = co_await node.rejected_payloads();
+      CHECK_EQ(last.back(), "1800");
+      require_ok(co_await node.driver.stop());
+    });
   }
 
   TEST_CASE("sim: series with the same topic and time get a row each, also when they are sent again after a restart") {

@@ -409,7 +409,7 @@ Found points_rejected(Facts facts) {
   }
   return finding(facts.rejections.are_all_unwanted ? HealthLevel::note : HealthLevel::warn,
                  "Data from devices was rejected in the last hour.", means,
-                 advice + "For details, see `ringlet mqtt rejected`, or the response to a line protocol request.");
+                 advice + "For details, see `ringlet mqtt rejected`, or `/api/v1/rejections` for line protocol too.");
 }
 
 Found backups_failing(Facts facts) {

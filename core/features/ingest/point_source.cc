@@ -34,6 +34,15 @@ bool add_lines(LinePosition& position, const Destination& to, const LineFormat& 
   return position.rest.empty();
 }
 
+std::string_view find_line(LinePosition& position, uint32_t number) {
+  for (std::string_view line;;) {
+    const LineSplitter::Next next = position.splitter.next(position.rest, true, line);
+    if (next == LineSplitter::Next::end_of_text) return {};
+    if (position.splitter.line_number() != number) continue;
+    return next == LineSplitter::Next::line ? line : position.rest.substr(0, position.rest.find('\n'));
+  }
+}
+
 void LineSource::feed(std::string_view text, bool is_last) {
   committed_.rest = text;
   format_.is_last = is_last;

@@ -5,6 +5,12 @@
 
 namespace ringlet::ingest {
 
+// A place in a text of lines.
+struct LinePosition {
+  std::string_view rest;
+  LineSplitter splitter;
+};
+
 class PointSource {
  public:
   virtual size_t bytes_left() const = 0;  // of input that fill() can use; 0: all is stored
@@ -12,15 +18,11 @@ class PointSource {
   virtual void fill(Batch& batch) = 0;
   // The batch of the last fill() is durable, except for its rejections.
   virtual void commit(const Batch& batch) = 0;
+  // Where the last commit() ended, if the input is one text of lines.
+  virtual LinePosition position() const { return {}; }
 
  protected:
   ~PointSource() = default;
-};
-
-// A place in a text of lines.
-struct LinePosition {
-  std::string_view rest;
-  LineSplitter splitter;
 };
 
 struct LineFormat {
@@ -32,6 +34,9 @@ struct LineFormat {
 // Adds lines until the batch is full, and returns true if no complete line is left. Their source is `message`, or else their number.
 bool add_lines(LinePosition& position, const Destination& to, const LineFormat& format, std::optional<uint32_t> message,
                LineParser& parser, Batch& batch);
+
+// Moves past the line with this number and returns it. Empty if there is none.
+std::string_view find_line(LinePosition& position, uint32_t number);
 
 // Nanoseconds per unit of a time since 1970 in seconds, milliseconds, microseconds or nanoseconds. It is right from the year 1974 on.
 int64_t unit_by_magnitude(int64_t time);
@@ -48,6 +53,7 @@ class LineSource final : public PointSource {
   size_t bytes_left() const override { return has_lines_ ? committed_.rest.size() : 0; }
   void fill(Batch& batch) override;
   void commit(const Batch& batch) override;
+  LinePosition position() const override { return committed_; }
 
   uint64_t stored() const { return stored_; }
   uint64_t rejected() const { return rejected_; }

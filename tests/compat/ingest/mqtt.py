@@ -41,6 +41,26 @@ def rules():
 
 
 @test
+def rejections_survive_a_restart():
+    """One route lists rejected lines, messages and members, also after a restart."""
+    with Server() as node:
+        node.mqtt(*RULE)
+        node.write(b"m v=1 1\n\nm v=true 2\n" + b"\xff" * 200_000).has(400)
+        with Publisher(node) as sensor:
+            sensor.publish("plant/a/b", {"value": "high", "other": 1})
+        before = node.request("GET", "/api/v1/rejections").json()
+        member, long, line = before["rejections"]
+        assert (member["protocol"], member["table"], member["skipped_members"]) == ("mqtt", "plant.readings", 1), member
+        assert (line["protocol"], line["table"], line["line"], line["payload"]) == ("line", "plant.m", 3, "m v=true 2"), line
+        assert "longer than" in long["reason"] and len(long["payload"]) == 256, long
+        node.process.terminate()
+        assert node.process.wait(PATIENCE) == 0
+        node.start()
+        assert node.mqtt("rejected")["messages"] == [member]
+        assert node.request("GET", "/api/v1/rejections").json() == before
+
+
+@test
 def with_mosquitto_pub():
     """mosquitto_pub publishes at each QoS in each version, and a burst without times loses no reading."""
     with Server("--shards", 2) as node:

@@ -60,6 +60,10 @@ ReadCommand rows_of(const Mutation& mutation) {
   return command;
 }
 
+std::string rejected_table(const Rejection& rejection) {
+  return rejection.table == nullptr ? "" : printable(rejection.table->keyspace + "." + rejection.table->name);
+}
+
 }  // namespace
 
 size_t adapted_read_limit(size_t limit, Duration last_batch) {
@@ -77,17 +81,20 @@ Ingest::Ingest(Node& node)
       buffers_(budget_bytes(node)),
       batches_(node.shards()[kHome].executor, budget_bytes(node)),
       future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
-      newest_writes_(node.shards().count()) {}
+      newest_writes_(node.shards().count()),
+      kept_rejections_(node) {}
+
+Task<Status> Ingest::start() { return kept_rejections_.start(); }
 
 Task<void> Ingest::stop() {
   stopping_ = true;
   buffers_.freed().notify_all();
-  co_return;
+  co_await kept_rejections_.stop();
 }
 
 Task<Status> Ingest::join() {
   co_await storing_.join();
-  co_return Status{};
+  co_return co_await kept_rejections_.join();
 }
 
 int64_t Ingest::arrival_ns() {
@@ -150,6 +157,8 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
   CO_TRY_STATUS(std::move(written));
+  if (writer.protocol == Protocol::http && !batch->rejections().empty())
+    keep_rejected_lines(*batch, source.position(), writer);
   source.commit(*batch);
   count(*batch, writer.protocol);
   spare_batch_ = std::move(batch);
@@ -163,9 +172,28 @@ void Ingest::count(const Batch& batch, Protocol protocol) {
   counts.rejected += batch.rejections().size();
   const bool has_lines = protocol == Protocol::http;
   for (const Rejection& one : has_lines ? batch.rejections() : batch.skipped_members())
-    recent_rejections_.note(has_lines ? Rejected::line : Rejected::json_member,
-                            one.table == nullptr ? "" : printable(one.table->keyspace + "." + one.table->name),
-                            one.error, node_.env().clock.now());
+    recent_rejections_.note(has_lines ? Rejected::line : Rejected::json_member, rejected_table(one), one.error,
+                            node_.env().clock.now());
+}
+
+[[gnu::cold]] void Ingest::keep_rejected_lines(const Batch& batch, LinePosition lines, const Writer& writer) {
+  std::map<uint32_t, const Rejection*> last;
+  for (const Rejection& rejection : batch.rejections()) {
+    last.emplace(rejection.source, &rejection);
+    if (last.size() > kRejectedMessagesKept) last.erase(last.begin());
+  }
+  for (const auto& [number, rejection] : last) {
+    const std::string_view line = find_line(lines, number);
+    kept_rejections_.add({.protocol = Protocol::http,
+                          .at = node_.env().clock.wall(),
+                          .table = rejected_table(*rejection),
+                          .role = writer.identity.name,
+                          .address = writer.address,
+                          .payload = std::string(line),
+                          .reason = rejection->error.detail,
+                          .payload_bytes = line.size(),
+                          .line = number});
+  }
 }
 
 // One replica may lack the newest row, so all are asked while they answer quickly. A point that cannot be compared is stored.

@@ -18,6 +18,7 @@
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
 #include "core/features/ingest/recent_rejections.h"
+#include "core/features/ingest/service/kept_rejections.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
 
@@ -27,8 +28,6 @@ struct ReadCommand;
 }  // namespace ringlet
 
 namespace ringlet::ingest {
-
-enum class Protocol : uint8_t { http, mqtt };
 
 struct Writer {
   Identity identity;
@@ -57,7 +56,9 @@ class Ingest final : public Service {
   Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
   RecentRejections& recent_rejections() { return recent_rejections_; }
+  KeptRejections& kept_rejections() { return kept_rejections_; }
 
+  Task<Status> start() override;
   Task<void> stop() override;
   Task<Status> join() override;
 
@@ -67,6 +68,7 @@ class Ingest final : public Service {
   Task<Status> compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
                               const RequestContext& context);
   void count(const Batch& batch, Protocol protocol);
+  void keep_rejected_lines(const Batch& batch, LinePosition lines, const Writer& writer);
   Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
@@ -96,6 +98,7 @@ class Ingest final : public Service {
   Timestamp last_timestamp_{0};
   std::array<IngestCounts, 2> counts_;
   RecentRejections recent_rejections_;
+  KeptRejections kept_rejections_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;
 };

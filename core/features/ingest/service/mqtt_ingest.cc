@@ -13,7 +13,6 @@ namespace {
 
 constexpr const char* kFeature = "an MQTT rule";
 constexpr Duration kBetweenWarnings = seconds(60);
-constexpr size_t kReasonBytesKept = 512;
 
 std::string default_column(const TableRef& table) {
   return table && table->regulars.size() == 1 && table->regulars.front().name != "time" ? table->regulars.front().name
@@ -30,8 +29,9 @@ void count(const Message& message, MessageCounts& counts) {
   counts.has_objects_as_text |= message.has_object_as_text;
 }
 
-std::string target_of(const MqttRule& rule) {
-  return rule.table.empty() ? rule.keyspace : rule.keyspace + "." + rule.table;
+std::string target_of(const MqttRule* rule) {
+  if (rule == nullptr) return "";
+  return rule->table.empty() ? rule->keyspace : rule->keyspace + "." + rule->table;
 }
 
 }  // namespace
@@ -64,11 +64,11 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     if (rule != nullptr) count(message, by_filter_[rule->filter]);
     if (message.is_repeat && !message.has_marked_rounds) warn_of_unmarked_bridge(publisher);
     if (message.rejection) {
-      ingest_.recent_rejections().note(Rejected::mqtt_message, rule == nullptr ? "" : target_of(*rule),
-                                       *message.rejection, node_.env().clock.now());
-      keep(message, publisher, message.rejection->detail, 0);
+      ingest_.recent_rejections().note(Rejected::mqtt_message, target_of(rule), *message.rejection,
+                                       node_.env().clock.now());
+      keep(message, publisher, target_of(rule), message.rejection->detail, 0);
     } else if (message.skipped_members > 0 && !message.is_repeat) {
-      keep(message, publisher,
+      keep(message, publisher, target_of(rule),
            "stored without " + counted(message.skipped_members, "member") + ": " + message.skip_reason,
            message.skipped_members);
     }
@@ -89,17 +89,23 @@ void MqttIngest::count_lost(const Message& message, const Publisher& publisher, 
   ++counts_.rejected;
   const Error lost(error.code == Errc::unauthorized ? error.code : Errc::unavailable, "lost at QoS 0: " + error.detail);
   ingest_.recent_rejections().note(Rejected::mqtt_message, "", lost, node_.env().clock.now());
-  keep(message, publisher, lost.detail, 0);
+  keep(message, publisher, "", lost.detail, 0);
 }
 
-void MqttIngest::keep(const Message& message, const Publisher& publisher, const std::string& reason,
-                      size_t skipped_members) {
-  const auto shortened = [](const std::string& text) { return text.substr(0, kRejectedTextBytesKept); };
+void MqttIngest::keep(const Message& message, const Publisher& publisher, const std::string& table,
+                      const std::string& reason, size_t skipped_members) {
   const Clock& clock = node_.env().clock;
-  rejected_.push_front({clock.wall(), shortened(publisher.client_id), publisher.writer.identity.name,
-                        publisher.writer.address, shortened(message.topic), shortened(message.payload),
-                        reason.substr(0, kReasonBytesKept), message.payload_bytes, skipped_members});
-  if (rejected_.size() > kRejectedMessagesKept) rejected_.pop_back();
+  ingest_.kept_rejections().add({.protocol = Protocol::mqtt,
+                                 .at = clock.wall(),
+                                 .table = table,
+                                 .client_id = publisher.client_id,
+                                 .role = publisher.writer.identity.name,
+                                 .address = publisher.writer.address,
+                                 .topic = message.topic,
+                                 .payload = message.payload,
+                                 .reason = reason,
+                                 .payload_bytes = message.payload_bytes,
+                                 .skipped_members = skipped_members});
   if (clock.now() < next_warning_) return;
   next_warning_ = clock.now() + kBetweenWarnings;
   // The reason may quote the payload, and the log holds no values.

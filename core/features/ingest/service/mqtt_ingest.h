@@ -2,10 +2,9 @@
 //
 // Always holds
 //   - a message that is not skipped is counted once, as stored, as rejected or as a repeat
-//   - the newest kRejectedMessagesKept messages that were rejected or had members skipped are kept in memory, shortened
+//   - a message that was rejected or had members skipped goes to Ingest::kept_rejections()
 #pragma once
 
-#include <deque>
 #include <map>
 
 #include "core/features/ingest/mqtt/message_source.h"
@@ -22,13 +21,6 @@ struct MessageCounts {
   uint64_t stored = 0, rejected = 0, repeats = 0;
   uint64_t skipped_members = 0;
   bool has_objects_as_text = false;
-};
-
-struct RejectedMessage {
-  Timestamp at;
-  std::string client_id, role, address, topic, payload, reason;
-  size_t payload_bytes = 0;
-  size_t skipped_members = 0;  // if there are any, the rest of the message was stored
 };
 
 struct ListenerState {
@@ -56,10 +48,10 @@ class MqttIngest final : public Service {
   ListenerState& listener() { return listener_; }
   const MessageCounts& counts() const { return counts_; }
   MessageCounts counts_of(const MqttRule& rule) const;
-  const std::deque<RejectedMessage>& rejected() const { return rejected_; }  // newest first
 
  private:
-  void keep(const Message& message, const Publisher& publisher, const std::string& reason, size_t skipped_members);
+  void keep(const Message& message, const Publisher& publisher, const std::string& table, const std::string& reason,
+            size_t skipped_members);
   void warn_of_unmarked_bridge(const Publisher& publisher);
   Task<Result<bool>> prepare_table(const MqttRule& rule, const Writer& administrator);
 
@@ -70,7 +62,6 @@ class MqttIngest final : public Service {
   ListenerState listener_;
   MessageCounts counts_;
   std::map<std::string, MessageCounts> by_filter_;
-  std::deque<RejectedMessage> rejected_;
   Instant next_warning_{}, next_bridge_warning_{};
 };
 
