@@ -190,6 +190,7 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   const size_t bytes_before = bytes_.size(), cells_before = regulars_.size();
   TRY_STATUS(take_fields(use, to, point));
   if (!missing_.empty()) [[unlikely]] {
+    TRY_STATUS(check_key(use.layout));
     Status needed = record_needs(use);
     const bool lacks_only_members = series.is_complete && point.fields.front().value.kind == Value::Kind::json;
     if (needed || !lacks_only_members) return needed;
@@ -374,10 +375,8 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     fields_name_key_ = true;
     return {};
   }
-  if (context_.guardrails != nullptr) [[unlikely]] {
-    std::vector<std::string> warnings;  // neither protocol can return them
-    TRY_STATUS(context_.guardrails->check(Guardrail::column_value_size, kept.size, column->name, warnings));
-  }
+  if (context_.guardrails != nullptr) [[unlikely]]
+    TRY_STATUS(check_value_size(*column, kept.size));
   (column->kind == ColumnKind::regular ? regulars_ : statics_).push_back({column->id, kept});
   return {};
 }
@@ -393,8 +392,40 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
                             kUnknownMemberAdvice));
   const bool is_per_series = layout.keys.front().source == KeySource::series && layout.table->has_clustering();
   const TypeKind type = to.charts_states ? natural_type_with_states(field.value) : natural_type(field.value);
-  missing_.push_back({layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series});
+  NeededColumn needed{layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series};
+  TRY_STATUS(check_planned(use, needed, field.value));
+  missing_.push_back(std::move(needed));
   return {};
+}
+
+// Checks a value against a column that does not exist yet, so that a point which will be rejected adds none. An earlier request for the
+// column decides its type.
+[[gnu::cold]] Status Batch::check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const {
+  TypeKind type = needed.type;
+  for (const std::vector<NeededColumn>* earlier : {&missing_, &use.needs.columns}) {
+    const auto found = std::ranges::find(*earlier, needed.name, &NeededColumn::name);
+    if (found != earlier->end() && found->is_static == needed.is_static) type = found->type;
+  }
+  const Column column{.name = needed.name, .type = native_type(type), .kind = ColumnKind::regular};
+  if (value.kind == Value::Kind::real && type == TypeKind::double_) return {};
+  if (is_missing_value(value, *column.type)) return {};
+  TRY(const Bytes bytes, convert(value, column));
+  return context_.guardrails == nullptr ? Status{} : check_value_size(column, bytes.size());
+}
+
+Status Batch::check_value_size(const Column& column, size_t bytes) const {
+  std::vector<std::string> warnings;  // neither protocol can return them
+  return context_.guardrails->check(Guardrail::column_value_size, bytes, column.name, warnings);
+}
+
+// The checks of add_row(), for a point that first needs columns.
+[[gnu::cold]] Status Batch::check_key(const Layout& layout) {
+  const RowTime time(0, layout);
+  const size_t partition_columns = layout.table->partition_key.size();
+  TRY_STATUS(gather_key(layout, partition_columns, layout.keys.size(), time));
+  TRY_STATUS(gather_key(layout, 0, partition_columns, time));
+  scratch_.clear();
+  return append_partition_key(*layout.table, components_, scratch_);
 }
 
 [[gnu::cold]] Status Batch::record_needs(TableUse& use) {

@@ -219,6 +219,9 @@ class Batch {
   Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
   Status take_fields(TableUse& use, const Destination& to, const Point& point);
   void note_unstored(const Field& field);
+  Status check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const;
+  Status check_value_size(const Column& column, size_t bytes) const;
+  Status check_key(const Layout& layout);
   Status record_needs(TableUse& use);
   Status add_row(uint32_t series_index, int64_t time_ns, uint32_t source);
   Status gather_key(const Layout& layout, size_t begin, size_t end, const RowTime& time);

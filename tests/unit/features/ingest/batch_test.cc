@@ -106,6 +106,15 @@ TEST_SUITE("ingest batches") {
     CHECK_EQ(run.statements, expected);
     CHECK_EQ(run.rejected, 1);
   }
+  TEST_CASE("a line adds no column if it lacks a key, or conflicts with a column that its own request adds") {
+    BatchRun run;
+    run.schema = schema_of({"CREATE TABLE k.own (d text, time timestamp, v double, PRIMARY KEY (d, time))"});
+    run.store("own extra=1 1\nm v=1 1\nm,tag=a extra=1,v=true 2\nn v=1,v=true 3");
+    CHECK_EQ(run.rejected, 3);
+    CHECK_EQ(run.schema->table("k", "own")->star().size(), 3);
+    CHECK_EQ(run.schema->table("k", "m")->star().size(), 4);
+    CHECK(!run.schema->table("k", "n"));
+  }
   TEST_CASE("a number fits a numeric column that another kind of number created, if that can hold it") {
     BatchRun run;
     run.store("m v=1.5 1\nn count=1i 1");
