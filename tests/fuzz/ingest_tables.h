@@ -15,7 +15,7 @@ inline SchemaRef ingest_schema() {
   static const SchemaRef schema = ingest::schema_of({
       "CREATE TABLE k.m (series text, time timestamp, nanos int, t text STATIC, f double, i bigint, u varint, b "
       "boolean, "
-      "s text, PRIMARY KEY (series, time, nanos))",
+      "s text, \"u::float\" double, PRIMARY KEY (series, time, nanos))",
       "CREATE TABLE k.own (a int, day date, d decimal, ts timeuuid, t inet STATIC, f float, i tinyint, s blob, "
       "l frozen<list<int>>, value double, PRIMARY KEY ((a, day), d, ts)) WITH CLUSTERING ORDER BY (d DESC, ts ASC) "
       "AND default_time_to_live = 5",

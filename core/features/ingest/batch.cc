@@ -9,6 +9,7 @@
 #include "core/base/murmur3.h"
 #include "core/base/must.h"
 #include "core/data/keys.h"
+#include "core/data/text_value.h"
 #include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/schema/conversion.h"
@@ -350,11 +351,14 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + field.name.size());
     names.resize(std::max(names.size(), place + 1));
     names[place] = {std::string(field.name), use.layout.table->find(use.layout.column_name(field.name, is_tag))};
+    if (!is_tag && names[place].column != nullptr) names[place].sibling = use.layout.sibling_of(*names[place].column);
   }
   const Column* const column = names[place].column;
   if (column == nullptr) [[unlikely]]
     return take_unknown(use, to, field, is_tag);
   const Value& value = field.value;
+  if (names[place].sibling != nullptr) [[unlikely]]
+    return take_with_sibling(value, *column, *names[place].sibling);
   const TypeKind type = column->type->kind;
   Slice kept;
   if ((value.kind == Value::Kind::real && type == TypeKind::double_) ||
@@ -367,8 +371,11 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   } else if (is_missing_value(value, *column->type)) {
     return {};
   } else {
-    TRY(const Bytes bytes, convert(value, *column));
-    kept = keep(bytes);
+    Result<Bytes> bytes = convert(value, *column);
+    if (!bytes && value.kind == Value::Kind::real && to.unknown == UnknownNames::add)
+      return need_sibling(use.layout, *column, std::move(bytes).error());
+    if (!bytes) return fail(std::move(bytes).error());
+    kept = keep(*bytes);
   }
   if (column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering) {
     key_[use.layout.key_index(*column)] = kept;
@@ -378,6 +385,31 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   if (context_.guardrails != nullptr) [[unlikely]]
     TRY_STATUS(check_value_size(*column, kept.size));
   (column->kind == ColumnKind::regular ? regulars_ : statics_).push_back({column->id, kept});
+  return {};
+}
+
+// The sibling may round an integer only if the column itself has the exact one.
+Status Batch::take_with_sibling(const Value& value, const Column& column, const Column& sibling) {
+  if (is_missing_value(value, *column.type)) return {};
+  Result<Bytes> whole = convert(value, column), real = convert(value, sibling);
+  if (!real && (value.kind == Value::Kind::real || (whole && whole->size() <= sizeof(uint64_t) + 1)))
+    real = parse_text(TypeKind::double_, value.text);
+  if (!real) return fail(std::move(whole ? real : whole).error());
+  if (whole) regulars_.push_back({column.id, keep(*whole)});
+  regulars_.push_back({sibling.id, keep(*real)});
+  return {};
+}
+
+// Without the permission to add it, the error remains a type conflict. Telegraf would repeat its batch for ever after a 403.
+[[gnu::cold]] Status Batch::need_sibling(const Layout& layout, const Column& column, Error conflict) {
+  const std::string name = sibling_name(column);
+  if (!layout.may_have_sibling(column) || layout.table->find(name) != nullptr) return fail(std::move(conflict));
+  if (const auto refused = context_.refusals->find(full_name(*layout.table)); refused != context_.refusals->end()) {
+    conflict.detail +=
+        ", or add the double column " + excerpt(name) + ", which this write could not: " + refused->second.detail;
+    return fail(std::move(conflict));
+  }
+  missing_.push_back({name, TypeKind::double_});
   return {};
 }
 
@@ -407,7 +439,7 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     if (found != earlier->end() && found->is_static == needed.is_static) type = found->type;
   }
   const Column column{.name = needed.name, .type = native_type(type), .kind = ColumnKind::regular};
-  if (value.kind == Value::Kind::real && type == TypeKind::double_) return {};
+  if (value.kind == Value::Kind::real && (type == TypeKind::double_ || use.layout.may_have_sibling(column))) return {};
   if (is_missing_value(value, *column.type)) return {};
   TRY(const Bytes bytes, convert(value, column));
   return context_.guardrails == nullptr ? Status{} : check_value_size(column, bytes.size());

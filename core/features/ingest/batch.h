@@ -86,6 +86,7 @@ class Batch {
     struct Name {
       std::string name;
       const Column* column = nullptr;
+      const Column* sibling = nullptr;
     };
     std::string keyspace, measurement;  // as the points name it
     Status usable;
@@ -216,6 +217,8 @@ class Batch {
   TableUse& table_of(const Destination& to, std::string_view measurement);
   TableUse& open_table(std::string_view keyspace, std::string_view name, bool is_measured);
   Status take(TableUse& use, const Destination& to, const Field& field, size_t place, bool is_tag);
+  Status take_with_sibling(const Value& value, const Column& column, const Column& sibling);
+  Status need_sibling(const Layout& layout, const Column& column, Error conflict);
   Status take_unknown(TableUse& use, const Destination& to, const Field& field, bool is_tag);
   Status take_fields(TableUse& use, const Destination& to, const Point& point);
   void note_unstored(const Field& field);

@@ -61,6 +61,18 @@ std::string Layout::column_name(std::string_view name, bool is_tag) const {
   return column;
 }
 
+bool Layout::may_have_sibling(const Column& column) const {
+  return ends_with_nanos && column.kind == ColumnKind::regular &&
+         (column.type->kind == TypeKind::bigint || column.type->kind == TypeKind::varint);
+}
+
+const Column* Layout::sibling_of(const Column& column) const {
+  const Column* const sibling = may_have_sibling(column) ? table->find(sibling_name(column)) : nullptr;
+  const bool fits =
+      sibling != nullptr && sibling->kind == ColumnKind::regular && sibling->type->kind == TypeKind::double_;
+  return fits ? sibling : nullptr;
+}
+
 size_t Layout::key_index(const Column& column) const {
   const size_t index = column.position + (column.kind == ColumnKind::clustering ? table->partition_key.size() : 0);
   MUST(index < keys.size() && keys[index].column == &column);

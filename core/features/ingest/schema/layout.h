@@ -32,7 +32,11 @@ struct Layout {
   // The column for a tag or a field. In the standard layout, a name that a column of another kind has gets the suffix `::tag` or
   // `::field`, and so does a name that ends with one of these.
   std::string column_name(std::string_view name, bool is_tag) const;
-  size_t key_index(const Column& column) const;  // REQUIRES: it is a key column
+  // Whether fractions for this integer column go into a double column with its sibling_name(). Once that exists it gets the whole
+  // numbers too. So it is never older than the integer in the same row, and its aggregates cover all readings.
+  bool may_have_sibling(const Column& column) const;
+  const Column* sibling_of(const Column& column) const;  // null: it has none
+  size_t key_index(const Column& column) const;          // REQUIRES: it is a key column
 
   TableRef table;
   std::vector<Key> keys;         // the partition key, then the clustering columns
@@ -44,6 +48,8 @@ struct Layout {
   bool has_named_clustering = false;
   bool ends_with_nanos = false;  // so series that share a key and a time can still get a row each
 };
+
+inline std::string sibling_name(const Column& column) { return column.name + "::float"; }  // frozen
 
 TableRef standard_table(std::string keyspace, std::string name);  // with only the key columns, and without an ID
 

@@ -122,8 +122,30 @@ TEST_SUITE("ingest batches") {
     CHECK_EQ(run.rejected, 0);
     CHECK_EQ(run.cells.at("-/2/v"), 2);
     CHECK_EQ(std::bit_cast<int64_t>(run.cells.at("-/3/count")), 5);
-    run.store("m v=9007199254740993i 4\nn count=1.5 5\nn count=18446744073709551615u 6");
+    run.store("m v=9007199254740993i 4\nn count=true 5\nn count=18446744073709551615u 6");
     CHECK_EQ(run.rejected, 3);
+  }
+  TEST_CASE("a fraction in an integer field adds a sibling column, which then gets every number") {
+    BatchRun run;
+    run.store("m v=1i 1");
+    run.store("m v=2.5 2\nm v=3.5 3\nm v=3i 3\nm v=9007199254740993i 4\nn u=1u 5\nn u=0.5 6");
+    CHECK_EQ(run.rejected, 0);
+    CHECK_EQ(run.cells.at("-/2/v::float"), 2.5);
+    CHECK_FALSE(run.cells.contains("-/2/v"));
+    CHECK_EQ(run.cells.at("-/3/v::float"), 3);
+    CHECK_EQ(std::bit_cast<int64_t>(run.cells.at("-/4/v")), 9007199254740993);
+    CHECK_EQ(run.cells.at("-/6/u::float"), 0.5);
+    run.store("m v=true 7\nm v=\"1.5\" 8\nm v=18446744073709551615u 9");
+    CHECK_EQ(run.rejected, 3);
+  }
+  TEST_CASE("a fraction is a type conflict if the sibling may not be added, or its name is taken") {
+    BatchRun run;
+    run.store("m v=1i 1\nn v=1i,v::float=true 1");
+    run.refusals.emplace("k.m", Error(Errc::unauthorized, "no"));
+    run.store("m v=1.5 2\nn v=1.5 2");
+    REQUIRE_EQ(run.rejected, 2);
+    CHECK(run.batch.rejections().front().error.code == Errc::invalid);
+    CHECK(run.batch.rejections().front().error.detail.contains("add the double column 'v::float'"));
   }
   TEST_CASE("a refused change of the schema rejects only the lines that need it") {
     BatchRun run;
