@@ -9,6 +9,7 @@
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/data/horizons.h"
+#include "core/data/identifier.h"
 #include "core/data/retention_limits.h"
 #include "core/data/time_text.h"
 
@@ -72,6 +73,21 @@ std::vector<std::string> row_of(const Json& table) {
           retention_text(table)};
 }
 
+void print_original_names(const Json& json) {
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& table : json.at("tables")) {
+    const auto text = [&table](const char* field) {
+      const auto found = table.find(field);
+      return found != table.end() && found->is_string() ? printable(found->get<std::string>()) : "";
+    };
+    const std::string database = text("original_keyspace"), measurement = text("original_name");
+    if (database.empty() && measurement.empty()) continue;
+    rows.push_back({database.empty() ? text("keyspace") : database, measurement.empty() ? text("table") : measurement,
+                    quote_if_needed(text("keyspace")) + "." + quote_if_needed(text("table"))});
+  }
+  if (!rows.empty()) std::printf("\n%s", text_table({"database", "measurement", "name in CQL"}, rows).c_str());
+}
+
 void print_tables(const Json& json) {
   std::vector<std::vector<std::string>> rows;
   for (const Json& table : json.at("tables")) rows.push_back(row_of(table));
@@ -79,6 +95,7 @@ void print_tables(const Json& json) {
                                        "tombstones", "write amp.", "oldest write (UTC)", "retention"},
                                       rows);
   std::fputs(text.c_str(), stdout);
+  print_original_names(json);
   print_disk(json);
 }
 

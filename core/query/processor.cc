@@ -9,6 +9,7 @@
 #include "core/base/planted.h"
 #include "core/cql/syntax/hide_passwords.h"
 #include "core/data/data_set.h"
+#include "core/data/original_names.h"
 #include "core/data/retention_limits.h"
 #include "core/query/authorization.h"
 #include "core/query/ddl/describe.h"
@@ -302,7 +303,8 @@ Task<Result<QueryResult>> Processor::administer(const cql::Statement& statement,
                                                 const QueryOptions& options, ClientState& client) {
   if (const auto* use = std::get_if<cql::Use>(&statement)) {
     if (!schema()->keyspace(use->keyspace))
-      co_return fail(Errc::invalid, "Keyspace '" + use->keyspace + "' does not exist");
+      co_return fail(Errc::invalid,
+                     "Keyspace '" + use->keyspace + "' does not exist" + original_name_hint(*schema(), use->keyspace));
     client.keyspace = use->keyspace;
     co_return QueryResult{SetKeyspaceResult{use->keyspace}, {}};
   }

@@ -37,18 +37,28 @@ void as_version_2(Response& response) {
 
 Response retry_later(const std::string& why) { return refuse(503, why + "; send the request again"); }
 
-Result<std::string> keyspace_of_policy(const Schema& schema, std::string_view database, std::string_view policy) {
+Result<std::string> database_of_policy(const Schema& schema, std::string_view database, std::string_view policy) {
   TRY_STATUS(ingest::check_name(database, "database"));
-  std::string own = ingest::keyspace_name(ingest::bucket_name(database, policy));
-  return !policy.empty() && schema.keyspace(own) ? own : ingest::keyspace_name(database);
+  std::string own = ingest::bucket_name(database, policy);
+  return !policy.empty() && schema.keyspace(ingest::keyspace_name(own)) ? own : std::string(database);
 }
 
 // Version 2 names the default policy of a database of version 1 in two ways.
-Result<std::string> keyspace_of_bucket(const Schema& schema, std::string_view bucket) {
+Result<std::string> database_of_bucket(const Schema& schema, std::string_view bucket) {
   const bool names_policy = bucket.ends_with("/autogen");
   if (names_policy) bucket.remove_suffix(ingest::kDefaultPolicy.size() + 1);
   if (bucket.ends_with('/')) bucket.remove_suffix(1);
-  return keyspace_of_policy(schema, bucket, names_policy ? ingest::kDefaultPolicy : "");
+  return database_of_policy(schema, bucket, names_policy ? ingest::kDefaultPolicy : "");
+}
+
+Result<std::string> keyspace_of_policy(const Schema& schema, std::string_view database, std::string_view policy) {
+  TRY(const std::string name, database_of_policy(schema, database, policy));
+  return ingest::keyspace_name(name);
+}
+
+Result<std::string> keyspace_of_bucket(const Schema& schema, std::string_view bucket) {
+  TRY(const std::string name, database_of_bucket(schema, bucket));
+  return ingest::keyspace_name(name);
 }
 
 }  // namespace ringlet::http

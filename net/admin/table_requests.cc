@@ -6,6 +6,7 @@
 
 #include "core/base/ascii.h"
 #include "core/base/json.h"
+#include "core/data/original_names.h"
 #include "core/data/retention_limits.h"
 #include "net/admin/answers.h"
 
@@ -78,12 +79,17 @@ Result<Wish> wish_of(const Request& request) {
   return wish;
 }
 
+bool has_in_name(const Table& table, const std::string& text) {
+  const OriginalNames names = original_names(table);
+  return lower_case(table.keyspace + "." + table.name).contains(text) || lower_case(names.database).contains(text) ||
+         lower_case(names.measurement).contains(text);
+}
+
 std::string tables_text(const NodeReport& report, const Wish& wish) {
   std::vector<const TableReport*> found;  // by name, as the report has them
   uint64_t bytes = 0;
   for (const TableReport& t : report.tables) {
-    if (!wish.find.empty() && lower_case(t.table->keyspace + "." + t.table->name).find(wish.find) == std::string::npos)
-      continue;
+    if (!wish.find.empty() && !has_in_name(*t.table, wish.find)) continue;
     found.push_back(&t);
     bytes += t.counts.sstable_bytes + t.counts.memtable_bytes;
   }
@@ -98,6 +104,9 @@ std::string tables_text(const NodeReport& report, const Wish& wish) {
   const size_t from = std::min(wish.from, found.size()), count = std::min(wish.count, found.size() - from);
   for (const TableReport* t : std::span(found).subspan(from, count)) {
     Json json = {{"keyspace", t->table->keyspace}, {"table", t->table->name}, {"id", to_string(t->table->id)}};
+    const OriginalNames names = original_names(*t->table);
+    json["original_keyspace"] = names.database.empty() ? Json() : Json(names.database);
+    json["original_name"] = names.measurement.empty() ? Json() : Json(names.measurement);
     json.update(counts_json(t->counts));
     json["retention"] = retention_json(*t);
     tables.push_back(std::move(json));
@@ -121,7 +130,8 @@ Task<Response> show_tables(const Request& request, Reporter& reporter) {
 void add_table_requests(Routes& routes, Reporter& reporter) {
   routes.add(
       RouteSpec("GET", "/api/v1/tables", Need::login, "Lists the tables with this node's statistics for each.")
-          .parameter("find", "string", "Only tables whose KEYSPACE.TABLE contains this text, ignoring case.")
+          .parameter("find", "string",
+                     "Only tables whose KEYSPACE.TABLE or original name contains this text, ignoring case.")
           .parameter(
               "sort", "string",
               "`name` (the default), or largest first by `size`, `rows`, `tombstones`, `files`, `memory` or `age`.")
@@ -129,7 +139,8 @@ void add_table_requests(Routes& routes, Reporter& reporter) {
           .parameter("from", "integer", "Number of tables to skip.")
           .parameter("count", "integer", "Maximum number of tables.")
           .exposed_for(Exposure::monitoring)
-          .returns("`tables`, each with `keyspace`, `table`, `id`, `memtable_bytes`, `sstables`, `sstable_bytes`, "
+          .returns("`tables`, each with `keyspace`, `table`, `id`, `original_keyspace` and `original_name` "
+                   "(null unless line protocol changed the name), `memtable_bytes`, `sstables`, `sstable_bytes`, "
                    "`rows_stored`, `tombstones`, `write_amplification`, `oldest_write_ms`, `retention` and further "
                    "counters; `found` and `found_bytes` "
                    "cover all matching tables; `disk` has `free_bytes` and `days_until_full`, which is null if the "

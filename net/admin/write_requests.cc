@@ -5,6 +5,7 @@
 #include "core/base/numbers.h"
 #include "core/catalog/catalog.h"
 #include "core/compression/gzip_stream.h"
+#include "core/features/ingest/schema/names.h"
 #include "core/features/ingest/service/ingest.h"
 #include "core/node/node.h"
 #include "net/admin/answers.h"
@@ -62,7 +63,7 @@ class DecodedBody {
 };
 
 struct WriteParameters {
-  std::string keyspace;
+  std::string database, keyspace;
   int64_t unit_ns = 1;
   Consistency level = Consistency::one;
   std::optional<ingest::History> history;
@@ -75,8 +76,9 @@ Result<WriteParameters> parameters_of(const Schema& schema, const Request& reque
     return fail(Errc::invalid,
                 is_bucket ? "bucket is required: add ?bucket=KEYSPACE" : "database is required: add ?db=KEYSPACE");
   WriteParameters parameters;
-  TRY(parameters.keyspace, is_bucket ? keyspace_of_bucket(schema, database)
-                                     : keyspace_of_policy(schema, database, request.parameter("rp").value_or("")));
+  TRY(parameters.database, is_bucket ? database_of_bucket(schema, database)
+                                     : database_of_policy(schema, database, request.parameter("rp").value_or("")));
+  parameters.keyspace = ingest::keyspace_name(parameters.database);
   if (request.path == kImportPath) {
     TRY(const uint64_t first_repeat, number_of(request, "first_repeat", 0));
     parameters.history = {static_cast<int64_t>(std::min(first_repeat, kFirstRepeatMax))};
@@ -123,8 +125,8 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
   const std::string encoding = lower_case(request.header("content-encoding").value_or("identity"));
   if (encoding != "identity" && encoding != "gzip")
     co_return refuse(415, "the Content-Encoding " + excerpt(encoding) + " is not supported: use gzip or none");
-  const ingest::Writer writer{who, host_of(request.peer), ingest::Protocol::http, parameters->level,
-                              parameters->history};
+  const ingest::Writer writer{
+      who, host_of(request.peer), ingest::Protocol::http, parameters->level, parameters->history, parameters->database};
   ingest::LineSource lines(parameters->keyspace, parameters->unit_ns, ingest.arrival_ns());
   ImportReport report(lines);
   ingest::PointSource& source = writer.history ? static_cast<ingest::PointSource&>(report) : lines;

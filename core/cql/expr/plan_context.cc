@@ -2,6 +2,7 @@
 #include "core/cql/expr/plan_context.h"
 
 #include "core/base/must.h"
+#include "core/data/original_names.h"
 
 namespace ringlet::cql {
 
@@ -10,9 +11,13 @@ Result<TableRef> find_table(const PlanContext& context, const TableName& name) {
   if (keyspace.empty())
     return fail(Errc::invalid,
                 "No keyspace has been specified. USE a keyspace, or explicitly specify keyspace.tablename");
-  if (!context.schema.keyspace(keyspace)) return fail(Errc::invalid, "keyspace " + keyspace + " does not exist");
+  if (!context.schema.keyspace(keyspace))
+    return fail(Errc::invalid,
+                "keyspace " + keyspace + " does not exist" + original_name_hint(context.schema, keyspace, name.name));
   TableRef table = context.schema.table(keyspace, name.name);
-  if (!table) return fail(Errc::invalid, "table " + name.name + " does not exist");
+  if (!table)
+    return fail(Errc::invalid,
+                "table " + name.name + " does not exist" + original_name_hint(context.schema, keyspace, name.name));
   return table;
 }
 

@@ -80,6 +80,7 @@ class Batch {
 
     Layout layout;
     uint32_t points = 0;
+    std::string keyspace, measurement;  // as the points name it
 
    private:
     friend class Batch;
@@ -88,7 +89,6 @@ class Batch {
       const Column* column = nullptr;
       const Column* sibling = nullptr;
     };
-    std::string keyspace, measurement;  // as the points name it
     Status usable;
     TableNeeds needs;
     std::vector<Name> tag_names,

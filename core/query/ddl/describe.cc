@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "core/base/utf8.h"
 #include "core/data/change_log.h"
 #include "core/data/data_set.h"
 #include "core/data/identifier.h"
+#include "core/data/original_names.h"
 #include "core/data/value.h"
 #include "core/query/system/system_tables.h"
 #include "core/replication/rules/placement.h"
@@ -18,6 +20,14 @@ using What = cql::Describe::What;
 
 std::unexpected<Error> not_found(const std::string& what, const std::string& keyspace) {
   return fail(Errc::invalid, what + " not found in '" + keyspace + "'");
+}
+
+// cqlsh looks for block comments even inside line comments, so a star is escaped.
+std::string name_comment(const std::string& original) {
+  if (original.empty()) return "";
+  std::string comment = "-- Original name: ";
+  for (const char c : printable(original)) comment += c == '*' ? "\\x2a" : std::string(1, c);
+  return comment + "\n";
 }
 
 std::string folded(std::string name) {
@@ -37,13 +47,15 @@ class Rows {
   std::vector<Row> take() && { return std::move(rows_); }
 
   void keyspace(const Keyspace& keyspace) {
-    add(keyspace.name, "keyspace", keyspace.name, create_keyspace_text(keyspace));
+    add(keyspace.name, "keyspace", keyspace.name,
+        name_comment(original_name(keyspace)) + create_keyspace_text(keyspace));
   }
   void type(const Keyspace& keyspace, const Type& type) {
     add(keyspace.name, "type", type.name, create_type_text(type));
   }
   void table(const Table& table) {
-    add(table.keyspace, "table", table.name, create_table_text(table, with_internals_));
+    add(table.keyspace, "table", table.name,
+        name_comment(original_names(table).measurement) + create_table_text(table, with_internals_));
     for (const TableIndex& one : table.indexes) index(table, one);
   }
   void index(const Table& table, const TableIndex& index) {
@@ -160,7 +172,7 @@ class Describer {
 
   Result<KeyspaceRef> known(const std::string& name) const {
     KeyspaceRef found = schema_.keyspace(name);
-    if (!found) return fail(Errc::invalid, "'" + name + "' not found in keyspaces");
+    if (!found) return fail(Errc::invalid, "'" + name + "' not found in keyspaces" + original_name_hint(schema_, name));
     return found;
   }
   Result<KeyspaceRef> keyspace_of_name() const {
@@ -184,7 +196,8 @@ class Describer {
     TRY(const KeyspaceRef keyspace, keyspace_of_name());
     const auto found = keyspace->tables.find(describe_.name->name);
     if (found == keyspace->tables.end())
-      return fail(Errc::invalid, "Table '" + describe_.name->name + "' not found in keyspace '" + keyspace->name + "'");
+      return fail(Errc::invalid, "Table '" + describe_.name->name + "' not found in keyspace '" + keyspace->name + "'" +
+                                     original_name_hint(schema_, keyspace->name, describe_.name->name));
     rows_.table(*found->second);
     return {};
   }
@@ -218,12 +231,13 @@ class Describer {
     const std::string& name = describe_.name->name;
     if (!describe_.name->keyspace && schema_.keyspace(name)) return keyspace();
     if (!describe_.name->keyspace && current_.empty())
-      return fail(Errc::invalid, "'" + name + "' not found in keyspaces");
+      return fail(Errc::invalid, "'" + name + "' not found in keyspaces" + original_name_hint(schema_, name));
     TRY(const KeyspaceRef keyspace, keyspace_of_name());
     const auto found = keyspace->tables.find(name);
     if (found == keyspace->tables.end()) {
       if (add_index(*keyspace)) return {};
-      return fail(Errc::invalid, "'" + name + "' not found in keyspace '" + keyspace->name + "'");
+      return fail(Errc::invalid, "'" + name + "' not found in keyspace '" + keyspace->name + "'" +
+                                     original_name_hint(schema_, keyspace->name, name));
     }
     rows_.table(*found->second);
     return {};

@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "core/cql/expr/type_resolver.h"
 #include "core/data/data_set.h"
+#include "core/data/original_names.h"
 #include "core/data/value.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/table_options.h"
@@ -225,7 +226,8 @@ SchemaPlan plan_alter_table(const cql::AlterTable& alter, const Schema& schema, 
   const TableRef before = schema.table(keyspace, alter.name.name);
   if (!before) {
     if (alter.if_exists) return std::nullopt;
-    return invalid("Table '" + keyspace + "." + alter.name.name + "' doesn't exist");
+    return invalid("Table '" + keyspace + "." + alter.name.name + "' doesn't exist" +
+                   original_name_hint(schema, keyspace, alter.name.name));
   }
   auto table = std::make_shared<Table>(*before);
   std::vector<std::string> warnings;

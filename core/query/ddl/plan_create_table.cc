@@ -7,6 +7,7 @@
 #include "core/cql/expr/type_resolver.h"
 #include "core/data/custom_type.h"
 #include "core/data/data_set.h"
+#include "core/data/original_names.h"
 #include "core/query/ddl/compact_storage.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/ddl/table_options.h"
@@ -240,7 +241,8 @@ SchemaPlan plan_drop_table(const cql::DropTable& drop, const Schema& schema, con
   TRY(const std::string keyspace, target_keyspace(drop.name, planning));
   if (!schema.table(keyspace, drop.name.name)) {
     if (drop.if_exists) return std::nullopt;
-    return invalid("Table '" + keyspace + "." + drop.name.name + "' doesn't exist");
+    return invalid("Table '" + keyspace + "." + drop.name.name + "' doesn't exist" +
+                   original_name_hint(schema, keyspace, drop.name.name));
   }
   auto plan = schema_plan(schema, DropTable{keyspace, drop.name.name}, "DROPPED", "TABLE", keyspace, drop.name.name);
   for (const auto& [name, table] : schema.keyspace(keyspace)->tables)  // with its data sets

@@ -6,6 +6,7 @@
 
 #include "core/base/limits.h"
 #include "core/data/change_log.h"
+#include "core/data/original_names.h"
 #include "core/query/ddl/schema_plan.h"
 #include "core/query/guardrail_checks.h"
 #include "core/query/retention_rules.h"
@@ -151,7 +152,7 @@ Result<std::string> target_keyspace(const cql::QualifiedName& name, const Schema
 
 Result<KeyspaceRef> existing_keyspace(const Schema& schema, const std::string& name) {
   KeyspaceRef keyspace = schema.keyspace(name);
-  if (!keyspace) return fail(Errc::invalid, "Keyspace '" + name + "' doesn't exist");
+  if (!keyspace) return fail(Errc::invalid, "Keyspace '" + name + "' doesn't exist" + original_name_hint(schema, name));
   return keyspace;
 }
 

@@ -13,7 +13,7 @@ from influxdb_client import InfluxDBClient, Point
 from influxdb_client.client.write_api import SYNCHRONOUS
 from influxdb_client.rest import ApiException
 from kit import ADMIN, Server, basic, until
-from suite import Folder, done, refused, test
+from suite import Folder, done, refused, ringlet, test
 
 KEYSPACE = "CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};"
 GZIP = {"Content-Encoding": "gzip"}
@@ -90,6 +90,36 @@ def names_stay_names():
         node.write(b"m,t=\xff v=1").has(400, "UTF-8")
         node.write("m v=1 1", "db=my%20db%22").has(204)
         assert any(name.startswith("my_db__") for name, in node.values("SELECT keyspace_name FROM system_schema.keyspaces"))
+
+
+@test
+def original_names():
+    """New and existing tables learn their original names, which `tables`, DESCRIBE and CQL's errors show."""
+    with Server() as node:
+        def names():
+            return {(one["original_keyspace"], one["original_name"]) for one in json.loads(done(node.command("tables", "--json")).out)["tables"]}
+
+        def cql(statement):
+            return ringlet("cql", node.host, node.cql_port, "-e", statement)
+
+        keyspace, table = '"Home_Assistant_5d49ac6a"', '"Home_Assistant_5d49ac6a"."__C_34c774a5"'
+        node.write("__C_34c774a5 v=1 1", "db=Home_Assistant_5d49ac6a").has(204)
+        assert names() == {(None, None)}
+        node.write("°C v=2 2\nit's;/* v=1 1", "db=Home%20Assistant").has(204)
+        until("the names are stored", lambda: names() == {("Home Assistant", "°C"), ("Home Assistant", "it's;/*")})
+        node.write("°C w=3 3", "db=Home%20Assistant").has(204)
+        node.kill()
+        node.start()
+        assert any("°C" in line and table in line for line in done(node.command("tables")).out.splitlines())
+        assert node.request("GET", "/api/v1/tables?find=%C2%B0C").json()["found"] == 1
+        for statement in ('SELECT * FROM "Home Assistant"."°C"', f'SELECT * FROM {keyspace}."°C"', f'DESCRIBE TABLE {keyspace}."°C"',
+                          f'ALTER TABLE {keyspace}."°C" ADD x int', f'DROP TABLE {keyspace}."°C"'):
+            refused(cql(statement), f"its name in CQL is {table}")
+        refused(cql('USE "Home Assistant"'), f"its name in CQL is {keyspace}")
+        described = done(cql(f"DESCRIBE KEYSPACE {keyspace}")).out
+        assert "-- Original name: Home Assistant\n" in described and "-- Original name: °C\n" in described, described
+        done(cql(f"DROP KEYSPACE {keyspace};\n{described}"))
+        assert node.request("GET", "/api/v1/tables").json()["found"] == 2
 
 
 @test

@@ -82,18 +82,24 @@ Ingest::Ingest(Node& node)
       batches_(node.shards()[kHome].executor, budget_bytes(node)),
       future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
       newest_writes_(node.shards().count()),
-      kept_rejections_(node) {}
+      kept_rejections_(node),
+      names_(node) {}
 
-Task<Status> Ingest::start() { return kept_rejections_.start(); }
+Task<Status> Ingest::start() {
+  CO_TRY_STATUS(co_await names_.start());
+  co_return co_await kept_rejections_.start();
+}
 
 Task<void> Ingest::stop() {
   stopping_ = true;
   buffers_.freed().notify_all();
+  co_await names_.stop();
   co_await kept_rejections_.stop();
 }
 
 Task<Status> Ingest::join() {
   co_await storing_.join();
+  CO_TRY_STATUS(co_await names_.join());
   co_return co_await kept_rejections_.join();
 }
 
@@ -161,6 +167,8 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     keep_rejected_lines(*batch, source.position(), writer);
   source.commit(*batch);
   count(*batch, writer.protocol);
+  for (const Batch::TableUse& use : batch->tables())
+    if (use.points > 0) names_.note(*use.layout.table, writer.database, use.measurement);
   spare_batch_ = std::move(batch);
   co_return Status{};
 }

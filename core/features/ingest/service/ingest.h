@@ -19,6 +19,7 @@
 #include "core/features/ingest/point_source.h"
 #include "core/features/ingest/recent_rejections.h"
 #include "core/features/ingest/service/kept_rejections.h"
+#include "core/features/ingest/service/name_learner.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
 
@@ -35,6 +36,7 @@ struct Writer {
   Protocol protocol = Protocol::http;
   Consistency level = Consistency::one;
   std::optional<History> history = {};  // of an import, whose points do not win over later writes
+  std::string database = {};            // as an HTTP request names the keyspace
 };
 
 struct IngestCounts {
@@ -99,6 +101,7 @@ class Ingest final : public Service {
   std::array<IngestCounts, 2> counts_;
   RecentRejections recent_rejections_;
   KeptRejections kept_rejections_;
+  NameLearner names_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;
 };
