@@ -29,6 +29,7 @@ struct ServeConfig {
   std::string name, cluster_name = "ringlet", dc = "datacenter1", rack = "rack1";
   std::string log_mode = "group";  // or "periodic"
   uint32_t log_period_ms = 1000, log_window_us = 0;
+  bool shared_syncs = false;
   bool clock_trusted = false;               // an operator says that the host's clock is right
   uint32_t timestamp_ahead_hours_max = 24;  // further ones are refused while the clock is trusted; 0: none is
   bool compaction = true;

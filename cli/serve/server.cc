@@ -9,6 +9,7 @@
 #include "cli/version.h"
 #include "core/features/features.h"
 #include "core/features/health/telemetry.h"
+#include "core/features/ingest/service/ingest.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
 #include "core/membership/ring_keeper.h"
@@ -83,6 +84,7 @@ Task<Status> Server::start_services() {
                         .open_store = node_stores(config_.data),
                         .dial_uplink = uplink_dialer(machine_, node_->info().host_id),
                         .transfers = &machine_.transfers()});
+  node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs};
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation
   services.add_steps({.start = [this] { return accept_clients(); }, .stop = [this] { return drain_clients(); }});

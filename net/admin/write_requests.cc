@@ -136,6 +136,9 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
   const auto charge = [&text] {
     return std::max(text.capacity(), 2 * text.size()) - std::min(text.capacity(), kUnchargedBytes);
   };
+  const Clock& clock = node.env().clock;
+  const bool shares_syncs = ingest.settings().shares_syncs;
+  bool may_wait = shares_syncs && !writer.history && ingest.http_pace().may_wait(writer.address, clock.now());
   for (bool is_last = false; !is_last;) {
     // Without memory the slices get shorter. Only a long line has to wait for it.
     if (text.size() > kUnchargedBytes && !co_await ingest.reserve(memory, charge()))
@@ -146,11 +149,14 @@ Task<Response> write(const Request& request, const Identity& who, Node& node) {
       is_last = *ended;
       co_await Executor::current()->yield_if_due();
     } while (!is_last && text.size() < kSliceBytesMax && (text.size() < kUnchargedBytes || memory.grow_to(charge())));
+    may_wait &= is_last && text.size() <= kUnchargedBytes;
+    co_await ingest.shared_syncs().take_turn(writer.protocol, may_wait);
     lines.feed(text, is_last);
     if (const Status stored = co_await ingest.store(source, writer); !stored)
       co_return retry_later(stored.error().detail);
     text.erase(0, text.size() - lines.rest().size());
   }
+  if (shares_syncs) ingest.http_pace().answered(writer.address, clock.now());
   text.clear();
   if (text.capacity() <= 2 * kSliceBytesMax && text.capacity() > ingest.spare_text().capacity())
     ingest.spare_text() = std::move(text);

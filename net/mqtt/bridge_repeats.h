@@ -29,6 +29,7 @@ class BridgeRepeats {
   }
 
   bool has_marked_rounds() const { return has_marked_rounds_; }
+  bool is_catching_up() const { return catch_up_.is_on(); }
 
   // For each message. `waited`: for how long the node had nothing of this connection to store.
   bool may_repeat(const Publish& message, Duration waited, Instant now) {

@@ -21,6 +21,7 @@ class CatchUp {
     is_on_ = true;
     began_ = now;
   }
+  bool is_on() const { return is_on_; }
   // For each message. `waited`: for how long the node had nothing of this connection to store.
   bool includes_next(Duration waited, Instant now) {
     if (!is_on_) return false;

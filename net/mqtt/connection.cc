@@ -60,6 +60,7 @@ Task<void> Connection::run() {
 void Connection::end(Reason reason) {
   if (ending_) return;
   ending_ = reason;
+  hurry();
   end_deadline_ = std::min(end_deadline_, now() + kEndWithin);
   stream_->end_read();
   progress_.notify_all();
@@ -102,6 +103,9 @@ Task<Status> Connection::read_packets() {
 Task<bool> Connection::read_more() {
   MemoryBudget& memory = host_.ingest.buffers();
   queues_memory_.set(queued_.bytes + taken_.bytes);
+  if (!queued_.messages.empty() && (queued_.messages.size() >= kQueuedMessagesMax || queued_.bytes >= kQueuedBytesMax ||
+                                    memory.short_of(kReadBytes)))
+    hurry();
   if (!is_storing_ && !queued_.messages.empty()) storing_.spawn(store_queued());
   co_await send();
   co_await Executor::current()->yield_if_due();
@@ -157,7 +161,7 @@ Task<Result<Reason>> Connection::connect(const Packet& packet) {
   encode_connack(version_, reason, is_resumed,
                  needs_id && is_logged_in() ? BytesView(publisher_.client_id) : BytesView(), output_);
   silence_max_ = millis(int64_t{request.keep_alive_s} * 1500);
-  idle_since_ = now();
+  idle_since_ = answered_at_ = now();
   repeats_.connect(request, now());
   co_return reason;
 }
@@ -214,6 +218,7 @@ Status Connection::handle(const Packet& packet) {
   } else if (packet.type == PacketType::pubrel) {
     TRY(const uint16_t id, decode_release(packet));
     session_->release(id);
+    answered_at_ = now();
     encode_ack(PacketType::pubcomp, version_, id, Reason::success, output_);
   } else {
     TRY(const Subscription subscription, decode_subscription(packet, version_));
@@ -240,12 +245,23 @@ Status Connection::enqueue(const Packet& packet) {
       publish.qos == 2 && !session_->receive(publish.id, checksum32(publish.payload, hash64(publish.topic)));
   queued_.receipts.push_back({publish.qos, publish.id});
   queued_.bytes += 2 * sizeof message + message.topic.size() + message.payload.size();
+  const bool may_wait =
+      publish.qos == 0 || (host_.ingest.settings().shares_syncs && ingest::has_paused(arrived - answered_at_));
+  if (!may_wait || repeats_.is_catching_up()) hurry();  // waiting would hide the pace of a bridge
   return {};
+}
+
+void Connection::hurry() {
+  queued_.is_urgent = true;
+  if (std::exchange(awaits_turn_, false)) host_.ingest.shared_syncs().release();
 }
 
 Task<void> Connection::store_queued() {
   is_storing_ = true;
   while (!queued_.messages.empty()) {
+    awaits_turn_ = !queued_.is_urgent && !ending_;
+    co_await host_.ingest.shared_syncs().take_turn(ingest::Protocol::mqtt, awaits_turn_);
+    awaits_turn_ = false;
     taken_ = std::exchange(queued_, {});
     progress_.notify_all();
     size_t acknowledged = 0;
@@ -265,10 +281,12 @@ Task<Status> Connection::store_taken(size_t& acknowledged) {
     if (!has_current_login()) co_return fail(Errc::unauthorized, "the client's login is no longer valid");
     size_t done = 0;
     Status stored = co_await host_.messages.store(std::span(taken_.messages).subspan(acknowledged), publisher_, done);
+    const Instant answered = now();
     for (const size_t end = acknowledged + done; acknowledged < end; ++acknowledged) {
       const auto [qos, id] = taken_.receipts[acknowledged];
       const Reason reason = reason_of(taken_.messages[acknowledged].rejection);
       if (qos > 0) encode_ack(qos == 1 ? PacketType::puback : PacketType::pubrec, version_, id, reason, output_);
+      if (qos > 0) answered_at_ = answered;
       if (qos == 2 && version_ == 5 && reason != Reason::success) session_->release(id);  // no PUBREL follows
     }
     if (stored || ending_ || now() > deadline) co_return stored;

@@ -48,6 +48,7 @@ class Connection {
     std::vector<ingest::Message> messages;
     std::vector<Receipt> receipts;  // one for each message
     size_t bytes = 0;
+    bool is_urgent = false;  // it must not wait for a shared sync
   };
 
   Task<Status> read_packets();
@@ -57,6 +58,7 @@ class Connection {
   Task<bool> open_session(const Connect& connect, bool& is_resumed);
   Status handle(const Packet& packet);
   Status enqueue(const Packet& packet);
+  void hurry();
   Task<void> store_queued();
   Task<Status> store_taken(size_t& acknowledged);
   void give_up(size_t acknowledged, const Error& error);
@@ -81,7 +83,9 @@ class Connection {
   Duration silence_max_{};  // 0: no limit
   Instant read_deadline_ = kNever, packet_deadline_ = kNever, send_deadline_ = kNever, end_deadline_ = kNever;
   BridgeRepeats repeats_;
-  Instant idle_since_ = {};  // when it last ran out of messages to store
+  Instant idle_since_ = {};   // when it last ran out of messages to store
+  Instant answered_at_ = {};  // of the last CONNACK or acknowledgement
+  bool awaits_turn_ = false;
   Event progress_;
   TaskGroup storing_;
 };

@@ -74,6 +74,7 @@ std::vector<Dimension> setting_dimensions() {
       {kSetting, "log-mode", {kUnset, kUnset, "'periodic'"}},
       {kSetting, "log-period-ms", {kUnset, "50"}, "--log-mode"},
       {kSetting, "log-window-us", {kUnset, "3000"}},
+      {kSetting, "shared-syncs", {kUnset, kUnset, "true"}},
       {kSetting, "compaction", {kUnset, kUnset, "false"}},
       {kSetting, "compaction-rate", {kUnset, "'0'", "'2M'"}},
       {kSetting, "transfer-rate", {kUnset, "'2M'"}},

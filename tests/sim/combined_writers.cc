@@ -49,6 +49,13 @@ Task<Status> publish(Node& node, std::vector<ingest::Message> messages) {
   co_return Status{};
 }
 
+// As if another sensor had just had its turn.
+Task<Status> after_shared_sync(Node& node, Work work) {
+  for (int turn = 0; turn < 2; ++turn)
+    co_await node.service<ingest::Ingest>().shared_syncs().take_turn(ingest::Protocol::mqtt, true);
+  co_return co_await work(node);
+}
+
 Task<Status> run_statement(Node& node, Select statement) {
   Records none;
   co_return co_await select_on(node, std::move(statement), none);
@@ -192,6 +199,8 @@ Task<bool> Writers::write(std::string series, size_t count, Way way, std::string
   if (way == Way::line_protocol && points.size() % 2 == 0 && can_import(series, points)) way = Way::import;
   const int64_t own_ttl = way == Way::cql && scene_.chance(30) ? scene_.plan.number("write ttl") : 0;
   Work work = way == Way::cql ? by_cql(series, points, own_ttl) : by_ingest(series, points, way);
+  if (scene_.plan.has("--shared-syncs") && way != Way::cql && way != Way::import && scene_.chance(30))
+    work = [write = std::move(work)](Node& node) { return after_shared_sync(node, write); };
   scene_.follow_horizon(series);
   scene_.model.begin_write(way == Way::import ? points.front().time_ms * 1000 : scene_.now(),
                            own_ttl != 0        ? own_ttl

@@ -87,6 +87,41 @@ class IngestNode {
   SimWorld& world_;
 };
 
+// 100 sensors publish once in ten seconds each. A power cut at the end must lose no acknowledged reading.
+Task<void> measure_wear(SimWorld& world, bool shares_syncs, uint64_t& bytes_a_day) {
+  constexpr int kSensors = 100, kReadings = 30;
+  IngestNode node(world);
+  node.driver.set_log_segment_bytes(4u << 20);
+  co_await node.start();
+  co_await node.add_rule("r/{dev}", "t");
+  co_await node.wait(5);
+  const auto written = [&node] {
+    return node.driver.node().log().counts().page_bytes_written + node.driver.node().local().written_bytes();
+  };
+  const uint64_t before = written(), syncs_before = node.driver.node().log().counts().syncs;
+  const auto rng = world.env.rng.stream("sensors");
+  Duration longest{};
+  const auto sensor = [&](int number) -> Task<void> {
+    Instant due = world.clock.now() + millis(static_cast<int64_t>(rng->below(10'000)));
+    for (int reading = 0; reading < kReadings; ++reading, due = due + seconds(10)) {
+      co_await Executor::current()->sleep_until(due);
+      co_await node.points().shared_syncs().take_turn(ingest::Protocol::mqtt, shares_syncs);
+      co_await node.publish("r/sensor" + std::to_string(number), std::to_string(reading) + ".3");
+      longest = std::max(longest, world.clock.now() - due);
+    }
+  };
+  TaskGroup sensors;
+  for (int number = 0; number < kSensors; ++number) sensors.spawn(sensor(number));
+  co_await sensors.join();
+  bytes_a_day = (written() - before) * 8640 / kReadings;
+  MESSAGE(world.shards.size(), " shards, shared syncs ", shares_syncs, ": ", bytes_a_day / 1'000'000, " MB a day, ",
+          node.driver.node().log().counts().syncs - syncs_before, " syncs in ", kReadings * 10, " s");
+  CHECK(longest < millis(world.shards.size() == 1 ? 1100 : 2100));
+  co_await node.restart();
+  co_await node.expect("count(*) FROM k.t", "{count:" + std::to_string(kSensors * kReadings) + "}");
+  require_ok(co_await node.driver.stop());
+}
+
 constexpr int64_t kYearSeconds = 365 * 86400;
 
 TEST_SUITE("ingest") {
@@ -122,6 +157,45 @@ TEST_SUITE("ingest") {
       co_await node.start();
       const Lines last = co_await node.rejected_payloads();
       CHECK_EQ(last.back(), "1800");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: with shared syncs, 100 slow sensors write at most 0.8 GB a day") {
+    uint64_t bytes = 0;
+    run_sim(1, {.shards = 1}, [&](SimWorld& world) { return measure_wear(world, false, bytes); });
+    CHECK_GT(bytes, 3'000'000'000);
+    for (uint16_t shards = 1; shards <= 3; ++shards) {
+      run_sim(1, {.shards = shards}, [&](SimWorld& world) { return measure_wear(world, true, bytes); });
+      CHECK_LE(bytes, 800'000'000);
+    }
+  }
+
+  TEST_CASE("sim: shared syncs delay neither CQL nor a sender with a backlog, which takes waiting writes along") {
+    run_sim(1, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      co_await node.start();
+      co_await node.write("m v=0 1");
+      ingest::SenderPace pace;
+      const auto send = [&](std::string address, std::string line) -> Task<void> {
+        co_await node.points().shared_syncs().take_turn(ingest::Protocol::http,
+                                                        pace.may_wait(address, world.clock.now()));
+        co_await node.write(line);
+        pace.answered(address, world.clock.now());
+      };
+      co_await send("slow", "m v=0 1");
+      co_await node.wait(5);
+      const Instant began = world.clock.now();
+      co_await send("fast", "m v=1 1");
+      TaskGroup slow;
+      slow.spawn(send("slow", "m v=2 1"));
+      co_await node.run("INSERT INTO k.m (series, time, nanos, v) VALUES ('-', 2000, 0, 9)");
+      co_await node.expect("v FROM k.m", "{v:1.0}{v:9.0}");
+      co_await send("fast", "m v=3 1");
+      for (int i = 0; i < 10; ++i) co_await send("fast", "m v=4 2");
+      co_await slow.join();
+      CHECK(world.clock.now() - began < millis(500));
+      co_await node.expect("v FROM k.m", "{v:3.0}{v:4.0}");
       require_ok(co_await node.driver.stop());
     });
   }

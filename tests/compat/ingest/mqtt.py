@@ -61,6 +61,30 @@ def rejections_survive_a_restart():
 
 
 @test
+def shared_syncs():
+    """Messages that wait for a shared sync are stored by themselves, before a later acknowledgement, and at a shutdown."""
+    with Server("--shared-syncs", "on") as node:
+        node.mqtt(*RULE)
+        with RawClient(node) as sensor:
+            def send_singly():
+                for _ in range(20):
+                    sensor.send(mqtt_publish("plant/a/x", b"1", 0, 0) + b"\xc0\x00")
+                    assert sensor.receive() == b"\xd0\x00"
+
+            send_singly()
+            until("QoS 0 is stored", lambda: count(node, "plant.readings") == 20)
+            send_singly()
+            sensor.send(mqtt_publish("plant/a/x", b"1", 1, 1))
+            assert sensor.receive() == b"\x40\x02\x00\x01" and count(node, "plant.readings") == 41
+            node.write("m v=1").has(204)
+            send_singly()
+            node.process.terminate()
+            assert node.process.wait(PATIENCE) == 0
+        node.start()
+        assert count(node, "plant.readings") == 61 and count(node, "plant.m") == 1
+
+
+@test
 def with_mosquitto_pub():
     """mosquitto_pub publishes at each QoS in each version, and a burst without times loses no reading."""
     with Server("--shards", 2) as node:

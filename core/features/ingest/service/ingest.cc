@@ -83,7 +83,8 @@ Ingest::Ingest(Node& node)
       future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
       newest_writes_(node.shards().count()),
       kept_rejections_(node),
-      names_(node) {}
+      names_(node),
+      shared_syncs_(node.env().clock, node.shards().count()) {}
 
 Task<Status> Ingest::start() {
   CO_TRY_STATUS(co_await names_.start());
@@ -92,6 +93,7 @@ Task<Status> Ingest::start() {
 
 Task<void> Ingest::stop() {
   stopping_ = true;
+  shared_syncs_.release();
   buffers_.freed().notify_all();
   co_await names_.stop();
   co_await kept_rejections_.stop();

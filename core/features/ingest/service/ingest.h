@@ -18,8 +18,10 @@
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/point_source.h"
 #include "core/features/ingest/recent_rejections.h"
+#include "core/features/ingest/sender_pace.h"
 #include "core/features/ingest/service/kept_rejections.h"
 #include "core/features/ingest/service/name_learner.h"
+#include "core/features/ingest/service/shared_syncs.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
 
@@ -37,6 +39,10 @@ struct Writer {
   Consistency level = Consistency::one;
   std::optional<History> history = {};  // of an import, whose points do not win over later writes
   std::string database = {};            // as an HTTP request names the keyspace
+};
+
+struct IngestSettings {
+  bool shares_syncs = false;  // also for writes that are acknowledged
 };
 
 struct IngestCounts {
@@ -58,6 +64,9 @@ class Ingest final : public Service {
   Bytes& spare_text() { return spare_text_; }  // one request's buffer, kept so that the next one need not map its own
   const IngestCounts& counts(Protocol protocol) const { return counts_[static_cast<size_t>(protocol)]; }
   RecentRejections& recent_rejections() { return recent_rejections_; }
+  IngestSettings& settings() { return settings_; }
+  SharedSyncs& shared_syncs() { return shared_syncs_; }  // the listeners take their turn before store()
+  SenderPace& http_pace() { return http_pace_; }
   KeptRejections& kept_rejections() { return kept_rejections_; }
 
   Task<Status> start() override;
@@ -102,6 +111,9 @@ class Ingest final : public Service {
   RecentRejections recent_rejections_;
   KeptRejections kept_rejections_;
   NameLearner names_;
+  IngestSettings settings_;
+  SharedSyncs shared_syncs_;
+  SenderPace http_pace_;
   std::atomic<bool> stopping_{false};
   TaskGroup storing_;
 };
