@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/features/ingest/limits.h"
 #include "core/node/node_options.h"
 
 namespace ringlet::cli {
@@ -42,6 +43,7 @@ struct ServeConfig {
   uint32_t tombstone_warn_threshold = kTombstoneWarn, tombstone_failure_threshold = kTombstoneFail;
   std::string batch_size_warn_threshold = "5K", batch_size_fail_threshold = "50K";  // 0: no bound
   uint32_t unlogged_batch_partitions_warn_threshold = kBatchPartitionsWarn;
+  uint32_t ingest_tables_max = ingest::kCreatedTablesOfKeyspaceMax;
   Guardrails guardrails;
   bool telemetry = true;
   std::string log_format;  // of the node's log; empty: journal where systemd takes it, else text

@@ -106,6 +106,8 @@ constexpr Setting kSettings[] = {
      "release 49c4b78"},
     {kBounds, "unlogged-batch-across-partitions-warn-threshold", &C::unlogged_batch_partitions_warn_threshold, "N",
      "warn about unlogged batches that span more partitions than this"},
+    {kBounds, "ingest-tables-max", &C::ingest_tables_max, "N",
+     "line protocol and MQTT create tables until a keyspace has this many; with 0 they create none"},
     {kTold, "log-format", &C::log_format, "text|json|journal",
      "format of the log on standard error (default: journal when connected to the systemd journal, otherwise text)"},
     {kTold, "log-level", &C::log_level, "debug|info|warning|error", "lowest level to log"},

@@ -84,7 +84,8 @@ Task<Status> Server::start_services() {
                         .open_store = node_stores(config_.data),
                         .dial_uplink = uplink_dialer(machine_, node_->info().host_id),
                         .transfers = &machine_.transfers()});
-  node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs};
+  node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
+                                                 .tables_max = config_.ingest_tables_max};
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation
   services.add_steps({.start = [this] { return accept_clients(); }, .stop = [this] { return drain_clients(); }});

@@ -232,6 +232,7 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"log-level", kLog},
       {"tombstone-failure-threshold", "a lower one rejects the reads that check the model"},
       {"batch-size-fail-threshold", kRejects},
+      {"ingest-tables-max", kRejects},
   };
   MUST(scope != Scope::scene);
   return scope == Scope::option ? options : settings;

@@ -216,7 +216,10 @@ def limits():
         node.write(gzip.compress(b"#" * (33 << 20), 1), headers=GZIP).has(413, "after decompression")
         lines = "".join(f"t{i} v=1 1\n" for i in range(260))
         until("the tables are created", lambda: node.write(lines, "db=many").status != 503)
-        node.write(lines, "db=many").has(400, "at most 256 tables", "4 lines rejected, 256 stored")
+        node.write(lines, "db=many").has(400, "at most 256 tables", "--ingest-tables-max", "4 lines rejected, 256 stored")
+        node.kill()
+        node.flags += ["--ingest-tables-max", 259]
+        node.start().write(lines, "db=many").has(400, "at most 259 tables", "1 line rejected, 259 stored")
 
 
 @test

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/error_payload.h"
+#include "core/base/limits.h"
 #include "core/data/identifier.h"
 #include "core/features/ingest/advice.h"
 #include "core/features/ingest/limits.h"
@@ -33,7 +34,7 @@ Status check_limit(size_t count, size_t limit, const char* what) {
       with_advice(Errc::invalid, "writes create at most " + std::to_string(limit) + what, kCreationLimitAdvice));
 }
 
-Status check_totals(const Schema& schema, const TableNeeds& needs, size_t memory_bytes) {
+Status check_totals(const Schema& schema, const TableNeeds& needs, size_t memory_bytes, size_t tables_max) {
   size_t tables = 1, siblings = 1, columns = needs.columns.size();
   for (const auto& [name, keyspace] : schema.keyspaces) {
     tables += keyspace->tables.size();
@@ -41,8 +42,9 @@ Status check_totals(const Schema& schema, const TableNeeds& needs, size_t memory
     for (const auto& entry : keyspace->tables) columns += column_count(*entry.second);
   }
   if (needs.is_missing) {
-    TRY_STATUS(check_limit(siblings, kCreatedTablesOfKeyspaceMax, " tables in a keyspace"));
-    TRY_STATUS(check_limit(tables, kCreatedTablesMax, " tables"));
+    TRY_STATUS(check_limit(siblings, tables_max, " tables in a keyspace with this --ingest-tables-max"));
+    TRY_STATUS(check_limit(tables, std::max(kCreatedTablesMax, 4 * std::min(tables_max, kTablesMax)),
+                           " tables with this --ingest-tables-max"));
   }
   return check_limit(columns, memory_bytes / kMemoryBytesPerColumn, " columns in all tables with this --memory");
 }
@@ -76,7 +78,7 @@ Result<std::string> SchemaPlanner::create_or_alter(const TableNeeds& needs) cons
   const Table& table = *needs.table;
   Status allowed = needs.is_missing ? need(schema, who, Permission::create, all_tables_resource(table.keyspace))
                                     : need(schema, who, Permission::alter, table_resource(table.keyspace, table.name));
-  if (allowed) allowed = check_totals(schema, needs, memory_bytes);
+  if (allowed) allowed = check_totals(schema, needs, memory_bytes, tables_max);
   TRY_STATUS(std::move(allowed));
   std::string columns;
   const auto append = [&columns](const std::string& name, const Type& type, bool is_static) {

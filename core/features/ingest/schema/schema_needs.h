@@ -2,7 +2,7 @@
 //
 // Always holds
 //   - every name in a statement is a quoted identifier, so no name can change what the statement does
-//   - no statement takes the schema beyond the limits of limits.h
+//   - no statement takes the schema beyond the limits of limits.h or `tables_max`
 #pragma once
 
 #include <map>
@@ -12,6 +12,7 @@
 #include "core/base/result.h"
 #include "core/catalog/access.h"
 #include "core/data/schema.h"
+#include "core/features/ingest/limits.h"
 
 namespace ringlet::ingest {
 
@@ -36,8 +37,9 @@ using SchemaRefusals = std::map<std::string, Error>;
 struct SchemaPlanner {
   const Schema& schema;
   const Identity& who;
-  size_t memory_bytes;  // of the node
-  size_t data_nodes;    // of the ring
+  size_t memory_bytes;                              // of the node
+  size_t data_nodes;                                // of the ring
+  size_t tables_max = kCreatedTablesOfKeyspaceMax;  // in one keyspace
 
   // Errc::unauthorized, or Errc::invalid at a limit.
   Result<std::string> create_keyspace(const std::string& name) const;

@@ -432,7 +432,8 @@ SchemaPlanner Ingest::planner(const Writer& writer) const {
   const Replicas* const replicas = node_.coordinator(kHome).replicas();
   const auto holds_data = [](const RingNode& node) { return !node.tokens.empty(); };
   const auto nodes = replicas == nullptr ? 1 : std::ranges::count_if(replicas->ring()->nodes(), holds_data);
-  return {*node_.shards()[kHome].schema, writer.identity, node_.info().memory_bytes, static_cast<size_t>(nodes)};
+  return {*node_.shards()[kHome].schema, writer.identity, node_.info().memory_bytes, static_cast<size_t>(nodes),
+          settings_.tables_max};
 }
 
 Task<Status> Ingest::create_keyspace(std::string name, const Writer& writer) {

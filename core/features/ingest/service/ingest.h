@@ -43,6 +43,7 @@ struct Writer {
 
 struct IngestSettings {
   bool shares_syncs = false;  // also for writes that are acknowledged
+  size_t tables_max = kCreatedTablesOfKeyspaceMax;
 };
 
 struct IngestCounts {
