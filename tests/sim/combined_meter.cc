@@ -1,0 +1,69 @@
+// A meter beside k.t, in a keyspace of its own. Its measurement has a name that CQL cannot hold, and its field begins as an integer.
+// Whole numbers and fractions then overwrite each other, and each request has a bad line.
+#include "core/data/original_names.h"
+#include "core/features/ingest/service/ingest.h"
+#include "tests/sim/combined_features.h"
+
+namespace ringlet::sim::combined {
+namespace {
+
+constexpr const char* kMeterTable = "__C_34c774a5";
+
+class MeterFeature final : public Feature {
+ public:
+  explicit MeterFeature(Scene& scene) : scene_(scene) {}
+
+  Task<void> step(int round) override {
+    if (round > 0 && !scene_.chance(40)) co_return;
+    co_await scene_.join_background();
+    const bool is_whole = round == 0 || scene_.chance(50);
+    const size_t second = scene_.below(4);
+    last_line_ = "°C v=" + std::to_string(round) + (is_whole ? "i " : ".5 ") + std::to_string(second);
+    readings_[static_cast<int64_t>(second) * 1000] = round + (is_whole ? 0 : 0.5);
+    co_await scene_.insist("the meter writes", [this](Node& node) { return write(node); });
+    co_await scene_.sleep(millis(2));  // two nodes may give writes within one millisecond the same timestamp
+  }
+
+  Task<void> audit(bool) override {
+    std::map<int64_t, double> found;
+    const Records records = co_await scene_.select({std::string("SELECT * FROM meter.\"") + kMeterTable + '"'});
+    for (const auto& row : records)
+      found[load_big<int64_t>(row.at("time").data())] =
+          row.contains("v::float") ? std::bit_cast<double>(load_big<uint64_t>(row.at("v::float").data()))
+                                   : static_cast<double>(load_big<int64_t>(row.at("v").data()));
+    if (found != readings_ && !scene_.may_have_lost_unsynced)
+      scene_.violate("a field and its sibling give the last value", "after " + last_line_);
+    co_await scene_.insist("the meter's table learns its name", [this](Node& node) { return check_table(node); });
+    co_await scene_.sleep(millis(2));
+  }
+
+ private:
+  Task<Status> write(Node& node) const {
+    auto& service = node.service<ingest::Ingest>();
+    ingest::LineSource lines("meter", 1'000'000'000, service.arrival_ns());
+    const std::string text = last_line_ + "\n°C stray=1,v=true 0";
+    lines.feed(text, true);
+    const ingest::Writer writer{.level = Consistency::quorum};
+    CO_TRY_STATUS(co_await service.store(lines, writer));
+    co_return lines.stored() == 1 ? Status{} : fail(Errc::invalid, "not exactly one line was stored");
+  }
+
+  Task<Status> check_table(Node& node) {
+    CO_TRY_STATUS(co_await write(node));
+    const TableRef table = node.catalog().schema()->table("meter", kMeterTable);
+    if (table->find("stray") != nullptr) scene_.violate("a rejected line adds no column", "stray");
+    co_return original_names(*table).measurement == "°C" ? Status{} : fail(Errc::unavailable, "it has no name yet");
+  }
+
+  Scene& scene_;
+  std::string last_line_;
+  std::map<int64_t, double> readings_;  // by their milliseconds
+};
+
+}  // namespace
+
+FeatureRef meter_feature(Scene& scene, Writers&) {
+  return scene.plan.has("meter") ? std::make_unique<MeterFeature>(scene) : nullptr;
+}
+
+}  // namespace ringlet::sim::combined
