@@ -14,6 +14,7 @@ namespace {
 struct TokenWork {
   AdminOptions admin;
   std::string action = "list", name, role;
+  bool is_device = false;
 };
 
 Result<std::string> ask(const TokenWork& work) {
@@ -22,7 +23,8 @@ Result<std::string> ask(const TokenWork& work) {
   Json body = Json::object();
   body["name"] = work.name;
   body["role"] = work.role;
-  return ask_admin(work.admin.address, work.action == "create" ? "POST" : "DELETE", kPath,
+  return ask_admin(work.admin.address, work.action == "create" ? "POST" : "DELETE",
+                   work.is_device ? "/api/v1/tokens/device" : kPath,
                    body.dump(-1, ' ', false, Json::error_handler_t::replace));
 }
 
@@ -38,15 +40,18 @@ void print_tokens(const Json& json) {
     const Json& role = token.at("role");
     rows.push_back({printable(token.at("name").get<std::string>()),
                     role.is_null() ? "(dropped)" : printable(role.get<std::string>()),
-                    timestamp_text(token.at("created").get<int64_t>())});
+                    timestamp_text(token.at("created").get<int64_t>()),
+                    token.contains("device") && token.at("device").get<bool>() ? "device" : "full"});
   }
-  std::fputs(rows.empty() ? "there are no tokens\n" : text_table({"token", "role", "created"}, rows).c_str(), stdout);
+  std::fputs(rows.empty() ? "there are no tokens\n" : text_table({"token", "role", "created", "kind"}, rows).c_str(),
+             stdout);
 }
 
 Status check(const TokenWork& work) {
   if (work.action != "list" && work.name.empty()) return fail(Errc::config, "a name for the token is required");
   if (work.action == "create" && work.role.empty())
     return fail(Errc::config, "--role is required: a token has the permissions of one role");
+  if (work.is_device && work.action != "create") return fail(Errc::config, "--device applies only to create");
   return {};
 }
 
@@ -63,6 +68,7 @@ void add_token(CommandLine& line) {
       ->one_of({"list", "create", "revoke"});
   command->add_option("name", &work->name, "for create and revoke: the token's name")->type_name("NAME");
   command->add_option("--role", &work->role, "for create: the role whose permissions the token has")->type_name("ROLE");
+  command->add_flag("--device", work->is_device, "for create: the token can only add points by MQTT and line protocol");
   add_admin_options(*command, work->admin);
   command->add_examples(
       {{"ringlet token create telegraf --role writer --user admin", "print a new token for the role writer"},

@@ -52,6 +52,7 @@ Result<std::unique_ptr<HttpListeners>> HttpListeners::open(LoopExecutor& loop, c
       continue;
     }
     (*server)->stream_bodies([&api](const http::Request& head) { return api.is_streamed(head); });
+    (*server)->admit_devices([&api](const http::Request& request) { return api.is_for_devices(request); });
     listeners->servers_.push_back(*std::move(server));
     const bool covers_loopback = is_open_on_listen_address(config) && is_wildcard(host);
     listeners->host_ = covers_loopback ? http_address(config) : host;

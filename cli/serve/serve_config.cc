@@ -16,6 +16,7 @@
 #include "core/os/resolver.h"
 #include "core/peer/admission.h"
 #include "net/client/node_address.h"
+#include "net/transport/subnet.h"
 
 namespace ringlet::cli {
 
@@ -75,10 +76,21 @@ static Status check_ports(const ServeConfig& config) {
   return {};
 }
 
+static Status check_device_subnet(const ServeConfig& config) {
+  if (config.device_subnet.empty()) return {};
+  if (config.insecure_listen == kAcceptRisk)
+    return fail(Errc::config,
+                "--device-subnet would restrict nothing, because --insecure-listen admits everyone without TLS: remove "
+                "one of them");
+  const auto subnet = parse_subnet(config.device_subnet);
+  return subnet ? Status{} : fail(Errc::config, "--device-subnet " + subnet.error().detail);
+}
+
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes) {
   if (config.data.empty()) return fail(Errc::config, "--data is required: specify the directory for the node's data");
   TRY_STATUS(check_texts(config));
   TRY_STATUS(check_ports(config));
+  TRY_STATUS(check_device_subnet(config));
   if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");
   if (config.shards > kShardsMax) return fail(Errc::config, "--shards must be at most " + std::to_string(kShardsMax));
   if (config.tombstone_failure_threshold == 0 || config.tombstone_failure_threshold < config.tombstone_warn_threshold)

@@ -52,6 +52,7 @@ struct ServeConfig {
   std::string admin_password_file;  // of the role `admin`, made at the first start
   std::string tls_cert, tls_key;    // PEM files; empty: the node makes its own certificate
   std::string tls_client_ca;        // PEM file of who signs clients' certificates; empty: they show none
+  std::string device_subnet;        // empty: every other machine needs TLS
   std::string insecure_listen;      // must say kAcceptRisk for a listener that others can reach
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";

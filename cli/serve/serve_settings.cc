@@ -52,6 +52,8 @@ constexpr Setting kSettings[] = {
      "CA certificates in PEM for authenticating clients by certificate"},
     {kReached, "admin-password-file", &C::admin_password_file, "FILE",
      "at the first start, create the role admin with the password in this file and require logins from then on"},
+    {kReached, "device-subnet", &C::device_subnet, "SUBNET",
+     "subnet, such as 192.168.7.0/24, that may send MQTT and line protocol without TLS, with device tokens only"},
     {kReached, "insecure-listen", &C::insecure_listen, kAcceptRisk,
      "listen on a non-loopback address without requiring TLS and passwords; without --http-listen, the monitoring "
      "routes of the HTTP port are then served on that address too"},

@@ -98,6 +98,7 @@ Task<Status> Server::start_certificates() {
   Env& env = machine_.env();
   tls_ = std::make_unique<TlsServer>(env.clock, env.log, machine_.handshakes(), env.shards);
   if (is_guarded(config_)) tls_->need();
+  if (auto subnet = parse_subnet(config_.device_subnet)) tls_->set_device_subnet(*std::move(subnet));
   CertificateOptions options = certificate_options(config_);
   options.is_signer = node_->membership().keys().is_signer();
   options.on_renewal = [this, is_signer = options.is_signer] {

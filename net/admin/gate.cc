@@ -20,6 +20,15 @@ namespace {
 using Json = nlohmann::ordered_json;
 using Judged = std::expected<Identity, Response>;
 
+constexpr const char* kOnlyDeviceTokens =
+    "only device tokens work without TLS: use https://, or a token from `ringlet token create --device`";
+
+AcceptedTokens accepted_tokens(const Request& request, Need need) {
+  MUST(need == Need::login_or_device || !request.is_plain_device);
+  if (need != Need::login_or_device) return AcceptedTokens::full;
+  return request.is_plain_device ? AcceptedTokens::device : AcceptedTokens::any;
+}
+
 bool changes_nothing(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
 
 // The port answers plain and under TLS, so that either scheme may stand before the same host.
@@ -71,38 +80,40 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
   const bool open = !node_.logins().wanted(*schema);
   if (!changes_nothing(request) && from_another_page(request))
     co_return std::unexpected(refuse(403, "cross-origin requests are not allowed"));
-  if (open || need == Need::nothing) co_return Identity{};
+  if ((open && !request.is_plain_device) || need == Need::nothing) co_return Identity{};
   const auto credentials = request.header("authorization");
   auto password = request.path == "/write" || request.path == "/query" ? request.parameter("p") : std::nullopt;
   std::string name = password ? request.parameter("u").value_or("") : "";
   // InfluxDB takes a name with a password before the header, and Tasmota sends a header that is of no use beside them.
   const bool by_parameters = password && (!credentials || (!name.empty() && !password->empty()));
   Judged who;
-  if (by_parameters) who = co_await by_password(request, std::move(name), *std::move(password));
-  if (credentials && (!by_parameters || !who)) who = co_await by_header(request, *credentials);
+  if (by_parameters) who = co_await by_password(request, need, std::move(name), *std::move(password));
+  if (credentials && (!by_parameters || !who)) who = co_await by_header(request, need, *credentials);
   if (!credentials && !by_parameters) who = by_cookie(request);
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
     co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
   co_return who;
 }
 
-Task<Judged> Gate::by_header(const Request& request, std::string_view credentials) {
+Task<Judged> Gate::by_header(const Request& request, Need need, std::string_view credentials) {
   const std::string scheme = lower_case(credentials.substr(0, credentials.find(' ')));
   const std::string_view rest = credentials.substr(std::min(credentials.size(), scheme.size() + 1));
   const bool is_token = scheme == "token" || scheme == "bearer";
-  if (is_token && !rest.contains(':')) co_return co_await by_password(request, "", std::string(rest));
+  if (is_token && !rest.contains(':')) co_return co_await by_password(request, need, "", std::string(rest));
   const auto pair = is_token ? std::string(rest) : scheme == "basic" ? from_base64(rest) : std::nullopt;
   const size_t colon = pair ? pair->find(':') : std::string::npos;
   if (colon == std::string::npos)
     co_return std::unexpected(
         refuse_stranger(request, "the Authorization header must use the Basic, Token or Bearer scheme"));
-  co_return co_await by_password(request, pair->substr(0, colon), pair->substr(colon + 1));
+  co_return co_await by_password(request, need, pair->substr(0, colon), pair->substr(colon + 1));
 }
 
-Task<Judged> Gate::by_password(const Request& request, std::string name, std::string password) {
+Task<Judged> Gate::by_password(const Request& request, Need need, std::string name, std::string password) {
   const bool is_token = name.empty() || looks_like_token(password);
+  if (request.is_plain_device && !is_token) co_return std::unexpected(refuse(403, kOnlyDeviceTokens));
   LoginRequest login = {std::move(name), std::move(password), host_of(request.peer)};
-  auto who = is_token ? log_in_by_token(*node_.catalog().schema(), *node_.catalog().entries(), login.password)
+  auto who = is_token ? log_in_by_token(*node_.catalog().schema(), *node_.catalog().entries(), login.password,
+                                        accepted_tokens(request, need))
                       : co_await node_.logins().log_in(std::move(login));
   if (who) co_return *std::move(who);
   // Writers drop their points after a 401. Every wrong credential gets this same response, so it reveals no name.
@@ -133,6 +144,7 @@ std::string_view Gate::cookie_of(const Request& request) const {
 }
 
 Judged Gate::by_cookie(const Request& request) {
+  if (request.is_plain_device) return std::unexpected(refuse_stranger(request, kOnlyDeviceTokens));
   const Session* session = sessions_.find(cookie_of(request), *node_.catalog().schema());
   if (session == nullptr) return std::unexpected(refuse_stranger(request, "login required"));
   if (!changes_nothing(request) && request.header("x-ringlet-token") != std::string_view(session->token))

@@ -9,6 +9,7 @@
 // Always holds
 //   - what may change something (any method but GET and HEAD) comes from this node's page or from no page at all
 //   - a wrong password is answered as Logins says, and limited there
+//   - a plain request from the device subnet logs in with a device token alone; its password or cookie is never checked
 // On shard 0's executor.
 #pragma once
 
@@ -22,9 +23,10 @@ class Node;
 namespace ringlet::http {
 
 enum class Need : uint8_t {
-  nothing,        // anybody may ask: the page's own files, the login
-  login,          // whoever has logged in
-  administrator,  // a superuser
+  nothing,          // anybody may ask: the page's own files, the login
+  login,            // whoever has logged in
+  administrator,    // a superuser
+  login_or_device,  // a device token will do, too; a route asks for it with RouteSpec::for_devices()
 };
 
 class Gate {
@@ -41,8 +43,9 @@ class Gate {
   Response log_out(const Request& request);
 
  private:
-  Task<std::expected<Identity, Response>> by_header(const Request& request, std::string_view credentials);
-  Task<std::expected<Identity, Response>> by_password(const Request& request, std::string name, std::string password);
+  Task<std::expected<Identity, Response>> by_header(const Request& request, Need need, std::string_view credentials);
+  Task<std::expected<Identity, Response>> by_password(const Request& request, Need need, std::string name,
+                                                      std::string password);
   std::expected<Identity, Response> by_cookie(const Request& request);
   std::string_view cookie_of(const Request& request) const;
   std::string cookie_name(const Request& request) const;

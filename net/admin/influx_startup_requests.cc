@@ -79,19 +79,21 @@ Response show_policies(const Schema& schema, const Identity& who, const std::str
                      R"("values":[["autogen","0s","168h0m0s",1,true]]}])");
 }
 
+std::string query_input(const Request& request, const char* name) {
+  return request.parameter(name).value_or(form_value(request.body, name).value_or(""));
+}
+
 Task<Response> query(Node& node, const Request& request, const Identity& who) {
-  const auto input = [&request](const char* name) {
-    return request.parameter(name).value_or(form_value(request.body, name).value_or(""));
-  };
   const SchemaRef schema = node.catalog().schema();
-  const auto statement = ingest::parse_influxql(input("q"));
+  const auto statement = ingest::parse_influxql(query_input(request, "q"));
   if (!statement)
     co_return refuse(400,
                      "the only InfluxQL statements are SHOW DATABASES, SHOW RETENTION POLICIES and CREATE DATABASE "
                      "\"name\", one at a time: read and set retention with CQL, for example at /api/v1/query");
   if (statement->kind == Kind::show_databases) co_return show_databases(*schema, who);
   if (statement->kind == Kind::show_policies)
-    co_return show_policies(*schema, who, statement->database.empty() ? input("db") : statement->database);
+    co_return show_policies(*schema, who,
+                            statement->database.empty() ? query_input(request, "db") : statement->database);
   if (statement->kind == Kind::create_policy || statement->has_options) co_return refuse(400, kNoRetention);
   if (!statement->policy.empty() && statement->policy != ingest::kDefaultPolicy)
     co_return refuse(400,
@@ -191,10 +193,14 @@ std::optional<std::string> bucket_of_call(std::string_view flux, std::string_vie
   return std::string(flux.substr(0, end));
 }
 
+std::string flux_text(const Request& request) {
+  const auto body = parse_body(request.body);
+  return body ? string_of(*body, "query").value_or("") : request.body;
+}
+
 // ioBroker finishes its start only when it has the names of the tags and the fields.
 Response flux(const Schema& schema, const Request& request, const Identity& who) {
-  const auto body = parse_body(request.body);
-  const std::string text = body ? string_of(*body, "query").value_or("") : request.body;
+  const std::string text = flux_text(request);
   const auto of_tags = bucket_of_call(text, "schema.tagKeys(");
   const auto name = of_tags ? of_tags : bucket_of_call(text, "schema.fieldKeys(");
   if (!name) return refuse(400, "Flux is not supported: read with CQL, for example at /api/v1/query");
@@ -212,6 +218,29 @@ Response flux(const Schema& schema, const Request& request, const Identity& who)
     csv += "\"\r\n";
   }
   return {.content_type = "text/csv; charset=utf-8", .body = csv + "\r\n"};
+}
+
+// --- what a device token may ask: it lists names, and creates only what a write would create ---------------------------------
+
+constexpr size_t kProbeBytesMax = 4096;
+
+bool is_influxql_probe(const Request& request) {
+  if (request.body.size() > kProbeBytesMax) return false;
+  const auto statement = ingest::parse_influxql(query_input(request, "q"));
+  return statement && (statement->kind == Kind::show_databases || statement->kind == Kind::show_policies ||
+                       (statement->kind == Kind::create_database && !statement->has_options));
+}
+
+bool is_bucket_probe(const Request& request) {
+  if (request.body.size() > kProbeBytesMax) return false;
+  const auto body = parse_body(request.body);
+  return body && !asks_for_expiry(*body);
+}
+
+bool is_flux_probe(const Request& request) {
+  if (request.body.size() > kProbeBytesMax) return false;
+  const std::string text = flux_text(request);
+  return bucket_of_call(text, "schema.tagKeys(") || bucket_of_call(text, "schema.fieldKeys(");
 }
 
 using Reader = Response (*)(const Schema&, const Request&, const Identity&);
@@ -233,31 +262,37 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
   routes.add_for_caller(RouteSpec("GET", "/query", Need::login, "Lists keyspaces for a client of InfluxDB 1.")
                             .parameter("q", "string", "`SHOW DATABASES` or `SHOW RETENTION POLICIES ON \"name\"`.")
                             .returns("`results`, with one entry.")
-                            .adapted_by(as_version_1),
+                            .adapted_by(as_version_1)
+                            .for_devices(is_influxql_probe),
                         queries);
   routes.add_for_caller(
       RouteSpec("POST", "/query", Need::login, "The same, and creates a keyspace unless it exists.")
           .parameter("q", "string", "Also `CREATE DATABASE \"name\"`. It may be a field of a form in the body.")
           .returns("`results`, with one entry.")
-          .adapted_by(as_version_1),
+          .adapted_by(as_version_1)
+          .for_devices(is_influxql_probe),
       queries);
   add(RouteSpec("GET", "/ping", Need::nothing, "Tells a client of InfluxDB that the node is up.")
           .parameter("verbose", "boolean", "Asks for status 200 and `version`.")
-          .returns("Status 204."),
+          .returns("Status 204.")
+          .for_devices(),
       ping);
   add(RouteSpec("GET", "/health", Need::nothing, "Like `/ping`. Monitor `/api/v1/health` instead.")
-          .returns("`status`: `pass`."),
+          .returns("`status`: `pass`.")
+          .for_devices(),
       health);
-  add(RouteSpec("GET", "/ready", Need::nothing, "Like `/ping`.").returns("`status`: `ready`."), ready);
+  add(RouteSpec("GET", "/ready", Need::nothing, "Like `/ping`.").returns("`status`: `ready`.").for_devices(), ready);
   add(RouteSpec("GET", "/api/v2/orgs", Need::login, "Confirms any organization.")
           .parameter("org", "string", "Its name.")
-          .returns("`orgs`, with one entry."),
+          .returns("`orgs`, with one entry.")
+          .for_devices(),
       organizations);
   add(RouteSpec("GET", "/api/v2/buckets", Need::login, "Lists keyspaces for a client of InfluxDB 2.")
           .parameter("name", "string", "Only this one.")
           .parameter("offset", "integer",
                      "Unless it is 0, the list is empty: there is one page. So it is with `after`.")
-          .returns("`buckets`."),
+          .returns("`buckets`.")
+          .for_devices(),
       buckets);
   routes.add_for_caller(
       RouteSpec("POST", "/api/v2/buckets", Need::login, "Creates a keyspace unless it exists.")
@@ -265,15 +300,20 @@ void add_influx_startup_requests(Routes& routes, Node& node) {
           .field("retentionRules", "array", "Refused unless `everySeconds` is 0.")
           .example(R"({"name": "plant"})")
           .returns("Status 201 and the bucket.")
-          .adapted_by(as_version_2),
+          .adapted_by(as_version_2)
+          .for_devices(is_bucket_probe),
       [&node](const Request& request, const Identity& who) { return create_bucket(node, request, who); });
-  add(RouteSpec("GET", kBucketPath, Need::login, "Finds the bucket whose ID follows.").returns("The bucket."), bucket);
+  add(RouteSpec("GET", kBucketPath, Need::login, "Finds the bucket whose ID follows.")
+          .returns("The bucket.")
+          .for_devices(),
+      bucket);
   add(RouteSpec("PATCH", kBucketPath, Need::login, "Explains how to set retention.").returns("Status 400."),
       change_bucket);
   add(RouteSpec("POST", "/api/v2/query", Need::login, "Runs only Flux's `schema.tagKeys` and `schema.fieldKeys`.")
           .field("query", "string", "The Flux text, which may also be the whole body.")
           .example(R"json({"query": "import \"influxdata/influxdb/schema\" schema.tagKeys(bucket: \"plant\")"})json")
-          .returns("Annotated CSV."),
+          .returns("Annotated CSV.")
+          .for_devices(is_flux_probe),
       flux);
 }
 

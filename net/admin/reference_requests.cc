@@ -27,6 +27,7 @@ Task<Response> show_reference(const Routes& routes) {
                               {"method", spec->method},
                               {"path", spec->path},
                               {"access", kNeedNames[static_cast<size_t>(spec->need)]},
+                              {"devices", spec->device_filter != nullptr},
                               {"exposure", kExposureNames[static_cast<size_t>(spec->exposure)]},
                               {"help", spec->help},
                               {"parameters", inputs_json(spec->parameters)},

@@ -48,6 +48,15 @@ struct RouteSpec {
     return *this;
   }
 
+  // Opens the route to device tokens, and to the device subnet without TLS. A route that can do more than add points or answer a start-up
+  // probe needs a filter, which runs before the login.
+  RouteSpec& for_devices(bool (*filter)(const Request&) = any_request) {
+    device_filter = filter;
+    return *this;
+  }
+  bool admits_device(const Request& request) const { return device_filter != nullptr && device_filter(request); }
+  static bool any_request(const Request&) { return true; }
+
   RouteSpec& streams_body() {  // the handler reads Request::streamed
     is_streamed = true;
     return *this;
@@ -66,6 +75,7 @@ struct RouteSpec {
   Exposure exposure = Exposure::everything;
   bool is_streamed = false;
   void (*adapt)(Response&) = nullptr;
+  bool (*device_filter)(const Request&) = nullptr;
 };
 
 }  // namespace ringlet::http

@@ -30,6 +30,7 @@ void Routes::add(RouteSpec spec, Handler handler) {
 
 void Routes::add_for_caller(RouteSpec spec, CallersHandler handler) {
   MUST(!spec.help.empty() && !spec.response.empty());
+  MUST(spec.need != Need::login_or_device && (spec.need != Need::administrator || spec.device_filter == nullptr));
   MUST(spec.fields.empty() == spec.example_body.empty());
   const std::string_view path = spec.path;
   insert(path, std::move(spec), std::move(handler));
@@ -79,6 +80,12 @@ bool Routes::is_streamed(const Request& head) const {
   });
 }
 
+bool Routes::is_for_devices(const Request& request) const {
+  Response refusal;
+  const Route* route = find(request, refusal);
+  return route != nullptr && route->spec.admits_device(request);
+}
+
 Task<Response> Routes::handle(const Request& request, Exposure exposure) const {
   Response refusal;
   const Route* route = find(request, refusal);
@@ -99,7 +106,8 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   if (!tells_nothing && !is_own_host(request.header("host").value_or("localhost"), hosts_))
     co_return refuse(
         403, "the Host header is not a known name of this node: use its address, or add the name to --host-names");
-  const auto who = co_await let_in_(request, spec.need);
+  const Need need = spec.need == Need::login && spec.admits_device(request) ? Need::login_or_device : spec.need;
+  const auto who = co_await let_in_(request, need);
   if (!who) co_return who.error();
   const auto is_prefix = [&route](const std::string& prefix) { return route.path.starts_with(prefix); };
   if (spec.method != "GET" && !changeable_.empty() && std::ranges::none_of(changeable_, is_prefix))

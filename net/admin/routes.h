@@ -5,6 +5,7 @@
 //   - a Host that is no name of this node is refused: no page can reach in by pointing its name here (DNS rebinding)
 //   - nobody gets to a handler whom the gate has not let in (gate.h)
 //   - every route but the web console's files has a RouteSpec, which states who may call it and documents it
+//   - a device token is accepted only where the RouteSpec says so
 //   - a path that ends with a slash, but for "/" itself, stands for all below it
 //   - GET answers HEAD, too; another method of a known path is 405 and names what is allowed, an unknown path 404
 // Each group of requests has a file of its own, with a function that adds its routes; admin_api.cc calls them all.
@@ -50,6 +51,7 @@ class Routes {
 
   Task<Response> handle(const Request& request, Exposure exposure = Exposure::everything) const;
   bool is_streamed(const Request& head) const;
+  bool is_for_devices(const Request& request) const;
 
  private:
   struct Route {

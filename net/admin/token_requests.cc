@@ -12,6 +12,9 @@ namespace {
 
 using Json = JsonBody;
 
+// A path instead of a field, which an earlier release would ignore and answer with a full token.
+constexpr std::string_view kDeviceTokensPath = "/api/v1/tokens/device";
+
 std::string tokens_json(const Catalog& catalog, const std::string& secret) {
   const AccessRef access = catalog.schema()->access;
   Json json = Json::object();
@@ -23,6 +26,7 @@ std::string tokens_json(const Catalog& catalog, const std::string& secret) {
     one["name"] = token.name;
     one["role"] = role != nullptr ? Json(role->name) : Json();
     one["created"] = token.created.raw / 1000;
+    one["device"] = token.is_device;
   }
   if (!secret.empty()) json["token"] = secret;
   return dump(json);
@@ -42,6 +46,8 @@ Task<Response> change_tokens(const Request& request, Node& node) {
   if (!token) co_return refuse(token.error());
   if (creates) token->secret = token_secret(node.env().rng.secret(kTokenRandomBytes));
   token->now = node.env().clock.wall();
+  token->is_device = request.path == kDeviceTokensPath;
+  token->active = node.catalog().format();
   EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) {
     return creates ? plan_new_token(schema, entries, *token) : plan_revocation(entries, token->name);
   };
@@ -57,13 +63,19 @@ void add_token_requests(Routes& routes, Node& node) {
   const auto handler = [&node](const Request& request) { return change_tokens(request, node); };
   routes.add(RouteSpec("GET", "/api/v1/tokens", Need::administrator, "Lists the API tokens.")
                  .returns("`passwords` (whether logins are on) and `tokens`, each with `name`, `role` (null if it was "
-                          "dropped) and `created` (milliseconds since 1970)."),
+                          "dropped), `device` and `created` (milliseconds since 1970)."),
              handler);
   routes.add(RouteSpec("POST", "/api/v1/tokens", Need::administrator, "Creates an API token for the whole ring.")
                  .field("name", "string", "Up to 64 letters, digits, underscores, hyphens and dots. Required.")
                  .field("role", "string", "The role whose permissions the token has. Required.")
                  .example(R"({"name": "telegraf", "role": "writer"})")
                  .returns("The same as GET, and `token`: the secret, which cannot be shown again."),
+             handler);
+  routes.add(RouteSpec("POST", kDeviceTokensPath, Need::administrator, "Creates a token that can only add points.")
+                 .field("name", "string", "As for any token. Required.")
+                 .field("role", "string", "The role whose permissions decide where it may write. Required.")
+                 .example(R"({"name": "pump-7", "role": "writer"})")
+                 .returns("The same as POST /api/v1/tokens."),
              handler);
   routes.add(RouteSpec("DELETE", "/api/v1/tokens", Need::administrator, "Revokes an API token.")
                  .field("name", "string", "The token's name. Required.")

@@ -184,12 +184,15 @@ void add_write_requests(Routes& routes, Node& node) {
       write_spec("/write", "Stores line protocol, as InfluxDB 1 does.", "db", as_version_1)
           .parameter("rp", "string", "A retention policy. It counts only if an import has created it.")
           .parameter("u", "string", "A role, instead of the `Authorization` header.")
-          .parameter("p", "string", "Its password, or an API token."),
+          .parameter("p", "string", "Its password, or an API token.")
+          .for_devices(),
       writes);
   routes.add_for_caller(
-      write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2), writes);
-  routes.add_for_caller(write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1),
-                        writes);
+      write_spec("/api/v2/write", "Stores line protocol, as InfluxDB 2 does.", "bucket", as_version_2).for_devices(),
+      writes);
+  routes.add_for_caller(
+      write_spec("/api/v3/write_lp", "Stores line protocol, as InfluxDB 3 does.", "db", as_version_1).for_devices(),
+      writes);
   routes.add_for_caller(
       write_spec(kImportPath, "Stores line protocol with each point's time as its write timestamp.", "db", nullptr)
           .parameter(

@@ -43,6 +43,7 @@ struct Request {
   std::string peer;                // "10.0.0.7:51234"
   bool secure = false;             // it came under TLS
   BodyReader* streamed = nullptr;  // set instead of `body` where the server was asked to stream it
+  bool is_plain_device = false;    // it came from the device subnet without TLS, so only a device token may log in
 
   std::optional<std::string_view> header(std::string_view lower_case_name) const;
   std::optional<std::string> parameter(std::string_view name) const { return form_value(query, name); }

@@ -187,7 +187,9 @@ Task<bool> HttpServer::handle(Connection& connection, RequestParser& parser, boo
   request.secure = connection.stream->tls() != nullptr;
   request.streamed = is_streamed ? &body : nullptr;
   const bool refused = tls_ != nullptr && tls_->refuses(*connection.stream);
-  const Response response = refused ? ask_for_tls(request) : co_await handler_(request);
+  request.is_plain_device =
+      refused && tls_->is_plain_device(*connection.stream) && is_for_devices_ && is_for_devices_(request);
+  const Response response = refused && !request.is_plain_device ? ask_for_tls(request) : co_await handler_(request);
   give_room_back(connection);
   const bool keep_alive = request.keep_alive && !stopping_ && connections_.size() <= kKeptAliveMax && !parser.in_body();
   const Status sent = co_await answer(connection, response, keep_alive, request.method == "HEAD");

@@ -26,6 +26,8 @@ class HttpServer {
                                                   Handler handler, TlsServer* tls = nullptr);  // null: plain alone
   uint16_t port() const { return listener_->port(); }
   void stream_bodies(IsStreamed of) { is_streamed_ = std::move(of); }  // before run()
+  // Before run(). Selects the requests that the device subnet may send without TLS; by default there are none.
+  void admit_devices(std::function<bool(const Request&)> to) { is_for_devices_ = std::move(to); }
   void run();
   void stop();
   Task<void> join() { return tasks_.join(); }
@@ -65,6 +67,7 @@ class HttpServer {
   std::unique_ptr<TcpListener> listener_;
   Handler handler_;
   IsStreamed is_streamed_;
+  std::function<bool(const Request&)> is_for_devices_;
   std::list<Connection> connections_;
   uint64_t requests_ = 0;
   size_t large_bodies_ = 0;

@@ -76,7 +76,7 @@ bool Connection::has_current_login() {
   const SchemaRef schema = catalog.schema();
   Identity& identity = publisher_.writer.identity;
   if (token_.empty() || identity.since == schema->version) return is_current(identity, *schema);
-  auto renewed = log_in_by_token(*schema, *catalog.entries(), token_);
+  auto renewed = log_in_by_token(*schema, *catalog.entries(), token_, AcceptedTokens::any);
   if (!renewed) return false;
   identity = *std::move(renewed);
   return true;
@@ -168,28 +168,32 @@ Task<Result<Reason>> Connection::connect(const Packet& packet) {
 
 Task<Reason> Connection::log_in(const Connect& connect) {
   Node& node = host_.node;
-  if (host_.tls.refuses(*stream_)) {
-    warn("clients on other machines must use TLS");
+  const BytesView secret = connect.password.empty() ? connect.user : connect.password;
+  const bool is_plain_device = host_.tls.is_plain_device(*stream_);
+  if (host_.tls.refuses(*stream_) && !(is_plain_device && looks_like_token(secret))) {
+    warn(is_plain_device ? "only device tokens work without TLS: run `ringlet token create --device`"
+                         : "clients on other machines must use TLS, or a device token from within --device-subnet");
     co_return Reason::not_authorized;
   }
-  if (!node.logins().wanted(*node.catalog().schema())) co_return Reason::success;
+  if (!is_plain_device && !node.logins().wanted(*node.catalog().schema())) co_return Reason::success;
   Identity& identity = publisher_.writer.identity;
   if (const TlsFacts* facts = stream_->tls())
     if (auto certified = node.processor(ShardId{0}).log_in_by_certificate(facts->identity)) {
       identity = *std::move(certified);
       co_return Reason::success;
     }
-  const BytesView secret = connect.password.empty() ? connect.user : connect.password;
   if (secret.empty()) co_return Reason::not_authorized;
   Result<Identity> who;
   if (looks_like_token(secret)) {
     token_ = secret;
-    who = log_in_by_token(*node.catalog().schema(), *node.catalog().entries(), secret);
+    who = log_in_by_token(*node.catalog().schema(), *node.catalog().entries(), secret,
+                          is_plain_device ? AcceptedTokens::device : AcceptedTokens::any);
     if (!who) warn(who.error().detail);
   } else {
     LoginRequest request{std::string(connect.user), std::string(connect.password), publisher_.writer.address};
     who = co_await node.logins().log_in(std::move(request));
   }
+  if (!who && who.error().code == Errc::unauthorized) co_return Reason::not_authorized;
   if (!who) co_return who.error().code == Errc::bad_credentials ? Reason::bad_credentials : Reason::server_busy;
   identity = *std::move(who);
   co_return Reason::success;

@@ -36,9 +36,11 @@ std::unique_ptr<Stream> TlsServer::guard(std::unique_ptr<Stream> accepted) {
 }
 
 bool TlsServer::refuses(const Stream& stream) const {
-  if (!needed_ || stream.tls() != nullptr) return false;
-  const std::string& peer = stream.peer();
-  return !peer.starts_with("127.") && !peer.starts_with("[::1]") && !peer.starts_with("[::ffff:127.");
+  return needed_ && stream.tls() == nullptr && plain_access(stream.peer(), devices_) != PlainAccess::full;
+}
+
+bool TlsServer::is_plain_device(const Stream& stream) const {
+  return refuses(stream) && plain_access(stream.peer(), devices_) == PlainAccess::device_tokens;
 }
 
 static std::string_view host_of(const Stream& stream) {

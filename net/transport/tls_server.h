@@ -20,6 +20,7 @@
 #include "core/env/log.h"
 #include "net/transport/seldom.h"
 #include "net/transport/stream.h"
+#include "net/transport/subnet.h"
 #include "net/transport/tls_channel.h"
 
 namespace ringlet {
@@ -47,6 +48,9 @@ class TlsServer {
   // From now on clients of other machines have to come over TLS. Before the first connection.
   void need() { needed_ = true; }
   bool refuses(const Stream& stream) const;  // a plain connection from another machine, once TLS is needed
+  // The exception that the MQTT and HTTP ports make for a refused connection. Set it before the first one.
+  void set_device_subnet(Subnet subnet) { devices_ = std::move(subnet); }
+  bool is_plain_device(const Stream& stream) const;
 
   // --- its streams' ---
   struct Part {  // of one loop, on its thread
@@ -73,6 +77,7 @@ class TlsServer {
   Seldom tells_{seconds(60)};  // no line for each client that fails
   TlsCounts counts_;
   bool needed_ = false;
+  std::optional<Subnet> devices_;
 };
 
 }  // namespace ringlet

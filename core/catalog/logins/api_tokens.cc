@@ -11,7 +11,8 @@
 namespace ringlet {
 namespace {
 
-constexpr uint8_t kTokenVersion = 1;
+constexpr uint8_t kFullTokenVersion = 1, kDeviceTokenVersion = 2;
+constexpr FormatVersion kDeviceTokenFormat{3};
 constexpr std::string_view kSecretPrefix = "rl_";
 
 Bytes hash_of_secret(std::string_view secret) {
@@ -31,9 +32,22 @@ bool is_token_name(std::string_view name) {
 }
 
 void token_fields(Fields& f, ApiToken& token) {
-  f.version(kTokenVersion);
+  const uint8_t version =
+      f.version(token.is_device ? kDeviceTokenVersion : kFullTokenVersion, kFullTokenVersion, kDeviceTokenVersion);
+  if (f.is_reading()) token.is_device = version != kFullTokenVersion;
   f(token.role, token.created);
   f.exactly(token.hash, sizeof(Sha256Digest));
+}
+
+Status check_token_kind(const ApiToken& token, AcceptedTokens accepted) {
+  if (token.is_device && accepted == AcceptedTokens::full)
+    return fail(Errc::unauthorized,
+                "a device token can only add points: use a password or a full token for this request");
+  if (!token.is_device && accepted == AcceptedTokens::device)
+    return fail(Errc::unauthorized,
+                "only device tokens work without TLS: revoke this token, which was sent unencrypted, and run `ringlet "
+                "token create --device`");
+  return {};
 }
 
 // Only those of new roles: an existing role's missing tokens may have been revoked since the backup.
@@ -42,6 +56,12 @@ void restore_tokens(const EntryRestore& restore) {
   for (ApiToken& token : tokens_in(restore.backup)) {
     const std::string entry = std::string(kTokenEntryPrefix) + token.name;
     if (!restore.new_roles.contains(token.role) || restore.existing.contains(entry)) continue;
+    if (token.is_device && restore.active < kDeviceTokenFormat) {
+      restore.notes.push_back(
+          "the device token " + token.name +
+          " was not restored, because the upgrade is not finalized: run `ringlet ring finalize`, and create it again");
+      continue;
+    }
     token.role = restore.new_roles.at(token.role);
     restore.changes.emplace_back(SetEntry{entry, encode_token(token)});
     ++restored;
@@ -80,6 +100,7 @@ bool looks_like_token(std::string_view text) {
 }
 
 Result<SetEntry> plan_new_token(const Schema& schema, const CatalogEntries& entries, const NewToken& wanted) {
+  if (wanted.is_device) TRY_STATUS(require_format(wanted.active, kDeviceTokenFormat, "a device token"));
   if (!is_token_name(wanted.name))
     return fail(Errc::invalid, "a token's name must be 1 to 64 letters, digits, underscores, hyphens or dots");
   if (!schema.access)
@@ -97,7 +118,8 @@ Result<SetEntry> plan_new_token(const Schema& schema, const CatalogEntries& entr
   if (entries_under(entries, kTokenEntryPrefix).size() >= kApiTokensMax)
     return fail(Errc::invalid,
                 "the ring has " + std::to_string(kApiTokensMax) + " tokens, which is the limit: revoke one");
-  return SetEntry{entry, encode_token({wanted.name, role->id, wanted.now, hash_of_secret(wanted.secret)})};
+  return SetEntry{entry,
+                  encode_token({wanted.name, role->id, wanted.now, hash_of_secret(wanted.secret), wanted.is_device})};
 }
 
 Result<SetEntry> plan_revocation(const CatalogEntries& entries, const std::string& name) {
@@ -107,14 +129,17 @@ Result<SetEntry> plan_revocation(const CatalogEntries& entries, const std::strin
 }
 
 // Comparing hashes may take a varying time: that reveals nothing about a secret.
-Result<Identity> log_in_by_token(const Schema& schema, const CatalogEntries& entries, std::string_view secret) {
+Result<Identity> log_in_by_token(const Schema& schema, const CatalogEntries& entries, std::string_view secret,
+                                 AcceptedTokens accepted) {
   const Bytes hash = hash_of_secret(secret);
   for (auto it = entries.lower_bound(kTokenEntryPrefix);
        it != entries.end() && it->first.starts_with(kTokenEntryPrefix); ++it) {
     if (!it->second.ends_with(hash)) continue;
     const auto token = decode_token({}, it->second);
     const Role* role = token && schema.access ? schema.access->find(token->role) : nullptr;
-    if (role != nullptr && role->login) return Identity{role->id, role->name, schema.version, {}, true};
+    if (role == nullptr || !role->login) continue;
+    TRY_STATUS(check_token_kind(*token, accepted));
+    return Identity{role->id, role->name, schema.version, {}, true};
   }
   return fail(Errc::bad_credentials, "the token is unknown or revoked, or its role cannot log in");
 }

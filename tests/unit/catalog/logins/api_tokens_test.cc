@@ -13,7 +13,38 @@ Schema schema_with_role(RoleId id, bool login) {
   return schema;
 }
 
+Result<SetEntry> device_token(FormatVersion active = kNewestFormat) {
+  return plan_new_token(schema_with_role(RoleId{7}, true), {}, {"t", "writer", "abc", Timestamp{3}, true, active});
+}
+
 TEST_SUITE("api tokens") {
+  TEST_CASE("a device token has a version that release 0.2.0 rejects, and waits for format version 3") {
+    CHECK_EQ(to_hex(*device_token().value().value),
+             "020706ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    CHECK(device_token(FormatVersion{2}).error().detail.contains("finalize"));
+  }
+  TEST_CASE("a token logs in only where its kind is accepted") {
+    const Schema schema = schema_with_role(RoleId{7}, true);
+    const auto device = with_entry({}, device_token().value()).value();
+    const auto both = with_entry(*device, plan_new_token(schema, {}, {"u", "writer", "full"}).value()).value();
+    CHECK(log_in_by_token(schema, *both, "abc").error().code == Errc::unauthorized);
+    CHECK(log_in_by_token(schema, *both, "abc", AcceptedTokens::any));
+    CHECK(log_in_by_token(schema, *both, "abc", AcceptedTokens::device));
+    CHECK(log_in_by_token(schema, *both, "full", AcceptedTokens::any));
+    CHECK(log_in_by_token(schema, *both, "full", AcceptedTokens::device).error().code == Errc::unauthorized);
+  }
+  TEST_CASE("a restore before format version 3 leaves out a device token and says so") {
+    std::vector<CatalogChange> changes;
+    std::vector<std::string> notes;
+    token_entries().restore({*with_entry({}, device_token().value()).value(),
+                             {},
+                             FormatVersion{2},
+                             {{RoleId{7}, RoleId{9}}},
+                             changes,
+                             notes});
+    CHECK(changes.empty());
+    CHECK(notes.at(0).contains("device token t was not restored"));
+  }
   TEST_CASE("a token's bytes are frozen, and hold only the secret's hash") {
     const SetEntry entry =
         plan_new_token(schema_with_role(RoleId{7}, true), {}, {"t", "writer", "abc", Timestamp{3}}).value();
