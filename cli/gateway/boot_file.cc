@@ -14,6 +14,7 @@
 #include "core/os/os_host_probe.h"
 #include "net/admin/network_settings.h"
 #include "net/transport/certificate.h"
+#include "net/transport/tls_context.h"
 
 namespace ringlet::cli {
 namespace {
@@ -48,6 +49,14 @@ Status check_settings(const std::string& text, const std::string& name) {
   TRY_STATUS(check(config, OsHostProbe().read_now().memory_total_bytes));
   TRY(const NodeOptions options, node_options(config));
   return check_role(config);
+}
+
+Status check_own_certificate(const std::string& text) {
+  const auto context = TlsContext::make(TlsContext::Server{{text, text}, {}, TlsContext::PeerCertificate::ignored});
+  if (context) return {};
+  return fail(
+      Errc::invalid,
+      context.error().detail + ": the file needs the gateway's certificate, its chain and its unencrypted key, in PEM");
 }
 
 }  // namespace
@@ -89,6 +98,8 @@ Status take_boot_file(const std::string& path, const std::string& name) {
     TRY_STATUS(check_settings(text, name));
   } else if (name == "admin-password.txt") {
     TRY(text, password_in(text, name));
+  } else if (name == "certificate.pem" && !text.empty()) {
+    TRY_STATUS(check_own_certificate(text));
   } else if (!text.empty() && !read_certificate(text)) {
     return fail(Errc::invalid, "the file contains no PEM certificate");
   }

@@ -6,6 +6,8 @@ import contextlib
 import json
 import os
 import signal
+import socket
+import ssl
 import subprocess
 import sys
 import pathlib
@@ -479,6 +481,44 @@ def settings_by_files():
                 session.execute("ADD IDENTITY 'spiffe://plant/app' TO ROLE app")
             with box.connect(client) as cluster:
                 assert [row.role for row in cluster.connect().execute("LIST ROLES")] == ["app"]
+
+
+@test
+def rsa_certificate():
+    """A client that knows only RSA connects with the owner's certificate.pem; a wrong key changes nothing, and an empty file undoes it"""
+    def split(text):
+        key, mark, rest = text.partition("-----BEGIN CERTIFICATE")
+        return key, mark + rest
+
+    def connect_with_rsa():
+        tls = ssl.create_default_context(cadata=root)
+        tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        tls.set_ciphers("ECDHE-RSA-AES128-GCM-SHA256")
+        with socket.create_connection((box.host, box.http_port), 60) as plain:
+            tls.wrap_socket(plain, server_hostname="press-7").close()
+
+    def boot_with(text):
+        box.cut_power()
+        box.put({"certificate.pem": text})
+        box.start().hear("self-test passed")
+
+    with Folder() as folder:
+        authority = folder / "authority.pem"
+        authority.write_text(certificate_for("plant"))
+        other_key, root = split(authority.read_text())
+        key, own = split(subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "-", "-subj", "/CN=press-7", "-CA", authority,
+                                         "-addext", "subjectAltName=DNS:press-7"], capture_output=True, text=True, check=True).stdout)
+    with Box({"certificate.pem": own + root + key}) as box:
+        box.start().hear("self-test passed")
+        connect_with_rsa()
+        assert not (box.root / "boot/certificate.pem").exists()
+        assert box.shell(". /etc/boot-files; ca_certificate").split() == root.split()
+        boot_with(own + other_key)
+        assert "its unencrypted key" in (box.root / "boot/certificate.pem.refused.txt").read_text()
+        connect_with_rsa()
+        boot_with("")
+        with box.connect() as cluster:
+            cluster.connect()
 
 
 @test
