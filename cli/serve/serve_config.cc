@@ -104,7 +104,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   return {};
 }
 
-static bool is_given(const ServeConfig& config, std::string_view setting) {
+bool is_given(const ServeConfig& config, std::string_view setting) {
   return std::ranges::find(config.given, setting) != config.given.end();
 }
 

@@ -76,4 +76,6 @@ std::vector<std::string> host_names(const ServeConfig& config);  // of --host-na
 
 std::string absolute_path(const std::string& path);  // "" stays ""
 
+bool is_given(const ServeConfig& config, std::string_view setting);  // as a flag or in the file
+
 }  // namespace ringlet::cli

@@ -35,7 +35,8 @@ constexpr Setting kSettings[] = {
     {kReached, "http-port", &C::http_port, "PORT",
      "port for the web console, metrics, line protocol and the admin API"},
     {kReached, "mqtt-port", &C::mqtt_port, "PORT",
-     "port on the --listen address for MQTT publishers, usually 1883; 0 disables it"},
+     "port on the --listen address for MQTT publishers, usually 1883; 0 disables it; without this setting, the console "
+     "can turn it on"},
     {kReached, "peer-port", &C::peer_port, "PORT",
      "port for other nodes of the ring; 0 disables it, so that no node can join"},
     {kReached, "join", &C::join, "HOST:PORT",

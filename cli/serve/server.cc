@@ -16,7 +16,6 @@
 #include "core/membership/ring_keys.h"
 #include "core/node/drain.h"
 #include "net/admin/relay_message.h"
-#include "net/client/node_address.h"
 #include "net/transport/own_hosts.h"
 
 namespace ringlet::cli {
@@ -113,16 +112,15 @@ Task<Status> Server::start_certificates() {
 
 // Connections wait in the backlog until accept_clients(). The CQL port is bound last, because scripts wait for it and then use the other.
 Status Server::bind_ports() {
+  mqtt_ = std::make_unique<MqttListener>(*node_, *machine_.loops().front(), config_, *tls_);
   admin_ = std::make_unique<http::AdminApi>(
       *node_, probe_, node_->service<HealthMonitor>(), [this] { return count_clients(cql_.get()); }, *certificates_,
-      node_->service<DataSets>(), node_->service<Rollups>(), process_);
+      node_->service<DataSets>(), node_->service<Rollups>(), *mqtt_, process_);
   std::vector<std::string> names = own_names();
   for (std::string& name : host_names(config_)) names.push_back(std::move(name));
   admin_->know_hosts(std::move(names));
   const auto remote = is_migrated_ ? http::Exposure::maintenance : http::Exposure::monitoring;
-  if (config_.mqtt_port != 0 && !node_->info().is_witness && !config_.export_only) {
-    TRY(mqtt_, mqtt::MqttServer::open(*node_, *machine_.loops().front(), config_.listen, config_.mqtt_port, *tls_));
-  }
+  TRY_STATUS(mqtt_->bind_configured());
   TRY(http_, HttpListeners::open(*machine_.loops().front(), config_, *admin_, remote, *tls_, machine_.env().log));
   if (node_->info().is_witness) return {};
   TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
@@ -139,6 +137,7 @@ Task<void> Server::let_others_join() {
 }
 
 Task<Status> Server::accept_clients() {
+  co_await mqtt_->run();
   node_->peer_router().add(PeerTag::relay, admin_->relay(), PeerRouter::Fencing::exempt);
   if (cql_) cql_->run();
   node_->ring_keeper().set_serves_clients(true);
@@ -147,18 +146,13 @@ Task<Status> Server::accept_clients() {
   node_->missed_node().on_close(close);
   if (node_->missed_node().is_closed()) close();
   http_->run();
-  if (mqtt_) {
-    mqtt_->run();
-    machine_.env().log.info("mqtt",
-                            "listening for MQTT publishers on " + join_host_port(config_.listen, mqtt_->port()));
-  }
   co_return Status{};
 }
 
 Task<void> Server::drain_clients() {
   if (cql_ && !node_->is_alone()) co_await cql_->announce_shutdown();
   co_await drain(*node_, cql_ && cql_->connections() > 0);
-  if (mqtt_) co_await mqtt_->stop();
+  co_await mqtt_->stop();
   admin_->stop();
   http_->stop();
 }

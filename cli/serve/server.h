@@ -6,10 +6,10 @@
 
 #include "cli/serve/http_listeners.h"
 #include "cli/serve/machine_peer_port.h"
+#include "cli/serve/mqtt_listener.h"
 #include "cli/serve/serve_config.h"
 #include "core/os/os_host_probe.h"
 #include "net/cql/server.h"
-#include "net/mqtt/mqtt_server.h"
 
 namespace ringlet::cli {
 
@@ -49,8 +49,8 @@ class Server {
   std::unique_ptr<CqlServer> cql_;  // null on a witness
   std::unique_ptr<http::AdminApi> admin_;
   std::unique_ptr<HttpListeners> http_;
-  std::unique_ptr<mqtt::MqttServer> mqtt_;  // null without --mqtt-port
-  TaskGroup closing_cql_;                   // while the node keeps running
+  std::unique_ptr<MqttListener> mqtt_;
+  TaskGroup closing_cql_;  // while the node keeps running
 };
 
 }  // namespace ringlet::cli

@@ -29,7 +29,8 @@
 namespace ringlet::http {
 
 AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, ProcessControl process)
+                   CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, MqttSwitch& mqtt,
+                   ProcessControl process)
     : reporter_(node, probe, health, rollups, std::move(cql)),
       gate_(node),
       commands_(reporter_, data_sets),
@@ -46,6 +47,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_query_requests(routes_, node);
   add_trace_requests(routes_, node);
   routes_.begin_section("Line protocol and MQTT");
+  add_mqtt_listener_requests(routes_, mqtt);
   add_write_requests(routes_, node);
   add_influx_startup_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());

@@ -8,6 +8,7 @@
 #include "core/features/health/health_monitor.h"
 #include "net/admin/file_commands.h"
 #include "net/admin/gate.h"
+#include "net/admin/mqtt_listener_requests.h"
 #include "net/admin/node_report.h"
 #include "net/admin/relay.h"
 #include "net/admin/restart_requests.h"
@@ -21,7 +22,8 @@ class AdminApi {
  public:
   // Everything outlives it. On shard 0's executor, as is all below.
   AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter::CqlCounter cql,
-           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, ProcessControl process);
+           CertificateKeeper& certificates, DataSets& data_sets, Rollups& rollups, MqttSwitch& mqtt,
+           ProcessControl process);
 
   void know_hosts(std::vector<std::string> names) { routes_.know_hosts(std::move(names)); }
   Task<Response> handle(const Request& request, Exposure exposure) const { return routes_.handle(request, exposure); }

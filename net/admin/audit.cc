@@ -54,6 +54,7 @@ constexpr Words kWords[] = {{"POST", "/api/v1/snapshots", "take a snapshot"},
                             {"DELETE", "/api/v1/tokens", "revoke the API token"},
                             {"POST", "/api/v1/mqtt", "add an MQTT rule"},
                             {"POST", "/api/v1/mqtt/change", "change an MQTT rule"},
+                            {"POST", "/api/v1/mqtt/listener", "change the MQTT listener"},
                             {"DELETE", "/api/v1/mqtt", "remove an MQTT rule"},
                             {"POST", "/api/v1/uplinks", "add the uplink"},
                             {"DELETE", "/api/v1/uplinks", "remove the uplink"}};

@@ -13,9 +13,7 @@ MqttServer::MqttServer(Node& node, LoopExecutor& loop, std::unique_ptr<TcpListen
     : loop_(loop),
       listener_(std::move(listener)),
       connections_max_(std::min(node.info().memory_bytes / kMemoryBytesPerConnection, kMqttConnectionsMax)),
-      host_{node, node.service<ingest::Ingest>(), node.service<ingest::MqttIngest>(), tls} {
-  host_.messages.listener().port = port();
-}
+      host_{node, node.service<ingest::Ingest>(), node.service<ingest::MqttIngest>(), tls} {}
 
 Result<std::unique_ptr<MqttServer>> MqttServer::open(Node& node, LoopExecutor& loop, const std::string& host,
                                                      uint16_t port, TlsServer& tls) {
@@ -24,12 +22,14 @@ Result<std::unique_ptr<MqttServer>> MqttServer::open(Node& node, LoopExecutor& l
 }
 
 void MqttServer::run() {
+  host_.messages.listener().port = port();
   tasks_.spawn(accept_connections());
   tasks_.spawn(check_deadlines());
 }
 
 Task<void> MqttServer::stop() {
   stopping_ = true;
+  host_.messages.listener().port.reset();
   listener_->stop();
   stopped_.notify_all();
   for (Connection& connection : connections_) connection.end(Reason::shutting_down);
