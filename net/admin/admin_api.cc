@@ -10,6 +10,7 @@
 #include "net/admin/influx_startup_requests.h"
 #include "net/admin/job_requests.h"
 #include "net/admin/log_requests.h"
+#include "net/admin/mqtt_preview_requests.h"
 #include "net/admin/mqtt_requests.h"
 #include "net/admin/query_requests.h"
 #include "net/admin/reference_requests.h"
@@ -50,6 +51,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_mqtt_listener_requests(routes_, mqtt);
   add_write_requests(routes_, node);
   add_influx_startup_requests(routes_, node);
+  add_mqtt_preview_requests(routes_, node);
   add_mqtt_requests(routes_, node.service<ingest::MqttIngest>());
   add_rejection_requests(routes_, node.service<ingest::Ingest>().kept_rejections(), node.service<ingest::MqttIngest>());
   routes_.begin_section("Monitoring");

@@ -177,7 +177,8 @@ std::string details_of(const std::string& body) {
 
 std::string audit_text(const Request& request, const Identity& who, const Response& response) {
   if (std::ranges::find(kUntold, request.path) != std::end(kUntold)) return "";
-  if (request.path.ends_with("/ring/lock")) return "";  // it is renewed every few seconds
+  if (request.path == "/api/v1/mqtt/preview") return "";  // it changes nothing, and its body has values
+  if (request.path.ends_with("/ring/lock")) return "";    // it is renewed every few seconds
   if (request.path.starts_with(kRelayPrefix) && request.path.ends_with("/firmware/update")) return "";
   std::string text = who.name + " from " + host_of(request.peer) + ": " + what_of(request) +
                      (request.query.empty() ? "" : " " + request.query) + details_of(request.body);

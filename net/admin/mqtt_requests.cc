@@ -45,7 +45,9 @@ Result<std::optional<int64_t>> choice_of(const Json& json, const char* member, C
 
 constexpr const char* kChangePath = "/api/v1/mqtt/change";
 
-Result<ingest::RuleChange> change_in(const std::string& body) {
+}  // namespace
+
+Result<ingest::RuleChange> parse_rule_change(const std::string& body) {
   TRY(const Json json, parse_body(body));
   ingest::RuleChange change;
   using Text = std::pair<const char*, std::string*>;
@@ -64,6 +66,8 @@ Result<ingest::RuleChange> change_in(const std::string& body) {
   if (level) change.level = static_cast<Consistency>(*level);
   return change;
 }
+
+namespace {
 
 void add_counts(const ingest::MessageCounts& counts, Json& json) {
   json["stored"] = counts.stored;
@@ -100,7 +104,7 @@ std::string rules_json(ingest::MqttIngest& mqtt, std::optional<bool> created) {
 }
 
 Task<Response> change_rules(const Request& request, const Identity& who, ingest::MqttIngest& mqtt) {
-  auto wanted = change_in(request.body);
+  auto wanted = parse_rule_change(request.body);
   if (!wanted) co_return refuse(wanted.error());
   std::optional<bool> created;
   if (request.method == "POST") {

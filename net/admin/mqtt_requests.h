@@ -6,6 +6,8 @@
 
 namespace ringlet::http {
 
+Result<ingest::RuleChange> parse_rule_change(const std::string& body);
+
 void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt);  // which outlives every request
 
 }  // namespace ringlet::http
