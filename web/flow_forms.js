@@ -1,18 +1,23 @@
-// The forms that add a roll-up or an uplink.
+// The forms that add a roll-up, and add or edit an uplink.
 import { h, notice, say } from "./elements.js";
 import { checkField, form, selectField, sideBySide, textField } from "./form.js";
 import { ask } from "./node.js";
 import { schema } from "./schema.js";
 
-/** @typedef {import("./readings.js").Table} Table */
+/**
+ * @typedef {import("./readings.js").Table} Table
+ * @typedef {{ keyspace: string, table: string }} TableName
+ * @typedef {{ name: string, to: { host: string, port: number }[], tables: TableName[], tls: boolean, adds_columns: boolean, append_only: boolean }} Uplink
+ */
 
 /** @returns {Promise<Table[]>} telemetry comes last */
 async function userTables() {
-  const all = [...(await schema()).values()].filter(({ keyspace }) => !keyspace.startsWith("system"));
+  const isChangeLog = (/** @type {Table} */ { table, columns }) => table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc"));
+  const all = [...(await schema()).values()].filter((table) => !table.keyspace.startsWith("system") && !isChangeLog(table));
   return all.sort((a, b) => Number(a.keyspace === "telemetry") - Number(b.keyspace === "telemetry"));
 }
 
-/** @param {Table} table */
+/** @param {TableName} table */
 const nameOf = ({ keyspace, table }) => `${keyspace}.${table}`;
 
 export async function addRollup() {
@@ -31,38 +36,63 @@ export async function addRollup() {
   });
 }
 
-export async function addUplink() {
-  const tables = (await userTables()).map((table) => ({ table, ...checkField(say(nameOf(table))) }));
-  const name = textField("Name", { required: true, value: "central" }),
-    host = textField("Host of the target", { required: true, placeholder: "db.example.com" }),
-    port = textField("Port", { type: "number", min: 1, max: 65535, value: 9042, required: true }),
-    user = textField("Role at the target"),
-    password = textField("Password", { type: "password", autocomplete: "new-password" }),
-    tls = checkField("Use TLS", true),
-    authority = textField("CA certificate", { type: "file" }, "The target's ca.pem. Not needed if a public CA signed its certificate."),
-    create = checkField("Create missing tables and columns at the target", true),
-    appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days"),
-    copy = checkField("Also send the rows that are already stored", true);
-  tls.control.addEventListener("change", () => (authority.element.hidden = !tls.control.checked));
-  const list = h("fieldset", { class: "marks tables" }, h("legend", {}, "Tables"), tables.map((one) => one.element));
-  form("Add an uplink", [name, sideBySide(host, port), sideBySide(user, password), tls, authority, list, create, copy, appendOnly], "Add uplink", async () => {
-    const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => ({ keyspace: table.keyspace, table: table.table }));
+/** The node's advice names a flag of the command line. @param {string} trouble */
+export const uplinkAdvice = (trouble) => trouble.replace(/( \([^()]*--to-ca[^()]*\)|; or name the target's CA with --to-ca)/g, " (press Edit, and choose the target's CA certificate)");
+
+/** @param {Uplink} [uplink] */
+function connectionFields(uplink) {
+  const placeholder = uplink && "Unchanged";
+  const host = textField("Host of the target", { required: true, placeholder: "db.example.com", value: uplink?.to[0].host }),
+    port = textField("Port", { type: "number", min: 1, max: 65535, value: uplink?.to[0].port ?? 9042, required: true }),
+    user = textField("Role at the target", { placeholder }),
+    password = textField("Password", { type: "password", autocomplete: "new-password", placeholder }),
+    tls = checkField("Use TLS", uplink?.tls ?? true),
+    authority = textField("CA certificate", { type: "file" }, `The target's ca.pem. ${uplink ? "Without a file it stays unchanged." : "Not needed if a public CA signed its certificate."}`);
+  const showAuthority = () => (authority.element.hidden = !tls.control.checked);
+  tls.control.addEventListener("change", showAuthority);
+  showAuthority();
+  return {
+    parts: [sideBySide(host, port), sideBySide(user, password), tls, authority],
+    settings: async () => ({
+      to: [{ host: host.value(), port: Number(port.value()) }, ...(uplink?.to.slice(1) ?? [])],
+      user: user.value() || undefined,
+      password: password.value() || undefined,
+      tls: tls.control.checked,
+      ...(tls.control.checked ? { authority: await authority.control.files?.[0]?.text() } : { authority: "", certificate: "", key: "" }),
+    }),
+  };
+}
+
+/** @param {Uplink} [uplink] the one to edit; its tables keep their filters and their names at the target */
+export async function uplinkForm(uplink) {
+  const sent = uplink?.tables ?? [],
+    others = (await userTables()).filter((table) => !sent.some((one) => nameOf(one) === nameOf(table))).map(({ keyspace, table }) => ({ keyspace, table })),
+    tables = [...sent, ...others].map((table) => ({ table, ...checkField(say(nameOf(table)), sent.includes(table)) }));
+  const name = textField("Name", { required: true, value: uplink?.name ?? "central" }),
+    connection = connectionFields(uplink),
+    create = checkField("Create missing tables and columns at the target", uplink?.adds_columns ?? true),
+    appendOnly = checkField("Nobody deletes these rows, so let them wait for longer than 10 days", uplink?.append_only),
+    copy = checkField("Also send the rows that are already stored", !uplink),
+    loss = h("p", { class: "warned", role: "status", hidden: true }, "The waiting rows of a table that you remove are never sent.");
+  const onchange = () => (loss.hidden = tables.slice(0, sent.length).every(({ control }) => control.checked));
+  const list = h("fieldset", { class: "marks tables", onchange }, h("legend", {}, "Tables"), tables.map((one) => one.element));
+  const parts = [!uplink && name, ...connection.parts, list, loss, create, copy, appendOnly];
+  form(uplink ? ["Edit ", say(uplink.name)] : "Add an uplink", parts, uplink ? "Save" : "Add uplink", async () => {
+    const chosen = tables.filter(({ control }) => control.checked).map(({ table }) => table);
     if (chosen.length === 0) throw new Error("Choose at least one table.");
-    /** @type {{ settings_differ: boolean, checks: { table: string, result: string, detail: string }[] }} */
+    /** @type {{ settings_differ?: boolean, checks: { table: string, result: string, detail: string }[] }} */
     const { settings_differ, checks } = await ask("/api/v1/uplinks", {
       name: name.value(),
-      to: [{ host: host.value(), port: Number(port.value()) }],
-      tables: chosen,
-      user: user.value(),
-      password: password.value(),
-      tls: tls.control.checked,
-      authority: tls.control.checked ? await authority.control.files?.[0]?.text() : undefined,
+      change: Boolean(uplink),
+      ...(await connection.settings()),
+      tables: JSON.stringify(chosen) === JSON.stringify(sent) ? undefined : chosen,
       create_tables: create.control.checked,
       append_only: appendOnly.control.checked,
     });
-    if (settings_differ) throw new Error(`An uplink named ${name.value()} exists with other settings. Choose another name, or remove it first.`);
+    if (settings_differ) throw new Error(`An uplink named ${name.value()} exists with other settings. Choose another name, or edit that uplink.`);
     if (copy.control.checked) await ask("/api/v1/uplinks", { name: name.value(), copy: true });
-    const failed = checks.find(({ result }) => result !== "ok" && result !== "created");
-    notice(failed ? `Uplink added, but ${failed.table} cannot be sent yet: ${failed.detail || failed.result}` : "Uplink added. The target has all its tables.");
+    const failed = checks.find(({ result }) => result !== "ok" && result !== "created"),
+      done = uplink ? "Uplink saved" : "Uplink added";
+    notice(failed ? `${done}, but ${failed.table} cannot be sent yet: ${uplinkAdvice(failed.detail || failed.result)}` : `${done}. The target has all its tables.`);
   });
 }

@@ -1,15 +1,21 @@
 // Flows: how readings come in, are condensed by roll-ups, and go on through uplinks.
-import { h, heading } from "./elements.js";
+import { h, heading, icon, link } from "./elements.js";
 import { lineProtocolPart, mqttPart } from "./inputs.js";
 import { rollupsPart } from "./rollups.js";
 import { forgetSchema } from "./schema.js";
 import { uplinksPart } from "./uplinks.js";
 
-export async function flowsView() {
+/** @param {string} path "mqtt" or "line" shows only that way in */
+export async function flowsView(path) {
   forgetSchema(); // the forms offer tables that writers may have created since
-  const parts = await Promise.all([lineProtocolPart(), mqttPart(), rollupsPart(), uplinksPart()]);
+  const only = path === "mqtt" ? mqttPart : path === "line" ? lineProtocolPart : null;
+  const parts = await Promise.all((only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart]).map((make) => make()));
+  const steps = path === "mqtt" ? "Turn the listener on, add a rule, and publish." : "Send a point to this node.";
+  const top = only
+    ? [link("flows", { class: "crumb" }, icon("back"), "Flows"), heading("Connect a device", [steps, " Its readings then appear under ", link("tables", {}, "Tables"), "."])]
+    : heading("Flows", "Where rows come from, and where they go.");
   return {
-    element: h("div", {}, heading("Flows", "Where rows come from, and where they go."), parts.map((part) => part.element)),
+    element: h("div", {}, top, parts.map((part) => part.element)),
     tick: () => parts.forEach((part) => part.tick()),
     refresh: true,
   };

@@ -10,7 +10,7 @@ import { button, h, say } from "./elements.js";
 let fieldsMade = 0;
 
 /**
- * @template {HTMLInputElement | HTMLSelectElement} Control
+ * @template {HTMLInputElement | HTMLSelectElement | HTMLTextAreaElement} Control
  * @param {string} label
  * @param {Control} control
  * @param {string} hint
@@ -28,6 +28,12 @@ function labelled(label, control, hint) {
  */
 export const textField = (label, attributes = {}, hint = "") =>
   labelled(label, h("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes }), hint);
+
+/**
+ * @param {string} label
+ * @param {Attributes} attributes
+ */
+export const areaField = (label, attributes) => labelled(label, h("textarea", { rows: 3, autocapitalize: "off", spellcheck: "false", ...attributes }), "");
 
 /**
  * @param {string} label

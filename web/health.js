@@ -34,6 +34,8 @@ const toManual = (found, attributes) => found.manual && link("manual/" + found.m
 const toRing = { go: "#/ring", label: "Replace or remove the node" },
   actions = { nodes_silent: toRing, data_unavailable: toRing };
 
+const wayIn = (action, about) => h("li", {}, action, h("small", {}, about));
+
 function words(found, isEmpty, address) {
   const action = found?.action || (mayManage() && actions[found?.code]);
   if (found)
@@ -47,14 +49,15 @@ function words(found, isEmpty, address) {
   if (isEmpty)
     return [
       h("h1", {}, "Ready for your first table."),
-      h("p", { class: "lead" }, "Connect any Cassandra driver to ", say(address), `, port ${live.health.cql_port}.${mayCreate() ? " Or start here:" : ""}`),
       h(
-        "div",
-        { class: "actions below" },
-        mayCreate() && button("Upload a CSV file…", upload, "main"),
-        mayCreate() && link("query/first", { class: "button" }, "Create a table"),
-        link("manual/tutorial", { class: "button" }, "Read the tutorial"),
+        "ul",
+        { class: "ways" },
+        wayIn(link("flows/mqtt", {}, "Connect by MQTT"), "Tasmota, Zigbee2MQTT, ESPHome or a broker"),
+        wayIn(link("flows/line", {}, "Send line protocol"), "Telegraf, Home Assistant or an InfluxDB client"),
+        mayCreate() && wayIn(button("Upload a CSV file…", upload, "link"), "Readings that you already have"),
+        wayIn(link("manual/connect", {}, "Use a Cassandra driver"), say(`${address}, port ${live.health.cql_port}`)),
       ),
+      h("div", { class: "actions below" }, mayCreate() && link("query/first", { class: "button" }, "Create a table"), link("manual/tutorial", { class: "button" }, "Read the tutorial")),
     ];
   return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
 }

@@ -1,11 +1,14 @@
 // The ways in for sensors: the address for line protocol, and the MQTT rules with the messages that could not be stored.
 import { dialog } from "./dialog.js";
-import { button, h, link, notice, prose, say } from "./elements.js";
-import { checkField, confirmRemoval, copyable, form, section, selectField, sideBySide, textField } from "./form.js";
+import { button, h, link, prose, say } from "./elements.js";
+import { confirmRemoval, copyable, form, section } from "./form.js";
+import { listenerSwitch, reachOf, readListener } from "./listener.js";
 import { ask, live, mayManage } from "./node.js";
+import { ruleForm } from "./rule_form.js";
+import { deviceTokenButton } from "./tokens.js";
 import { many, number, when } from "./words.js";
 
-/** @typedef {{ filter: string, keyspace: string, table: string | null, stored: number, rejected: number, stores_objects_as_text: boolean }} Rule */
+/** @typedef {import("./rule_form.js").Settings & { stored: number, rejected: number, stores_objects_as_text: boolean }} Rule */
 
 const path = "/api/v1/mqtt",
   askEvery = 3; // seconds
@@ -14,22 +17,9 @@ export function lineProtocolPart() {
   const flags = (location.protocol === "https:" ? " --cacert ca.pem" : "") + (/** @type {{ state?: string }} */ (live.me).state === "open" ? "" : " -H 'Authorization: Token TOKEN'");
   const about = "Telegraf and InfluxDB clients write to this address. Each measurement becomes a table.";
   const command = `curl${flags} '${location.origin}/write?db=plant' --data-binary 'boiler,site=a temp=71.5'`;
-  const element = section("Line protocol", about, link("manual/line-protocol", { class: "button" }, "Read more"), copyable(command, "Copy the example"));
+  const actions = [deviceTokenButton(), link("manual/line-protocol", { class: "button" }, "Read more")];
+  const element = section("Line protocol", about, actions, copyable(command, "Copy the example"));
   return { element, tick() {} };
-}
-
-function addRule() {
-  const filter = textField("Topic filter", { required: true, placeholder: "plant/{site}/{sensor}" }, "A level in braces becomes a key column. + and # match without one."),
-    keyspace = textField("Keyspace", { required: true, value: "plant" }),
-    table = textField("Table", { required: true, value: "readings" }),
-    payload = selectField("Payload", [["auto", "A number or a JSON object"], ["line", "Line protocol, with a table for each measurement"]]),
-    flatten = checkField("Give each value in nested JSON its own column", true);
-  payload.control.addEventListener("change", () => (table.control.disabled = flatten.control.disabled = payload.value() === "line"));
-  form("Add an MQTT rule", [filter, payload, flatten, sideBySide(keyspace, table), h("p", { class: "quiet" }, "A missing keyspace or table is created.")], "Add rule", async () => {
-    const target = table.control.disabled ? {} : { table: table.value(), flatten: flatten.control.checked };
-    const { created } = await ask(path, { filter: filter.value(), keyspace: keyspace.value(), ...target });
-    notice(created ? `Rule added, and ${keyspace.value()}.${table.value()} created.` : "Rule added.");
-  });
 }
 
 async function showRejected() {
@@ -42,7 +32,8 @@ async function showRejected() {
 }
 
 /** @param {Rule} rule */
-function ruleRow({ filter, keyspace, table, stored, rejected, stores_objects_as_text }) {
+function ruleRow(rule) {
+  const { filter, keyspace, table, stored, rejected, stores_objects_as_text } = rule;
   const about = "This rule stores nested objects as text. From now on, each value in them gets its own column, which can be charted.";
   const flatten = () => form(["Flatten ", say(filter), "?"], [h("p", {}, about)], "Flatten", () => ask(`${path}/change`, { filter, flatten: true }));
   const remove = () => confirmRemoval(filter, "Messages to these topics are no longer stored. The table stays.", () => ask(path, { filter }, "DELETE"));
@@ -51,20 +42,31 @@ function ruleRow({ filter, keyspace, table, stored, rejected, stores_objects_as_
     "li",
     {},
     h("div", {}, h("h3", {}, say(filter)), h("p", { class: "quiet" }, "Into ", target, `. ${number(stored)} stored and ${number(rejected)} rejected since this node started.`)),
-    h("div", { class: "actions" }, mayManage() && stores_objects_as_text && button("Flatten nested JSON…", flatten), mayManage() && button("Remove…", remove, "plain")),
+    mayManage() &&
+      h(
+        "div",
+        { class: "actions" },
+        stores_objects_as_text && button("Flatten nested JSON…", flatten),
+        deviceTokenButton(keyspace, "plain"),
+        button("Edit…", () => ruleForm(rule), "plain"),
+        button("Remove…", remove, "plain"),
+      ),
   );
 }
 
 export async function mqttPart() {
-  const about = h("span", {}),
+  const listener = await readListener(),
+    about = h("span", {}),
     list = h("ul", { class: "rows" }),
     inspect = button("", showRejected, "link");
-  const element = section("MQTT", about, mayManage() && button("Add a rule…", addRule), list, inspect);
+  const actions = [listenerSwitch(listener), mayManage() && button("Add a rule…", () => ruleForm()), link("manual/devices", { class: "button" }, "Recipes")];
+  const element = section("MQTT", about, actions, list, inspect);
   let ticks = 0;
   async function show() {
     /** @type {{ port: number | null, connections: number, rejected: number, skipped_members: number, rules: Rule[] }} */
     const { port, connections, rejected, skipped_members, rules } = await ask(path);
-    const state = port === null ? "The listener is off. Start the node with `--mqtt-port 1883`, or set `mqtt-port` in a gateway's `ringlet.toml`." : `Port ${port} has ${many(connections, "connection")}.`;
+    const why = listener.trouble || listener.fixed;
+    const state = port === null ? `The listener is off${why && `: ${why}`}.` : `Port ${port} has ${many(connections, "connection")}. ${reachOf(listener)}`;
     about.replaceChildren(...prose(`A rule stores the messages of some topics in a table. ${state}`));
     list.replaceChildren(...rules.map(ruleRow));
     inspect.hidden = rejected + skipped_members === 0 || !mayManage();

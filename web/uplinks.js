@@ -1,6 +1,6 @@
 // Where the ring's rows flow on to, and how far each uplink is.
 import { button, h, prose, say } from "./elements.js";
-import { addUplink } from "./flow_forms.js";
+import { uplinkAdvice, uplinkForm } from "./flow_forms.js";
 import { ask, mayManage } from "./node.js";
 import { confirmRemoval, section } from "./form.js";
 import { bytes, many, when } from "./words.js";
@@ -24,7 +24,7 @@ const remove = (u) =>
 export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
   const ringNote = h("p", { class: "quiet" }, "Until the upgrade is finalized, an uplink sends only the rows of its own node. Add it on every node.");
-  const part = section("Uplinks", "An uplink forwards writes to a central cluster, and stores them while the link is down.", mayManage() && button("Add an uplink…", addUplink), list, ringNote);
+  const part = section("Uplinks", "An uplink forwards writes to a central cluster, and stores them while the link is down.", mayManage() && button("Add an uplink…", () => uplinkForm()), list, ringNote);
   let ticks = 0;
   const change = (u, what) => async () => {
     await ask("/api/v1/uplinks", { name: u.name, ...what });
@@ -41,7 +41,7 @@ export async function uplinksPart() {
         {},
         h("h3", {}, say(`${u.name}: ${u.state}`)),
         h("p", { class: "quiet" }, say(`${u.tables.map((t) => `${t.keyspace}.${t.table}`).join(", ")} to ${u.to[0].host}. ${many(u.sent_rows, "row")} sent since the node started; ${waiting(u)}.`)),
-        u.trouble && h("p", { class: "failed" }, prose(u.trouble)),
+        u.trouble && h("p", { class: "failed" }, prose(uplinkAdvice(u.trouble))),
         lost && h("p", { class: "failed" }, lost),
         silent.length > 0 && h("p", { class: "quiet" }, say(`Not counted, because they did not respond: ${silent.join(", ")}.`)),
       ),
@@ -50,6 +50,7 @@ export async function uplinksPart() {
         { class: "actions" },
         mayManage() && u.failing_rows > 0 && button(`Give up ${many(u.failing_rows, "failing row")}`, change(u, { skip: true }), "plain"),
         mayManage() && lost && button("Acknowledge", change(u, { noted: true })),
+        mayManage() && button("Edit…", () => uplinkForm(u), u.trouble ? "" : "plain"),
         mayManage() && (u.state === "paused" ? button("Resume", change(u, { paused: false })) : button("Pause", change(u, { paused: true }), "plain")),
         mayManage() && button("Remove…", () => remove(u), "plain"),
       ),

@@ -71,6 +71,28 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     same([restored.stderr, await count("plant.readings", central.url)], ["", 40]);
   }));
 
+test("An uplink that lacks its target's CA is repaired with Edit, and keeps its backlog, its filter and the name of its table", () =>
+  withNodes(async ({ folder, start }) => {
+    const [node, central] = await Promise.all([start(), start("127.0.0.2")]);
+    await createReadings(node.url);
+    await query("CREATE TABLE plant.events (id int PRIMARY KEY) WITH cdc = true", {}, node.url);
+    await createKeyspace("plant", central.url);
+    const tables = [{ keyspace: "plant", table: "readings", to_table: "north", where: "sensor = 's1'" }];
+    await call(node.url, "/api/v1/uplinks", { name: "central", to: [{ host: "127.0.0.2", port: central.cqlPort }], tables, tls: true, create_tables: true });
+    await query("INSERT INTO plant.readings (sensor, ts, value) VALUES (?, '2025-01-02', 3)", { values_list: [["s1"], ["s2"]] }, node.url);
+    const page = await open(node.url + "/#/flows");
+    await page.getByText("press Edit, and choose the target's CA certificate").waitFor();
+    await press(page, "Edit…");
+    await page.getByLabel("CA certificate").setInputFiles(join(folder, "127.0.0.2/certs/ca.pem"));
+    same(await page.getByLabel("plant.events_cdc_log").count(), 0);
+    await page.getByLabel("plant.events").check();
+    await inspect(page, "uplink-edit");
+    await submit(page, "Save");
+    await until("the waiting row reaches the target", async () => (await count("plant.north", central.url)) === 1);
+    const [uplink] = (await call(node.url, "/api/v1/uplinks")).uplinks;
+    same(uplink.tables.map(({ to_table, where }) => [to_table, where]).sort(), [["events", ""], ["north", "sensor = 's1'"]]);
+  }));
+
 test("Nodes are invited with replicas of every row, and a dead one is removed only after its loss of rows was accepted", () =>
   withNodes(async ({ start }) => {
     const { url } = await start();

@@ -1,16 +1,18 @@
 // A sensor is connected from the console: a token, line protocol, and an MQTT rule.
+import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
+import { join } from "node:path";
 import { open, same, test } from "./browser.mjs";
 import { call, freePort, inspect, until, withNodes } from "./nodes.mjs";
 
 // Publishes over MQTT 3.1.1 at QoS 1, and waits for the acknowledgement.
-function publish(port, topic, payload) {
+function publish(port, topic, payload, token) {
   const text = (value) => Buffer.concat([Buffer.of(0, Buffer.byteLength(value)), Buffer.from(value)]);
   const packet = (type, ...parts) => Buffer.concat([Buffer.of(type, Buffer.concat(parts).length), ...parts]);
   return new Promise((done, failed) => {
     const socket = connect(port, "127.0.0.1").setTimeout(15000, () => socket.destroy());
     let received = 0;
-    socket.write(Buffer.concat([packet(0x10, text("MQTT"), Buffer.of(4, 2, 0, 60), text("test")), packet(0x32, text(topic), Buffer.of(0, 1), Buffer.from(payload))]));
+    socket.write(Buffer.concat([packet(0x10, text("MQTT"), Buffer.of(4, token ? 0x82 : 2, 0, 60), text("test"), ...(token ? [text(token)] : [])), packet(0x32, text(topic), Buffer.of(0, 1), Buffer.from(payload))]));
     socket.on("data", (bytes) => (received += bytes.length) >= 8 && socket.end());
     socket.on("error", failed).on("close", () => (received >= 8 ? done() : failed(new Error(`${topic} was not acknowledged`))));
   });
@@ -67,4 +69,60 @@ test("An MQTT rule from the form stores messages and shows rejected ones; a toke
     await page.goto(`${url}/#/tables/${encodeURIComponent('["plant","boiler"]')}`);
     await page.getByRole("link", { name: "site=a" }).click();
     await page.locator(".line-keys button", { hasText: "temp64.25" }).waitFor();
+  }));
+
+test("From the first page, a device gets a listener, a previewed and edited rule and a token that cannot read, and its reading is charted", () =>
+  withNodes(async ({ folder, start }) => {
+    writeFileSync(join(folder, "password"), "four words are good", { mode: 0o600 });
+    const { url } = await start("127.0.0.1", ["--admin-password-file", join(folder, "password")]),
+      page = await open(url + "/"),
+      port = await freePort(),
+      message = '{"Time": "2025-07-01T12:00:00", "ENERGY": {"Power": 40}, "<b>": "<i>"}';
+    const press = (name) => page.getByRole("button", { name, exact: true }).click();
+    await page.getByLabel("Name").fill("admin");
+    await page.getByLabel("Password", { exact: true }).fill("four words are good");
+    await press("Log in");
+    await page.locator(".ways").waitFor();
+    same(await page.locator(".ways :is(a, button)").allTextContents(), ["Connect by MQTT", "Send line protocol", "Upload a CSV file…", "Use a Cassandra driver"]);
+    await inspect(page, "first-page");
+    await page.getByRole("link", { name: "Connect by MQTT" }).click();
+    await press("Turn on…");
+    await page.getByLabel("Port").fill(String(port));
+    await press("Turn on");
+    await page.getByText(`Port ${port} has 0 connections.`).waitFor();
+
+    await press("Add a rule…");
+    await page.getByLabel("Topic filter").fill("tele/{device}/SENSOR");
+    await page.getByLabel("Keyspace").fill("Home");
+    await page.getByLabel("Sample message").fill(message);
+    await press("Preview");
+    await page.getByRole("row", { name: "ENERGY_Power double new 40.0" }).waitFor();
+    await page.getByRole("row", { name: '<b> text new "<i>"' }).waitFor();
+    await inspect(page, "rule");
+    await press("Add rule");
+    await page.setViewportSize({ width: 390, height: 844 });
+    await press("Edit…");
+    await page.getByLabel("JSON member with the time").fill("Time");
+    await page.getByLabel("Time zone").fill("Europe/Berlin");
+    await page.getByLabel("Sample message").fill(message);
+    await press("Preview");
+    await page.getByRole("row", { name: /^time timestamp "2025-07-01 10:00:00/ }).waitFor();
+    await inspect(page, "rule-phone");
+    await press("Save");
+    await page.getByText("Rule saved.").waitFor();
+    await page.setViewportSize({ width: 1280, height: 800 });
+
+    await press("Add a device token…");
+    await page.getByLabel("Name").fill("plug");
+    await press("Add token");
+    const token = await page.getByRole("dialog").locator("pre").textContent();
+    await inspect(page, "device-token");
+    await page.keyboard.press("Escape");
+    await publish(port, "tele/plug/SENSOR", message, token);
+    const status = async (path, body) => (await fetch(url + path, { method: "POST", body, headers: { Authorization: `Token ${token}` } })).status;
+    const truncate = JSON.stringify({ text: 'TRUNCATE "Home".readings' });
+    same([await status("/write?db=Home", "m v=1"), await status("/write?db=other", "m v=1"), await status("/api/v1/query", truncate)], [204, 403, 403]);
+    await page.getByRole("link", { name: "Home.readings" }).click();
+    await page.getByRole("row", { name: /plug 40 1 Jul 2025/ }).getByRole("link").click();
+    await page.locator(".line-keys button", { hasText: "ENERGY_Power40" }).waitFor();
   }));
