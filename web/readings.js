@@ -1,7 +1,7 @@
 // Reads a table of readings: its series, their newest values, and any range of time in a number of points that a chart can show.
 //
-// A table of readings has a time among its clustering columns, and a number. The key columns before the time name a series, except for a
-// date in the partition key, which splits a series into days. Keys are always bound values, and each request is short.
+// A table of readings has a time among its clustering columns, and a number or a boolean. The key columns before the time name a series,
+// except for a date in the partition key, which splits a series into days. Keys are always bound values, and each request is short.
 import { isNumber } from "./formats.js";
 import { ask } from "./node.js";
 import { day, intervalFor } from "./scales.js";
@@ -10,7 +10,7 @@ import { quoted } from "./words.js";
 /**
  * @typedef {import("./plot.js").Point} Point
  * @typedef {import("./plot.js").Range} Range
- * @typedef {{ name: string, type: string, kind: string, order: string }} Column
+ * @typedef {{ name: string, type: string, kind: string, order: string, fractions?: Column }} Column `fractions` has an integer field's later numbers
  * @typedef {{ keyspace: string, table: string, columns: Column[] }} Table
  * @typedef {{ table: Table, names: Column[], day: Column | undefined, time: Column, fields: Column[] }} Layout
  * @typedef {{ key: string[], days: string[] }} Series `key` has a value for each of `names`; `days` begins with the newest
@@ -30,14 +30,28 @@ const isPlain = (/** @type {Column} */ column) =>
   isNumber(column.type) || /^(ascii|text|blob|boolean|date|time|timestamp|timeuuid|uuid|inet)$/.test(column.type);
 
 /**
+ * The columns that can be charted, the likeliest first. An integer column and its sibling NAME::float are one field.
+ * @param {Table} table
+ * @returns {Column[]}
+ */
+function fieldsOf(table) {
+  const rank = (/** @type {Column} */ { name, type }) => (type === "boolean" ? 2 : /^value$|_avg$/.test(name) ? 0 : 1);
+  const all = table.columns.filter(({ kind, type }) => kind === "regular" && (isNumber(type) || type === "boolean"));
+  const siblings = all.map(({ name, type }) => all.find((other) => /^(big|var)int$/.test(type) && other.type === "double" && other.name === `${name}::float`));
+  return all.flatMap((column, i) => (siblings.includes(column) ? [] : [{ ...column, fractions: siblings[i] }])).sort((a, b) => rank(a) - rank(b));
+}
+
+/** The columns that hold a field; the first with a value counts. @param {Column} field */
+export const columnsOf = (field) => (field.fractions ? [field.fractions, field] : [field]);
+
+/**
  * @param {Table} table
  * @returns {Layout | null}
  */
 export function layoutOf(table) {
   const key = table.columns.filter((column) => column.kind === "partition_key" || column.kind === "clustering");
   const time = key.find((column) => column.kind === "clustering" && /^time(stamp|uuid)$/.test(column.type));
-  const isMain = (/** @type {Column} */ column) => Number(/^value$|_avg$/.test(column.name));
-  const fields = table.columns.filter((column) => column.kind === "regular" && isNumber(column.type)).sort((a, b) => isMain(b) - isMain(a));
+  const fields = fieldsOf(table);
   if (!time || fields.length === 0) return null;
   const before = key.slice(0, key.indexOf(time)),
     dayColumn = before.find((column) => column.kind === "partition_key" && column.type === "date");
@@ -143,9 +157,24 @@ function slicesOf(layout, series, { from, to }, timeType = layout.time.type) {
  * @returns {Point[]} none if there is nothing to draw
  */
 export function pointOf(time, ...figures) {
-  const [value, low = value, high = value, count = 1] = figures.map((text) => (text ? Number(text) : NaN)),
+  const [value, low = value, high = value, count = 1] = figures.map((text) => (text ? Number(text.replace(/^true$/i, "1").replace(/^false$/i, "0")) : NaN)),
     at = Date.parse(time);
   return [at, value, low, high].every(Number.isFinite) ? [{ at, value, low, high, count }] : [];
+}
+
+/**
+ * A row's point for each field. In a bucket, both columns of a field bound the band, but only one gives the mean, as they share readings.
+ * @param {string[]} row the time, then `width` figures for each column of each field
+ * @param {Column[]} fields
+ * @param {number} width
+ * @returns {Point[][]}
+ */
+function pointsOfRow([time, ...figures], fields, width) {
+  return fields.map((field) => {
+    const [first, second] = columnsOf(field).flatMap(() => pointOf(time, ...figures.splice(0, width)));
+    if (!first) return [];
+    return [second && width > 1 ? { ...first, low: Math.min(first.low, second.low), high: Math.max(first.high, second.high) } : first];
+  });
 }
 
 /**
@@ -160,14 +189,14 @@ export function pointOf(time, ...figures) {
 export async function readingsOf(layout, series, fields, range, most, order = "DESC") {
   const { where, slices } = slicesOf(layout, series, range),
     time = quoted(layout.time.name);
-  const selected = [layout.time.type === "timeuuid" ? `toTimestamp(${time})` : time, ...fields.map((field) => quoted(field.name))];
+  const selected = [layout.time.type === "timeuuid" ? `toTimestamp(${time})` : time, ...fields.flatMap(columnsOf).map(({ name }) => quoted(name))];
   const text = `SELECT ${selected.join(", ")} FROM ${tableOf(layout)} WHERE ${where} ORDER BY ${time} ${order} LIMIT ?`;
   /** @type {string[][]} */
   const rows = [];
   for (const values of order === "DESC" ? slices : slices.toReversed())
     if (rows.length < most) rows.push(...(await rowsOf(text, [...values, most - rows.length], most - rows.length)));
   if (order === "DESC") rows.reverse();
-  return { times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite), points: fields.map((_, i) => rows.flatMap((row) => pointOf(row[0], row[i + 1]))) };
+  return { times: rows.map((row) => Date.parse(row[0])).filter(Number.isFinite), points: fields.map((_, i) => rows.flatMap((row) => pointsOfRow(row, fields, 1)[i])) };
 }
 
 /**
@@ -187,7 +216,7 @@ function joined(points) {
 }
 
 /**
- * Yields pages of rows: the bucket's time, then four figures for each field. The page size follows the time that the last page took.
+ * Yields pages of rows: the bucket's time, then four figures for each column. The page size follows the time that the last page took.
  * @param {Layout} layout
  * @param {Series} series
  * @param {Column[]} fields
@@ -198,8 +227,9 @@ function joined(points) {
 async function* bucketPages(layout, series, fields, range, { interval, pageSize, rollup }) {
   const { where, slices } = slicesOf(layout, series, range, rollup && "timestamp"),
     bucket = `floor(${quoted(layout.time.name)}, ${interval}ms)`;
-  const figures = fields.map(({ name, type }) => {
-    const [mean, low, high] = ["_avg", "_min", "_max"].map((suffix) => quoted(rollup ? name + suffix : name));
+  const figures = fields.flatMap(columnsOf).map(({ name, type }) => {
+    const number = type === "boolean" ? `blob_as_tinyint(boolean_as_blob(${quoted(name)}))` : quoted(name);
+    const [mean, low, high] = ["_avg", "_min", "_max"].map((suffix) => (rollup ? quoted(name + suffix) : number));
     return `avg(${rollup || /^(float|double)$/.test(type) ? mean : `cast(${mean} AS double)`}), min(${low}), max(${high}), count(${mean})`;
   });
   const key = layout.table.columns.slice(0, layout.table.columns.indexOf(layout.time));
@@ -226,7 +256,7 @@ async function* bucketPages(layout, series, fields, range, { interval, pageSize,
 export async function rollupsOf(layout, fields, tables) {
   /** @type {{ rollups: { keyspace: string, table: string, into: string, every_seconds: number, state: string }[] }} */
   const { rollups } = await ask("/api/v1/rollups").catch(() => ({ rollups: [] }));
-  const needed = [layout.time.name, ...fields.flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`])];
+  const needed = [layout.time.name, ...fields.flatMap(columnsOf).flatMap(({ name }) => [`${name}_avg`, `${name}_min`, `${name}_max`])];
   return rollups
     .filter(({ keyspace, table, state }) => keyspace === layout.table.keyspace && table === layout.table.table && state === "up to date")
     .filter(({ into }) => needed.every((name) => tables.get(tableOf(layout, into))?.columns.some((column) => column.name === name)))
@@ -265,7 +295,7 @@ export async function* load(layout, series, fields, range, { rollups = [], inter
   let points = fields.map(() => []);
   for (const part of parts)
     for await (const rows of part) {
-      points = points.map((known, i) => joined([...known, ...rows.flatMap((row) => pointOf(row[0], ...row.slice(1 + 4 * i, 5 + 4 * i)))]));
+      points = points.map((known, i) => joined([...known, ...rows.flatMap((row) => pointsOfRow(row, fields, 4)[i])]));
       yield { points, interval, rollup: rollup?.table };
     }
 }

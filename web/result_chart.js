@@ -43,6 +43,7 @@ export function linesOf(columns, rows) {
   }
   // `nanos` is the rest of the time in tables of the line protocol.
   const numbers = indexes.filter((i) => isNumber(columns[i].type) && !labels.includes(i) && !(columns[i].name === "nanos" && i === time + 1));
+  if (numbers.length === 0) numbers.push(...indexes.filter((i) => columns[i].type === "boolean" && !labels.includes(i)));
   /** @type {Map<string, Line>} */
   const lines = new Map();
   for (const row of rows)

@@ -48,6 +48,8 @@ export async function seriesList(layout) {
     show(first);
   });
 
+  const textOf = (/** @type {number} */ value) => (field.type === "boolean" ? String(value === 1) : valueText(value));
+
   function showChosen() {
     compare.hidden = chosen.size === 0;
     compare.disabled = chosen.size > linesMost;
@@ -70,7 +72,7 @@ export async function seriesList(layout) {
         last = points.at(-1),
         isRecent = last && Date.now() - last.at < day && Date.now() - last.at > -5000;
       spark.replaceChildren(sparkline(points));
-      latest.replaceChildren(h("b", {}, last ? valueText(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
+      latest.replaceChildren(h("b", {}, last ? textOf(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
     }
     const name = h("th", { scope: "row" }, link(path, {}, say(nameOf(series))));
     return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };

@@ -4,7 +4,7 @@
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import { always, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
+import { always, columnsOf, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
 import { day, hour, minute, second } from "./scales.js";
 import { forgetSchema, schema } from "./schema.js";
 import { chartPath } from "./series_list.js";
@@ -127,7 +127,8 @@ export async function seriesView(path) {
     const { interval, rollup } = loaded.find((one) => one?.interval > 0) ?? { interval: 0 };
     const each = interval < second ? `${interval} ms` : spanText(interval);
     const detail = interval > 0 ? `Each point is the mean of ${each}, and the band spans its minimum and maximum.` : "Each point is one reading.";
-    note.replaceChildren(say(`${detail}${rollup ? ` Older points come from the roll-up ${rollup}.` : ""} Times are in ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`));
+    const states = fields.some(({ type }) => type === "boolean") ? " True is 1 and false is 0." : "";
+    note.replaceChildren(say(`${detail}${states}${rollup ? ` Older points come from the roll-up ${rollup}.` : ""} Times are in ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`));
   }
 
   /**
@@ -204,7 +205,7 @@ export async function seriesView(path) {
   }
   limitMarks();
 
-  const toQuery = () => openQuery(chosen.map((series) => statementFor(layout, series, fields.map((field) => field.name), range())).join("\n"));
+  const toQuery = () => openQuery(chosen.map((series) => statementFor(layout, series, fields.flatMap(columnsOf).map((column) => column.name), range())).join("\n"));
   const title = chosen.length === 1 ? nameOf(chosen[0]) : `${chosen.length} series of ${layout.fields.length === 1 ? fields[0].name : name}`;
   const columns = h("fieldset", { class: "columns" }, h("legend", { class: "hidden" }, "Columns"), layout.fields.map((field, i) => h("label", {}, marks[i], say(field.name))));
   const element = h(

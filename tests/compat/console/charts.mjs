@@ -113,6 +113,36 @@ test("A year of readings is drawn from a few hundred buckets that keep a spike, 
   await page.getByText(/The chart has all 2\d\d rows/).waitFor();
 });
 
+test("A boolean column is charted as 1 and 0, as single readings and as means", async () => {
+  await cql(`CREATE TABLE ${space}.doors (door text, ts timestamp, open boolean, PRIMARY KEY (door, ts))`);
+  await insertAll(`INSERT INTO ${space}.doors (door, ts, open) VALUES ('front', ?, ?)`, Array.from({ length: 365 * 4 }, (_, n) => [Date.UTC(2025, 0, 1) + n * 6 * hour, n % 4 === 3]));
+  const page = await open(tablePath(space, "doors"));
+  await page.getByRole("row", { name: /front true/ }).getByRole("link").click();
+  await chooseRange(page, "All");
+  await page.locator(".canvas").press("ArrowLeft");
+  await legend(page, "0.250 to 1").waitFor();
+  await chooseRange(page, "7 d");
+  same(await pointsDrawn(page), 29);
+  await inspect(page, "boolean");
+  await page.getByRole("button", { name: "Query" }).click();
+  await page.getByRole("button", { name: "Run" }).click();
+  await page.getByText("The chart has all 29 rows").waitFor();
+});
+
+test("An integer field and the sibling column with its fractions are one line", async () => {
+  await cql(`CREATE TABLE ${space}.split (series text, time timestamp, nanos int, v bigint, "v::float" double, PRIMARY KEY (series, time, nanos))`);
+  const values = (n) => (n < 360 * 4 ? [7, null] : n % 2 === 0 ? [2, 2] : [null, 2.5]);
+  await insertAll(`INSERT INTO ${space}.split (series, time, nanos, v, "v::float") VALUES ('a', ?, 0, ?, ?)`, Array.from({ length: 365 * 4 }, (_, n) => [Date.UTC(2025, 0, 1) + n * 6 * hour, ...values(n)]));
+  const page = await open(tablePath(space, "split"));
+  await page.getByRole("row", { name: /a 2\.5/ }).getByRole("link").click();
+  await chooseRange(page, "All");
+  same([await pointsDrawn(page), await page.getByText("v::float").count()], [365, 0]);
+  await page.locator(".canvas").press("ArrowLeft");
+  await legend(page, "2.252 to 2.5").waitFor();
+  await chooseRange(page, "7 d");
+  same(await pointsDrawn(page), 29);
+});
+
 test("A long range of dense readings comes from the table's roll-up", async () => {
   const end = Date.UTC(2025, 5, 1),
     rows = [["a", end - 20 * day, 1], ...Array.from({ length: 1200 }, (_, n) => ["a", end + n * 1000, 5])];
