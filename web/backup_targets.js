@@ -65,11 +65,19 @@ function targetRow({ destination, every_seconds, keep, encrypted, last_backup, s
       "div",
       {},
       h("h3", {}, say(destination)),
-      h("p", { class: "quiet" }, `Every ${span(every_seconds * 1000)}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`),
+      h("p", { class: "quiet" }, `Every ${span(every_seconds * 1000).replace(/^1 /, "")}, keeping ${many(keep, "backup")}${encrypted ? ", encrypted" : ""}. ${state}`),
       problem !== "" && h("p", { class: "failed" }, prose(problem)),
     ),
     h("div", { class: "actions" }, mayManage() && button("Remove…", remove, "plain")),
   );
+}
+
+/** The age in words of the newest backup of a schedule that works; null if there is none. */
+export async function latestBackup() {
+  /** @type {{ schedules: Schedule[] }} */
+  const { schedules } = await ask(path).catch(() => ({ schedules: [] }));
+  const ages = schedules.filter(({ last_backup, problem }) => last_backup && !problem).map((schedule) => schedule.seconds_since_success);
+  return ages.length > 0 ? span(Math.min(...ages) * 1000) : null;
 }
 
 export async function targetsPart() {

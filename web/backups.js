@@ -2,7 +2,7 @@
 import { button, card, h, heading, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
-import { targetsPart } from "./backup_targets.js";
+import { latestBackup, targetsPart } from "./backup_targets.js";
 import { bytes, date, many, short, span, when } from "./words.js";
 
 // Names of snapshots are folders: letters, digits, '-', '_' and dots.
@@ -39,7 +39,7 @@ function grouped(snapshots) {
 }
 
 // How far back there is a way to all that the node held.
-function wayBack(snapshots) {
+function wayBack(snapshots, backupAge) {
   const whole = snapshots.filter((snapshot) => snapshot.whole).map((snapshot) => Date.now() - snapshot.taken_ms);
   if (whole.length > 0) {
     const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
@@ -47,6 +47,7 @@ function wayBack(snapshots) {
   }
   const usable = snapshots.filter((snapshot) => !snapshot.damage),
     cost = "A full snapshot is quick and initially uses no extra disk space.";
+  if (usable.length === 0 && backupAge) return [`The latest backup is ${backupAge} old.`, `The nodes have no snapshot of their own. ${cost}`];
   if (usable.length === 0) return ["There is no snapshot yet.", cost];
   if (usable.some(({ nodes = [] }) => nodes.some((node) => node.state !== "whole")))
     return ["No full snapshot is confirmed on every node.", "Some nodes are down or lack a snapshot, as listed below, so a restore may miss their rows. Take a snapshot when every node is up."];
@@ -189,6 +190,7 @@ function outcome(last) {
 }
 
 export async function backupsView() {
+  const backupAge = await latestBackup();
   const top = h("div", {}),
     running = h("div", { class: "running", role: "status" }),
     list = h("ul", { class: "rows" });
@@ -216,7 +218,7 @@ export async function backupsView() {
       ),
     );
     if (state.snapshots.length === 0) list.append(h("li", { class: "nothing" }, "No snapshots yet."));
-    top.replaceChildren(heading(...wayBack(state.snapshots), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
+    top.replaceChildren(heading(...wayBack(state.snapshots, backupAge), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
   }
   const about = (snapshot, head) => [
     h(

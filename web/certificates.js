@@ -3,7 +3,7 @@ import { button, download, h, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { many } from "./words.js";
 
-const longDate = (ms) => new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" });
+const longDate = (ms) => (ms >= Date.UTC(9999, 0) ? "no expiry" : new Date(ms).toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" }));
 
 function row(paper, use) {
   const days = Math.floor((paper.valid_until_ms - Date.now()) / 86400e3);

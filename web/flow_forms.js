@@ -12,7 +12,7 @@ import { schema } from "./schema.js";
 
 /** @returns {Promise<Table[]>} telemetry comes last */
 async function userTables() {
-  const isChangeLog = (/** @type {Table} */ { table, columns }) => table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc"));
+  const isChangeLog = (/** @type {Table} */ { table, columns }) => table.endsWith("_cdc_log") && columns.some(({ name }) => name.startsWith("cdc$"));
   const all = [...(await schema()).values()].filter((table) => !table.keyspace.startsWith("system") && !isChangeLog(table));
   return all.sort((a, b) => Number(a.keyspace === "telemetry") - Number(b.keyspace === "telemetry"));
 }

@@ -1,6 +1,7 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
 import { ask, beat, live, load, mayCreate, mayManage, shownHistory } from "./node.js";
+import { latestBackup } from "./backup_targets.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
 import { ring } from "./ring.js";
@@ -62,7 +63,10 @@ function words(found, isEmpty, address) {
   return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
 }
 
-function verdict(dial, isEmpty, address) {
+// The node's check covers only incremental backups.
+const checksOf = (hasBackup) => live.health.checks.map((check) => (hasBackup && check[0] === "Backups" && check[2] === "quiet" ? ["Backups", "on a schedule", "good"] : check));
+
+function verdict(dial, isEmpty, address, hasBackup) {
   const found = worst(),
     more = live.lostSince > 0 ? [] : troubles().slice(1);
   return [
@@ -80,7 +84,7 @@ function verdict(dial, isEmpty, address) {
         h(
           "dl",
           { class: "checks" },
-          live.health.checks.map(([term, text, level]) => h("div", { class: level }, h("dt", {}, say(term)), h("dd", {}, say(text)))),
+          checksOf(hasBackup).map(([term, text, level]) => h("div", { class: level }, h("dt", {}, say(term)), h("dd", {}, say(text)))),
         ),
     ),
     link("ring", { class: "to-ring" }, dial.element),
@@ -107,8 +111,8 @@ function chartsOf({ memory_limit, disk_total }, budget) {
       words: (p99, p50) =>
         p50 === null
           ? [
-              ["none", "p50", "first"],
-              ["none", "p99", "second"],
+              ["–", "p50", "first"],
+              ["–", "p99", "second"],
             ]
           : [
               [millis(p50), "p50", "first"],
@@ -147,10 +151,11 @@ function chartsOf({ memory_limit, disk_total }, budget) {
 }
 
 export async function health() {
-  const [{ nodes }, bounds, { tables }] = await Promise.all([
+  const [{ nodes }, bounds, { tables }, backupAge] = await Promise.all([
     ask("/api/v1/ring"),
     ask("/api/v1/compaction"),
     ask("/api/v1/tables?sort=files&count=20"),
+    latestBackup(),
   ]);
   const own = nodes.find((n) => n.memory_limit) || nodes[0];
   const isEmpty = tables.every((t) => /^(telemetry|system.*)$/.test(t.keyspace)) && tables.length < 20;
@@ -172,7 +177,7 @@ export async function health() {
   const top = h("section", { class: "verdict" });
   const judge = () => {
     top.className = `verdict ${worst()?.level || "good"}`;
-    top.replaceChildren(...verdict(dial, isEmpty, own.address));
+    top.replaceChildren(...verdict(dial, isEmpty, own.address, backupAge !== null));
   };
   const range = choice("span", "Time range", spans, live.step, async (step) => {
     live.step = step;

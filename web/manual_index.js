@@ -7,6 +7,7 @@ import { isHeading, textOf } from "./markdown.js";
 /** @typedef {{ page: string, pageTitle: string, anchor: string, title: string, text: string }} Section */
 
 export const contentsPage = "README";
+const referencePages = ["commands", "http-api"]; // they repeat the same flags and fields in many sections
 const resultsMax = 30,
   excerptBefore = 60,
   excerptLength = 220;
@@ -56,16 +57,18 @@ export function sectionsOf({ name: page, title: pageTitle }, blocks) {
 /** The query's words in lower case. A plural matches its singular. @param {string} query */
 export const wordsOf = (query) => query.toLowerCase().split(/\s+/).filter(Boolean).map((word) => word.replace(/(?<=[a-z]{2}[a-rt-z])s$/, ""));
 
-/** 0 unless the section or its page title has every word. Headings count most, then the phrase. @param {Section} section @param {string[]} words */
+/** How many words of `text` start with `word`. @param {string} text @param {string} word */
+const starts = (text, word) => text.split(word).slice(0, -1).filter((before) => !/[a-z]/.test(before.slice(-1))).length;
+
+/** 0 unless the section or its page title has every word. Headings and the phrase count most. @param {Section} section @param {string[]} words */
 function score(section, words) {
   const [title, pageTitle, text] = [section.title, section.pageTitle, section.text].map((part) => part.toLowerCase());
-  let sum = words.length > 1 && `${title} ${text}`.includes(words.join(" ")) ? 6 : 0;
+  let sum = words.length > 1 && `${title} ${text}`.includes(words.join(" ")) ? 6 * words.length : 0;
   for (const word of words) {
-    const points = (title.includes(word) ? 10 : 0) + (pageTitle.includes(word) ? 3 : 0) + Math.min(4, text.split(word).length - 1);
-    if (points === 0) return 0;
-    sum += points;
+    if (![title, pageTitle, text].some((part) => part.includes(word))) return 0;
+    sum += 0.1 + (starts(title, word) > 0 ? 10 : 0) + (starts(pageTitle, word) > 0 ? 8 : 0) + Math.min(4, starts(text, word));
   }
-  return sum;
+  return referencePages.includes(section.page) ? sum / 2 : sum;
 }
 
 /** @param {string} text @param {string[]} words */

@@ -61,6 +61,16 @@ export function layoutOf(table) {
 /** @param {Series} series */
 export const nameOf = (series) => series.key.join(" / ") || "all rows";
 
+/**
+ * Whether a series has missed three of its usual readings, and was quiet for at least five minutes.
+ * @param {number} newest the time of its last reading
+ * @param {number} pace the mean time between its last readings
+ */
+export const isSilent = (newest, pace) => Date.now() - newest > Math.max(3 * pace, 5 * 60000);
+
+/** @param {number[]} times ascending */
+export const paceOf = (times) => (times.length > 1 ? (times[times.length - 1] - times[0]) / (times.length - 1) : 0);
+
 /** @param {Column[]} columns */
 const list = (columns) => columns.map((column) => quoted(column.name)).join(", ");
 /** @param {Column[]} columns */

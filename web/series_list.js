@@ -1,7 +1,7 @@
 // The series of a table of readings, each with its latest value and a sparkline. Only the series on the page are read, a few each second.
 import { button, h, link, prose, say } from "./elements.js";
 import { linesMost, sparkline } from "./plot.js";
-import { always, listSeries, nameOf, readingsOf } from "./readings.js";
+import { always, isSilent, listSeries, nameOf, paceOf, readingsOf } from "./readings.js";
 import { day, timeText, valueText } from "./scales.js";
 import { ago, many, number } from "./words.js";
 
@@ -71,10 +71,12 @@ export async function seriesList(layout) {
       const [points] = (await readingsOf(layout, series, [field], always, sparkReadings)).points,
         last = points.at(-1),
         isRecent = last && Date.now() - last.at < day && Date.now() - last.at > -5000;
+      spark.classList.toggle("silent", last !== undefined && isSilent(last.at, paceOf(points.map(({ at }) => at))));
       spark.replaceChildren(sparkline(points));
       latest.replaceChildren(h("b", {}, last ? textOf(last.value) : "none"), h("small", {}, last && (isRecent ? ago(last.at) : timeText(last.at, day))));
     }
-    const name = h("th", { scope: "row" }, link(path, {}, say(nameOf(series))));
+    const tags = nameOf(series).split(/(?<=,)/).map((tag, i) => [i > 0 && h("wbr"), say(tag)]);
+    const name = h("th", { scope: "row" }, link(path, {}, tags));
     return { element: h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest), fill };
   }
 

@@ -4,8 +4,8 @@
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import { always, columnsOf, layoutOf, listSeries, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
-import { day, hour, minute, second } from "./scales.js";
+import { always, columnsOf, isSilent, layoutOf, listSeries, load, nameOf, paceOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
+import { day, hour, minute, second, timeText } from "./scales.js";
 import { forgetSchema, schema } from "./schema.js";
 import { chartPath } from "./series_list.js";
 import { quoted, span as spanText } from "./words.js";
@@ -35,13 +35,14 @@ const presets = [
  * @param {Series[]} chosen
  */
 async function extentOf(layout, chosen) {
-  const extent = { first: Infinity, last: -Infinity, newest: -Infinity, recent: 0 };
+  const extent = { first: Infinity, last: -Infinity, newest: -Infinity, recent: 0, pace: 0 };
   for (const series of chosen) {
     const timesOf = async (/** @type {Range} */ range, most = 1, order = "DESC") => (await readingsOf(layout, series, [], range, most, order)).times;
     const recent = await timesOf({ ...always, to: Date.now() + day }, readingsMost);
     extent.first = Math.min(extent.first, ...(await timesOf(always, 1, "ASC")));
     extent.last = Math.max(extent.last, ...(await timesOf(always)));
     extent.newest = Math.max(extent.newest, ...recent);
+    extent.pace = Math.max(extent.pace, paceOf(recent));
     if (recent.length > 0) extent.recent = Math.max(extent.recent, recent[recent.length - 1] - recent[0]);
   }
   return extent;
@@ -101,6 +102,7 @@ export async function seriesView(path) {
 
   const chart = plot(`Chart of ${keyspace}.${name}`, (range) => show(span, range)),
     state = h("p", { class: "chart-state", role: "status" }),
+    plotted = h("span", {}),
     note = h("p", { class: "quiet chart-note" }),
     failure = h("p", { class: "failed", role: "alert", hidden: true }),
     ranges = choice("range", "Time range", presets, span, (length) => show(length, null));
@@ -121,7 +123,9 @@ export async function seriesView(path) {
       chosen.length === 1 ? field : fields.length === 1 ? nameOf(series) : `${nameOf(series)}: ${field}`;
     const lines = chosen.flatMap((series, i) => fields.map((field, k) => ({ name: nameFor(series, field.name), points: loaded[i]?.points[k] ?? [] })));
     chart.show(lines, range(), activity ?? "No readings in this range.");
-    const text = activity ?? (zoomed ? "Zoomed" : "Live");
+    const last = Number.isFinite(extent.newest) ? `Last reading ${timeText(extent.newest, day)}` : "No current readings";
+    const text = activity ?? (zoomed ? "Zoomed" : isSilent(extent.newest, extent.pace) ? last : "Live");
+    plotted.replaceChildren(say(chosen.length > 1 && layout.fields.length > 1 ? `: ${fields.map((field) => field.name).join(", ")}` : ""));
     if (state.textContent !== text) state.textContent = text;
     state.classList.toggle("is-live", text === "Live");
     const { interval, rollup } = loaded.find((one) => one?.interval > 0) ?? { interval: 0 };
@@ -212,7 +216,7 @@ export async function seriesView(path) {
     "div",
     {},
     link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(`${keyspace}.${name}`)),
-    h("header", { class: "chart-heading" }, h("h1", {}, say(title)), state, button("Query", toQuery)),
+    h("header", { class: "chart-heading" }, h("h1", {}, say(title), plotted), state, button("Query", toQuery)),
     h("div", { class: "tools" }, ranges),
     failure,
     chart.element,

@@ -23,7 +23,7 @@ const columns = [
   ["In memory", "memory", (t) => bytes(t.memtable_bytes)],
   ["Files", "files", (t) => short(t.sstables)],
   ["Tombstones", "tombstones", (t) => short(t.tombstones)],
-  ["Oldest data", "age", (t) => ageOf(t) ?? "none"],
+  ["Oldest write", "age", (t) => ageOf(t) ?? "none"],
 ];
 /** @param {{oldest_write_ms: number | null}} t */
 const ageOf = (t) =>

@@ -168,7 +168,7 @@ std::optional<Finding> single_replica(const HealthFacts& facts) {
       .level = HealthLevel::warn,
       .title = (is_one ? "Keyspace " + names.front() + " has" : counted(names.size(), "keyspace") + " have") +
                " only one replica.",
-      .means = "Each row of " + name_list(names) +
+      .means = std::string(is_one ? "Each row of keyspace " : "Each row of the keyspaces ") + name_list(names) +
                " is stored on a single node. It is unavailable while that node is down, and lost if that node is lost.",
       .todo = with_all_nodes(facts, "Run " + statements + ", then `ringlet repair` on every node."),
       .is_local = false};

@@ -15,10 +15,11 @@ const minute = 60000,
 const tablePath = (...name) => `/#/tables/${encodeURIComponent(JSON.stringify(name))}`;
 const legend = (page, name) => page.locator(".line-keys button", { hasText: name });
 const settled = (page, state = "Live") => page.locator(".chart-state", { hasText: state }).waitFor();
+const ended = /^Last reading \d+ \w+ 202[56]/;
 const pointsDrawn = async (page) => (await page.locator(".canvas .trace").first().getAttribute("d")).split(/[ML]/).length - 1;
-const chooseRange = async (page, name) => {
+const chooseRange = async (page, name, state) => {
   await page.getByRole("radio", { name, exact: true }).check();
-  await settled(page);
+  await settled(page, state);
 };
 async function insertAll(text, rows) {
   for (let at = 0; at < rows.length; at += 3000) await query(text, { values_list: rows.slice(at, at + 3000) });
@@ -87,10 +88,10 @@ test("A year of readings is drawn from a few hundred buckets that keep a spike, 
   await insertAll(`INSERT INTO ${space}.year (series, time, nanos, load) VALUES (?, ?, 0, ?)`, rows);
   const page = await open(tablePath(space, "year"));
   await page.getByRole("row", { name: /host=<b>a 0 3\d Dec 2025/ }).getByRole("link").click();
-  await settled(page);
+  await settled(page, ended);
   let received = 0;
   page.on("response", async (response) => response.url().endsWith("/query") && (received += (await response.json().catch(() => ({}))).rows?.length ?? 0));
-  await chooseRange(page, "All");
+  await chooseRange(page, "All", ended);
   await page.getByText("Each point is the mean of 1 day").waitFor();
   same([await pointsDrawn(page), await page.locator(".canvas .values text").last().textContent(), received < 2000], [365, "1,000", true]);
   await page.locator(".canvas").press("ArrowLeft");
@@ -118,10 +119,10 @@ test("A boolean column is charted as 1 and 0, as single readings and as means", 
   await insertAll(`INSERT INTO ${space}.doors (door, ts, open) VALUES ('front', ?, ?)`, Array.from({ length: 365 * 4 }, (_, n) => [Date.UTC(2025, 0, 1) + n * 6 * hour, n % 4 === 3]));
   const page = await open(tablePath(space, "doors"));
   await page.getByRole("row", { name: /front true/ }).getByRole("link").click();
-  await chooseRange(page, "All");
+  await chooseRange(page, "All", ended);
   await page.locator(".canvas").press("ArrowLeft");
   await legend(page, "0.250 to 1").waitFor();
-  await chooseRange(page, "7 d");
+  await chooseRange(page, "7 d", ended);
   same(await pointsDrawn(page), 29);
   await inspect(page, "boolean");
   await page.getByRole("button", { name: "Query" }).click();
@@ -135,11 +136,11 @@ test("An integer field and the sibling column with its fractions are one line", 
   await insertAll(`INSERT INTO ${space}.split (series, time, nanos, v, "v::float") VALUES ('a', ?, 0, ?, ?)`, Array.from({ length: 365 * 4 }, (_, n) => [Date.UTC(2025, 0, 1) + n * 6 * hour, ...values(n)]));
   const page = await open(tablePath(space, "split"));
   await page.getByRole("row", { name: /a 2\.5/ }).getByRole("link").click();
-  await chooseRange(page, "All");
+  await chooseRange(page, "All", ended);
   same([await pointsDrawn(page), await page.getByText("v::float").count()], [365, 0]);
   await page.locator(".canvas").press("ArrowLeft");
   await legend(page, "2.252 to 2.5").waitFor();
-  await chooseRange(page, "7 d");
+  await chooseRange(page, "7 d", ended);
   same(await pointsDrawn(page), 29);
 });
 
@@ -152,7 +153,7 @@ test("A long range of dense readings comes from the table's roll-up", async () =
   await until("the roll-up is filled", async () => (await call(base, "/api/v1/rollups")).rollups.some((one) => one.state === "up to date" && one.written_windows === 2));
   const page = await open(tablePath(space, "dense"));
   await page.getByRole("link", { name: "a", exact: true }).click();
-  await chooseRange(page, "30 d");
+  await chooseRange(page, "30 d", ended);
   await page.getByText("come from the roll-up dense_3600s").waitFor();
   same(await pointsDrawn(page), 2);
   await fetch(`${base}/api/v1/rollups`, { method: "DELETE", body: JSON.stringify({ keyspace: space, table: "dense_3600s" }) });
@@ -169,9 +170,9 @@ test("A series may span a partition for each day, be named by a clustering colum
   same(await page.locator(".series tbody tr").count(), 2);
   await page.getByRole("searchbox").fill("/ A");
   await page.getByRole("link", { name: "7 / a" }).click();
-  await chooseRange(page, "All");
+  await chooseRange(page, "All", ended);
   same(await pointsDrawn(page), 3 * 24 * 6);
-  await chooseRange(page, "1 d");
+  await chooseRange(page, "1 d", ended);
   same(await pointsDrawn(page), 481);
 });
 

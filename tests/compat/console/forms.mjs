@@ -64,6 +64,10 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
     await page.getByText(/encrypted\. The last backup is/).waitFor();
     await inspect(page, "backups");
+    await page.getByRole("link", { name: "Health", exact: true }).click();
+    await page.getByText("on a schedule").waitFor();
+    await page.getByRole("link", { name: "Backups" }).click();
+    await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
     const [{ last_backup }] = (await call(node.url, "/api/v1/remote-backups")).schedules;
     const flags = ["--from", destination, "--key-file", await key.path(), "--host", new URL(central.url).host];
     await query("DROP KEYSPACE plant", {}, central.url);
