@@ -51,9 +51,10 @@ class Reply:
 class Server:
     """`with Server() as node:`. With `passwords`, its own requests are those of the administrator."""
 
-    def __init__(self, *flags, passwords=False, host="127.0.0.1"):
+    def __init__(self, *flags, passwords=False, host="127.0.0.1", has_mqtt_flag=True):
         self.flags, self.passwords, self.host, self.scratch = list(flags), passwords, host, Folder()
         self.cql_port, self.http_port, self.mqtt_port = free_port(), free_port(), free_port()
+        self.has_mqtt_flag = has_mqtt_flag
 
     def __enter__(self):
         self.folder = self.scratch.__enter__()
@@ -76,7 +77,9 @@ class Server:
 
     def start(self):
         command = [BINARY, "serve", "--data", self.folder / "data", "--listen", self.host, "--cql-port", self.cql_port, "--http-port",
-                   self.http_port, "--mqtt-port", self.mqtt_port, "--memory", "64M", "--telemetry", "off", *self.flags]
+                   self.http_port, "--memory", "64M", "--telemetry", "off", *self.flags]
+        if self.has_mqtt_flag:
+            command += ["--mqtt-port", self.mqtt_port]
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen([*map(str, command)], stdout=log, stderr=log, stdin=subprocess.DEVNULL)
         until("the node starts", lambda: self.process.poll() is not None or listens(self.cql_port, self.host))

@@ -3,7 +3,6 @@
 import http.client
 import http.server
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -14,11 +13,11 @@ import threading
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
+from private_network import ADDRESS, in_private_network  # noqa: E402
 from record import record  # noqa: E402
-from suite import BINARY, ROOT, Folder, Node, Skip, done, refused, ringlet, run_all, test  # noqa: E402
+from suite import BINARY, ROOT, Folder, Node, done, refused, ringlet, run_all, test  # noqa: E402
 
 MIGRATION_MARK = "MIGRATED-FROM-49c4b78"
-ADDRESS = "192.0.2.7"  # of the loopback interface in a private network namespace
 
 
 def lines_of(path):
@@ -110,24 +109,6 @@ def limits_of_later_releases():
             assert "--memory 9000G is more than" in done(ringlet("log", "--http-port", node.http_port)).out
         with Node(folder / "data", "--batch-size-fail-threshold", "50K") as node:
             refused(node.cql(batch), "Batch too large")
-
-
-def in_private_network(function):
-    """Runs the test again in a network namespace of its own, where ADDRESS exists and every port is free."""
-    def run():
-        if os.environ.get("RINGLET_OWN_NETWORK"):
-            return function()
-        unshare = ["unshare", "--net"] + ([] if os.geteuid() == 0 else ["--map-root-user"])
-        if not shutil.which("ip") or subprocess.run([*unshare, "true"], capture_output=True, check=False).returncode != 0:
-            raise Skip("this machine does not allow a network namespace with iptables")
-        prepare = f'ip link set lo up && ip address add {ADDRESS}/32 dev lo && exec "$@"'
-        inner = subprocess.run([*unshare, "sh", "-c", prepare, "sh", sys.executable, __file__, function.__name__],
-                               env={**os.environ, "RINGLET_OWN_NETWORK": "1"}, capture_output=True, text=True, check=False)
-        assert inner.returncode == 0 and "1 passed" in inner.stdout, inner.stdout + inner.stderr
-        return None
-
-    run.__name__, run.__doc__ = function.__name__, function.__doc__
-    return run
 
 
 def status_of(host, node, route):
