@@ -36,6 +36,15 @@ const toRing = { go: "#/ring", label: "Replace or remove the node" },
   actions = { nodes_silent: toRing, data_unavailable: toRing };
 
 const wayIn = (action, about) => h("li", {}, action, h("small", {}, about));
+const waysIn = (address) =>
+  h(
+    "ul",
+    { class: "ways" },
+    wayIn(link("flows/mqtt", {}, "Connect by MQTT"), "Tasmota, Zigbee2MQTT, ESPHome or a broker"),
+    wayIn(link("flows/line", {}, "Send line protocol"), "Telegraf, Home Assistant or an InfluxDB client"),
+    mayCreate() && wayIn(button("Upload a CSV file…", upload, "link"), "Readings that you already have"),
+    wayIn(link("manual/connect", {}, "Use a Cassandra driver"), say(`${address}, port ${live.health.cql_port}`)),
+  );
 
 function words(found, isEmpty, address) {
   const action = found?.action || (mayManage() && actions[found?.code]);
@@ -46,18 +55,12 @@ function words(found, isEmpty, address) {
       h("p", { class: "lead" }, prose(found.means)),
       h("p", { class: "todo" }, prose(found.todo)),
       h("div", { class: "actions" }, action?.go && h("a", { class: "button main", href: action.go }, say(action.label)), toManual(found, { class: "button" })),
+      isEmpty && found.level === "warn" && h("div", { class: "below" }, waysIn(address)),
     ];
   if (isEmpty)
     return [
       h("h1", {}, "Ready for your first table."),
-      h(
-        "ul",
-        { class: "ways" },
-        wayIn(link("flows/mqtt", {}, "Connect by MQTT"), "Tasmota, Zigbee2MQTT, ESPHome or a broker"),
-        wayIn(link("flows/line", {}, "Send line protocol"), "Telegraf, Home Assistant or an InfluxDB client"),
-        mayCreate() && wayIn(button("Upload a CSV file…", upload, "link"), "Readings that you already have"),
-        wayIn(link("manual/connect", {}, "Use a Cassandra driver"), say(`${address}, port ${live.health.cql_port}`)),
-      ),
+      waysIn(address),
       h("div", { class: "actions below" }, mayCreate() && link("query/first", { class: "button" }, "Create a table"), link("manual/tutorial", { class: "button" }, "Read the tutorial")),
     ];
   return [h("h1", {}, "The node is healthy."), h("p", { class: "lead" }, "No action is needed.")];
@@ -111,8 +114,8 @@ function chartsOf({ memory_limit, disk_total }, budget) {
       words: (p99, p50) =>
         p50 === null
           ? [
-              ["–", "p50", "first"],
-              ["–", "p99", "second"],
+              ["", "p50", "first"],
+              ["", "p99", "second"],
             ]
           : [
               [millis(p50), "p50", "first"],

@@ -5,7 +5,7 @@ import { h, icon, s, say } from "./elements.js";
 import { timeText, timeTicks, valueText, valueTicks } from "./scales.js";
 
 /**
- * @typedef {{ at: number, value: number, low: number, high: number, count: number }} Point one reading, or the mean of a bucket
+ * @typedef {{ at: number, value: number, low: number, high: number, count: number, isState?: boolean }} Point one reading, or the mean of a bucket
  * @typedef {{ name: string, points: Point[] }} Line its points are in the order of time
  * @typedef {{ from: number, to: number }} Range
  */
@@ -50,11 +50,14 @@ const within = (points, { from, to }) => points.filter((point) => point.at >= fr
 function shapesOf(points, x, y) {
   /** @param {Point[]} run @param {"value" | "low" | "high"} which */
   const path = (run, which) => run.map((point) => `${x(point.at).toFixed(1)} ${y(point[which]).toFixed(1)}`).join("L");
-  const runs = runsOf(points),
+  // A state lasts until the next reading, however late that comes.
+  const isState = points[0]?.isState,
+    trace = (/** @type {Point[]} */ run) => (isState ? path(run, "value").replace(/L(\S+)/g, "H$1L$1") : path(run, "value"));
+  const runs = isState ? [points] : runsOf(points),
     bands = runs.filter((run) => run.some((point) => point.low < point.high));
   return [
     s("path", { class: "band", d: bands.map((run) => `M${path(run, "high")}L${path(run.toReversed(), "low")}Z`).join("") }),
-    s("path", { class: "trace", d: runs.map((run) => `M${path(run, "value")}`).join("") }),
+    s("path", { class: "trace", d: runs.map((run) => `M${trace(run)}`).join("") }),
     s("path", { class: "lone", d: runs.map((run) => (run.length === 1 ? `M${path(run, "value")}h0` : "")).join("") }),
   ];
 }

@@ -167,9 +167,10 @@ function slicesOf(layout, series, { from, to }, timeType = layout.time.type) {
  * @returns {Point[]} none if there is nothing to draw
  */
 export function pointOf(time, ...figures) {
-  const [value, low = value, high = value, count = 1] = figures.map((text) => (text ? Number(text.replace(/^true$/i, "1").replace(/^false$/i, "0")) : NaN)),
+  const state = ["false", "true"].indexOf(String(figures[0]).toLowerCase());
+  const [value, low = value, high = value, count = 1] = state >= 0 ? [state] : figures.map((text) => (text ? Number(text) : NaN)),
     at = Date.parse(time);
-  return [at, value, low, high].every(Number.isFinite) ? [{ at, value, low, high, count }] : [];
+  return [at, value, low, high].every(Number.isFinite) ? [{ at, value, low, high, count, isState: state >= 0 }] : [];
 }
 
 /**

@@ -19,7 +19,7 @@ const topicFor = (filter) => filter.replace(/[{}]/g, "").replace(/[+#]/g, "any")
 /** @param {Row} row */
 function rowTable({ table, columns }) {
   const lines = columns.map((column) =>
-    h("tr", {}, h("th", { scope: "row" }, say(column.name)), h("td", {}, say(column.type), column.new && h("small", {}, " new")), h("td", {}, h("code", {}, say(column.value)))),
+    h("tr", {}, h("th", { scope: "row" }, say(column.name), " ", h("small", {}, say(column.type), column.new && ", new")), h("td", {}, h("code", {}, say(column.value)))),
   );
   return h("table", { class: "list sample" }, h("caption", {}, say(`A row of ${table}`)), h("tbody", {}, lines));
 }
@@ -90,6 +90,6 @@ export function ruleForm(rule) {
     const { created } = await ask(rule ? `${path}/change` : path, request());
     notice(`Rule ${rule ? "saved" : "added"}${created ? `, and ${keyspace.value()}.${table.value()} created` : ""}.`);
   });
-  made.classList.add("broad");
+  made.classList.add("broad", "rule");
   made.addEventListener("input", sample.clear);
 }

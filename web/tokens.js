@@ -32,8 +32,9 @@ function addDeviceToken(proposed) {
   form("Add a device token", [h("p", {}, "It can add points, but cannot read or delete any."), name, keyspace], "Add token", async () => {
     const listener = await readListener(),
       { token } = await ask(`${path}/device`, { name: name.value(), role: await roleForDevices(keyspace.value()) });
+    const host = ["0.0.0.0", "::"].includes(listener.address) ? location.hostname : listener.address;
     const uses = {
-      MQTT: `${listener.port === 0 ? "Turn the listener on under Flows." : `Connect to ${location.hostname}, port ${listener.port}.`} The token is the password, with any user name.`,
+      MQTT: `${listener.port === 0 ? "Turn the listener on under Flows." : `Connect to ${host}, port ${listener.port}.`} The token is the password, with any user name.`,
       "Line protocol": `Send it as \`Authorization: Token ...\` to \`${location.origin}/write?db=${keyspace.value()}\`.`,
     };
     dialog("Copy the token now", [

@@ -85,7 +85,7 @@ void print_rules(const Json& json) {
                        : text_table({"filter", "table", "format", "stored", "rejected", "consistency"}, rows);
   for (const Json& rule : json.at("rules")) text += notes_on(rule);
   if (json.at("port").is_null())
-    text += "this node does not listen for MQTT: start it with --mqtt-port 1883\n";
+    text += "this node does not listen for MQTT: start it with --mqtt-port 1883, or use the console\n";
   else
     text += "port " + std::to_string(count_of(json, "port")) + ": " +
             counted(count_of(json, "connections"), "connection") + ", " + counted(count_of(json, "stored"), "message") +

@@ -96,8 +96,8 @@ test("From the first page, a device gets a listener, a previewed and edited rule
     await page.getByLabel("Keyspace").fill("Home");
     await page.getByLabel("Sample message").fill(message);
     await press("Preview");
-    await page.getByRole("row", { name: "ENERGY_Power double new 40.0" }).waitFor();
-    await page.getByRole("row", { name: '<b> text new "<i>"' }).waitFor();
+    await page.getByRole("row", { name: "ENERGY_Power double, new 40.0" }).waitFor();
+    await page.getByRole("row", { name: '<b> text, new "<i>"' }).waitFor();
     await inspect(page, "rule");
     await press("Add rule");
     await page.setViewportSize({ width: 390, height: 844 });
