@@ -33,7 +33,7 @@ const toManual = (found, attributes) => found.manual && link("manual/" + found.m
 
 // The node's advice names commands. These findings can also be dealt with in the console.
 const toRing = { go: "#/ring", label: "Replace or remove the node" },
-  actions = { nodes_silent: toRing, data_unavailable: toRing };
+  actions = { nodes_silent: toRing, data_unavailable: toRing, points_rejected: { go: "#/flows/rejected", label: "Show the rejected points" } };
 
 const wayIn = (action, about) => h("li", {}, action, h("small", {}, about));
 const waysIn = (address) =>

@@ -1,12 +1,11 @@
-// The ways in for sensors: the address for line protocol, and the MQTT rules with the messages that could not be stored.
-import { dialog } from "./dialog.js";
+// The ways in for sensors: the address for line protocol, and the MQTT rules.
 import { button, h, link, prose, say } from "./elements.js";
 import { confirmRemoval, copyable, form, section } from "./form.js";
 import { listenerSwitch, reachOf, readListener } from "./listener.js";
 import { ask, live, mayManage } from "./node.js";
 import { ruleForm } from "./rule_form.js";
 import { deviceTokenButton } from "./tokens.js";
-import { many, number, when } from "./words.js";
+import { many, number } from "./words.js";
 
 /** @typedef {import("./rule_form.js").Settings & { stored: number, rejected: number, stores_objects_as_text: boolean }} Rule */
 
@@ -20,15 +19,6 @@ export function lineProtocolPart() {
   const actions = [deviceTokenButton(), link("manual/line-protocol", { class: "button" }, "Read more")];
   const element = section("Line protocol", about, actions, copyable(command, "Copy the example"));
   return { element, tick() {} };
-}
-
-async function showRejected() {
-  /** @type {{ messages: { time: number, client: string, topic: string, payload: string, reason: string }[] }} */
-  const { messages } = await ask(`${path}/rejected`);
-  const rows = messages.map(({ time, client, topic, payload, reason }) =>
-    h("li", {}, h("div", {}, h("h3", {}, say(topic)), h("p", {}, say(reason)), h("p", { class: "quiet" }, `${when(time, true)} from `, say(client), ": ", h("code", {}, say(payload))))),
-  );
-  dialog("Rejected messages", h("div", { class: "part" }, h("ul", { class: "rows" }, rows))).classList.add("broad");
 }
 
 /** @param {Rule} rule */
@@ -58,7 +48,7 @@ export async function mqttPart() {
   const listener = await readListener(),
     about = h("span", {}),
     list = h("ul", { class: "rows" }),
-    inspect = button("", showRejected, "link");
+    inspect = link("flows/rejected", {});
   const actions = [listenerSwitch(listener), mayManage() && button("Add a rule…", () => ruleForm()), link("manual/devices", { class: "button" }, "Recipes")];
   const element = section("MQTT", about, actions, list, inspect);
   let ticks = 0;

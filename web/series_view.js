@@ -2,6 +2,7 @@
 //
 // A preset range ends at the present, or at the newest reading if that is older than the range, and follows new readings. Zooming stops that.
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
+import { ask } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import { always, columnsOf, isSilent, layoutOf, listSeries, load, nameOf, paceOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
@@ -74,6 +75,18 @@ function statementFor({ table, names, day: dayColumn, time }, series, fields, { 
   return `SELECT ${[time.name, ...fields].map(quoted).join(", ")} FROM ${quoted(table.keyspace)}.${quoted(table.table)}\nWHERE ${conditions.join("\n  AND ")};`;
 }
 
+/**
+ * The names that a table's writer gave it and its keyspace.
+ * @param {string} keyspace
+ * @param {string} name
+ */
+async function originalNames(keyspace, name) {
+  /** @type {{ tables: { keyspace: string, table: string, original_keyspace: string | null, original_name: string | null }[] }} */
+  const { tables } = await ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`);
+  const found = tables.find((one) => one.keyspace === keyspace && one.table === name);
+  return [found?.original_keyspace ?? keyspace, found?.original_name ?? name];
+}
+
 /** @param {string} path */
 export async function seriesView(path) {
   /** @type {[string, string, string[][], string[]]} */
@@ -85,6 +98,7 @@ export async function seriesView(path) {
   if (!found) return { element: h("div", {}, heading("Table not found.", say(`${keyspace}.${name}`)), link("tables", { class: "button" }, "All tables")) };
   /** @type {Layout} */
   const layout = found;
+  const original = await originalNames(keyspace, name);
   const listed = layout.day ? (await listSeries(layout)).all : [];
   const chosen = keys.slice(0, linesMost).map((key) => listed.find((series) => JSON.stringify(series.key) === JSON.stringify(key)) ?? { key, days: [] });
   const fieldsMost = Math.floor(linesMost / chosen.length),
@@ -210,12 +224,12 @@ export async function seriesView(path) {
   limitMarks();
 
   const toQuery = () => openQuery(chosen.map((series) => statementFor(layout, series, fields.flatMap(columnsOf).map((column) => column.name), range())).join("\n"));
-  const title = chosen.length === 1 ? nameOf(chosen[0]) : `${chosen.length} series of ${layout.fields.length === 1 ? fields[0].name : name}`;
+  const title = chosen.length === 1 ? nameOf(chosen[0]) : `${chosen.length} series of ${layout.fields.length === 1 ? fields[0].name : original[1]}`;
   const columns = h("fieldset", { class: "columns" }, h("legend", { class: "hidden" }, "Columns"), layout.fields.map((field, i) => h("label", {}, marks[i], say(field.name))));
   const element = h(
     "div",
     {},
-    link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(`${keyspace}.${name}`)),
+    link("tables/" + encodeURIComponent(JSON.stringify([keyspace, name])), { class: "crumb" }, icon("back"), say(original.join("."))),
     h("header", { class: "chart-heading" }, h("h1", {}, say(title), plotted), state, button("Query", toQuery)),
     h("div", { class: "tools" }, ranges),
     failure,

@@ -55,7 +55,7 @@ function row(t, most) {
     h(
       "th",
       { scope: "row" },
-      link(toTable(t), {}, h("span", { class: "keyspace" }, say(t.keyspace), "."), say(t.table)),
+      link(toTable(t), {}, h("span", { class: "keyspace" }, say(t.original_keyspace ?? t.keyspace), "."), say(t.original_name ?? t.table)),
       t.damaged_sstables > 0 && h("em", { class: "flag" }, `${many(t.damaged_sstables, "corrupt file")}`),
     ),
     columns.slice(1).map(([, , word], i) => h("td", { class: classOf(i + 1) }, word(t), i === 0 && bar)),
@@ -238,8 +238,8 @@ async function tableView(keyspace, name) {
       {},
       link("tables", { class: "crumb" }, icon("back"), "Tables"),
       heading(
-        h("span", {}, h("span", { class: "keyspace" }, say(keyspace), "."), say(name)),
-        null,
+        h("span", {}, h("span", { class: "keyspace" }, say(table?.original_keyspace ?? keyspace), "."), say(table?.original_name ?? name)),
+        (table?.original_keyspace || table?.original_name) && ["In CQL: ", h("code", { class: "inline" }, say(key))],
         button("Query", () => openQuery(`SELECT * FROM ${key} LIMIT 100;`)),
         button("Definition", definition),
         table && mayCreate() && !keyspace.startsWith("system") && button("Retention…", () => setRetention(table)),

@@ -66,6 +66,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await inspect(page, "backups");
     await page.getByRole("link", { name: "Health", exact: true }).click();
     await page.getByText("on a schedule").waitFor();
+    await until("the backup has released its snapshot", async () => (await call(node.url, "/api/v1/snapshots")).snapshots.length === 0);
     await page.getByRole("link", { name: "Backups" }).click();
     await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
     const [{ last_backup }] = (await call(node.url, "/api/v1/remote-backups")).schedules;

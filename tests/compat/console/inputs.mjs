@@ -32,9 +32,14 @@ test("An MQTT rule from the form stores messages and shows rejected ones; a toke
     await publish(port, "plant/north/kiln", "<b>warm</b>");
     await page.getByText("1 stored and 1 rejected").waitFor();
     await inspect(page, "inputs");
-    await press("Show 1 rejected message");
-    await page.getByRole("dialog").locator("code", { hasText: "<b>warm</b>" }).waitFor();
-    await page.keyboard.press("Escape");
+    await fetch(`${url}/write?db=plant`, { method: "POST", body: "pump speed=<i>fast" });
+    await page.getByRole("link", { name: "Show 1 rejected message" }).click();
+    await page.locator("code", { hasText: "<b>warm</b>" }).waitFor();
+    await page.locator("code", { hasText: "pump speed=<i>fast" }).waitFor();
+    await inspect(page, "rejections");
+    await page.getByRole("radio", { name: "Line protocol" }).check();
+    await page.locator("code", { hasText: "<b>warm</b>" }).waitFor({ state: "detached" });
+    await page.goBack();
     await call(url, "/api/v1/mqtt", { filter: "tele/{device}", keyspace: "plant", table: "tele" });
     await publish(port, "tele/plug", '{"energy": {"power": 1}}');
     await press("Flatten nested JSON…");
@@ -125,4 +130,22 @@ test("From the first page, a device gets a listener, a previewed and edited rule
     await page.getByRole("link", { name: "Home.readings" }).click();
     await page.getByRole("row", { name: /plug 40 1 Jul 2025/ }).getByRole("link").click();
     await page.locator(".line-keys button", { hasText: "ENERGY_Power40" }).waitFor();
+  }));
+
+test("A table is found and charted under the name that its writer used, with its integers and fractions", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start();
+    for (const body of ["°C,room=hall,sensor=s1,site=north value=21i", "°C,room=hall,sensor=s1,site=north value=21.5"])
+      same((await fetch(`${url}/write?db=Home+Assistant`, { method: "POST", body })).status, 204);
+    await until("the name is stored", async () => (await call(url, "/api/v1/tables?find=°C")).found === 1);
+    const page = await open(url + "/#/tables", { width: 390, height: 844 });
+    await page.getByRole("searchbox").fill("°C");
+    await page.getByText(/^1 table,/).waitFor();
+    await page.getByRole("link", { name: /^Home Assistant\. ?°C$/ }).click();
+    await page.getByText('In CQL: "Home_Assistant_5d49ac6a"."__C_34c774a5"').waitFor();
+    await page.getByRole("row", { name: /21\.5/ }).waitFor();
+    await inspect(page, "original-name");
+    await page.getByRole("link", { name: "room=hall" }).click();
+    await page.locator(".line-keys button", { hasText: "value21.5" }).waitFor();
+    await page.getByRole("link", { name: "Home Assistant.°C" }).waitFor();
   }));
