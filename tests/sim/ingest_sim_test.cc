@@ -78,6 +78,15 @@ class IngestNode {
   }
   ingest::Ingest& points() { return driver.node().service<ingest::Ingest>(); }
 
+  // The times of a table with one series, in ascending order.
+  Task<std::vector<int64_t>> times_ms(std::string table) {
+    std::vector<int64_t> times;
+    for (const std::string& row : co_await run("SELECT JSON toUnixTimestamp(time) AS ms FROM " + table))
+      times.push_back(std::stoll(row.substr(row.find(':') + 1)));
+    std::ranges::sort(times);
+    co_return times;
+  }
+
   NodeDriver driver;
   Lines rejections;
 
@@ -453,6 +462,52 @@ TEST_SUITE("ingest") {
       co_await node.expect("count(*) AS n, max(value) AS v FROM k.t", "{n:4,v:9.007199254740992E15}");
       require_ok(co_await node.driver.stop());
     });
+  }
+
+  TEST_CASE("sim: readings without a time keep their intervals while the clock is behind, and later statements win") {
+    run_sim(1, {.shards = 2}, [](SimWorld& world) -> Task<void> {
+      IngestNode node(world);
+      world.clock.set_synchronized(false);
+      co_await node.start();
+      co_await node.add_rule("r/{dev}", "messages");
+      for (int i = 0; i < 6; ++i) {
+        co_await node.write("lines v=1,w=1");
+        co_await node.publish("r/a", "1");
+        if (i == 0) world.clock.jump_wall(seconds(-kYearSeconds));
+        if (i % 3 == 0) co_await node.restart();
+        co_await node.wait(60);
+      }
+      for (const char* table : {"k.lines", "k.messages"}) {
+        const auto times = co_await node.times_ms(table);
+        CHECK_EQ(times.size(), 6);
+        for (size_t i = 1; i < times.size(); ++i) CHECK_LT(std::abs(times[i] - times[i - 1] - 60'000), 1000);
+      }
+      co_await node.run("DELETE FROM k.messages WHERE dev = 'a'");
+      co_await node.expect("count(*) FROM k.messages", "{count:0}");
+      co_await node.run("ALTER TABLE k.lines DROP w");
+      co_await node.write("lines w=2");
+      co_await node.expect("sum(w) AS w FROM k.lines", "{w:2.0}");
+      require_ok(co_await node.driver.stop());
+    });
+  }
+
+  TEST_CASE("sim: readings without a time return to a clock that was set back by a minute, or is trusted") {
+    for (const bool is_trusted : {false, true})
+      run_sim(1, [is_trusted](SimWorld& world) -> Task<void> {
+        IngestNode node(world);
+        world.clock.set_synchronized(false);
+        co_await node.start();
+        co_await node.write("earlier v=1");
+        world.clock.jump_wall(seconds(is_trusted ? -kYearSeconds : -60));
+        for (int i = 0; i < 60; ++i, co_await node.wait(2)) co_await node.write("earlier v=1");
+        world.clock.set_synchronized(is_trusted);
+        const int64_t wall_ms = world.clock.wall().raw / 1000;
+        co_await node.write("later v=1");
+        const auto times = co_await node.times_ms("k.later");
+        CHECK(times == std::vector{wall_ms});
+        co_await node.expect("count(*) FROM k.earlier", "{count:61}");
+        require_ok(co_await node.driver.stop());
+      });
   }
 
   TEST_CASE("sim: readings without a time survive restarts of a node whose clock is behind its data") {

@@ -80,6 +80,7 @@ Ingest::Ingest(Node& node)
     : node_(node),
       buffers_(budget_bytes(node)),
       batches_(node.shards()[kHome].executor, budget_bytes(node)),
+      data_clock_(node.time(), node.shards()[kHome].stamps.newest(), node.env().clock.now()),
       future_(node.env().clock.now(), node.env().clock.wall(), node.shards()[kHome].stamps.newest().raw > 0),
       newest_writes_(node.shards().count()),
       kept_rejections_(node),
@@ -106,8 +107,20 @@ Task<Status> Ingest::join() {
 }
 
 int64_t Ingest::arrival_ns() {
-  const Timestamp now = node_.shards()[kHome].stamps.next();
-  return arrivals_.next(now, ArrivalTimes::is_frozen(now, node_.env().clock.wall()));
+  const Clock& clock = node_.env().clock;
+  const Timestamp stamp = node_.shards()[kHome].stamps.next(), now = data_clock_.next(stamp, clock.now());
+  const bool is_new_millisecond = now.raw / 1000 > stamp.raw / 1000;
+  return arrivals_.next(now, !is_new_millisecond && ArrivalTimes::is_frozen(now, clock.wall()));
+}
+
+// Whatever any shard stamps after these points, such as the drop of a column, must be later than they are.
+Task<void> Ingest::advance_stamps() {
+  const Timestamp now = data_clock_.next(node_.shards()[kHome].stamps.next(), node_.env().clock.now());
+  auto advance = [&](Shard& shard) -> Task<void> {
+    if (!node_.time().is_trusted()) continue_from(now, shard.stamps);
+    co_return;
+  };
+  co_await node_.shards().visit_all(advance);
 }
 
 Task<bool> Ingest::reserve(MemoryShare& of_buffers, size_t bytes) {
@@ -367,6 +380,8 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   };
   if (std::ranges::any_of(batch.tables(), awaits_horizon)) [[unlikely]]
     co_await admission.await_horizon(context.deadline);
+  if (shard.stamps.behind()) [[unlikely]]
+    co_await advance_stamps();
 
   const bool reads_all = co_await may_hold_future_data();
   CO_TRY(std::vector<HeldWrites> rivals, co_await held_writes(batch));

@@ -24,6 +24,7 @@
 #include "core/features/ingest/service/shared_syncs.h"
 #include "core/replication/rules/consistency.h"
 #include "core/storage/newest_writes.h"
+#include "core/time/data_clock.h"
 
 namespace ringlet {
 class Node;
@@ -92,6 +93,7 @@ class Ingest final : public Service {
   Task<Result<FragmentPage>> read(const ReadCommand& command, Consistency level, const RequestContext& context);
   Task<Status> run_statement(Result<std::string> statement, const Writer& writer);
   SchemaPlanner planner(const Writer& writer) const;
+  Task<void> advance_stamps();
   Timestamp timestamp_for(const Batch& batch);
 
   Node& node_;
@@ -99,6 +101,7 @@ class Ingest final : public Service {
   ByteSemaphore batches_;
   std::unique_ptr<Batch> spare_batch_;  // keeps its buffers, so that a busy node does not map them for each request
   Bytes spare_text_;
+  DataClock data_clock_;
   ArrivalTimes arrivals_;
   RecentOrigins origins_;
   std::set<uint64_t>
