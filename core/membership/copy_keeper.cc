@@ -27,7 +27,8 @@ void CopyKeeper::ring_changed() {
     const auto was = before->find(node.id);
     if (!was || before->node(*was).copy == node.copy) continue;
     if (node.copy == RingNode::Copy::stale)
-      env_.log.warning("ring", "node " + node.address + " is marked stale: QUORUM continues with one current copy");
+      env_.log.warning("ring",
+                       "node " + node.address + " is marked stale: QUORUM now depends on the other data node alone");
     else
       env_.log.info("ring",
                     "node " + node.address +

@@ -153,6 +153,8 @@ TEST_CASE("sim: retention keeps the limit and the newest rows when all rows have
     const Numbers found = co_await g.readings();
     CHECK_EQ(std::ranges::count_if(found, [](int64_t n) { return n >= 1250; }), 250);
     CHECK_GT(std::ranges::min(found), 800);
+    const auto names_repair = [](const std::string& text) { return text.contains("from `ringlet clock repair` or"); };
+    CHECK(std::ranges::any_of(g.world.log.warnings_of("retention"), names_repair));
     // Rows with the right time then push the others out little by little.
     co_await g.write(100);
     co_await g.pass(seconds(1));

@@ -187,12 +187,14 @@ Task<void> Retention::keep_size(TableRef table) {
   const Eviction of_node = *plan.eviction;
   if (Instant& next = warned_of_eviction_[id]; next <= parts_.env.clock.now()) {
     next = parts_.env.clock.now() + kEvictionWarningEvery;
-    parts_.env.log.warning("retention",
-                           table->keyspace + "." + table->name + " exceeds its max_bytes of " + byte_size(max_bytes) +
-                               ", and most of its rows " +
-                               (of_node.keep_from == kNoTimestamp ? "have write timestamps in the future"
-                                                                  : "have the same write timestamp") +
-                               ". The rows that arrived first are evicted; check the writers' clocks and timestamps");
+    parts_.env.log.warning(
+        "retention",
+        table->keyspace + "." + table->name + " exceeds its max_bytes of " + byte_size(max_bytes) +
+            ", and most of its rows " +
+            (of_node.keep_from == kNoTimestamp
+                 ? "have write timestamps in the future, from a clock that is or was ahead"
+                 : "have the same write timestamp, from `ringlet clock repair` or from a writer that repeats it") +
+            ". The rows that arrived first are evicted");
   }
   auto evict = [&](Shard& shard) -> Task<void> {
     Eviction share = of_node;
