@@ -6,6 +6,44 @@
 #include "tests/sim/statement_scene.h"
 
 namespace ringlet::sim {
+namespace {
+
+class FixedReplies final : public PeerService {
+ public:
+  Task<Bytes> answer(PeerRequest request) override {
+    ++(is_check_in(request.bytes) ? check_ins : other_requests);
+    co_return reply;
+  }
+  Bytes reply;
+  int check_ins = 0, other_requests = 0;
+};
+
+}  // namespace
+
+TEST_CASE("sim: a peer whose replies to check-ins are unreadable stays down, and gets no rows or schema changes") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    SimCluster& cluster = scene.cluster;
+    const NodeId id = cluster.node(2).node().info().host_id;
+    co_await cluster.crash(2);
+    co_await scene.pass(seconds(10));
+    FixedReplies peer;
+    SimNet& net = cluster.world(2).net;
+    net.power_up();
+    net.serve(id, peer);
+    // The last is how release 0.1.0 replies, which this ring cannot have.
+    for (const Bytes& reply : {Bytes(), Bytes("noise"), encode_refusal({}, {Errc::corrupt, "unknown message", {}})}) {
+      peer.reply = reply;
+      co_await scene.pass(seconds(5));
+      co_await scene.run(0, "ALTER TABLE k.t WITH comment = '" + std::to_string(reply.size()) + "'");
+      const auto written = co_await cluster.query(0, "UPDATE k.t SET v = 1 WHERE k = 0", Consistency::all);
+      CHECK((!written && written.error().code == Errc::unavailable));
+      CHECK_GT(std::exchange(peer.check_ins, 0), 0);
+      CHECK_EQ(std::exchange(peer.other_requests, 0), 0);
+    }
+    co_await net.stop();
+    net.lose_power();
+  });
+}
 
 TEST_CASE("sim: a node that was removed while it was paused acknowledges nothing") {
   in_ring({.shards = 2}, [](StatementScene& scene) -> Task<void> {
