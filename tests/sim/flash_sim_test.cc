@@ -9,9 +9,9 @@
 namespace ringlet::sim {
 namespace {
 
-Mutation reading(const Table& table, int sensor, int32_t at, size_t bytes, Rng& dice) {
+Mutation reading(const Table& table, int sensor, int32_t at, size_t bytes, Rng& rng) {
   Bytes value(bytes, '\0');
-  for (char& c : value) c = static_cast<char>(dice.next());
+  for (char& c : value) c = static_cast<char>(rng.next());
   return text_row(table, "sensor" + std::to_string(sensor), at, at + 1, value);
 }
 
@@ -24,7 +24,7 @@ Table tiered_table() {
 struct Load {
   NodeDriver& driver;
   const Table& table;
-  Rng& dice;
+  Rng& rng;
   int32_t at = 0;
 };
 
@@ -33,7 +33,7 @@ Task<size_t> run_hours(SimWorld& world, Load& load, int hours) {
   size_t most = 0;
   for (int turn = 0; turn < hours * 12; ++turn) {
     for (int i = 0; i < 20; ++i) {
-      Mutation m = reading(load.table, i % 5, load.at++, 2000, load.dice);
+      Mutation m = reading(load.table, i % 5, load.at++, 2000, load.rng);
       require_ok(co_await load.driver.write(std::move(m)));
     }
     require_ok(co_await load.driver.flush(load.table));
@@ -53,10 +53,10 @@ TEST_SUITE("flash_sim") {
       NodeDriver driver(world);
       const Table table = tiered_table();
       const std::vector<Table> tables = {table};
-      const auto dice = world.env.rng.stream("readings");
+      const auto rng = world.env.rng.stream("readings");
       require_ok(co_await driver.start(1));
       require_ok(co_await driver.make(tables));
-      Load load{driver, table, *dice};
+      Load load{driver, table, *rng};
       co_await run_hours(world, load, 1);
       const uint64_t user = driver.counts().user_bytes;
       CHECK_GT(user, 240u * 2000);
@@ -94,10 +94,10 @@ TEST_SUITE("flash_sim") {
       NodeDriver driver(world);
       const Table table = tiered_table();
       const std::vector<Table> tables = {table};
-      const auto dice = world.env.rng.stream("readings");
+      const auto rng = world.env.rng.stream("readings");
       require_ok(co_await driver.start(1));
       require_ok(co_await driver.make(tables));
-      Load load{driver, table, *dice};
+      Load load{driver, table, *rng};
       co_await run_hours(world, load, 26);
       const WrittenBytes free = driver.node().flash().last_day();
       const uint64_t others = free.total() - free[WriteCause::compaction];
@@ -129,10 +129,10 @@ TEST_SUITE("flash_sim") {
       driver.options().flash_write_budget = 1000;
       const Table table = tiered_table();
       const std::vector<Table> tables = {table};
-      const auto dice = world.env.rng.stream("readings");
+      const auto rng = world.env.rng.stream("readings");
       require_ok(co_await driver.start(1));
       require_ok(co_await driver.make(tables));
-      Load load{driver, table, *dice};
+      Load load{driver, table, *rng};
       co_await run_hours(world, load, 2);
       CHECK(flash_share(1000, driver.node().flash().last_day()).over);
       CHECK_EQ(driver.counts().compactions, 0);
@@ -174,9 +174,9 @@ TEST_SUITE("flash_sim") {
         const Instant began = world.clock.now(), until = began + seconds(kSeconds);
         uint64_t acknowledged = 0;
         const auto client = [&](int number) -> Task<void> {
-          const auto dice = world.env.rng.stream("client" + std::to_string(number));
+          const auto rng = world.env.rng.stream("client" + std::to_string(number));
           for (int32_t at = 0; world.clock.now() < until; ++at) {
-            Mutation m = reading(table, number, at, 50, *dice);
+            Mutation m = reading(table, number, at, 50, *rng);
             require_ok(co_await driver.write(std::move(m), ShardId{static_cast<uint16_t>(number % 2)}));
             ++acknowledged;
             co_await Executor::current()->sleep_until(world.clock.now() + millis(10));
@@ -223,12 +223,12 @@ TEST_SUITE("flash_sim") {
       const std::vector<Table> tables = {table};
       require_ok(co_await driver.start(1));
       require_ok(co_await driver.make(tables));
-      const auto dice = world.env.rng.stream("client");
+      const auto rng = world.env.rng.stream("client");
       int32_t at = 0;
       for (const auto& [pause_ms, wait_ms] : {std::pair{3000, 0}, {0, 1000}, {700, 300}, {1000, 0}}) {
         co_await Executor::current()->sleep_until(world.clock.now() + millis(pause_ms));
         const Instant sent = world.clock.now();
-        Mutation m = reading(table, 1, ++at, 50, *dice);
+        Mutation m = reading(table, 1, ++at, 50, *rng);
         require_ok(co_await driver.write(std::move(m)));
         CHECK_LE(std::abs((world.clock.now() - sent).nanos - millis(wait_ms).nanos), millis(20).nanos);
       }
